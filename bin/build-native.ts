@@ -19,28 +19,31 @@ interface Target {
 }
 
 /** libc's headers come with the first; the cross compiler's package brings its own. */
-function targets(): readonly Target[] {
-  const own = process.arch === 'arm64' ? 'arm64' : 'x64';
+function listTargets(): readonly Target[] {
+  const hostArch = process.arch === 'arm64' ? 'arm64' : 'x64';
   const cross = { x64: 'x86_64-linux-gnu', arm64: 'aarch64-linux-gnu' };
-  const other = own === 'x64' ? 'arm64' : 'x64';
+  const crossArch = hostArch === 'x64' ? 'arm64' : 'x64';
   return [
-    { arch: own, compiler: 'cc', packages: ['gcc', 'libc6-dev'] },
+    { arch: hostArch, compiler: 'cc', packages: ['gcc', 'libc6-dev'] },
     {
-      arch: other,
-      compiler: `${cross[other]}-gcc`,
-      packages: [`gcc-${cross[other].replace('_', '-')}`, `libc6-dev-${other === 'x64' ? 'amd64' : 'arm64'}-cross`],
+      arch: crossArch,
+      compiler: `${cross[crossArch]}-gcc`,
+      packages: [
+        `gcc-${cross[crossArch].replace('_', '-')}`,
+        `libc6-dev-${crossArch === 'x64' ? 'amd64' : 'arm64'}-cross`,
+      ],
     },
   ];
 }
 
-async function isThere(compiler: string): Promise<boolean> {
+async function isInstalled(compiler: string): Promise<boolean> {
   return !(await execa(compiler, ['--version'], { reject: false })).failed;
 }
 
 /** @throws Error that names the one command to run. */
-async function provideCompilers(wanted: readonly Target[]): Promise<void> {
+async function ensureCompilers(targets: readonly Target[]): Promise<void> {
   const missing: string[] = [];
-  for (const target of wanted) if (!(await isThere(target.compiler))) missing.push(...target.packages);
+  for (const target of targets) if (!(await isInstalled(target.compiler))) missing.push(...target.packages);
   if (missing.length === 0) return;
   const install = ['apt-get', 'install', '-y', '--no-install-recommends', ...missing];
   const advice = `The native parts need C compilers; run: ${process.getuid?.() === 0 ? '' : 'sudo '}${install.join(' ')}`;
@@ -51,7 +54,7 @@ async function provideCompilers(wanted: readonly Target[]): Promise<void> {
   if (result.failed) throw new Error(`${advice}\n${result.all}`);
 }
 
-function headers(): string {
+function findNodeHeaders(): string {
   const found = ['x64', 'arm64']
     .map((arch) => resolve(ROOT, `node_modules/node-linux-${arch}/include/node`))
     .find(existsSync);
@@ -59,7 +62,7 @@ function headers(): string {
   return found;
 }
 
-const STRICT = [
+const COMPILER_FLAGS = [
   '-std=gnu11',
   '-O2',
   '-Wall',
@@ -74,7 +77,7 @@ async function compile(target: Target, name: string, args: readonly string[]): P
   const folder = resolve(ROOT, 'dist/native', target.arch);
   await mkdir(folder, { recursive: true });
   const temporary = resolve(folder, `.${name}.${process.pid}`);
-  await execa(target.compiler, [...STRICT, '-o', temporary, ...args]);
+  await execa(target.compiler, [...COMPILER_FLAGS, '-o', temporary, ...args]);
   await rename(temporary, resolve(folder, name));
 }
 
@@ -87,7 +90,7 @@ async function buildTarget(target: Target): Promise<void> {
       '-nostdlib',
       '-fno-stack-protector',
       '-isystem',
-      headers(),
+      findNodeHeaders(),
       source('rawio.c'),
     ]),
     compile(target, 'stdio', ['-nostartfiles', source('stdio.c')]),
@@ -97,9 +100,9 @@ async function buildTarget(target: Target): Promise<void> {
 }
 
 export async function buildNative(): Promise<void> {
-  const wanted = targets();
-  await provideCompilers(wanted);
-  for (const target of wanted) await buildTarget(target);
+  const targets = listTargets();
+  await ensureCompilers(targets);
+  for (const target of targets) await buildTarget(target);
 }
 
 if (process.argv[1] === import.meta.filename) await buildNative();

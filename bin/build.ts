@@ -19,7 +19,7 @@ const __dirname = __dirnameOf(__filename);`;
 
 const { version } = JSON.parse(await readFile(resolve(ROOT, 'package.json'), 'utf8')) as { version: string };
 
-const shared: BuildOptions & { readonly metafile: true } = {
+const sharedOptions: BuildOptions & { readonly metafile: true } = {
   absWorkingDir: ROOT,
   bundle: true,
   format: 'esm',
@@ -36,19 +36,19 @@ const shared: BuildOptions & { readonly metafile: true } = {
 };
 
 const [cli, agent] = await Promise.all([
-  build({ ...shared, entryPoints: ['src/cli.ts'], splitting: true, chunkNames: 'chunks/[name]-[hash]' }),
+  build({ ...sharedOptions, entryPoints: ['src/cli.ts'], splitting: true, chunkNames: 'chunks/[name]-[hash]' }),
   build({
-    ...shared,
+    ...sharedOptions,
     entryPoints: { agent: 'src/agent.ts', vrrp: 'src/vrrp-process.ts' },
     outExtension: { '.js': '.mjs' },
   }),
   buildNative(),
 ]);
 await chmod(resolve(ROOT, 'dist/cli.js'), 0o755);
-await removeStale(cli.metafile, agent.metafile);
+await removeStaleChunks(cli.metafile, agent.metafile);
 
 /** Chunks are named after their content: those of earlier builds would pile up. */
-async function removeStale(...metafiles: readonly Metafile[]): Promise<void> {
+async function removeStaleChunks(...metafiles: readonly Metafile[]): Promise<void> {
   const current = new Set(metafiles.flatMap(({ outputs }) => Object.keys(outputs)));
   for await (const file of glob('dist/chunks/*.js', { cwd: ROOT })) {
     if (!current.has(file)) await rm(resolve(ROOT, file), { force: true });

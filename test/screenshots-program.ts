@@ -12,7 +12,7 @@ const SIZE = { columns: 108, rows: 24 };
 const CELL = { width: 8, height: 17 };
 /** The sixteen colours of the terminal that is drawn, dark as most are. */
 const COLORS = ['#1c1c1c', '#e06c75', '#98c379', '#e5c07b', '#61afef', '#c678dd', '#56b6c2', '#d0d0d0'];
-const [BACK, FORE, DIM] = ['#1c1c1c', '#d0d0d0', '#8a8a8a'];
+const [BACKGROUND, FOREGROUND, DIM] = ['#1c1c1c', '#d0d0d0', '#8a8a8a'];
 const VIEWS = { services: '1', rates: '2', realservers: '3', vrrp: '4' } as const;
 
 const [topology = '', inventory = '', folder = 'docs/images'] = process.argv.slice(2);
@@ -26,41 +26,41 @@ try {
   for (const [name, key] of Object.entries(VIEWS)) {
     await terminal.press(key);
     await pause(2_000);
-    const svg = await drawn(await terminal.painted());
+    const svg = await renderScreen(await terminal.screenWithColors());
     await execa('rsvg-convert', ['--output', resolve(folder, `top-${name}.png`)], { input: svg });
   }
 } finally {
   await terminal.close();
 }
 
-async function drawn(painted: string): Promise<string> {
+async function renderScreen(ansiText: string): Promise<string> {
   const screen = new headless.Terminal({ cols: SIZE.columns, rows: SIZE.rows, allowProposedApi: true });
-  await new Promise<void>((done) => screen.write(painted.trimEnd().replaceAll('\n', '\r\n'), done));
-  const rows = Array.from({ length: SIZE.rows }, (_, row) => rowOf(screen, row)).join('');
+  await new Promise<void>((done) => screen.write(ansiText.trimEnd().replaceAll('\n', '\r\n'), done));
+  const rows = Array.from({ length: SIZE.rows }, (_, row) => renderRow(screen, row)).join('');
   const [width, height] = [SIZE.columns * CELL.width + 16, SIZE.rows * CELL.height + 16];
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" font-family="DejaVu Sans Mono" font-size="13">
-<rect width="100%" height="100%" rx="6" fill="${BACK}"/><g transform="translate(8 8)">${rows}</g></svg>`;
+<rect width="100%" height="100%" rx="6" fill="${BACKGROUND}"/><g transform="translate(8 8)">${rows}</g></svg>`;
 }
 
-function rowOf(screen: headless.Terminal, row: number): string {
+function renderRow(screen: headless.Terminal, row: number): string {
   const line = screen.buffer.active.getLine(row);
   return Array.from({ length: SIZE.columns }, (_, column) => {
     const cell = line?.getCell(column);
-    return cell === undefined ? '' : cellAt(cell, column * CELL.width, row * CELL.height);
+    return cell === undefined ? '' : renderCell(cell, column * CELL.width, row * CELL.height);
   }).join('');
 }
 
-function cellAt(cell: headless.IBufferCell, x: number, y: number): string {
+function renderCell(cell: headless.IBufferCell, x: number, y: number): string {
   const text = cell.getChars().replaceAll('&', '&amp;').replaceAll('<', '&lt;');
-  const color = colorOf(cell);
+  const color = getCellColor(cell);
   const style = `${cell.isBold() ? ' font-weight="bold"' : ''}${cell.isUnderline() ? ' text-decoration="underline"' : ''}`;
   const glyph = (fill: string): string =>
     text.trim() === '' ? '' : `<text x="${x}" y="${y + 13}" fill="${fill}"${style}>${text}</text>`;
   if (!cell.isInverse()) return glyph(color);
-  return `<rect x="${x}" y="${y}" width="${CELL.width}" height="${CELL.height}" fill="${color}"/>${glyph(BACK)}`;
+  return `<rect x="${x}" y="${y}" width="${CELL.width}" height="${CELL.height}" fill="${color}"/>${glyph(BACKGROUND)}`;
 }
 
-function colorOf(cell: headless.IBufferCell): string {
-  if (cell.isFgDefault()) return cell.isDim() ? DIM : FORE;
-  return COLORS[cell.getFgColor() % 8] ?? FORE;
+function getCellColor(cell: headless.IBufferCell): string {
+  if (cell.isFgDefault()) return cell.isDim() ? DIM : FOREGROUND;
+  return COLORS[cell.getFgColor() % 8] ?? FOREGROUND;
 }

@@ -7,32 +7,37 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { SEARCH_PATH } from './host-packages.ts';
 import type { Lab } from './lab.ts';
-import type { Place } from './lab-paths.ts';
+import type { LabPaths } from './lab-paths.ts';
 import type { Host, Machine } from './layout.ts';
-import { insideClient } from './namespace.ts';
+import { buildClientPrefix } from './namespace.ts';
 
 /** What to start on this machine so that `command` runs on the host; `options` are further ones for ssh. */
-export function argvFor(lab: Lab, host: Host, command: readonly string[], options: readonly string[] = []): string[] {
-  if (host === 'client') return [...insideClient(lab.namespace), 'env', `PATH=${SEARCH_PATH}`, ...command];
-  const kept = ['ControlMaster=auto', 'ControlPersist=60', `ControlPath=${controlPath(lab.place, host)}`];
-  const alive = ['ServerAliveInterval=2', 'ServerAliveCountMax=3', 'ConnectTimeout=10', 'LogLevel=ERROR'];
-  const settings = [...kept, ...alive].flatMap((setting) => ['-o', setting]);
-  const line = command.map(quote).join(' ');
-  return ['ssh', '-F', lab.place.sshConfig, ...settings, ...options, '-l', 'root', host, '--', line];
+export function buildHostCommand(
+  lab: Lab,
+  host: Host,
+  command: readonly string[],
+  options: readonly string[] = [],
+): string[] {
+  if (host === 'client') return [...buildClientPrefix(lab.namespace), 'env', `PATH=${SEARCH_PATH}`, ...command];
+  const multiplexing = ['ControlMaster=auto', 'ControlPersist=60', `ControlPath=${getControlPath(lab.paths, host)}`];
+  const timeouts = ['ServerAliveInterval=2', 'ServerAliveCountMax=3', 'ConnectTimeout=10', 'LogLevel=ERROR'];
+  const settings = [...multiplexing, ...timeouts].flatMap((setting) => ['-o', setting]);
+  const line = command.map(shellQuote).join(' ');
+  return ['ssh', '-F', lab.paths.sshConfig, ...settings, ...options, '-l', 'root', host, '--', line];
 }
 
 /** Runs a command and gives its standard output. @throws execa's error, which names the command and its stderr. */
 export async function run(lab: Lab, host: Host, command: readonly string[], input = ''): Promise<string> {
-  const [file = '', ...args] = argvFor(lab, host, command);
+  const [file = '', ...args] = buildHostCommand(lab, host, command);
   return (await execa(file, args, { input })).stdout;
 }
 
 /** Runs an sh script and gives its standard output. */
-export async function script(lab: Lab, host: Host, text: string): Promise<string> {
+export async function runScript(lab: Lab, host: Host, text: string): Promise<string> {
   return run(lab, host, ['sh', '-euc', text]);
 }
 
-export interface Attempt {
+export interface CommandResult {
   /** 255 also when the machine could not be reached or a signal ended the command. */
   readonly exitCode: number;
   readonly stdout: string;
@@ -40,24 +45,24 @@ export interface Attempt {
 }
 
 /** Runs a command whose failure is an answer too. */
-export async function attempt(lab: Lab, host: Host, command: readonly string[]): Promise<Attempt> {
-  const [file = '', ...args] = argvFor(lab, host, command);
+export async function tryRun(lab: Lab, host: Host, command: readonly string[]): Promise<CommandResult> {
+  const [file = '', ...args] = buildHostCommand(lab, host, command);
   const { exitCode, stdout, stderr } = await execa(file, args, { reject: false, input: '' });
   return { exitCode: exitCode ?? 255, stdout, stderr };
 }
 
 /** Forgets the kept connection of a machine that lost its power: nobody would answer on it. */
-export async function dropConnection(place: Place, machine: Machine): Promise<void> {
-  const path = controlPath(place, machine);
-  await execa('ssh', ['-F', place.sshConfig, '-o', `ControlPath=${path}`, '-O', 'exit', machine], { reject: false });
+export async function dropConnection(paths: LabPaths, machine: Machine): Promise<void> {
+  const path = getControlPath(paths, machine);
+  await execa('ssh', ['-F', paths.sshConfig, '-o', `ControlPath=${path}`, '-O', 'exit', machine], { reject: false });
   await rm(path, { force: true });
 }
 
-function controlPath(place: Place, machine: Machine): string {
-  return join(place.folder, `ssh-${machine}`);
+function getControlPath(paths: LabPaths, machine: Machine): string {
+  return join(paths.folder, `ssh-${machine}`);
 }
 
 /** One word for the far shell. */
-function quote(word: string): string {
+function shellQuote(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }

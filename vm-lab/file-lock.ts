@@ -8,23 +8,23 @@ import { LabError } from './lab-error.ts';
  * flock(1) that ends when its input does, thus also when this process is killed.
  * @throws LabError when flock cannot be started or cannot open the file
  */
-export async function inTurn<Result>(file: string, work: () => Promise<Result>): Promise<Result> {
+export async function withFileLock<Result>(file: string, work: () => Promise<Result>): Promise<Result> {
   const holder = spawn('flock', [file, 'sh', '-c', 'echo held; exec cat'], { stdio: ['pipe', 'pipe', 'ignore'] });
-  const ended = once(holder, 'close');
+  const exited = once(holder, 'close');
   // an error of spawn is told by `ended`; what is written to nobody is not an error here
   holder.stdin.on('error', () => {});
-  const held = await Promise.race([
+  const isLocked = await Promise.race([
     once(holder.stdout, 'data').then(() => true),
-    ended.then(
+    exited.then(
       () => false,
       () => false,
     ),
   ]);
-  if (!held) throw new LabError(`${file} cannot be locked`, { hints: ['flock (util-linux) has to be installed'] });
+  if (!isLocked) throw new LabError(`${file} cannot be locked`, { hints: ['flock (util-linux) has to be installed'] });
   try {
     return await work();
   } finally {
     holder.stdin.end();
-    await ended;
+    await exited;
   }
 }

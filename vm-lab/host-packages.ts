@@ -6,12 +6,12 @@ import { access, constants } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { LabError } from './lab-error.ts';
-import type { Steps } from './progress.ts';
+import type { ProgressReporter } from './progress.ts';
 
 /** A program's name, or the path of a file → the package that brings it. */
-export type Needs = Readonly<Record<string, string>>;
+export type PackageRequirements = Readonly<Record<string, string>>;
 
-const PROGRAMS: Needs = {
+const REQUIRED_PROGRAMS: PackageRequirements = {
   'linux.uml': 'user-mode-linux',
   mmdebstrap: 'mmdebstrap',
   unshare: 'util-linux',
@@ -29,7 +29,7 @@ const PROGRAMS: Needs = {
 };
 
 /** As an ordinary user the image's owners are kept by these two. */
-const PROGRAMS_OF_USERS: Needs = { newuidmap: 'uidmap', newgidmap: 'uidmap' };
+const NON_ROOT_PROGRAMS: PackageRequirements = { newuidmap: 'uidmap', newgidmap: 'uidmap' };
 
 /** Where to look for programs: an ordinary user's PATH lacks the folders where Debian keeps `ip` and `mkfs.ext4`. */
 export const SEARCH_PATH = [process.env['PATH'] || '/usr/bin:/bin', '/usr/sbin', '/sbin'].join(':');
@@ -38,30 +38,30 @@ export const SEARCH_PATH = [process.env['PATH'] || '/usr/bin:/bin', '/usr/sbin',
  * @param more what is needed beyond the lab itself.
  * @throws LabError with the command to run, when something lacks and may not be installed from here.
  */
-export async function ensureHostPackages(steps: Steps, more: Needs = {}): Promise<void> {
-  const wanted = { ...PROGRAMS, ...(process.getuid?.() === 0 ? {} : PROGRAMS_OF_USERS), ...more };
-  const missing = await missingPackages(wanted);
+export async function ensureHostPackages(progress: ProgressReporter, extra: PackageRequirements = {}): Promise<void> {
+  const required = { ...REQUIRED_PROGRAMS, ...(process.getuid?.() === 0 ? {} : NON_ROOT_PROGRAMS), ...extra };
+  const missing = await findMissingPackages(required);
   if (missing.length === 0) return;
   const install = ['apt-get', 'install', '--yes', '--no-install-recommends', ...missing];
   const isRoot = process.getuid?.() === 0;
-  const mayAsk = process.stdin.isTTY && process.stderr.isTTY && (await isProgram('sudo'));
-  if (!(await isProgram('apt-get')) || !(isRoot || mayAsk)) {
+  const canPromptForSudo = process.stdin.isTTY && process.stderr.isTTY && (await isProgram('sudo'));
+  if (!(await isProgram('apt-get')) || !(isRoot || canPromptForSudo)) {
     throw new LabError(`the lab needs packages that this machine lacks: ${missing.join(' ')}`, {
       hints: [`run: ${isRoot ? '' : 'sudo '}${install.join(' ')}`],
     });
   }
-  steps.doing('packages', `installing ${missing.join(' ')}`);
+  progress.update('packages', `installing ${missing.join(' ')}`);
   await runInstaller(isRoot ? [] : ['sudo'], install);
-  const still = await missingPackages(wanted);
-  if (still.length > 0) throw new LabError(`these packages could not be installed: ${still.join(' ')}`);
-  steps.done('packages', `installed ${missing.join(' ')}`);
+  const stillMissing = await findMissingPackages(required);
+  if (stillMissing.length > 0) throw new LabError(`these packages could not be installed: ${stillMissing.join(' ')}`);
+  progress.done('packages', `installed ${missing.join(' ')}`);
 }
 
 /**
  * No service is started by an installation: Debian asks policy-rc.d, which is put there for the time being. The second
  * try has fresh lists: on a new machine there are none.
  */
-const INSTALLER = `set -eu
+const INSTALL_SCRIPT = `set -eu
 export DEBIAN_FRONTEND=noninteractive
 policy=/usr/sbin/policy-rc.d
 if [ ! -e $policy ]; then
@@ -72,18 +72,18 @@ fi
 "$@" || { apt-get update && "$@"; }`;
 
 async function runInstaller(privilege: readonly string[], install: readonly string[]): Promise<void> {
-  const [file = '', ...args] = [...privilege, 'sh', '-c', INSTALLER, 'sh', ...install];
+  const [file = '', ...args] = [...privilege, 'sh', '-c', INSTALL_SCRIPT, 'sh', ...install];
   const result = await execa(file, args, { stdin: 'inherit', all: true, reject: false });
   if (!result.failed) return;
   const hints = [...result.all.trim().split('\n').slice(-3), `run: ${[...privilege, ...install].join(' ')}`];
   throw new LabError('the packages that the lab needs could not be installed', { hints });
 }
 
-async function missingPackages(wanted: Needs): Promise<string[]> {
+async function findMissingPackages(required: PackageRequirements): Promise<string[]> {
   const found = await Promise.all(
-    Object.keys(wanted).map((name) => (name.startsWith('/') ? isFile(name) : isProgram(name))),
+    Object.keys(required).map((name) => (name.startsWith('/') ? isFile(name) : isProgram(name))),
   );
-  return [...new Set(Object.values(wanted).filter((_, index) => !found[index]))].sort();
+  return [...new Set(Object.values(required).filter((_, index) => !found[index]))].sort();
 }
 
 async function isFile(path: string): Promise<boolean> {

@@ -90,7 +90,7 @@ WantedBy=sysinit.target
 `;
 
 /** The word on the console that \`lab up\` waits for. */
-export const READY_WORD = 'lab-machine-ready';
+export const READY_MARKER = 'lab-machine-ready';
 
 const READY_UNIT = `[Unit]
 Description=Tells the console that SSH and nginx serve
@@ -99,7 +99,7 @@ Requires=lab-seed.service
 
 [Service]
 Type=oneshot
-ExecStart=/bin/sh -c 'echo ${READY_WORD} >/dev/console'
+ExecStart=/bin/sh -c 'echo ${READY_MARKER} >/dev/console'
 
 [Install]
 WantedBy=multi-user.target
@@ -109,7 +109,7 @@ WantedBy=multi-user.target
  * Every address, both families: the RIP and any VIP. Keep-alive connections are held as long as a test may hold them;
  * /slow is a download that lasts half a minute, /big one that goes as fast as it can.
  */
-const NGINX = `server {
+const NGINX_CONFIG = `server {
   listen 80 default_server;
   listen [::]:80 default_server;
   listen 443 ssl default_server;
@@ -131,22 +131,22 @@ const NGINX = `server {
 `;
 
 /** Debian's units load each server twice, once to see whether its settings are right. */
-const WITHOUT_PRETEST = '[Service]\nExecStartPre=\n';
+const SKIP_CONFIG_TEST = '[Service]\nExecStartPre=\n';
 
 /** Path in the image → text. */
 export const IMAGE_FILES: Readonly<Record<string, string>> = {
   ...DISK_HEARTBEAT_FILES,
   '/etc/systemd/system/lab-seed.service': SEED_UNIT,
   '/etc/systemd/system/lab-ready.service': READY_UNIT,
-  '/etc/systemd/system/nginx.service.d/lab.conf': WITHOUT_PRETEST,
-  '/etc/systemd/system/ssh.service.d/lab.conf': WITHOUT_PRETEST,
+  '/etc/systemd/system/nginx.service.d/lab.conf': SKIP_CONFIG_TEST,
+  '/etc/systemd/system/ssh.service.d/lab.conf': SKIP_CONFIG_TEST,
   '/etc/systemd/journald.conf.d/lab.conf': '[Journal]\nStorage=volatile\nRuntimeMaxUse=32M\n',
-  '/etc/nginx/conf.d/lab.conf': NGINX,
+  '/etc/nginx/conf.d/lab.conf': NGINX_CONFIG,
   '/etc/sudoers.d/ops': 'ops ALL=(ALL) NOPASSWD: ALL\n',
 };
 
 /** Run in the image as root, once, when it is built. */
-export const CUSTOMIZE = `set -eu
+export const CUSTOMIZE_SCRIPT = `set -eu
 # No distribution's kernel has it, and its helper makes every call of iptables wait.
 find /usr/lib/modules -name 'bpfilter*' -delete
 depmod "$(ls /usr/lib/modules)"

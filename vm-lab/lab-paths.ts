@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { LabError } from './lab-error.ts';
 import type { Machine } from './layout.ts';
 
-export interface Place {
+export interface LabPaths {
   readonly name: string;
   readonly folder: string;
   /** Written by the namespace's keeper itself before anything else exists, so that what was begun can be ended. */
@@ -26,12 +26,12 @@ export interface Place {
 export const DEFAULT_NAME = 'default';
 
 /** @throws LabError when the name could not be part of a path. */
-export function placeOf(name: string = DEFAULT_NAME): Place {
+export function getLabPaths(name: string = DEFAULT_NAME): LabPaths {
   if (!/^[a-z0-9][a-z0-9-]{0,30}$/.test(name)) {
     throw new LabError(`a lab's name is 1 to 31 of a-z, 0-9 and '-', not ${JSON.stringify(name)}`, { code: 5 });
   }
-  const folder = join(labsFolder(), name);
-  for (const path of [folder, cacheFolder()]) refuseOddPath(path);
+  const folder = join(getLabsDir(), name);
+  for (const path of [folder, getCacheDir()]) assertSafePath(path);
   return {
     name,
     folder,
@@ -47,7 +47,7 @@ export function placeOf(name: string = DEFAULT_NAME): Place {
 }
 
 /** Paths stand in kernel command lines (where a comma parts them) and in SSH settings (where a blank or a % means something). */
-function refuseOddPath(path: string): void {
+function assertSafePath(path: string): void {
   if (/[\s,%"'\\]/.test(path)) {
     throw new LabError(`the lab cannot live in ${JSON.stringify(path)}: blanks, commas, quotes and % are in its way`, {
       hints: ['set HOME (and XDG_CACHE_HOME) to a plain path'],
@@ -55,15 +55,15 @@ function refuseOddPath(path: string): void {
   }
 }
 
-export function labsFolder(): string {
+export function getLabsDir(): string {
   return join(homedir(), '.local/state/lvsctl/lab');
 }
 
 /** Disk (copy on write), seed, host key and console of one machine. */
-export function machineFolder(place: Place, machine: Machine): string {
-  return join(place.folder, machine);
+export function getMachineDir(paths: LabPaths, machine: Machine): string {
+  return join(paths.folder, machine);
 }
 
-export function cacheFolder(): string {
+export function getCacheDir(): string {
   return join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'lvsctl/lab');
 }

@@ -1,6 +1,6 @@
 /** What a lab that is up tells later commands: a small file, written when every machine had answered. */
 import { readFile, rename, writeFile } from 'node:fs/promises';
-import type { Place } from './lab-paths.ts';
+import type { LabPaths } from './lab-paths.ts';
 import { isProfile, type Profile } from './layout.ts';
 
 export interface LabRecord {
@@ -9,15 +9,15 @@ export interface LabRecord {
   readonly image: string;
 }
 
-export async function writeRecord(place: Place, record: LabRecord): Promise<void> {
-  await writeFile(`${place.upFile}.new`, `${JSON.stringify(record)}\n`);
-  await rename(`${place.upFile}.new`, place.upFile);
+export async function writeRecord(paths: LabPaths, record: LabRecord): Promise<void> {
+  await writeFile(`${paths.upFile}.new`, `${JSON.stringify(record)}\n`);
+  await rename(`${paths.upFile}.new`, paths.upFile);
 }
 
 /** Nothing when the lab is not up, or not yet. */
-export async function readRecord(place: Place): Promise<LabRecord | undefined> {
+export async function readRecord(paths: LabPaths): Promise<LabRecord | undefined> {
   try {
-    const { profile, image } = JSON.parse(await readFile(place.upFile, 'utf8'));
+    const { profile, image } = JSON.parse(await readFile(paths.upFile, 'utf8'));
     return isProfile(profile) && typeof image === 'string' ? { profile, image } : undefined;
   } catch {
     return undefined;

@@ -1,12 +1,12 @@
 /** A lab that is up: what every other function here takes. */
 import { LabError } from './lab-error.ts';
-import { type Place, placeOf } from './lab-paths.ts';
+import { getLabPaths, type LabPaths } from './lab-paths.ts';
 import { readRecord } from './lab-record.ts';
 import type { Profile } from './layout.ts';
 import { findNamespace, type Namespace } from './namespace.ts';
 
 export interface Lab {
-  readonly place: Place;
+  readonly paths: LabPaths;
   readonly namespace: Namespace;
   readonly profile: Profile;
   /** The image that the machines' disks are layers of. */
@@ -15,13 +15,13 @@ export interface Lab {
 
 /** @throws LabError when no lab of that name is up. */
 export async function openLab(name?: string): Promise<Lab> {
-  const place = placeOf(name);
-  const namespace = await findNamespace(place);
-  const record = await readRecord(place);
+  const paths = getLabPaths(name);
+  const namespace = await findNamespace(paths);
+  const record = await readRecord(paths);
   if (namespace === undefined || record === undefined) {
-    const what = namespace === undefined ? 'is not up' : 'is being started, or its start was interrupted';
+    const problem = namespace === undefined ? 'is not up' : 'is being started, or its start was interrupted';
     const suffix = name === undefined ? '' : ` --name ${name}`;
-    throw new LabError(`the lab ${place.name} ${what}`, { code: 5, hints: [`lvsctl lab up${suffix}`] });
+    throw new LabError(`the lab ${paths.name} ${problem}`, { code: 5, hints: [`lvsctl lab up${suffix}`] });
   }
-  return { place, namespace, ...record };
+  return { paths, namespace, ...record };
 }

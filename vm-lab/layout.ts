@@ -22,7 +22,7 @@ export type Profile = (typeof PROFILES)[number];
 const LAST_OCTET: Readonly<Record<Host, number>> = { lb1: 11, lb2: 12, web1: 21, web2: 22, web3: 23, client: 254 };
 
 /** The address of a host on a network, all of them /24. */
-export function addressOf(host: Host, network: Network): string {
+export function getAddress(host: Host, network: Network): string {
   return `10.77.${NETWORKS.indexOf(network)}.${LAST_OCTET[host]}`;
 }
 
@@ -33,7 +33,7 @@ export const CLIENT_SOURCES: readonly string[] = Array.from({ length: 50 }, (_, 
 export const CLIENT_SOURCES6: readonly string[] = Array.from({ length: 60 }, (_, index) => `fd77:1::5:${190 + index}`);
 
 /** The IPv6 address of a host on a network, all of them /64: the last part reads as in IPv4. */
-export function address6Of(host: Host, network: Network): string {
+export function getAddress6(host: Host, network: Network): string {
   return network === 'mgmt' ? `fd77::${LAST_OCTET[host]}` : `fd77:${NETWORKS.indexOf(network)}::${LAST_OCTET[host]}`;
 }
 
@@ -41,23 +41,23 @@ export function address6Of(host: Host, network: Network): string {
  * Bytes a packet. What a machine spends on a transfer goes by packets, not by bytes: the agent's release, sent over mgmt, took
  * 41 s of a director's processor in packets of 1,500. Where clients and realservers talk, it is what their networks have.
  */
-export function mtuOf(network: Network): number {
+export function getMtu(network: Network): number {
   return network === 'mgmt' ? 9_000 : 1_500;
 }
 
 /** eth0 is mgmt, eth1 front, eth2 back: on every machine and on the client. */
-export function interfaceOf(network: Network): string {
+export function getInterfaceName(network: Network): string {
   return `eth${NETWORKS.indexOf(network)}`;
 }
 
 /** The MAC of a machine's interface: locally administered, one for each address of the lab. */
-export function macOf(host: Host, network: Network): string {
+export function getMacAddress(host: Host, network: Network): string {
   const hex = (value: number) => value.toString(16).padStart(2, '0');
   return `02:00:0a:4d:${hex(NETWORKS.indexOf(network))}:${hex(LAST_OCTET[host])}`;
 }
 
 /** Memory of a machine in MiB: directors run the agent's two processes. Only what is touched is taken from this machine. */
-export function memoryOf(machine: Machine): number {
+export function getMemoryMib(machine: Machine): number {
   return isDirector(machine) ? 384 : 256;
 }
 
@@ -74,21 +74,21 @@ export function isProfile(name: string): name is Profile {
 }
 
 /** @throws LabError */
-export function hostOf(name: string): Host {
-  return oneOf(HOSTS, name, 'host');
+export function parseHost(name: string): Host {
+  return parseName(HOSTS, name, 'host');
 }
 
 /** @throws LabError */
-export function machineOf(name: string): Machine {
-  return oneOf(MACHINES, name, 'machine');
+export function parseMachine(name: string): Machine {
+  return parseName(MACHINES, name, 'machine');
 }
 
 /** @throws LabError */
-export function networkOf(name: string): Network {
-  return oneOf(NETWORKS, name, 'network');
+export function parseNetwork(name: string): Network {
+  return parseName(NETWORKS, name, 'network');
 }
 
-function oneOf<Name extends string>(all: readonly Name[], name: string, kind: string): Name {
+function parseName<Name extends string>(all: readonly Name[], name: string, kind: string): Name {
   const found = all.find((candidate) => candidate === name);
   if (found === undefined) {
     throw new LabError(`the lab has no ${kind} ${JSON.stringify(name)}`, { code: 5, hints: [all.join(' ')] });

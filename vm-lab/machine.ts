@@ -3,40 +3,40 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { READY_WORD } from './image-files.ts';
+import { READY_MARKER } from './image-files.ts';
 import { LabError } from './lab-error.ts';
-import { machineFolder, type Place } from './lab-paths.ts';
-import { type Machine, macOf, memoryOf, mtuOf, NETWORKS } from './layout.ts';
-import { type Namespace, processesOf, runInLab, signal } from './namespace.ts';
-import { cableOf } from './network.ts';
-import { deepenReceiveQueues } from './receive-queues.ts';
+import { getMachineDir, type LabPaths } from './lab-paths.ts';
+import { getMacAddress, getMemoryMib, getMtu, type Machine, NETWORKS } from './layout.ts';
+import { findLabProcesses, type Namespace, runInLab, sendSignal } from './namespace.ts';
+import { getMachineVeth } from './network.ts';
+import { enlargeReceiveQueues } from './receive-queues.ts';
 
 /** Half a minute on an idle machine; ten times as long where other labs run, too. */
 const BOOT_TIMEOUT_MS = 300_000;
 
 /** Starts a machine on its own disk, which is made on the first start and kept afterwards. Returns at once. */
-export async function powerOn(place: Place, namespace: Namespace, machine: Machine, image: string): Promise<void> {
-  const folder = machineFolder(place, machine);
-  const kernel = ['linux.uml', ...kernelWords(place, machine, image)];
+export async function powerOn(paths: LabPaths, namespace: Namespace, machine: Machine, image: string): Promise<void> {
+  const folder = getMachineDir(paths, machine);
+  const kernel = ['linux.uml', ...buildKernelArgs(paths, machine, image)];
   const script = 'log=$1; shift; : >"$log"; setsid ip netns exec fabric "$@" </dev/null >>"$log" 2>&1 &';
-  const command = ['sh', '-c', script, 'sh', consoleLog(place, machine), ...kernel];
+  const command = ['sh', '-c', script, 'sh', getConsoleLogPath(paths, machine), ...kernel];
   await runInLab(namespace, command, { cwd: folder, env: { TMPDIR: '/run', HOME: '/run' } });
 }
 
 /** Power failure. */
 export async function powerOff(namespace: Namespace, machine: Machine): Promise<void> {
   for (let waitedMs = 0; waitedMs < 5_000; waitedMs += 20) {
-    const alive = await processesOfMachine(namespace, machine);
+    const alive = await findMachineProcesses(namespace, machine);
     if (alive.length === 0) return;
-    for (const { pid } of alive) signal(pid, 'SIGKILL');
+    for (const { pid } of alive) sendSignal(pid, 'SIGKILL');
     await sleep(20);
   }
   throw new LabError(`the processes of ${machine} do not end`);
 }
 
 /** The processes of a machine's kernel. Finding them takes tens of milliseconds: who needs an exact moment asks beforehand. */
-export async function kernelOf(namespace: Namespace, machine: Machine): Promise<number[]> {
-  return (await processesOfMachine(namespace, machine)).filter(({ traced }) => !traced).map(({ pid }) => pid);
+export async function findKernelPids(namespace: Namespace, machine: Machine): Promise<number[]> {
+  return (await findMachineProcesses(namespace, machine)).filter(({ traced }) => !traced).map(({ pid }) => pid);
 }
 
 /** Stops or continues the whole machine. Traced processes are its programs: they wait for the kernel, which is stopped. */
@@ -45,77 +45,82 @@ export async function signalMachine(
   machine: Machine,
   name: 'SIGSTOP' | 'SIGCONT',
 ): Promise<void> {
-  for (const pid of await kernelOf(namespace, machine)) signal(pid, name);
+  for (const pid of await findKernelPids(namespace, machine)) sendSignal(pid, name);
 }
 
 export async function isPoweredOn(namespace: Namespace, machine: Machine): Promise<boolean> {
-  return (await processesOfMachine(namespace, machine)).length > 0;
+  return (await findMachineProcesses(namespace, machine)).length > 0;
 }
 
 /** Stalled when its kernel is stopped. */
-export async function powerOf(namespace: Namespace, machine: Machine): Promise<'on' | 'off' | 'stalled'> {
-  const alive = await processesOfMachine(namespace, machine);
+export async function getPowerState(namespace: Namespace, machine: Machine): Promise<'on' | 'off' | 'stalled'> {
+  const alive = await findMachineProcesses(namespace, machine);
   if (alive.length === 0) return 'off';
   return alive.some(({ traced, stopped }) => stopped && !traced) ? 'stalled' : 'on';
 }
 
 /** How often the machine has come up since its power was switched on. */
-export async function bootsOf(place: Place, machine: Machine): Promise<number> {
-  return (await readConsole(place, machine)).split(READY_WORD).length - 1;
+export async function countBoots(paths: LabPaths, machine: Machine): Promise<number> {
+  return (await readConsole(paths, machine)).split(READY_MARKER).length - 1;
 }
 
 /** Waits for the console's word that SSH and nginx serve, for the n-th time since the power was switched on. */
-export async function waitUntilBooted(place: Place, namespace: Namespace, machine: Machine, boots = 1): Promise<void> {
+export async function waitUntilBooted(
+  paths: LabPaths,
+  namespace: Namespace,
+  machine: Machine,
+  boots = 1,
+): Promise<void> {
   const deadline = performance.now() + BOOT_TIMEOUT_MS;
-  for (let round = 1; (await bootsOf(place, machine)) < boots; round += 1) {
+  for (let round = 1; (await countBoots(paths, machine)) < boots; round += 1) {
     if (performance.now() > deadline)
-      throw await bootFailure(place, machine, `did not come up in ${BOOT_TIMEOUT_MS} ms`);
+      throw await buildBootError(paths, machine, `did not come up in ${BOOT_TIMEOUT_MS} ms`);
     // Looking for its processes reads all of /proc: now and then is enough.
-    if (round % 10 === 0 && (await hasEnded(namespace, machine)))
-      throw await bootFailure(place, machine, 'ended while it was booting');
+    if (round % 10 === 0 && (await hasExited(namespace, machine)))
+      throw await buildBootError(paths, machine, 'ended while it was booting');
     await sleep(100);
   }
-  await deepenReceiveQueues(await kernelOf(namespace, machine));
+  await enlargeReceiveQueues(await findKernelPids(namespace, machine));
 }
 
 /** A kernel that reboots executes itself anew, and has no command line to know it by for a moment: it is looked at again. */
-async function hasEnded(namespace: Namespace, machine: Machine): Promise<boolean> {
-  for (let look = 0; look < 5; look += 1) {
+async function hasExited(namespace: Namespace, machine: Machine): Promise<boolean> {
+  for (let attempt = 0; attempt < 5; attempt += 1) {
     if (await isPoweredOn(namespace, machine)) return false;
     await sleep(100);
   }
   return true;
 }
 
-async function bootFailure(place: Place, machine: Machine, what: string): Promise<LabError> {
-  const lines = (await readConsole(place, machine)).split('\n').filter((line) => /panic|can't|fail/i.test(line));
-  return new LabError(`${machine} ${what}`, {
-    hints: [...lines.slice(-3), `its console: ${consoleLog(place, machine)}`],
+async function buildBootError(paths: LabPaths, machine: Machine, problem: string): Promise<LabError> {
+  const lines = (await readConsole(paths, machine)).split('\n').filter((line) => /panic|can't|fail/i.test(line));
+  return new LabError(`${machine} ${problem}`, {
+    hints: [...lines.slice(-3), `its console: ${getConsoleLogPath(paths, machine)}`],
   });
 }
 
-function consoleLog(place: Place, machine: Machine): string {
-  return join(machineFolder(place, machine), 'console.log');
+function getConsoleLogPath(paths: LabPaths, machine: Machine): string {
+  return join(getMachineDir(paths, machine), 'console.log');
 }
 
-async function readConsole(place: Place, machine: Machine): Promise<string> {
-  return readFile(consoleLog(place, machine), 'utf8').catch(() => '');
+async function readConsole(paths: LabPaths, machine: Machine): Promise<string> {
+  return readFile(getConsoleLogPath(paths, machine), 'utf8').catch(() => '');
 }
 
-function kernelWords(place: Place, machine: Machine, image: string): string[] {
-  const folder = machineFolder(place, machine);
+function buildKernelArgs(paths: LabPaths, machine: Machine, image: string): string[] {
+  const folder = getMachineDir(paths, machine);
   const id = createHash('md5').update(`${folder} ${image}`).digest('hex');
   return [
     `umid=${machine}`,
     'uml_dir=/run/uml/',
-    `mem=${memoryOf(machine)}M`,
+    `mem=${getMemoryMib(machine)}M`,
     `ubd0=${join(folder, 'disk')},${image}`,
     `ubd1r=${join(folder, 'seed.tar')}`,
     'root=/dev/ubda',
     'rw',
     ...NETWORKS.map(
       (network, index) =>
-        `vec${index}:transport=raw,ifname=${cableOf(machine, network)},depth=128,mtu=${mtuOf(network)},mac=${macOf(machine, network)}`,
+        `vec${index}:transport=raw,ifname=${getMachineVeth(machine, network)},depth=128,mtu=${getMtu(network)},mac=${getMacAddress(machine, network)}`,
     ),
     `systemd.hostname=${machine}`,
     `systemd.machine_id=${id}`,
@@ -136,15 +141,15 @@ interface MachineProcess {
 }
 
 /** The kernel's threads of execution all carry the machine's name in their command line. */
-async function processesOfMachine(namespace: Namespace, machine: Machine): Promise<MachineProcess[]> {
-  const found = await Promise.all((await processesOf(namespace)).map((pid) => inspect(pid, machine)));
+async function findMachineProcesses(namespace: Namespace, machine: Machine): Promise<MachineProcess[]> {
+  const found = await Promise.all((await findLabProcesses(namespace)).map((pid) => inspectProcess(pid, machine)));
   return found.filter((process) => process !== undefined);
 }
 
-async function inspect(pid: number, machine: Machine): Promise<MachineProcess | undefined> {
+async function inspectProcess(pid: number, machine: Machine): Promise<MachineProcess | undefined> {
   try {
-    const words = (await readFile(`/proc/${pid}/cmdline`, 'utf8')).split('\0');
-    if (!words.includes(`umid=${machine}`)) return undefined;
+    const args = (await readFile(`/proc/${pid}/cmdline`, 'utf8')).split('\0');
+    if (!args.includes(`umid=${machine}`)) return undefined;
     const status = await readFile(`/proc/${pid}/status`, 'utf8');
     return { pid, traced: !/^TracerPid:\t0$/m.test(status), stopped: /^State:\tT/m.test(status) };
   } catch {

@@ -13,10 +13,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { SEARCH_PATH } from './host-packages.ts';
 import { LabError } from './lab-error.ts';
-import type { Place } from './lab-paths.ts';
+import type { LabPaths } from './lab-paths.ts';
 
 /** Reaps what is left to it, as process 1 must. The tmpfs on /run holds the machines' memory and the name `fabric`. */
-const KEEPER = `set -eu
+const INIT_SCRIPT = `set -eu
 mount -t tmpfs -o mode=755,size=90% lab /run
 mkdir /run/netns /run/uml
 ip link set lo up
@@ -30,43 +30,43 @@ export interface Namespace {
 }
 
 /** The keeper of a lab, if it lives. A process that merely got the same number is not taken for it. */
-export async function findNamespace(place: Place): Promise<Namespace | undefined> {
-  const pid = Number(await readFile(place.pidFile, 'utf8').catch(() => ''));
+export async function findNamespace(paths: LabPaths): Promise<Namespace | undefined> {
+  const pid = Number(await readFile(paths.pidFile, 'utf8').catch(() => ''));
   if (!(pid > 1)) return undefined;
   const commandLine = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
-  return commandLine.startsWith('unshare\0') && commandLine.includes(readyFile(place)) ? { pid } : undefined;
+  return commandLine.startsWith('unshare\0') && commandLine.includes(getReadyFilePath(paths)) ? { pid } : undefined;
 }
 
 /** @throws LabError when this machine does not allow it. */
-export async function openNamespace(place: Place): Promise<Namespace> {
-  const log = openSync(join(place.folder, 'namespace.log'), 'w');
+export async function openNamespace(paths: LabPaths): Promise<Namespace> {
+  const log = openSync(join(paths.folder, 'namespace.log'), 'w');
   const unshare = 'unshare --user --map-root-user --net --mount --pid --fork --mount-proc --kill-child';
   const script = `echo $$ > "$1" && exec ${unshare} sh -c "$3" keeper "$2"`;
-  const keeper = spawn('sh', ['-c', script, 'sh', place.pidFile, readyFile(place), KEEPER], {
+  const holder = spawn('sh', ['-c', script, 'sh', paths.pidFile, getReadyFilePath(paths), INIT_SCRIPT], {
     detached: true,
     stdio: ['ignore', log, log],
     env: { ...process.env, PATH: SEARCH_PATH },
   });
   closeSync(log);
-  keeper.unref();
-  const pid = keeper.pid;
+  holder.unref();
+  const pid = holder.pid;
   if (pid === undefined) throw new LabError('a shell could not be started');
   for (let waitedMs = 0; waitedMs < 10_000; waitedMs += 10) {
-    if (await exists(readyFile(place))) return { pid };
-    if (keeper.exitCode !== null) break;
+    if (await exists(getReadyFilePath(paths))) return { pid };
+    if (holder.exitCode !== null) break;
     await sleep(10);
   }
-  const words = await readFile(join(place.folder, 'namespace.log'), 'utf8');
-  throw new LabError(`this machine does not let the lab make its namespaces: ${words.trim() || 'no answer in 10 s'}`);
+  const output = await readFile(join(paths.folder, 'namespace.log'), 'utf8');
+  throw new LabError(`this machine does not let the lab make its namespaces: ${output.trim() || 'no answer in 10 s'}`);
 }
 
 /** What stands before a command to run it as root among the client's interfaces, with this machine's files. */
-export function insideClient({ pid }: Namespace): string[] {
+export function buildClientPrefix({ pid }: Namespace): string[] {
   return ['nsenter', `--target=${pid}`, '--user', '--net', '--preserve-credentials', '--'];
 }
 
 /** What stands before a command to run it as one of the lab's own: among its mounts and processes, too. */
-export function insideLab({ pid }: Namespace): string[] {
+export function buildLabPrefix({ pid }: Namespace): string[] {
   const processes = `--pid=/proc/${pid}/ns/pid_for_children`;
   return ['nsenter', `--target=${pid}`, '--user', '--net', '--mount', processes, '--preserve-credentials', '--'];
 }
@@ -77,33 +77,33 @@ export async function runInLab(
   command: readonly string[],
   options: { readonly input?: string; readonly cwd?: string; readonly env?: Readonly<Record<string, string>> } = {},
 ): Promise<string> {
-  const [file = '', ...entering] = insideLab(namespace);
+  const [file = '', ...prefix] = buildLabPrefix(namespace);
   const env = { ...options.env, PATH: SEARCH_PATH };
-  const { stdout } = await execa(file, [...entering, ...command], { input: '', ...options, env });
+  const { stdout } = await execa(file, [...prefix, ...command], { input: '', ...options, env });
   return stdout;
 }
 
 /** Every process of this machine that is in the lab's user namespace: its machines, and whoever entered. */
-export async function processesOf(namespace: Namespace): Promise<number[]> {
-  const mark = await readlink(`/proc/${namespace.pid}/ns/user`).catch(() => undefined);
-  return mark === undefined ? [] : processesMarked(mark);
+export async function findLabProcesses(namespace: Namespace): Promise<number[]> {
+  const namespaceId = await readlink(`/proc/${namespace.pid}/ns/user`).catch(() => undefined);
+  return namespaceId === undefined ? [] : findProcessesInNamespace(namespaceId);
 }
 
 /** Ends the keeper and everything inside, and waits until the last of it is gone. */
 export async function closeNamespace(namespace: Namespace): Promise<void> {
-  const mark = await readlink(`/proc/${namespace.pid}/ns/user`).catch(() => undefined);
-  if (mark === undefined) return;
+  const namespaceId = await readlink(`/proc/${namespace.pid}/ns/user`).catch(() => undefined);
+  if (namespaceId === undefined) return;
   for (let waitedMs = 0; waitedMs < 10_000; waitedMs += 20) {
-    const alive = await processesMarked(mark);
+    const alive = await findProcessesInNamespace(namespaceId);
     if (alive.length === 0) return;
-    for (const pid of alive) signal(pid, 'SIGKILL');
+    for (const pid of alive) sendSignal(pid, 'SIGKILL');
     await sleep(20);
   }
-  throw new LabError(`processes of the lab do not end: ${(await processesMarked(mark)).join(' ')}`);
+  throw new LabError(`processes of the lab do not end: ${(await findProcessesInNamespace(namespaceId)).join(' ')}`);
 }
 
 /** Sends a signal; a process that is gone already is no failure. */
-export function signal(pid: number, name: NodeJS.Signals): void {
+export function sendSignal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
   } catch (error) {
@@ -111,14 +111,14 @@ export function signal(pid: number, name: NodeJS.Signals): void {
   }
 }
 
-async function processesMarked(mark: string): Promise<number[]> {
+async function findProcessesInNamespace(namespaceId: string): Promise<number[]> {
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
-  const marks = await Promise.all(pids.map((pid) => readlink(`/proc/${pid}/ns/user`).catch(() => undefined)));
-  return pids.filter((_, index) => marks[index] === mark).map(Number);
+  const namespaceIds = await Promise.all(pids.map((pid) => readlink(`/proc/${pid}/ns/user`).catch(() => undefined)));
+  return pids.filter((_, index) => namespaceIds[index] === namespaceId).map(Number);
 }
 
-function readyFile(place: Place): string {
-  return join(place.folder, 'ready');
+function getReadyFilePath(paths: LabPaths): string {
+  return join(paths.folder, 'ready');
 }
 
 async function exists(path: string): Promise<boolean> {

@@ -3,27 +3,27 @@
  * machine takes its frames off it by AF_PACKET), the bridge's end `lb1-front.p`; the client's end is its own ethN.
  */
 import {
-  address6Of,
-  addressOf,
   CLIENT_SOURCES,
   CLIENT_SOURCES6,
+  getAddress,
+  getAddress6,
+  getInterfaceName,
+  getMacAddress,
+  getMtu,
   HOSTS,
   type Host,
-  interfaceOf,
   MACHINES,
-  macOf,
-  mtuOf,
   NETWORKS,
   type Network,
 } from './layout.ts';
 
 /** The bridge's end of a host's cable: what is unplugged to cut it off. */
-export function portOf(host: Host, network: Network): string {
+export function getBridgePort(host: Host, network: Network): string {
   return `${host}-${network}.p`;
 }
 
 /** A machine's own end of its cable. */
-export function cableOf(host: Host, network: Network): string {
+export function getMachineVeth(host: Host, network: Network): string {
   return `${host}-${network}`;
 }
 
@@ -31,29 +31,31 @@ export function cableOf(host: Host, network: Network): string {
  * The sh script that lays them, run inside the lab. Offloads are off on both ends, or frames would arrive without
  * checksums and larger than the MTU. No snooping: multicast adverts must pass although nobody asks for membership.
  */
-export function networkScript(): string {
+export function buildNetworkScript(): string {
   const bridges = NETWORKS.flatMap((network) => [
     `link add ${network} type bridge stp_state 0 forward_delay 0 mcast_snooping 0`,
     `link set ${network} up`,
   ]);
   const pairs = MACHINES.flatMap((machine) =>
     NETWORKS.flatMap((network) => [
-      `link add ${cableOf(machine, network)} mtu ${mtuOf(network)} type veth peer name ${portOf(machine, network)} mtu ${mtuOf(network)}`,
-      `link set ${cableOf(machine, network)} arp off up`,
+      `link add ${getMachineVeth(machine, network)} mtu ${getMtu(network)} type veth peer name ${getBridgePort(machine, network)} mtu ${getMtu(network)}`,
+      `link set ${getMachineVeth(machine, network)} arp off up`,
     ]),
   );
-  const plugs = HOSTS.flatMap((host) =>
-    NETWORKS.map((network) => `link set ${portOf(host, network)} master ${network} up`),
+  const bridgePorts = HOSTS.flatMap((host) =>
+    NETWORKS.map((network) => `link set ${getBridgePort(host, network)} master ${network} up`),
   );
   const client = NETWORKS.flatMap((network) => [
-    `link set ${interfaceOf(network)} up`,
-    `addr add ${addressOf('client', network)}/24 dev ${interfaceOf(network)}`,
-    `addr add ${address6Of('client', network)}/64 dev ${interfaceOf(network)} nodad`,
+    `link set ${getInterfaceName(network)} up`,
+    `addr add ${getAddress('client', network)}/24 dev ${getInterfaceName(network)}`,
+    `addr add ${getAddress6('client', network)}/64 dev ${getInterfaceName(network)} nodad`,
   ]);
   const sources = [
-    ...CLIENT_SOURCES.map((address) => `addr add ${address}/32 dev ${interfaceOf('front')}`),
+    ...CLIENT_SOURCES.map((address) => `addr add ${address}/32 dev ${getInterfaceName('front')}`),
     // Never preferred: the client itself would otherwise take one that has more in common with a VIP.
-    ...CLIENT_SOURCES6.map((address) => `addr add ${address}/128 dev ${interfaceOf('front')} preferred_lft 0 nodad`),
+    ...CLIENT_SOURCES6.map(
+      (address) => `addr add ${address}/128 dev ${getInterfaceName('front')} preferred_lft 0 nodad`,
+    ),
   ];
   return `set -eu
 ip netns exec fabric sh -c 'for f in /proc/sys/net/ipv6/conf/*/disable_ipv6; do [ ! -e "$f" ] || echo 1 > "$f"; done'
@@ -61,14 +63,14 @@ ip -n fabric -batch - <<END
 ${[...bridges, ...pairs].join('\n')}
 END
 ip -batch - <<END
-${NETWORKS.map((network) => `link add ${interfaceOf(network)} address ${macOf('client', network)} mtu ${mtuOf(network)} type veth peer name ${portOf('client', network)} mtu ${mtuOf(network)} netns fabric`).join('\n')}
+${NETWORKS.map((network) => `link add ${getInterfaceName(network)} address ${getMacAddress('client', network)} mtu ${getMtu(network)} type veth peer name ${getBridgePort('client', network)} mtu ${getMtu(network)} netns fabric`).join('\n')}
 ${[...client, ...sources].join('\n')}
 END
 ip -n fabric -batch - <<END
-${plugs.join('\n')}
+${bridgePorts.join('\n')}
 END
 off='tx off gso off tso off gro off'
-for i in ${NETWORKS.map(interfaceOf).join(' ')}; do ethtool -K $i $off; done
+for i in ${NETWORKS.map(getInterfaceName).join(' ')}; do ethtool -K $i $off; done
 ip netns exec fabric sh -c 'for i in /sys/class/net/*-*; do ethtool -K "\${i##*/}" '"$off"'; done'
 `;
 }

@@ -2,10 +2,10 @@
  * `node vm-lab/prepare.ts`: installs what this machine lacks for the lab and for the tests: compilers for the native
  * parts, the peers that we are tried with, and the tools that tests look through.
  */
-import { ensureHostPackages, type Needs } from './host-packages.ts';
+import { ensureHostPackages, type PackageRequirements } from './host-packages.ts';
 import { LabError } from './lab-error.ts';
 
-const NEEDED_BY_TESTS: Needs = {
+const NEEDED_BY_TESTS: PackageRequirements = {
   gcc: 'gcc',
   '/usr/include/stdio.h': 'libc6-dev',
   'aarch64-linux-gnu-gcc': 'gcc-aarch64-linux-gnu',
@@ -30,9 +30,9 @@ const NEEDED_BY_TESTS: Needs = {
   fish: 'fish',
 };
 
-const say = (subject: string, what: string) => process.stderr.write(`${subject}: ${what}\n`);
+const printProgress = (subject: string, message: string) => process.stderr.write(`${subject}: ${message}\n`);
 try {
-  await ensureHostPackages({ doing: say, done: say }, NEEDED_BY_TESTS);
+  await ensureHostPackages({ update: printProgress, done: printProgress }, NEEDED_BY_TESTS);
 } catch (error) {
   if (!(error instanceof LabError)) throw error;
   process.stderr.write(`${[error.message, ...error.hints].join('\n  ')}\n`);

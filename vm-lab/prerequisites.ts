@@ -5,10 +5,10 @@ import { execa } from 'execa';
 import { LabError } from './lab-error.ts';
 
 /** Five machines and their disks' caches; measured at 0.5 GiB idle. */
-const NEEDED_MIB = 1024;
+const REQUIRED_MEMORY_MIB = 1024;
 
 /** Settings that forbid namespaces to ordinary users, with the value that allows them. */
-const SWITCHES: readonly (readonly [string, string, string])[] = [
+const NAMESPACE_SYSCTLS: readonly (readonly [string, string, string])[] = [
   ['kernel.unprivileged_userns_clone', '0', '1'],
   ['kernel.apparmor_restrict_unprivileged_userns', '1', '0'],
   ['user.max_user_namespaces', '0', '10000'],
@@ -25,7 +25,7 @@ export async function checkPrerequisites(): Promise<void> {
   });
   if (probe.failed) {
     throw new LabError(`this machine does not let ${userInfo().username} make namespaces: ${probe.stderr.trim()}`, {
-      hints: await wayOut(),
+      hints: await buildNamespaceHints(),
     });
   }
 }
@@ -46,18 +46,18 @@ export async function checkIdRanges(): Promise<void> {
 async function checkMemory(): Promise<void> {
   const text = await readFile('/proc/meminfo', 'utf8');
   const availableMib = Math.floor(Number(/^MemAvailable: +(\d+) kB$/m.exec(text)?.[1] ?? 0) / 1024);
-  if (availableMib < NEEDED_MIB) {
-    throw new LabError(`the lab needs ${NEEDED_MIB} MiB of memory, and ${availableMib} MiB are free`);
+  if (availableMib < REQUIRED_MEMORY_MIB) {
+    throw new LabError(`the lab needs ${REQUIRED_MEMORY_MIB} MiB of memory, and ${availableMib} MiB are free`);
   }
 }
 
-async function wayOut(): Promise<string[]> {
-  const forbidding = await Promise.all(
-    SWITCHES.map(async ([name, bad, good]) => {
+async function buildNamespaceHints(): Promise<string[]> {
+  const candidates = await Promise.all(
+    NAMESPACE_SYSCTLS.map(async ([name, blocking, allowing]) => {
       const value = await readFile(`/proc/sys/${name.replaceAll('.', '/')}`, 'utf8').catch(() => '');
-      return value.trim() === bad ? `run: sudo sysctl -w ${name}=${good}` : '';
+      return value.trim() === blocking ? `run: sudo sysctl -w ${name}=${allowing}` : '';
     }),
   );
-  const hints = forbidding.filter((hint) => hint !== '');
+  const hints = candidates.filter((hint) => hint !== '');
   return hints.length > 0 ? hints : ['in a container: allow it to make user namespaces, or run the lab outside'];
 }

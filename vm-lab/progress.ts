@@ -1,7 +1,7 @@
 /** Who is told what is going on; the subject is `image` or a machine. */
-export interface Steps {
-  doing(subject: string, what: string): void;
-  done(subject: string, what: string): void;
+export interface ProgressReporter {
+  update(subject: string, message: string): void;
+  done(subject: string, message: string): void;
 }
 
-export const UNTOLD: Steps = { doing: () => {}, done: () => {} };
+export const SILENT_PROGRESS: ProgressReporter = { update: () => {}, done: () => {} };

@@ -5,10 +5,10 @@
  */
 import { execa } from 'execa';
 
-const BYTES = 4 * 1024 * 1024;
+const RECEIVE_BUFFER_BYTES = 4 * 1024 * 1024;
 
 /** Numbers of linux/socket.h and asm-generic: Perl, which every Debian has, names none of them without its headers. */
-const DEEPEN = `my ($PIDFD_OPEN, $PIDFD_GETFD) = (434, 438);
+const RESIZE_SCRIPT = `my ($PIDFD_OPEN, $PIDFD_GETFD) = (434, 438);
 my ($AF_PACKET, $ETH_P_ALL, $SOL_SOCKET, $SO_RCVBUF, $SO_RCVBUFFORCE) = (17, 3, 1, 8, 33);
 my ($bytes, @pids) = map { $_ + 0 } @ARGV;
 for my $pid (@pids) {
@@ -30,6 +30,9 @@ for my $pid (@pids) {
  * works as before.
  * @param pids a machine's kernel; interfaces that it opens later have the default again.
  */
-export async function deepenReceiveQueues(pids: readonly number[]): Promise<void> {
-  await execa('perl', ['-e', DEEPEN, String(BYTES), ...pids.map(String)], { reject: false, timeout: 10_000 });
+export async function enlargeReceiveQueues(pids: readonly number[]): Promise<void> {
+  await execa('perl', ['-e', RESIZE_SCRIPT, String(RECEIVE_BUFFER_BYTES), ...pids.map(String)], {
+    reject: false,
+    timeout: 10_000,
+  });
 }

@@ -6,9 +6,9 @@
 import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { machineFolder, type Place } from './lab-paths.ts';
-import { addressOf, isDirector, MACHINES, type Machine } from './layout.ts';
-import { insideClient, type Namespace } from './namespace.ts';
+import { getMachineDir, type LabPaths } from './lab-paths.ts';
+import { getAddress, isDirector, MACHINES, type Machine } from './layout.ts';
+import { buildClientPrefix, type Namespace } from './namespace.ts';
 
 export const LOGIN_USER = 'ops';
 
@@ -20,52 +20,52 @@ export interface LabKeys {
 }
 
 /** Makes every key of the lab, and known_hosts. */
-export async function makeKeys(place: Place): Promise<LabKeys> {
-  const hostKey = (machine: Machine) => join(machineFolder(place, machine), 'host_key');
-  await Promise.all([makeKey(place.key), ...MACHINES.map((machine) => makeKey(hostKey(machine)))]);
+export async function generateKeys(paths: LabPaths): Promise<LabKeys> {
+  const hostKey = (machine: Machine) => join(getMachineDir(paths, machine), 'host_key');
+  await Promise.all([generateKey(paths.key), ...MACHINES.map((machine) => generateKey(hostKey(machine)))]);
   const lines = await Promise.all(
     MACHINES.map(async (machine) => {
       const [kind, key] = (await readFile(`${hostKey(machine)}.pub`, 'utf8')).split(' ');
-      return `${machine},${addressOf(machine, 'mgmt')} ${kind} ${key}\n`;
+      return `${machine},${getAddress(machine, 'mgmt')} ${kind} ${key}\n`;
     }),
   );
-  await writeFile(place.knownHosts, lines.join(''));
+  await writeFile(paths.knownHosts, lines.join(''));
   const hosts = await Promise.all(
     MACHINES.map(async (machine) => [machine, await readFile(hostKey(machine), 'utf8')] as const),
   );
-  return { login: await readFile(`${place.key}.pub`, 'utf8'), hosts: new Map(hosts) };
+  return { login: await readFile(`${paths.key}.pub`, 'utf8'), hosts: new Map(hosts) };
 }
 
-async function makeKey(path: string): Promise<void> {
+async function generateKey(path: string): Promise<void> {
   await execa('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'lab', '-f', path]);
 }
 
 /** Writes the proxy program, ssh_config and the inventory. */
-export async function writeSshFiles(place: Place, namespace: Namespace): Promise<void> {
-  const enter = insideClient(namespace).join(' ');
-  await writeFile(place.proxy, `#!/bin/sh\nexec ${enter} socat - "TCP:$1:$2,nodelay,connect-timeout=10"\n`);
-  await chmod(place.proxy, 0o755);
-  await writeFile(place.sshConfig, sshConfig(place));
-  await writeFile(place.inventory, inventory(place.folder));
+export async function writeSshFiles(paths: LabPaths, namespace: Namespace): Promise<void> {
+  const enter = buildClientPrefix(namespace).join(' ');
+  await writeFile(paths.proxy, `#!/bin/sh\nexec ${enter} socat - "TCP:$1:$2,nodelay,connect-timeout=10"\n`);
+  await chmod(paths.proxy, 0o755);
+  await writeFile(paths.sshConfig, renderSshConfig(paths));
+  await writeFile(paths.inventory, renderInventory(paths.folder));
 }
 
-function sshConfig(place: Place): string {
-  const machines = MACHINES.map((machine) => `Host ${machine}\n  HostName ${addressOf(machine, 'mgmt')}\n`);
+function renderSshConfig(paths: LabPaths): string {
+  const machines = MACHINES.map((machine) => `Host ${machine}\n  HostName ${getAddress(machine, 'mgmt')}\n`);
   return `${machines.join('')}Host *
   User ${LOGIN_USER}
-  IdentityFile ${place.key}
+  IdentityFile ${paths.key}
   IdentitiesOnly yes
-  UserKnownHostsFile ${place.knownHosts}
+  UserKnownHostsFile ${paths.knownHosts}
   GlobalKnownHostsFile /dev/null
   StrictHostKeyChecking yes
-  ProxyCommand ${place.proxy} %h %p
+  ProxyCommand ${paths.proxy} %h %p
 `;
 }
 
 /** Ansible's YAML shape. inventory/lab.yaml is this text for the default lab; a test holds them equal. */
-export function inventory(folder: string): string {
+export function renderInventory(folder: string): string {
   const lines = (machines: readonly Machine[]) =>
-    machines.map((machine) => `        ${machine}: { ansible_host: ${addressOf(machine, 'mgmt')} }\n`).join('');
+    machines.map((machine) => `        ${machine}: { ansible_host: ${getAddress(machine, 'mgmt')} }\n`).join('');
   return `# How to reach the lab's machines (lvsctl lab up), for lvsctl and for Ansible.
 all:
   children:

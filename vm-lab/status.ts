@@ -1,10 +1,10 @@
 /** What a lab looks like right now: looked up, not remembered. */
 import { execa } from 'execa';
-import { cuts } from './faults.ts';
-import { type Impairment, impairments } from './impairment.ts';
+import { listCutLinks } from './faults.ts';
+import { type Impairment, readImpairments } from './impairment.ts';
 import type { Lab } from './lab.ts';
 import {
-  addressOf,
+  getAddress,
   HOSTS,
   type Host,
   isMachine,
@@ -13,7 +13,7 @@ import {
   type Network,
   type Profile,
 } from './layout.ts';
-import { powerOf } from './machine.ts';
+import { getPowerState } from './machine.ts';
 
 export interface HostStatus {
   readonly host: Host;
@@ -32,36 +32,36 @@ export interface LabStatus {
   readonly hosts: readonly HostStatus[];
 }
 
-export async function labStatus(lab: Lab): Promise<LabStatus> {
-  const [pulled, impaired] = await Promise.all([cuts(lab), impairments(lab.place)]);
+export async function readLabStatus(lab: Lab): Promise<LabStatus> {
+  const [cutLinks, impaired] = await Promise.all([listCutLinks(lab), readImpairments(lab.paths)]);
   const hosts = await Promise.all(
     HOSTS.map(async (host): Promise<HostStatus> => {
-      const power = isMachine(host) ? await powerOf(lab.namespace, host) : 'on';
+      const power = isMachine(host) ? await getPowerState(lab.namespace, host) : 'on';
       return {
         host,
         power,
-        answers: isMachine(host) ? power === 'on' && (await saysHello(lab, host)) : true,
-        addresses: { mgmt: addressOf(host, 'mgmt'), front: addressOf(host, 'front'), back: addressOf(host, 'back') },
+        answers: isMachine(host) ? power === 'on' && (await hasSshBanner(lab, host)) : true,
+        addresses: { mgmt: getAddress(host, 'mgmt'), front: getAddress(host, 'front'), back: getAddress(host, 'back') },
         cut: NETWORKS.filter((network) =>
-          pulled.some((candidate) => candidate.host === host && candidate.network === network),
+          cutLinks.some((candidate) => candidate.host === host && candidate.network === network),
         ),
         impaired: impaired.filter((impairment) => impairment.machine === host).map(({ machine: _, ...rest }) => rest),
       };
     }),
   );
-  return { name: lab.place.name, profile: lab.profile, folder: lab.place.folder, hosts };
+  return { name: lab.paths.name, profile: lab.profile, folder: lab.paths.folder, hosts };
 }
 
 /** Whether an SSH server's first line comes within 3 s. */
-async function saysHello(lab: Lab, machine: Machine): Promise<boolean> {
-  const hello = execa(lab.place.proxy, [addressOf(machine, 'mgmt'), '22'], {
+async function hasSshBanner(lab: Lab, machine: Machine): Promise<boolean> {
+  const connection = execa(lab.paths.proxy, [getAddress(machine, 'mgmt'), '22'], {
     reject: false,
     timeout: 3000,
     stdin: 'pipe',
     buffer: false,
   });
-  for await (const line of hello) {
-    hello.kill();
+  for await (const line of connection) {
+    connection.kill();
     if (String(line).startsWith('SSH-')) return true;
   }
   return false;

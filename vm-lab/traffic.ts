@@ -9,13 +9,13 @@ import { CLIENT_SOURCES, CLIENT_SOURCES6 } from './layout.ts';
 import type { HeldPlan, HeldReport } from './load/held-connections.ts';
 import type { RequestsPlan, RequestsReport } from './load/requests.ts';
 import type { VisitGroup, VisitsReport } from './load/visits.ts';
-import { insideClient } from './namespace.ts';
+import { buildClientPrefix } from './namespace.ts';
 
 const PROGRAM = fileURLToPath(new URL('./load/main.ts', import.meta.url));
 
-const MOST_FAILURES = 1_000;
+const MAX_RECORDED_FAILURES = 1_000;
 /** The system's choice among them is by chance: some would come again after seconds. */
-const PORTS_IN_TURN = { first: 10_000, count: 50_000 };
+const SEQUENTIAL_PORTS = { first: 10_000, count: 50_000 };
 
 export interface Traffic<Report> {
   /** The newest figures: a few a second. Nothing before the first. */
@@ -23,14 +23,14 @@ export interface Traffic<Report> {
   /** When requests began that failed, and why, in the order of their ends; of very many the first only. */
   readonly failures: readonly { readonly startedMs: number; readonly cause: string }[];
   /** Resolves when the figures satisfy `wanted`. @throws LabError when they do not in time, or the traffic has ended. */
-  until(wanted: (figures: Report) => boolean, timeoutMs: number): Promise<Report>;
+  until(predicate: (stats: Report) => boolean, timeoutMs: number): Promise<Report>;
   /** Ends it before its plan does, and gives the report. */
   stop(): Promise<Report>;
   /** The report, when the plan is done. */
   readonly report: Promise<Report>;
 }
 
-interface Source {
+interface SourceOptions {
   readonly from?: string;
   /** These and no others, again and again: what a proxy does, and what a drain must bear. */
   readonly ports?: { readonly first: number; readonly count: number };
@@ -46,9 +46,9 @@ interface Source {
 export function startRequests(
   lab: Lab,
   url: string,
-  plan: Partial<Omit<RequestsPlan, 'target'>> & Source = {},
+  plan: Partial<Omit<RequestsPlan, 'target'>> & SourceOptions = {},
 ): Traffic<RequestsReport> {
-  const { target, rest } = split(lab, url, plan);
+  const { target, rest } = splitPlan(lab, url, plan);
   return startLoad<RequestsReport>(lab, {
     kind: 'requests',
     target,
@@ -61,12 +61,12 @@ export function startRequests(
 }
 
 /** Ten keep-alive connections that ask once a second and no downloads, unless the plan says otherwise. */
-export function startHeld(
+export function startHeldConnections(
   lab: Lab,
   url: string,
-  plan: Partial<Omit<HeldPlan, 'target'>> & Source = {},
+  plan: Partial<Omit<HeldPlan, 'target'>> & SourceOptions = {},
 ): Traffic<HeldReport> {
-  const { target, rest } = split(lab, url, plan);
+  const { target, rest } = splitPlan(lab, url, plan);
   return startLoad<HeldReport>(lab, {
     kind: 'held',
     target,
@@ -86,21 +86,21 @@ export function startVisits(lab: Lab, groups: readonly VisitGroup[], timeoutMs =
   return startLoad<VisitsReport>(lab, { kind: 'visits', groups, timeoutMs, durationMs: 600_000 });
 }
 
-function split<Plan extends Source>(lab: Lab, url: string, plan: Plan) {
+function splitPlan<Plan extends SourceOptions>(lab: Lab, url: string, plan: Plan) {
   const { from, freshSource = false, ports, ...rest } = plan;
-  if (!freshSource) return { target: targetOf(url, from, ports), rest };
+  if (!freshSource) return { target: buildTarget(url, from, ports), rest };
   const sources = url.includes('[') ? CLIENT_SOURCES6 : CLIENT_SOURCES;
-  return { target: targetOf(url, nextSource(lab, sources), ports ?? PORTS_IN_TURN), rest };
+  return { target: buildTarget(url, takeNextSource(lab, sources), ports ?? SEQUENTIAL_PORTS), rest };
 }
 
 /** In turn, and on across programs: the lab keeps count. */
-function nextSource({ place: { sources: path } }: Lab, sources: readonly string[]): string | undefined {
+function takeNextSource({ paths: { sources: path } }: Lab, sources: readonly string[]): string | undefined {
   const used = existsSync(path) ? Number(readFileSync(path, 'utf8')) : 0;
   writeFileSync(path, String(used + 1));
   return sources[used % sources.length];
 }
 
-function targetOf(url: string, from: string | undefined, ports: Source['ports']): RequestsPlan['target'] {
+function buildTarget(url: string, from: string | undefined, ports: SourceOptions['ports']): RequestsPlan['target'] {
   const { protocol, hostname, port, pathname } = new URL(url);
   const tls = protocol === 'https:';
   return {
@@ -116,10 +116,10 @@ function targetOf(url: string, from: string | undefined, ports: Source['ports'])
 /** The program ends with its stdin, so it never outlives this process. */
 function startLoad<Report extends object>(lab: Lab, plan: object): Traffic<Report> {
   // A busy machine must not make the measuring stick late; only root may ask for that.
-  const first = process.getuid?.() === 0 ? ['nice', '-n', '-10'] : [];
+  const nicePrefix = process.getuid?.() === 0 ? ['nice', '-n', '-10'] : [];
   const [file = '', ...args] = [
-    ...first,
-    ...insideClient(lab.namespace),
+    ...nicePrefix,
+    ...buildClientPrefix(lab.namespace),
     process.execPath,
     PROGRAM,
     JSON.stringify(plan),
@@ -131,22 +131,22 @@ function startLoad<Report extends object>(lab: Lab, plan: object): Traffic<Repor
   const watchers = new Set<() => void>();
   const { promise: report, resolve, reject } = Promise.withResolvers<Report>();
   report.catch(() => {});
-  let words = '';
+  let stderr = '';
   child.stderr.setEncoding('utf8').on('data', (text) => {
-    words += text;
+    stderr += text;
   });
   createInterface({ input: child.stdout }).on('line', (line) => {
-    const { kind, ...figures } = JSON.parse(line);
-    if (kind === 'failure' && failures.length < MOST_FAILURES) failures.push(figures);
+    const { kind, ...stats } = JSON.parse(line);
+    if (kind === 'failure' && failures.length < MAX_RECORDED_FAILURES) failures.push(stats);
     if (kind !== 'tick' && kind !== 'report') return;
-    latest = figures;
-    if (kind === 'report') resolve(figures);
+    latest = stats;
+    if (kind === 'report') resolve(stats);
     for (const watcher of watchers) watcher();
   });
   child.stdin.on('error', () => {});
   child.on('close', (code) => {
     ended = true;
-    reject(new LabError(`the load generator ended without a report (${code}): ${words.trim()}`));
+    reject(new LabError(`the load generator ended without a report (${code}): ${stderr.trim()}`));
     for (const watcher of watchers) watcher();
   });
   return {
@@ -157,22 +157,22 @@ function startLoad<Report extends object>(lab: Lab, plan: object): Traffic<Repor
       child.stdin.end();
       return report;
     },
-    until: (wanted, timeoutMs) =>
+    until: (predicate, timeoutMs) =>
       new Promise((satisfied, failed) => {
         const settle = (act: () => void) => {
           clearTimeout(timer);
-          watchers.delete(look);
+          watchers.delete(checkLatest);
           act();
         };
-        const look = () => {
-          const figures = latest;
-          if (figures !== undefined && wanted(figures)) settle(() => satisfied(figures));
+        const checkLatest = () => {
+          const stats = latest;
+          if (stats !== undefined && predicate(stats)) settle(() => satisfied(stats));
           else if (ended) settle(() => failed(new LabError('the traffic ended before what was waited for')));
         };
-        const late = () => settle(() => failed(new LabError(`not seen in the traffic within ${timeoutMs} ms`)));
-        const timer = setTimeout(late, timeoutMs);
-        watchers.add(look);
-        look();
+        const onTimeout = () => settle(() => failed(new LabError(`not seen in the traffic within ${timeoutMs} ms`)));
+        const timer = setTimeout(onTimeout, timeoutMs);
+        watchers.add(checkLatest);
+        checkLatest();
       }),
   };
 }

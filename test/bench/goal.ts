@@ -4,6 +4,6 @@ export interface Goal {
   readonly met: boolean;
 }
 
-export function goalText({ text, met }: Goal): string {
+export function formatGoal({ text, met }: Goal): string {
   return `${met ? '✓' : '✗'} ${text}`;
 }

@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util';
 
 /** @param defaults - every option that takes a number, with what it is when it is left out */
-export function numbersAndJson<Name extends string>(
+export function parseNumericOptions<Name extends string>(
   args: readonly string[],
   defaults: Readonly<Record<Name, number>>,
 ): { readonly numbers: Readonly<Record<Name, number>>; readonly json: boolean; readonly help: boolean } {
@@ -11,19 +11,19 @@ export function numbersAndJson<Name extends string>(
   const flag = { type: 'boolean' } as const;
   const parsed = parseArgs({ args: [...args], options: { ...options, json: flag, help: flag }, strict: true });
   const values: Readonly<Record<string, string | boolean | undefined>> = parsed.values;
-  const numbers = Object.fromEntries(names.map((name) => [name, countOf(values[name], defaults[name], name)]));
-  const is = (name: string): boolean => values[name] === true;
-  return { numbers: numbers as Record<Name, number>, json: is('json'), help: is('help') };
+  const numbers = Object.fromEntries(names.map((name) => [name, parseCount(values[name], defaults[name], name)]));
+  const isSet = (name: string): boolean => values[name] === true;
+  return { numbers: numbers as Record<Name, number>, json: isSet('json'), help: isSet('help') };
 }
 
 /** {@link numbersAndJson}; ends the program after its usage, with 5 where the options are wrong. */
-export function optionsOrExit<Name extends string>(
+export function parseOptionsOrExit<Name extends string>(
   args: readonly string[],
   defaults: Readonly<Record<Name, number>>,
   usage: string,
 ) {
   try {
-    const options = numbersAndJson(args, defaults);
+    const options = parseNumericOptions(args, defaults);
     if (!options.help) return options;
     console.log(usage);
     return process.exit(0);
@@ -33,8 +33,8 @@ export function optionsOrExit<Name extends string>(
   }
 }
 
-function countOf(value: string | boolean | undefined, otherwise: number, name: string): number {
-  if (typeof value !== 'string') return otherwise;
+function parseCount(value: string | boolean | undefined, fallback: number, name: string): number {
+  if (typeof value !== 'string') return fallback;
   if (!/^\d{1,6}$/.test(value)) throw new Error(`--${name}: expected a whole number, not ${value}`);
   return Number(value);
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { figure, median } from './statistics.ts';
+import { formatNumber, median } from './statistics.ts';
 
 describe('figures', () => {
   it.each([
@@ -7,11 +7,11 @@ describe('figures', () => {
     [[3], 3],
     [[10, 2], 6],
     [[9, 1, 5], 5],
-  ])('the median of %j is %d', (values, middle) => {
-    expect(median(values)).toBe(middle);
+  ])('the median of %j is %d', (values, expected) => {
+    expect(median(values)).toBe(expected);
   });
 
   it('are written with the digits that say something', () => {
-    expect([0.4242, 3.72, 128.4, -0.5, Number.NaN].map(figure)).toEqual(['0.42', '3.7', '128', '-0.50', '–']);
+    expect([0.4242, 3.72, 128.4, -0.5, Number.NaN].map(formatNumber)).toEqual(['0.42', '3.7', '128', '-0.50', '–']);
   });
 });

@@ -9,7 +9,7 @@ export function median(values: readonly number[]): number {
 }
 
 /** Three digits that say something: `0.42`, `3.7`, `128`. */
-export function figure(value: number): string {
+export function formatNumber(value: number): string {
   if (!Number.isFinite(value)) return '–';
   const size = Math.abs(value);
   return value.toFixed(size < 1 ? 2 : size < 100 ? 1 : 0);

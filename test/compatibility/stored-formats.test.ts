@@ -39,7 +39,7 @@ import { agentState } from '../../src/model/status/agent-state.ts';
 import { alert } from '../../src/model/status/alert.ts';
 import { agentEvent } from '../../src/model/status/event.ts';
 import { FakeSysctls } from '../agent/kernel/fakes/fake-sysctls.ts';
-import { firstDifference, readRecording } from '../agent/vrrp/protocol/replay-recording.ts';
+import { findFirstDifference, readRecording } from '../agent/vrrp/protocol/replay-recording.ts';
 import { getFixturePath, readFixture, readFixtureLines, readJsonFixture } from './released.ts';
 
 /** A moment at which the recorded holds and drains had not expired. */
@@ -138,7 +138,7 @@ describe("the agent's files", () => {
   it('a VRRP recording, which replays with the same effects', () => {
     const recording = readRecording(readFixture('director/recording.jsonl'));
     expect(recording.steps.length).toBeGreaterThan(100);
-    expect(firstDifference(recording)).toBeUndefined();
+    expect(findFirstDifference(recording)).toBeUndefined();
   });
 });
 

@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import ipaddr from 'ipaddr.js';
 
-interface Case {
+interface CaptureCase {
   readonly name: string;
   readonly daemon: 'keepalived' | 'frr';
   readonly version: 2 | 3;
@@ -34,7 +34,7 @@ interface Packet {
 
 const PEER = '10.9.0.2';
 const PEER_V6 = 'fd09::2';
-const plainCase = {
+const baseCase = {
   vrid: 51,
   priority: 200,
   addresses: ['10.9.0.100'],
@@ -42,49 +42,49 @@ const plainCase = {
   password: null,
   peer: null,
 };
-const CASES: readonly Case[] = [
-  { ...plainCase, name: 'keepalived-v2-none', daemon: 'keepalived', version: 2, checksum: 'plain' },
-  { ...plainCase, name: 'keepalived-v2-pass', daemon: 'keepalived', version: 2, checksum: 'plain', password: 's3cret' },
-  { ...plainCase, name: 'keepalived-v2-pass-unicast', daemon: 'keepalived', version: 2, checksum: 'plain', password: '12345678', peer: PEER, advertIntervalMs: 2000 },
-  { ...plainCase, name: 'keepalived-v3', daemon: 'keepalived', version: 3, checksum: 'pseudo-header', advertIntervalMs: 250 },
-  { ...plainCase, name: 'keepalived-v3-unicast', daemon: 'keepalived', version: 3, checksum: 'pseudo-header', peer: PEER, addresses: ['10.9.0.100', '10.9.0.101', '192.0.2.7'] },
-  { ...plainCase, name: 'frr-v2', daemon: 'frr', version: 2, checksum: 'plain' },
-  { ...plainCase, name: 'frr-v3', daemon: 'frr', version: 3, checksum: 'pseudo-header', addresses: ['10.9.0.100', '10.9.0.101'] },
-  { ...plainCase, name: 'keepalived-v3-ipv6', daemon: 'keepalived', version: 3, checksum: 'pseudo-header', addresses: ['fe80::100', 'fd09::100'] },
-  { ...plainCase, name: 'keepalived-v3-ipv6-unicast', daemon: 'keepalived', version: 3, checksum: 'pseudo-header', peer: PEER_V6, addresses: ['fd09::100'] },
-  { ...plainCase, name: 'frr-v3-ipv6', daemon: 'frr', version: 3, checksum: 'pseudo-header', addresses: ['fe80::100', 'fd09::100'] },
+const CASES: readonly CaptureCase[] = [
+  { ...baseCase, name: 'keepalived-v2-none', daemon: 'keepalived', version: 2, checksum: 'plain' },
+  { ...baseCase, name: 'keepalived-v2-pass', daemon: 'keepalived', version: 2, checksum: 'plain', password: 's3cret' },
+  { ...baseCase, name: 'keepalived-v2-pass-unicast', daemon: 'keepalived', version: 2, checksum: 'plain', password: '12345678', peer: PEER, advertIntervalMs: 2000 },
+  { ...baseCase, name: 'keepalived-v3', daemon: 'keepalived', version: 3, checksum: 'pseudo-header', advertIntervalMs: 250 },
+  { ...baseCase, name: 'keepalived-v3-unicast', daemon: 'keepalived', version: 3, checksum: 'pseudo-header', peer: PEER, addresses: ['10.9.0.100', '10.9.0.101', '192.0.2.7'] },
+  { ...baseCase, name: 'frr-v2', daemon: 'frr', version: 2, checksum: 'plain' },
+  { ...baseCase, name: 'frr-v3', daemon: 'frr', version: 3, checksum: 'pseudo-header', addresses: ['10.9.0.100', '10.9.0.101'] },
+  { ...baseCase, name: 'keepalived-v3-ipv6', daemon: 'keepalived', version: 3, checksum: 'pseudo-header', addresses: ['fe80::100', 'fd09::100'] },
+  { ...baseCase, name: 'keepalived-v3-ipv6-unicast', daemon: 'keepalived', version: 3, checksum: 'pseudo-header', peer: PEER_V6, addresses: ['fd09::100'] },
+  { ...baseCase, name: 'frr-v3-ipv6', daemon: 'frr', version: 3, checksum: 'pseudo-header', addresses: ['fe80::100', 'fd09::100'] },
 ]; // biome-ignore format: a table
 
 const [INSIDE, OUTSIDE] = [`golden-in-${process.pid}`, `golden-out-${process.pid}`];
 const run = (command: string, ...args: string[]): string =>
   execFileSync(command, args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] });
 const ip = (line: string): string => run('ip', ...line.split(' '));
-const isV6 = ({ addresses: [first] }: Case): boolean => first?.includes(':') ?? false;
+const isV6 = ({ addresses: [first] }: CaptureCase): boolean => first?.includes(':') ?? false;
 
-function keepalivedConf(item: Case): string {
+function renderKeepalivedConf(captureCase: CaptureCase): string {
   const instance = [
-    `version ${item.version}`,
+    `version ${captureCase.version}`,
     'state MASTER',
     'interface veth0',
-    `virtual_router_id ${item.vrid}`,
-    `priority ${item.priority}`,
-    `advert_int ${item.advertIntervalMs / 1000}`,
-    item.password === null ? '' : `authentication { \n auth_type PASS\n auth_pass ${item.password}\n }`,
-    item.peer === null
+    `virtual_router_id ${captureCase.vrid}`,
+    `priority ${captureCase.priority}`,
+    `advert_int ${captureCase.advertIntervalMs / 1000}`,
+    captureCase.password === null ? '' : `authentication { \n auth_type PASS\n auth_pass ${captureCase.password}\n }`,
+    captureCase.peer === null
       ? ''
-      : `unicast_src_ip ${isV6(item) ? 'fd09::1' : '10.9.0.1'}\n unicast_peer {\n ${item.peer}\n }`,
-    `virtual_ipaddress {\n ${item.addresses.map((address) => `${address}/${isV6(item) ? 128 : 32}`).join('\n ')}\n }`,
+      : `unicast_src_ip ${isV6(captureCase) ? 'fd09::1' : '10.9.0.1'}\n unicast_peer {\n ${captureCase.peer}\n }`,
+    `virtual_ipaddress {\n ${captureCase.addresses.map((address) => `${address}/${isV6(captureCase) ? 128 : 32}`).join('\n ')}\n }`,
   ];
   return `global_defs {\n router_id golden\n}\nvrrp_instance V {\n ${instance.join('\n ')}\n}\n`;
 }
 
-function frrConf(item: Case): string {
-  const { vrid } = item;
+function renderFrrConf(captureCase: CaptureCase): string {
+  const { vrid } = captureCase;
   const lines = [
-    `vrrp ${vrid} version ${item.version}`,
-    `vrrp ${vrid} priority ${item.priority}`,
-    `vrrp ${vrid} advertisement-interval ${item.advertIntervalMs}`,
-    ...item.addresses.map((address) => `vrrp ${vrid} ${isV6(item) ? 'ipv6' : 'ip'} ${address}`),
+    `vrrp ${vrid} version ${captureCase.version}`,
+    `vrrp ${vrid} priority ${captureCase.priority}`,
+    `vrrp ${vrid} advertisement-interval ${captureCase.advertIntervalMs}`,
+    ...captureCase.addresses.map((address) => `vrrp ${vrid} ${isV6(captureCase) ? 'ipv6' : 'ip'} ${address}`),
   ];
   return `interface veth0\n ${lines.join('\n ')}\nexit\n`;
 }
@@ -100,22 +100,23 @@ function start(...command: string[]): Stop {
   };
 }
 
-async function startDaemon(item: Case, dir: string): Promise<Stop> {
-  if (item.daemon === 'keepalived') {
+async function startDaemon(captureCase: CaptureCase, dir: string): Promise<Stop> {
+  if (captureCase.daemon === 'keepalived') {
     const conf = join(dir, 'keepalived.conf');
-    writeFileSync(conf, keepalivedConf(item));
+    writeFileSync(conf, renderKeepalivedConf(captureCase));
     return start('keepalived', '-n', '-P', '-f', conf, '-p', join(dir, 'ka.pid'), '-r', join(dir, 'vrrp.pid'));
   }
   run('chown', 'frr', dir); // vrrpd gives up root, and its sockets lie there
-  const family = isV6(item) ? '02' : '01';
+  const family = isV6(captureCase) ? '02' : '01';
   ip(`-n ${INSIDE} link add vrrp link veth0 type macvlan mode bridge`);
-  ip(`-n ${INSIDE} link set vrrp address 00:00:5e:00:${family}:${item.vrid.toString(16).padStart(2, '0')}`);
-  for (const address of item.addresses) ip(`-n ${INSIDE} addr add ${address}/${isV6(item) ? 64 : 24} dev vrrp`);
+  ip(`-n ${INSIDE} link set vrrp address 00:00:5e:00:${family}:${captureCase.vrid.toString(16).padStart(2, '0')}`);
+  for (const address of captureCase.addresses)
+    ip(`-n ${INSIDE} addr add ${address}/${isV6(captureCase) ? 64 : 24} dev vrrp`);
   ip(`-n ${INSIDE} link set vrrp up`);
   const options = (name: string): string[] => ['-z', join(dir, 'zserv.api'), '--vty_socket', dir, '-i', join(dir, `${name}.pid`), '--log', 'syslog']; // biome-ignore format: a command line
   const conf = join(dir, 'vrrpd.conf');
   const zebraConf = join(dir, 'zebra.conf');
-  writeFileSync(conf, frrConf(item));
+  writeFileSync(conf, renderFrrConf(captureCase));
   writeFileSync(zebraConf, '');
   const stopZebra = start('/usr/lib/frr/zebra', '-f', zebraConf, ...options('zebra'));
   await sleep(500);
@@ -127,7 +128,7 @@ async function startDaemon(item: Case, dir: string): Promise<Stop> {
 }
 
 /** Frames of a pcap file (pcap-savefile(5)). */
-function framesOf(file: string): Buffer[] {
+function readFrames(file: string): Buffer[] {
   const bytes = readFileSync(file);
   const frames: Buffer[] = [];
   for (let at = 24; at + 16 <= bytes.length; ) {
@@ -139,39 +140,39 @@ function framesOf(file: string): Buffer[] {
 }
 
 /** The VRRP packets among them. */
-function packetsOf(file: string): Packet[] {
+function readPackets(file: string): Packet[] {
   const packets: Packet[] = [];
-  for (const frame of framesOf(file)) {
+  for (const frame of readFrames(file)) {
     const header = frame.subarray(14);
-    if (frame.readUInt16BE(12) === 0x86dd && header.readUInt8(6) === 112) packets.push(packetV6(header));
+    if (frame.readUInt16BE(12) === 0x86dd && header.readUInt8(6) === 112) packets.push(parseIpv6Packet(header));
     if (frame.readUInt16BE(12) !== 0x0800) continue;
     const headerLength = (header.readUInt8(0) & 0x0f) * 4;
-    const dotted = (offset: number): string => [...header.subarray(offset, offset + 4)].join('.');
+    const readIpv4Address = (offset: number): string => [...header.subarray(offset, offset + 4)].join('.');
     const payload = header.subarray(headerLength, header.readUInt16BE(2));
-    packets.push({ source: dotted(12), destination: dotted(16), ttl: header.readUInt8(8), payload });
+    packets.push({ source: readIpv4Address(12), destination: readIpv4Address(16), ttl: header.readUInt8(8), payload });
   }
   return packets;
 }
 
-function packetV6(header: Buffer): Packet {
+function parseIpv6Packet(header: Buffer): Packet {
   const text = (offset: number): string => ipaddr.fromByteArray([...header.subarray(offset, offset + 16)]).toString();
   const payload = header.subarray(40, 40 + header.readUInt16BE(4));
   return { source: text(8), destination: text(24), ttl: header.readUInt8(7), payload };
 }
 
 /** ARP: whoever has the address asks for it, and is told by nobody. IPv6: a neighbour advertisement of it to all nodes. */
-function announcementsOf(file: string, address: string): string[] {
+function findAnnouncements(file: string, address: string): string[] {
   const wanted = Buffer.from(ipaddr.parse(address).toByteArray());
   const isAnnouncement = (frame: Buffer): boolean =>
     wanted.length === 4
       ? frame.readUInt16BE(12) === 0x0806 && frame.subarray(28, 32).equals(wanted)
       : frame.subarray(0, 6).toString('hex') === '333300000001' && frame.subarray(62, 78).equals(wanted);
-  return framesOf(file)
+  return readFrames(file)
     .filter(isAnnouncement)
     .map((frame) => frame.toString('hex'));
 }
 
-async function capture(item: Case, announcements: Map<string, string>): Promise<object[]> {
+async function capture(captureCase: CaptureCase, announcements: Map<string, string>): Promise<object[]> {
   const dir = mkdtempSync(join(tmpdir(), 'golden-'));
   const pcap = join(dir, 'out.pcap');
   ip(`netns add ${INSIDE}`);
@@ -187,19 +188,19 @@ async function capture(item: Case, announcements: Map<string, string>): Promise<
     for (const [namespace, link] of [[INSIDE, 'veth0'], [INSIDE, 'lo'], [OUTSIDE, 'veth1']]) ip(`-n ${namespace} link set ${link} up`); // biome-ignore format: short
     const dump = spawn('ip', ['netns', 'exec', OUTSIDE, 'tcpdump', '-U', '-i', 'veth1', '-w', pcap, 'ip proto 112 or ip6 proto 112 or arp or icmp6'], { stdio: 'ignore' }); // biome-ignore format: a command line
     await sleep(500);
-    const stop = await startDaemon(item, dir);
-    for (let tries = 0; tries < 100 && packetsOf(pcap).length === 0; tries++) await sleep(200);
+    const stop = await startDaemon(captureCase, dir);
+    for (let tries = 0; tries < 100 && readPackets(pcap).length === 0; tries++) await sleep(200);
     await stop();
     await sleep(300);
     dump.kill('SIGTERM');
     await new Promise((done) => dump.on('exit', done));
-    const packets = packetsOf(pcap);
-    const address = item.addresses.at(-1) ?? '';
-    for (const frame of announcementsOf(pcap, address).slice(0, 1))
-      if (item.daemon === 'keepalived' && !announcements.has(address)) announcements.set(address, frame);
+    const packets = readPackets(pcap);
+    const address = captureCase.addresses.at(-1) ?? '';
+    for (const frame of findAnnouncements(pcap, address).slice(0, 1))
+      if (captureCase.daemon === 'keepalived' && !announcements.has(address)) announcements.set(address, frame);
     const [first, last] = [packets.at(0), packets.at(-1)];
-    if (first === undefined || last === undefined) throw new Error(`${item.name}: nothing was sent`);
-    const { daemon: _daemon, name, peer: _peer, ...configured } = item;
+    if (first === undefined || last === undefined) throw new Error(`${captureCase.name}: nothing was sent`);
+    const { daemon: _daemon, name, peer: _peer, ...configured } = captureCase;
     const entry = (suffix: string, packet: Packet, priority: number): object => ({
       name: name + suffix,
       source: packet.source,
@@ -209,7 +210,7 @@ async function capture(item: Case, announcements: Map<string, string>): Promise<
       hex: packet.payload.toString('hex'),
     });
     const stopped = last !== first && last.payload[2] === 0 ? [entry('-stop', last, 0)] : [];
-    return [entry('', first, item.priority), ...stopped];
+    return [entry('', first, captureCase.priority), ...stopped];
   } finally {
     ip(`netns del ${INSIDE}`);
     ip(`netns del ${OUTSIDE}`);
@@ -220,10 +221,10 @@ async function capture(item: Case, announcements: Map<string, string>): Promise<
 const version = (command: string): string => run('sh', '-c', `${command} --version 2>&1 | head -n 1`).trim();
 const packets: object[] = [];
 const announcements = new Map<string, string>();
-for (const item of CASES) {
-  if (process.argv[2] !== undefined && !item.name.includes(process.argv[2])) continue;
-  process.stderr.write(`${item.name}\n`);
-  packets.push(...(await capture(item, announcements)));
+for (const captureCase of CASES) {
+  if (process.argv[2] !== undefined && !captureCase.name.includes(process.argv[2])) continue;
+  process.stderr.write(`${captureCase.name}\n`);
+  packets.push(...(await capture(captureCase, announcements)));
 }
 const made = { keepalived: version('keepalived'), frr: version('/usr/lib/frr/vrrpd'), by: 'test/golden/capture.ts' };
 writeFileSync(

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
 import { agentState } from '../../src/model/status/agent-state.ts';
 import { collectRates } from '../../src/model/status/rates.ts';
-import { attempt } from '../../vm-lab/exec.ts';
+import { tryRun } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
-import { ask, holders, lvsctl, sh, topology } from './cluster-commands.ts';
+import { findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
@@ -25,39 +25,39 @@ const DETECTION_MS =
 const RECOVERY_MS = 2 * TIMING.intervalMs + 2_000;
 let folder = '';
 
-async function stateOf(machine: Machine) {
+async function readAgentState(machine: Machine) {
   const answer = await sh(lab(), machine, "printf 'GET /v1/state HTTP/1.0\\r\\n\\r\\n' | lvs-agent stdio");
   return agentState.parse(JSON.parse(answer.slice(answer.indexOf('{'))));
 }
 
 /** `web1=1 web2=2`, as the kernel has it. */
-async function weights(machine: Machine): Promise<string> {
+async function readWeights(machine: Machine): Promise<string> {
   const lines = (await sh(lab(), machine, 'ipvsadm -Ln')).split('\n');
   const found = lines.flatMap((line) => /-> 10\.77\.1\.2(\d):80 +\w+ +(\d+)/.exec(line)?.slice(1, 3).join('=') ?? []);
   return found.sort().join(' ');
 }
 
-const settle = (machine: Machine, wanted: string, timeoutMs: number) =>
+const waitForWeights = (machine: Machine, expected: string, timeoutMs: number) =>
   eventually(
-    () => weights(machine),
-    (seen) => seen === wanted,
+    () => readWeights(machine),
+    (seen) => seen === expected,
     timeoutMs,
   );
 
 /** dr.yaml with this timing. */
-async function applyTimed(): Promise<void> {
+async function applyWithCheckTiming(): Promise<void> {
   const { intervalMs, timeoutMs, retries, retryDelayMs } = TIMING;
   const defaults = `check_defaults: { interval: ${intervalMs}ms, timeout: ${timeoutMs}ms, retries: ${retries}, retry_delay: ${retryDelayMs}ms }`;
   folder = await mkdtemp(join(tmpdir(), 'timed-'));
   const path = join(folder, 'timed.yaml');
-  await writeFile(path, `${await readFile(topology('dr'), 'utf8')}\n${defaults}\n`);
+  await writeFile(path, `${await readFile(topologyPath('dr'), 'utf8')}\n${defaults}\n`);
   const { exitCode, stdout, stderr } = await lvsctl(lab(), ['apply', path, '--yes']);
   if (exitCode !== 0) throw new Error(`apply ended with ${exitCode}\n${stdout}\n${stderr}`);
 }
 
 beforeAll(async () => {
-  await applyTimed();
-  for (const machine of ['lb1', 'lb2'] as const) await settle(machine, '1=1 2=2', 30_000);
+  await applyWithCheckTiming();
+  for (const machine of ['lb1', 'lb2'] as const) await waitForWeights(machine, '1=1 2=2', 30_000);
 });
 
 afterAll(() => rm(folder, { recursive: true, force: true }));
@@ -69,32 +69,34 @@ describe('a realserver', () => {
     ['hanging', 2, 'kill -STOP $(pgrep -x nginx)', 'kill -CONT $(pgrep -x nginx)'],
   ] as const)(
     'that is %s gets no more requests in time, on both directors, and gets them back',
-    async (_how, number, hurt, mend) => {
+    async (_how, number, breakCommand, repairCommand) => {
       const web = `web${number}` as const;
-      const [other, without] = number === 1 ? ['web2', '1=0 2=2'] : ['web1', '1=1 2=0'];
-      await sh(lab(), web, hurt);
+      const [other, weightsWithout] = number === 1 ? ['web2', '1=0 2=2'] : ['web1', '1=1 2=0'];
+      await sh(lab(), web, breakCommand);
       try {
-        await Promise.all((['lb1', 'lb2'] as const).map((machine) => settle(machine, without, DETECTION_MS)));
-        expect(await ask(lab(), URL, 30)).toEqual({ [other]: 30 });
-        expect((await stateOf('lb1')).checks.find(({ realserver }) => realserver === web)).toMatchObject({
+        await Promise.all(
+          (['lb1', 'lb2'] as const).map((machine) => waitForWeights(machine, weightsWithout, DETECTION_MS)),
+        );
+        expect(await sendRequests(lab(), URL, 30)).toEqual({ [other]: 30 });
+        expect((await readAgentState('lb1')).checks.find(({ realserver }) => realserver === web)).toMatchObject({
           verdict: 'down',
           lastError: expect.stringMatching(`^10[.]77[.]1[.]2${number}:80 `),
         });
       } finally {
-        await sh(lab(), web, mend);
+        await sh(lab(), web, repairCommand);
       }
-      await Promise.all((['lb1', 'lb2'] as const).map((machine) => settle(machine, '1=1 2=2', RECOVERY_MS)));
-      expect(await ask(lab(), URL, 30)).toEqual({ web1: 10, web2: 20 });
+      await Promise.all((['lb1', 'lb2'] as const).map((machine) => waitForWeights(machine, '1=1 2=2', RECOVERY_MS)));
+      expect(await sendRequests(lab(), URL, 30)).toEqual({ web1: 10, web2: 20 });
     },
   );
 });
 
 describe('the agent', () => {
   it('tells steady traffic as a steady rate, whenever it is asked', async () => {
-    const [master = 'lb1'] = await holders(lab(), VIP);
+    const [master = 'lb1'] = await findVipOwners(lab(), VIP);
     const traffic = startRequests(lab(), URL, { intervalMs: 25, timeoutMs: 2_000, freshSource: true });
     onTestFinished(async () => void (await traffic.stop()));
-    const rate = async () => collectRates((await stateOf(master)).ipvs.services)[0]?.rates.connections ?? 0;
+    const rate = async () => collectRates((await readAgentState(master)).ipvs.services)[0]?.rates.connections ?? 0;
     await eventually(rate, (now) => now >= 30, 60_000);
     const seen: number[] = [];
     // two of the kernel's turns
@@ -105,20 +107,20 @@ describe('the agent', () => {
   it('puts the table back when somebody clears it', async () => {
     const cleared = performance.now();
     await sh(lab(), 'lb1', 'ipvsadm -C');
-    await settle('lb1', '1=1 2=2', 5_000);
+    await waitForWeights('lb1', '1=1 2=2', 5_000);
     // What an SSH command takes is in it; the agent itself looks once a second.
     expect(performance.now() - cleared).toBeLessThan(3_000);
   });
 
   it('killed under load loses no request, no state of VRRP and no connection', async () => {
     // Earlier tests may have moved the role; only the MASTER has connections to lose.
-    const [master = 'lb1'] = await holders(lab(), VIP);
-    const before = await stateOf(master);
+    const [master = 'lb1'] = await findVipOwners(lab(), VIP);
+    const before = await readAgentState(master);
     const traffic = startRequests(lab(), URL, { timeoutMs: 2_000 });
     await traffic.until(({ succeeded }) => succeeded > 50, 10_000);
     await sh(lab(), master, 'kill -9 $(systemctl show lvs-agent -p MainPID --value)');
     const after = await eventually(
-      () => stateOf(master).catch(() => null),
+      () => readAgentState(master).catch(() => null),
       (state) => state !== null && state.startedAt > before.startedAt && state.vrrp.alive,
       60_000,
     );
@@ -126,13 +128,13 @@ describe('the agent', () => {
     await traffic.until((figures) => figures.succeeded > succeeded + 50, 10_000);
     const { failed } = await traffic.stop();
     expect(failed).toBe(0);
-    const [was, is] = [before.vrrp.instances[0], after?.vrrp.instances[0]];
-    expect(is?.state).toBe(was?.state);
+    const [oldInstance, newInstance] = [before.vrrp.instances[0], after?.vrrp.instances[0]];
+    expect(newInstance?.state).toBe(oldInstance?.state);
     // Told on the wall clock, kept on the monotonic one: a millisecond may lie between two readings.
-    expect(Math.abs((is?.since ?? 0) - (was?.since ?? 0))).toBeLessThan(1_000);
+    expect(Math.abs((newInstance?.since ?? 0) - (oldInstance?.since ?? 0))).toBeLessThan(1_000);
     expect(after?.ipvs.services[0]?.destinations.map(({ connections }) => connections > 0)).toEqual([true, true]);
     // The first start has made the table; the second finds it as it shall be.
-    const notes = await attempt(lab(), master, [
+    const journal = await tryRun(lab(), master, [
       'journalctl',
       '-u',
       'lvs-agent',
@@ -141,21 +143,21 @@ describe('the agent', () => {
       '-g',
       'set-dest|new-',
     ]);
-    expect(notes.stdout.split('\n').filter((line) => line.includes('the agent has started'))).toEqual([]);
+    expect(journal.stdout.split('\n').filter((line) => line.includes('the agent has started'))).toEqual([]);
   });
 
   it('keeps a drain when it is killed, and gives the realserver back when it is taken back', async () => {
     await sh(lab(), 'lb1', 'lvs-agent ctl drain web2 --reason test');
-    expect(await weights('lb1')).toBe('1=1 2=0');
-    const { startedAt } = await stateOf('lb1');
+    expect(await readWeights('lb1')).toBe('1=1 2=0');
+    const { startedAt } = await readAgentState('lb1');
     await sh(lab(), 'lb1', 'kill -9 $(systemctl show lvs-agent -p MainPID --value)');
     await eventually(
-      () => stateOf('lb1').catch(() => null),
+      () => readAgentState('lb1').catch(() => null),
       (state) => (state?.startedAt ?? 0) > startedAt,
       60_000,
     );
-    expect(await weights('lb1')).toBe('1=1 2=0');
+    expect(await readWeights('lb1')).toBe('1=1 2=0');
     await sh(lab(), 'lb1', 'lvs-agent ctl undrain web2');
-    await settle('lb1', '1=1 2=2', RECOVERY_MS);
+    await waitForWeights('lb1', '1=1 2=2', RECOVERY_MS);
   });
 });

@@ -8,9 +8,9 @@ import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ensureHostPackages } from '../../vm-lab/host-packages.ts';
-import { addressOf } from '../../vm-lab/layout.ts';
+import { getAddress } from '../../vm-lab/layout.ts';
 import { LOGIN_USER } from '../../vm-lab/ssh.ts';
-import { startBuilt } from '../scenarios/lvsctl-process.ts';
+import { startBuiltLvsctl } from '../scenarios/lvsctl-process.ts';
 import { sh } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 
@@ -24,29 +24,29 @@ const CASES = [
 const MACHINES = ['web1', 'web2'] as const;
 
 /** Where the cases write; that they write nowhere else is held by test/scenarios. */
-const PLACES = `/etc/demo* /etc/proxy /etc/issue.net /opt/demo* /var/demo* /srv/demo /srv/app /srv/releases /srv/shared \
+const WRITTEN_PATHS = `/etc/demo* /etc/proxy /etc/issue.net /opt/demo* /var/demo* /srv/demo /srv/app /srv/releases /srv/shared \
 /etc/systemd/system/demo* /etc/systemd/system/*.wants/demo*`;
-const BEGINNING = `[ ! -e /etc/systemd/system/demo.service ] || systemctl stop demo
-rm -rf ${PLACES}; echo Debian >/etc/issue.net`;
-const FILES = `find ${PLACES} -printf '%p %y %m %U:%G %n %l\\n' 2>/dev/null | sort
-find ${PLACES} -type f -exec sha256sum {} + 2>/dev/null | sort -k 2`;
+const RESET_SCRIPT = `[ ! -e /etc/systemd/system/demo.service ] || systemctl stop demo
+rm -rf ${WRITTEN_PATHS}; echo Debian >/etc/issue.net`;
+const LIST_FILES_SCRIPT = `find ${WRITTEN_PATHS} -printf '%p %y %m %U:%G %n %l\\n' 2>/dev/null | sort
+find ${WRITTEN_PATHS} -type f -exec sha256sum {} + 2>/dev/null | sort -k 2`;
 
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-ansible-'));
-const onBoth = (text: string) => Promise.all(MACHINES.map((machine) => sh(lab(), machine, text)));
+const runOnBoth = (text: string) => Promise.all(MACHINES.map((machine) => sh(lab(), machine, text)));
 
-beforeAll(() => ensureHostPackages({ doing: () => {}, done: () => {} }, { 'ansible-playbook': 'ansible-core' }));
+beforeAll(() => ensureHostPackages({ update: () => {}, done: () => {} }, { 'ansible-playbook': 'ansible-core' }));
 afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
-  await onBoth(BEGINNING);
+  await runOnBoth(RESET_SCRIPT);
 });
 
 /** A folder with the inventory of a case, and how to reach its hosts. Names that end in .ini are not read in a folder. */
-function inventoryOf(source: string): string {
-  const at = mkdtempSync(join(folder, 'inventory-'));
+function createInventory(source: string): string {
+  const inventoryFolder = mkdtempSync(join(folder, 'inventory-'));
   for (const part of [...globSync(['hosts', 'hosts.*', 'inventory.*'], { cwd: source }), 'group_vars', 'host_vars'])
     if (existsSync(join(source, part)))
-      cpSync(join(source, part), join(at, part.replace('.ini', '')), { recursive: true });
-  const { key, proxy, knownHosts } = lab().place;
+      cpSync(join(source, part), join(inventoryFolder, part.replace('.ini', '')), { recursive: true });
+  const { key, proxy, knownHosts } = lab().paths;
   const vars = {
     ansible_user: LOGIN_USER,
     ansible_become: true,
@@ -54,17 +54,22 @@ function inventoryOf(source: string): string {
     ansible_ssh_common_args: `-o ProxyCommand="${proxy} %h %p" -o UserKnownHostsFile=${knownHosts}`,
     ansible_python_interpreter: '/usr/bin/python3',
   };
-  const hosts = MACHINES.map((machine, index) => [`h${index + 1}`, { ansible_host: addressOf(machine, 'mgmt') }]);
-  writeFileSync(join(at, 'reached.yml'), JSON.stringify({ all: { hosts: Object.fromEntries(hosts), vars } }));
-  return at;
+  const hosts = MACHINES.map((machine, index) => [`h${index + 1}`, { ansible_host: getAddress(machine, 'mgmt') }]);
+  writeFileSync(
+    join(inventoryFolder, 'reached.yml'),
+    JSON.stringify({ all: { hosts: Object.fromEntries(hosts), vars } }),
+  );
+  return inventoryFolder;
 }
 
 /** Files, and PLAY RECAP but `ok`: one of the two gathers facts always, the other where they are spoken of. */
-async function leftBy(run: () => PromiseLike<{ exitCode?: number | undefined; stdout: string; stderr: string }>) {
-  const before = await onBoth(`${BEGINNING}\n${FILES}`);
+async function captureOutcome(
+  run: () => PromiseLike<{ exitCode?: number | undefined; stdout: string; stderr: string }>,
+) {
+  const before = await runOnBoth(`${RESET_SCRIPT}\n${LIST_FILES_SCRIPT}`);
   const { exitCode, stdout, stderr } = await run();
   expect(exitCode, stdout + stderr).toBe(0);
-  const files = await onBoth(FILES);
+  const files = await runOnBoth(LIST_FILES_SCRIPT);
   expect(files).not.toEqual(before);
   const lines = stdout.matchAll(/^(h\d)\s+: ok=\d+\s+(changed=.*?ignored=\d+)/gm);
   const counts = [...lines].map(([, host, rest]) => `${host} ${rest}`.replaceAll(/\s+/g, ' ')).sort();
@@ -74,7 +79,7 @@ async function leftBy(run: () => PromiseLike<{ exitCode?: number | undefined; st
 
 describe('lvsctl leaves what ansible-playbook leaves', { timeout: 900_000 }, () => {
   it.each(CASES)('%s', async (_name, source) => {
-    const words = [join(source, 'play.yml'), '-i', inventoryOf(source)];
+    const args = [join(source, 'play.yml'), '-i', createInventory(source)];
     const env = {
       ANSIBLE_PIPELINING: 'True',
       ANSIBLE_NOCOLOR: 'True',
@@ -82,7 +87,7 @@ describe('lvsctl leaves what ansible-playbook leaves', { timeout: 900_000 }, () 
       LC_ALL: 'C.UTF-8',
       ANSIBLE_SSH_CONTROL_PATH_DIR: folder,
     };
-    const ours = await leftBy(() => startBuilt(['play', ...words], { NO_COLOR: '1' }).ended);
-    expect(ours).toEqual(await leftBy(() => execa('ansible-playbook', words, { reject: false, env })));
+    const lvsctlOutcome = await captureOutcome(() => startBuiltLvsctl(['play', ...args], { NO_COLOR: '1' }).ended);
+    expect(lvsctlOutcome).toEqual(await captureOutcome(() => execa('ansible-playbook', args, { reject: false, env })));
   });
 });

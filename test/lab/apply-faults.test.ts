@@ -6,10 +6,10 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { script } from '../../vm-lab/exec.ts';
-import { cut, heal } from '../../vm-lab/faults.ts';
+import { runScript } from '../../vm-lab/exec.ts';
+import { cutLink, heal } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
-import { apply, ask, holders, lvsctl, type Ran, topology } from './cluster-commands.ts';
+import { apply, type CommandResult, findVipOwners, lvsctl, sendRequests, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
@@ -17,25 +17,28 @@ const lab = labForTests();
 const URL = 'http://10.77.1.100/';
 
 /** Cases that differ from one of the quick run only in where they happen, or take half a minute each: in the full counts. */
-const inFull = it.runIf(inject('soak'));
+const soakOnly = it.runIf(inject('soak'));
 
 let folder = '';
-let edition = 0;
+let variantCount = 0;
 /** What was applied last. */
-let inForce = topology('dr');
+let appliedPath = topologyPath('dr');
 
 /** dr.yaml with something to change on every director that has another edition. */
-async function nextEdition(extra = ''): Promise<string> {
-  edition += 1;
-  const text = await readFile(topology('dr'), 'utf8');
-  const path = join(folder, `dr-${edition}.yaml`);
-  await writeFile(path, `${text.replace('status: 200 }', `status: 200, interval: ${4000 + edition}ms }`)}${extra}`);
+async function writeNextVariant(extra = ''): Promise<string> {
+  variantCount += 1;
+  const text = await readFile(topologyPath('dr'), 'utf8');
+  const path = join(folder, `dr-${variantCount}.yaml`);
+  await writeFile(
+    path,
+    `${text.replace('status: 200 }', `status: 200, interval: ${4000 + variantCount}ms }`)}${extra}`,
+  );
   return path;
 }
 
 /** The lab's inventory with something else in it. */
-async function inventory(name: string, from: string | RegExp, to: string): Promise<string> {
-  const text = await readFile(lab().place.inventory, 'utf8');
+async function writeInventory(name: string, from: string | RegExp, to: string): Promise<string> {
+  const text = await readFile(lab().paths.inventory, 'utf8');
   const path = join(folder, `${name}.yaml`);
   const changed = text.replace(from, to);
   expect(changed).not.toBe(text);
@@ -43,45 +46,45 @@ async function inventory(name: string, from: string | RegExp, to: string): Promi
   return path;
 }
 
-const applying = (path: string, from?: string) => startLvsctl(lab(), ['apply', path, '--yes'], from);
+const startApply = (path: string, from?: string) => startLvsctl(lab(), ['apply', path, '--yes'], from);
 
 /** One message that has the host and all the words in it, in one piece with its next step. */
-function expectTold(ran: Ran, exitCode: number, host: Machine, ...words: RegExp[]): void {
-  const messages = ran.stderr.split(/\n(?! )/).filter((line) => /^error: |FAILED: /.test(line));
+function expectOneError(result: CommandResult, exitCode: number, host: Machine, ...patterns: RegExp[]): void {
+  const messages = result.stderr.split(/\n(?! )/).filter((line) => /^error: |FAILED: /.test(line));
   expect(
     messages.filter((line) => new RegExp(`(error: |\\d )${host}\\b`).test(line)),
-    ran.stderr,
+    result.stderr,
   ).toHaveLength(1);
   const [message = ''] = messages;
-  for (const word of words) expect(message).toMatch(word);
-  expect(ran.stdout + ran.stderr).not.toMatch(/^\s+at .*:\d+:\d+|\[object |\{"|undefined|unexpected/m);
-  expect(ran.exitCode).toBe(exitCode);
+  for (const pattern of patterns) expect(message).toMatch(pattern);
+  expect(result.stdout + result.stderr).not.toMatch(/^\s+at .*:\d+:\d+|\[object |\{"|undefined|unexpected/m);
+  expect(result.exitCode).toBe(exitCode);
 }
 
 /** Nothing of ours that is neither old nor new; every release whole; nobody has the lock. */
-async function expectNothingHalf(...machines: readonly Machine[]): Promise<void> {
-  const look = async (machine: Machine) => [
+async function expectNoLeftovers(...machines: readonly Machine[]): Promise<void> {
+  const findLeftovers = async (machine: Machine) => [
     machine,
-    await script(
+    await runScript(
       lab(),
       machine,
       `find /etc /usr/local /run /opt /var/lib -xdev '(' -name '*.lvsctl-new' -o -path '/opt/*/incoming*' -o -name 'lvsctl.lock*' ')'
        for d in /opt/lvs-agent/releases/*/; do [ -f "$d/stamp" ] || [ "$d" = '/opt/lvs-agent/releases/*/' ] || echo "half $d"; done`,
     ),
   ];
-  expect(await Promise.all(machines.map(look))).toEqual(machines.map((machine) => [machine, '']));
+  expect(await Promise.all(machines.map(findLeftovers))).toEqual(machines.map((machine) => [machine, '']));
 }
 
 /** The next apply makes it good, and a plan after it has nothing to do. What was refused before it began had nothing to do before. */
-async function expectConverges(path = inForce): Promise<void> {
-  const ran = await lvsctl(lab(), ['apply', path, '--yes']);
-  expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0);
-  const planned = path === inForce ? ran : await lvsctl(lab(), ['plan', path]);
+async function expectConverges(path = appliedPath): Promise<void> {
+  const result = await lvsctl(lab(), ['apply', path, '--yes']);
+  expect(result.exitCode, result.stdout + result.stderr).toBe(0);
+  const planned = path === appliedPath ? result : await lvsctl(lab(), ['plan', path]);
   expect(planned.stdout).toMatch(/^Nothing to change$/m);
   expect(planned.exitCode).toBe(0);
-  inForce = path;
-  await expectNothingHalf('lb1', 'lb2', 'web1', 'web2');
-  expect(await ask(lab(), URL, 9)).toEqual({ web1: 3, web2: 6 });
+  appliedPath = path;
+  await expectNoLeftovers('lb1', 'lb2', 'web1', 'web2');
+  expect(await sendRequests(lab(), URL, 9)).toEqual({ web1: 3, web2: 6 });
 }
 
 beforeAll(async () => {
@@ -93,15 +96,15 @@ afterAll(() => rm(folder, { recursive: true, force: true }));
 
 describe('a host that cannot be reached', () => {
   it('is a realserver: the rest is done, unless the directors would send it what it does not know', async () => {
-    await cut(lab(), 'web2', 'mgmt');
-    const path = await nextEdition();
-    const another = await nextEdition(
+    await cutLink(lab(), 'web2', 'mgmt');
+    const path = await writeNextVariant();
+    const another = await writeNextVariant(
       '  other:\n    listen: 10.77.1.100:443\n    mode: dr\n    checks: [{ tcp: 443 }]\n    realservers: [web2]\n',
     );
-    const [ran, refused] = await Promise.all([applying(path).ended, applying(another).ended]);
-    expectTold(ran, 4, 'web2', /10\.77\.0\.22:22/, /timed out|No route/, /Check that it is up/);
-    expect(ran.stdout).toMatch(/^web2 +: ok=0 +changed=0 +unreachable=1 +failed=0/m);
-    expect(ran.stdout).toMatch(/^lb1 +: ok=\d+ +changed=[1-9]/m);
+    const [result, refused] = await Promise.all([startApply(path).ended, startApply(another).ended]);
+    expectOneError(result, 4, 'web2', /10\.77\.0\.22:22/, /timed out|No route/, /Check that it is up/);
+    expect(result.stdout).toMatch(/^web2 +: ok=0 +changed=0 +unreachable=1 +failed=0/m);
+    expect(result.stdout).toMatch(/^lb1 +: ok=\d+ +changed=[1-9]/m);
     expect(refused.exitCode).toBe(4);
     expect(refused.stderr).toMatch(/error: web2: the directors would send it requests of other.*; bring it back/);
     expect(refused.stdout).toMatch(/^lb1 +: ok=1 +changed=0/m);
@@ -110,22 +113,29 @@ describe('a host that cannot be reached', () => {
   });
 
   it('is a director: nothing is begun', async () => {
-    const away = await inventory('away', '10.77.0.12 }', '10.77.0.99 }');
-    const ran = await applying(await nextEdition(), away).ended;
-    expectTold(ran, 4, 'lb2', /10\.77\.0\.99:22/, /No route|timed out/, /Check that it is up/);
-    expect(ran.stdout).toMatch(/^lb1 +: ok=1 +changed=0/m);
+    const unreachable = await writeInventory('away', '10.77.0.12 }', '10.77.0.99 }');
+    const result = await startApply(await writeNextVariant(), unreachable).ended;
+    expectOneError(result, 4, 'lb2', /10\.77\.0\.99:22/, /No route|timed out/, /Check that it is up/);
+    expect(result.stdout).toMatch(/^lb1 +: ok=1 +changed=0/m);
     await expectConverges();
   });
 });
 
 describe('a host that does not let us in', () => {
   it('refuses the key', async () => {
-    await script(lab(), 'web2', 'mv /home/ops/.ssh/authorized_keys /home/ops/.ssh/away');
+    await runScript(lab(), 'web2', 'mv /home/ops/.ssh/authorized_keys /home/ops/.ssh/away');
     try {
-      const ran = await applying(inForce).ended;
-      expectTold(ran, 7, 'web2', /login as ops was refused/, /place.key|key/, /Add your key to ops's authorized_keys/);
+      const result = await startApply(appliedPath).ended;
+      expectOneError(
+        result,
+        7,
+        'web2',
+        /login as ops was refused/,
+        /place.key|key/,
+        /Add your key to ops's authorized_keys/,
+      );
     } finally {
-      await script(lab(), 'web2', 'mv /home/ops/.ssh/away /home/ops/.ssh/authorized_keys');
+      await runScript(lab(), 'web2', 'mv /home/ops/.ssh/away /home/ops/.ssh/authorized_keys');
     }
   });
 
@@ -138,7 +148,7 @@ describe('a host that does not let us in', () => {
     ],
     ['shows a host key that nobody knows', false, /host key is not known/, /compare the fingerprint/],
   ] as const)('%s', async (_what, isOther, cause, step) => {
-    const lines = (await readFile(lab().place.knownHosts, 'utf8'))
+    const lines = (await readFile(lab().paths.knownHosts, 'utf8'))
       .split('\n')
       .filter((line) => !line.startsWith('web2,'));
     const other = lines
@@ -147,45 +157,45 @@ describe('a host that does not let us in', () => {
       .replace('.21', '.22');
     const known = join(folder, 'known_hosts');
     await writeFile(known, `${[...lines, ...(isOther ? [other] : [])].join('\n')}\n`);
-    const ran = await applying(
-      inForce,
-      await inventory('known', /UserKnownHostsFile=\S+/, `UserKnownHostsFile=${known}`),
+    const result = await startApply(
+      appliedPath,
+      await writeInventory('known', /UserKnownHostsFile=\S+/, `UserKnownHostsFile=${known}`),
     ).ended;
-    expectTold(ran, 7, 'web2', cause, step);
+    expectOneError(result, 7, 'web2', cause, step);
   });
 
   it('has a sudo that asks for a password', async () => {
-    await script(lab(), 'lb2', "echo 'ops ALL=(ALL) ALL' >/etc/sudoers.d/ops");
+    await runScript(lab(), 'lb2', "echo 'ops ALL=(ALL) ALL' >/etc/sudoers.d/ops");
     try {
-      const ran = await applying(await nextEdition()).ended;
-      expectTold(ran, 7, 'lb2', /sudo asks for a password/, /NOPASSWD in sudoers.*ansible_become_password/);
-      expect(ran.stdout).toMatch(/^lb1 +: ok=1 +changed=0/m);
+      const result = await startApply(await writeNextVariant()).ended;
+      expectOneError(result, 7, 'lb2', /sudo asks for a password/, /NOPASSWD in sudoers.*ansible_become_password/);
+      expect(result.stdout).toMatch(/^lb1 +: ok=1 +changed=0/m);
     } finally {
-      await script(lab(), 'lb2', "echo 'ops ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/ops");
+      await runScript(lab(), 'lb2', "echo 'ops ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/ops");
     }
     await expectConverges();
   });
 });
 
 describe('a host that is not fit to be a director', () => {
-  inFull('has no ip_vs: nothing is begun, and the other one serves on', async () => {
-    await script(
+  soakOnly('has no ip_vs: nothing is begun, and the other one serves on', async () => {
+    await runScript(
       lab(),
       'lb2',
       `systemctl stop lvs-agent; ipvsadm -C; ipvsadm --stop-daemon master || :; ipvsadm --stop-daemon backup || :
        rmmod $(lsmod | grep -o '^ip_vs_[a-z]*') ip_vs; mv /lib/modules/$(uname -r)/kernel/net/netfilter/ipvs /root/; depmod`,
     );
-    const path = await nextEdition();
+    const path = await writeNextVariant();
     try {
-      const ran = await applying(path).ended;
-      expect(ran.stderr).toMatch(/error: lb2: the kernel has no module ip_vs; install it: apt-get install /);
-      expect(ran.stderr).toMatch(/error: lb2: the kernel has no module ip_vs_wrr;/);
-      expect(ran.stdout).toMatch(/^lb2 +: ok=1 +changed=0 +unreachable=0 +failed=1/m);
-      expect(ran.exitCode).toBe(2);
-      expect(await ask(lab(), URL, 9)).toEqual({ web1: 3, web2: 6 });
-      await expectNothingHalf('lb1', 'lb2');
+      const result = await startApply(path).ended;
+      expect(result.stderr).toMatch(/error: lb2: the kernel has no module ip_vs; install it: apt-get install /);
+      expect(result.stderr).toMatch(/error: lb2: the kernel has no module ip_vs_wrr;/);
+      expect(result.stdout).toMatch(/^lb2 +: ok=1 +changed=0 +unreachable=0 +failed=1/m);
+      expect(result.exitCode).toBe(2);
+      expect(await sendRequests(lab(), URL, 9)).toEqual({ web1: 3, web2: 6 });
+      await expectNoLeftovers('lb1', 'lb2');
     } finally {
-      await script(lab(), 'lb2', 'mv /root/ipvs /lib/modules/$(uname -r)/kernel/net/netfilter/; depmod');
+      await runScript(lab(), 'lb2', 'mv /root/ipvs /lib/modules/$(uname -r)/kernel/net/netfilter/; depmod');
     }
     await expectConverges(path);
   });
@@ -193,19 +203,19 @@ describe('a host that is not fit to be a director', () => {
   it.each([
     ['riscv64', /this host is riscv64; choose another host as director/],
     ['aarch64', /Node for arm64 is not installed here, .*; run lvsctl on a machine of that architecture/],
-  ])('is of another architecture: %s', async (machine, words) => {
-    await script(
+  ])('is of another architecture: %s', async (machine, patterns) => {
+    await runScript(
       lab(),
       'lb2',
       `echo ${machine} >/root/arch; mount --bind /root/arch /proc/sys/kernel/arch; touch /lib/ld-linux-aarch64.so.1`,
     );
     try {
-      const ran = await applying(await nextEdition()).ended;
-      expectTold(ran, 2, 'lb2', words);
-      expect(ran.stdout).toMatch(/^lb1 +: ok=1 +changed=0/m);
-      await expectNothingHalf('lb1', 'lb2');
+      const result = await startApply(await writeNextVariant()).ended;
+      expectOneError(result, 2, 'lb2', patterns);
+      expect(result.stdout).toMatch(/^lb1 +: ok=1 +changed=0/m);
+      await expectNoLeftovers('lb1', 'lb2');
     } finally {
-      await script(lab(), 'lb2', 'umount /proc/sys/kernel/arch; rm /lib/ld-linux-aarch64.so.1 /root/arch');
+      await runScript(lab(), 'lb2', 'umount /proc/sys/kernel/arch; rm /lib/ld-linux-aarch64.so.1 /root/arch');
     }
   });
 });
@@ -213,39 +223,46 @@ describe('a host that is not fit to be a director', () => {
 describe('a director whose disk', () => {
   /** The agent runs on from its own files; what is asked about is this file system. */
   async function onSmallDisk(mebibytes: number, work: () => Promise<void>): Promise<void> {
-    await script(lab(), 'lb2', `mount -t tmpfs -o mode=0755,size=${mebibytes}m tmpfs /opt/lvs-agent`);
+    await runScript(lab(), 'lb2', `mount -t tmpfs -o mode=0755,size=${mebibytes}m tmpfs /opt/lvs-agent`);
     try {
       await work();
     } finally {
-      await script(lab(), 'lb2', 'umount -l /opt/lvs-agent');
+      await runScript(lab(), 'lb2', 'umount -l /opt/lvs-agent');
     }
   }
 
   it('is full: nothing is sent', async () => {
     await onSmallDisk(8, async () => {
-      const ran = await applying(inForce).ended;
-      expectTold(
-        ran,
+      const result = await startApply(appliedPath).ended;
+      expectOneError(
+        result,
         2,
         'lb2',
         /no room for the agent: \/opt\/lvs-agent has \d+ MiB free and \d+ MiB are needed; Free some space/,
       );
-      await expectNothingHalf('lb1', 'lb2');
+      await expectNoLeftovers('lb1', 'lb2');
     });
   });
 
   it('fills up during the upload: what came is removed', async () => {
     // just what is asked for: it is memory of a machine that has not much more
     await onSmallDisk(216, async () => {
-      const filled = script(
+      const filled = runScript(
         lab(),
         'lb2',
         `cd /opt/lvs-agent; until [ -s incoming.tar.gz ]; do sleep 0.05; done; head -c 300m /dev/zero >fill 2>/dev/null || :`,
       );
-      const ran = await applying(inForce).ended;
+      const result = await startApply(appliedPath).ended;
       await filled;
-      expectTold(ran, 2, 'lb2', /could not be uploaded|unpacking/, /No space left on device/, /Free some space there/);
-      await expectNothingHalf('lb1', 'lb2');
+      expectOneError(
+        result,
+        2,
+        'lb2',
+        /could not be uploaded|unpacking/,
+        /No space left on device/,
+        /Free some space there/,
+      );
+      await expectNoLeftovers('lb1', 'lb2');
     });
     await expectConverges();
   });
@@ -253,7 +270,7 @@ describe('a director whose disk', () => {
 
 describe('a connection that is cut in the middle of an apply', () => {
   /** The last leaves most behind, and is in the quick run. */
-  const moments = [
+  const cutPoints = [
     [
       'a realserver changes',
       'web2',
@@ -263,48 +280,51 @@ describe('a connection that is cut in the middle of an apply', () => {
     ['a director changes', 'lb2', /lb2: director\n/, 'systemctl stop lvs-agent'],
     ['the agent is sent', 'lb2', /lb2: sending the agent\n/, 'rm /opt/lvs-agent/releases/*/stamp'],
   ] as const;
-  it.each(inject('soak') ? moments : moments.slice(-1))('while %s', async (_what, machine, moment, sabotage) => {
-    await script(lab(), machine, sabotage);
-    const path = await nextEdition();
-    const running = applying(path);
-    await running.says(moment);
-    await running.cut(machine);
-    const ran = await running.ended;
-    expectTold(ran, 2, machine, /the connection was lost; Check the network, and that the host is still up/);
-    expect(ran.stderr).toMatch(/^failed: what was done stands, and the next apply goes on from there$/m);
-    if (/sending/.test(moment.source)) await leftByPowerCut();
-    await expectConverges(path);
-  });
+  it.each(inject('soak') ? cutPoints : cutPoints.slice(-1))(
+    'while %s',
+    async (_what, machine, progressLine, sabotage) => {
+      await runScript(lab(), machine, sabotage);
+      const path = await writeNextVariant();
+      const running = startApply(path);
+      await running.waitForStderr(progressLine);
+      await running.cut(machine);
+      const result = await running.ended;
+      expectOneError(result, 2, machine, /the connection was lost; Check the network, and that the host is still up/);
+      expect(result.stderr).toMatch(/^failed: what was done stands, and the next apply goes on from there$/m);
+      if (/sending/.test(progressLine.source)) await simulateInterruptedUpload();
+      await expectConverges(path);
+    },
+  );
 
   /** What a host that loses its power in the middle of an upload cannot tidy up. */
-  async function leftByPowerCut(): Promise<void> {
+  async function simulateInterruptedUpload(): Promise<void> {
     await eventually(
-      () => script(lab(), 'lb2', 'ls /opt/lvs-agent'),
+      () => runScript(lab(), 'lb2', 'ls /opt/lvs-agent'),
       (names) => !names.includes('incoming'),
     );
-    await script(lab(), 'lb2', 'cd /opt/lvs-agent; mkdir incoming; echo half | tee incoming/node incoming.tar.gz');
+    await runScript(lab(), 'lb2', 'cd /opt/lvs-agent; mkdir incoming; echo half | tee incoming/node incoming.tar.gz');
   }
 
-  inFull('by a cable that is pulled and put back', async () => {
-    const path = await nextEdition();
-    await script(lab(), 'lb2', 'systemctl stop lvs-agent');
-    const running = applying(path);
-    await running.says(/lb2: director\n/);
-    await cut(lab(), 'lb2', 'mgmt');
-    const ran = await running.ended;
-    expectTold(ran, 2, 'lb2', /the connection was lost; Check the network/);
+  soakOnly('by a cable that is pulled and put back', async () => {
+    const path = await writeNextVariant();
+    await runScript(lab(), 'lb2', 'systemctl stop lvs-agent');
+    const running = startApply(path);
+    await running.waitForStderr(/lb2: director\n/);
+    await cutLink(lab(), 'lb2', 'mgmt');
+    const result = await running.ended;
+    expectOneError(result, 2, 'lb2', /the connection was lost; Check the network/);
     await heal(lab());
     await expectConverges(path);
   });
 
   it('by the end of lvsctl itself, without a chance to tidy up', async () => {
-    const path = await nextEdition();
-    await script(lab(), 'lb2', 'systemctl stop lvs-agent');
-    const running = applying(path);
-    await running.says(/lb2: director\n/);
+    const path = await writeNextVariant();
+    await runScript(lab(), 'lb2', 'systemctl stop lvs-agent');
+    const running = startApply(path);
+    await running.waitForStderr(/lb2: director\n/);
     running.kill();
     await running.ended;
     await expectConverges(path);
-    expect(await holders(lab(), '10.77.1.100')).toEqual(['lb1']);
+    expect(await findVipOwners(lab(), '10.77.1.100')).toEqual(['lb1']);
   });
 });

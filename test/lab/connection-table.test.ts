@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { reboot } from '../../vm-lab/faults.ts';
-import { apply, lvsctl, sh, topology } from './cluster-commands.ts';
+import { apply, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
@@ -15,11 +15,11 @@ let path = '';
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'lvsctl-table-'));
   path = join(folder, 'table.yaml');
-  await writeFile(path, `${await readFile(topology('dr'), 'utf8')}\nipvs: { connection_table_bits: 14 }\n`);
+  await writeFile(path, `${await readFile(topologyPath('dr'), 'utf8')}\nipvs: { connection_table_bits: 14 }\n`);
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-async function planned(): Promise<string> {
+async function runPlan(): Promise<string> {
   const { stdout, stderr } = await lvsctl(lab(), ['plan', path]);
   return stdout + stderr;
 }
@@ -27,9 +27,9 @@ async function planned(): Promise<string> {
 describe('the connection table in the lab', () => {
   it('keeps its size while IPVS runs, and plan says so', async () => {
     await apply(lab(), 'dr');
-    const ran = await lvsctl(lab(), ['apply', path, '--yes']);
-    expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0);
-    const text = await planned();
+    const result = await lvsctl(lab(), ['apply', path, '--yes']);
+    expect(result.exitCode, result.stdout + result.stderr).toBe(0);
+    const text = await runPlan();
     expect(text).toContain('Nothing to change');
     expect(text).toMatch(new RegExp(`lb1.*${WARNING.source}`));
     expect(text).toMatch(new RegExp(`lb2.*${WARNING.source}`));
@@ -38,7 +38,7 @@ describe('the connection table in the lab', () => {
 
   it('has the size that was asked for after a reboot', async () => {
     await reboot(lab(), 'lb2');
-    const text = await eventually(planned, (told) => told.includes('Nothing to change'), 60_000);
+    const text = await eventually(runPlan, (output) => output.includes('Nothing to change'), 60_000);
     expect(text).not.toMatch(new RegExp(`lb2.*${WARNING.source}`));
     expect(await sh(lab(), 'lb2', 'ipvsadm -Ln | head -1')).toContain('(size=16384)');
   });

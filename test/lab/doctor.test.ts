@@ -4,11 +4,11 @@ import { buildDocumentSchema } from '../../src/model/status/json-schema.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
 import { findSchemaErrors } from '../model/config/json-schema-validator.ts';
 import { parseExposition } from '../model/status/prometheus-parser.ts';
-import { apply, lvsctl, sh, topology } from './cluster-commands.ts';
+import { apply, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
-const DR = topology('dr');
+const DR = topologyPath('dr');
 const SERVICE = '-t 10.77.1.100:80';
 
 interface Finding {
@@ -17,15 +17,16 @@ interface Finding {
   readonly mend: readonly string[];
 }
 
-async function problems(): Promise<readonly Finding[]> {
+async function findProblems(): Promise<readonly Finding[]> {
   const { stdout, stderr } = await lvsctl(lab(), ['doctor', DR, '--json']);
   if (stdout === '') throw new Error(stderr);
   return (JSON.parse(stdout).findings as Finding[]).filter(({ severity }) => severity === 'problem');
 }
 
-const named = (pattern: RegExp) => (findings: readonly Finding[]) => findings.some(({ what }) => pattern.test(what));
+const hasFinding = (pattern: RegExp) => (findings: readonly Finding[]) =>
+  findings.some(({ what }) => pattern.test(what));
 
-const BROKEN: readonly (readonly [on: Machine, how: string, again: string, named: RegExp])[] = [
+const FAULTS: readonly (readonly [on: Machine, how: string, again: string, named: RegExp])[] = [
   ['web1', 'ip address del 10.77.1.100/32 dev lo', '', /^web1 .* lacks VIP 10\.77\.1\.100\/32 on lo/],
   ['web2', 'sysctl -qw net.ipv4.conf.all.arp_ignore=0', '', /^web2 .* sysctl net\.ipv4\.conf\.all\.arp_ignore/],
   ['web2', 'systemctl stop nginx', 'systemctl start nginx', /^nothing listens on 10\.77\.1\.100 port 80 of web2$/],
@@ -39,19 +40,19 @@ const BROKEN: readonly (readonly [on: Machine, how: string, again: string, named
 it('doctor names each of five things that break one after another, and nothing once they are mended', async () => {
   await apply(lab(), 'dr');
   await eventually(
-    problems,
+    findProblems,
     (found) => found.length === 0 || found.every(({ what }) => /IPVS table/.test(what)),
     60_000,
   );
-  for (const [on, how, , pattern] of BROKEN) {
-    await sh(lab(), on, how);
-    await eventually(problems, named(pattern), 30_000);
+  for (const [machine, breakCommand, , pattern] of FAULTS) {
+    await sh(lab(), machine, breakCommand);
+    await eventually(findProblems, hasFinding(pattern), 30_000);
   }
   expect((await lvsctl(lab(), ['doctor', DR])).exitCode).toBe(2);
-  for (const [on, , again] of BROKEN) if (again !== '') await sh(lab(), on, again);
+  for (const [machine, , repairCommand] of FAULTS) if (repairCommand !== '') await sh(lab(), machine, repairCommand);
   await apply(lab(), 'dr');
   // that somebody has changed the table is told for ten minutes
-  await eventually(problems, (found) => found.every(({ what }) => /IPVS table of lb1/.test(what)), 60_000);
+  await eventually(findProblems, (found) => found.every(({ what }) => /IPVS table of lb1/.test(what)), 60_000);
 });
 
 it('events, status and metrics say what they promise', async () => {
@@ -67,7 +68,7 @@ it('events, status and metrics say what they promise', async () => {
 
 it('ipvsadm -R takes what export writes, and says the same again', async () => {
   for (const name of ['nat', 'fwmark', 'ipv6']) {
-    const { stdout } = await lvsctl(lab(), ['export', 'ipvsadm', topology(name)]);
+    const { stdout } = await lvsctl(lab(), ['export', 'ipvsadm', topologyPath(name)]);
     const table = await sh(lab(), 'web3', `ipvsadm -C; ipvsadm -R <<'END'\n${stdout}\nEND\nipvsadm -Sn; ipvsadm -C`);
     expect(table.trim().split('\n').sort()).toEqual(stdout.trim().split('\n').sort());
   }

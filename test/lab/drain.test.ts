@@ -9,21 +9,21 @@ import { afterAll, afterEach, beforeAll, describe, expect, inject, it, onTestFin
 import { agentState } from '../../src/model/status/agent-state.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
-import { startHeld, startRequests } from '../../vm-lab/traffic.ts';
-import { holders, lvsctl, type Ran, sh, topology } from './cluster-commands.ts';
+import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { type CommandResult, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 /** A request that the realserver answers only when it is sent again; nothing of it is lost. */
-const PATIENCE_MS = 5_000;
+const REQUEST_TIMEOUT_MS = 5_000;
 /** Used again after two seconds, while the director remembers the ended connection for ten. */
-const REUSED = { first: 20_000, count: 100 };
-const SPACING_MS = 2_000 / REUSED.count;
+const REUSED_PORTS = { first: 20_000, count: 100 };
+const SPACING_MS = 2_000 / REUSED_PORTS.count;
 const TCP_FIN = '10s';
-const RESTARTED_MS = 60_000;
-const BOOTED_MS = 120_000;
+const RESTART_TIMEOUT_MS = 60_000;
+const BOOT_TIMEOUT_MS = 120_000;
 
 interface Load {
   readonly connections: number;
@@ -32,7 +32,7 @@ interface Load {
 
 const DOWNLOADS = inject('soak') ? 100 : 10;
 /** Of each download: all together no more than a small machine can send beside its other work. */
-const BYTES_A_SECOND = 100_000;
+const BYTES_PER_SECOND = 100_000;
 
 interface Variant {
   readonly title: string;
@@ -40,12 +40,12 @@ interface Variant {
   readonly lines: readonly string[];
   readonly isQuick?: true;
   /** See {@link troubles}: the same with every scheduler, but persistence depends on a setting that must outlast the agent. */
-  readonly hasTroubles?: true;
+  readonly injectsFaults?: true;
 }
 
 const SCHEDULERS = ['rr', 'lc', 'wlc', 'sed', 'nq', 'fo', 'lblc', 'lblcr'] as const;
 const VARIANTS: readonly Variant[] = [
-  { title: 'wrr', lines: ['scheduler: wrr'], isQuick: true, hasTroubles: true },
+  { title: 'wrr', lines: ['scheduler: wrr'], isQuick: true, injectsFaults: true },
   ...SCHEDULERS.map((name) => ({ title: name, lines: [`scheduler: ${name}`] })),
   // its weights are counts of connections, beyond which it refuses clients
   {
@@ -58,27 +58,27 @@ const VARIANTS: readonly Variant[] = [
   {
     title: 'persistence, clients moved',
     lines: ['scheduler: wrr', 'persistence: { timeout: 5m, netmask: 24 }'],
-    hasTroubles: true,
+    injectsFaults: true,
   },
 ];
 
 let folder = '';
 let path = '';
 /** 1: a client's own stack uses a port again a second after a connection has ended, as a busy proxy's does; 2 is the kernel's choice. */
-const reusing = (mode: 1 | 2) => sh(lab(), 'client', `echo ${mode} >/proc/sys/net/ipv4/tcp_tw_reuse`);
+const setPortReuse = (mode: 1 | 2) => sh(lab(), 'client', `echo ${mode} >/proc/sys/net/ipv4/tcp_tw_reuse`);
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'lvsctl-drain-'));
-  await reusing(1);
+  await setPortReuse(1);
 });
 afterAll(async () => {
-  await reusing(2);
+  await setPortReuse(2);
   await rm(folder, { recursive: true, force: true });
 });
 
 /** dr.yaml, with these lines in its service and ended connections forgotten soon. */
-async function edition(index: number, lines: readonly string[]): Promise<string> {
-  const text = await readFile(topology('dr'), 'utf8');
+async function writeVariant(index: number, lines: readonly string[]): Promise<string> {
+  const text = await readFile(topologyPath('dr'), 'utf8');
   const service = lines.map((line) => `    ${line}\n`).join('');
   const written = join(folder, `drain-${index}.yaml`);
   const changed = text.replace('    scheduler: wrr\n', service);
@@ -86,44 +86,48 @@ async function edition(index: number, lines: readonly string[]): Promise<string>
   return written;
 }
 
-async function told(verb: 'drain' | 'undrain', ...args: string[]) {
-  const ran: Ran = await lvsctl(lab(), [verb, ...args, '-t', path, '--json']);
-  return { ...ran, document: ran.stdout === '' ? null : JSON.parse(ran.stdout) };
+async function runJsonCommand(verb: 'drain' | 'undrain', ...args: string[]) {
+  const result: CommandResult = await lvsctl(lab(), [verb, ...args, '-t', path, '--json']);
+  return { ...result, document: result.stdout === '' ? null : JSON.parse(result.stdout) };
 }
 
-async function stateOf(machine: Machine) {
+async function readAgentState(machine: Machine) {
   const answer = await sh(lab(), machine, "printf 'GET /v1/state HTTP/1.0\\r\\n\\r\\n' | lvs-agent stdio");
   return agentState.parse(JSON.parse(answer.slice(answer.indexOf('{'))));
 }
 
 /** Its weight, and why. */
-async function drainAt(machine: Machine, realserver: string): Promise<string> {
-  const { ipvs, overrides } = await stateOf(machine);
+async function readWeightAndReason(machine: Machine, realserver: string): Promise<string> {
+  const { ipvs, overrides } = await readAgentState(machine);
   const found = ipvs.services.flatMap(({ destinations }) => destinations).find(({ name }) => name === realserver);
   return `${found?.weight} ${overrides.map(({ reason }) => reason).join()}`;
 }
 
-async function master(): Promise<Machine> {
+async function waitForMaster(): Promise<Machine> {
   await eventually(
     async () => ({
-      owners: await holders(lab(), VIP),
+      owners: await findVipOwners(lab(), VIP),
       status: (await lvsctl(lab(), ['status', path])).stdout,
     }),
     ({ owners, status }) => owners.length === 1 && /BACKUP/.test(status) && !/waits for|! /.test(status),
     60_000,
   );
-  const [owner = 'lb1'] = await holders(lab(), VIP);
+  const [owner = 'lb1'] = await findVipOwners(lab(), VIP);
   return owner;
 }
 
 /** All that is held has answered, and every reused port has been used three times. */
-async function loaded({ connections, downloads }: Load) {
-  const plan = { connections, downloads, bytesASecond: BYTES_A_SECOND, patienceMs: 20_000, freshSource: true };
-  const held = startHeld(lab(), URL, plan);
-  const requests = startRequests(lab(), URL, { timeoutMs: PATIENCE_MS, intervalMs: SPACING_MS, ports: REUSED });
+async function startLoad({ connections, downloads }: Load) {
+  const plan = { connections, downloads, bytesASecond: BYTES_PER_SECOND, patienceMs: 20_000, freshSource: true };
+  const held = startHeldConnections(lab(), URL, plan);
+  const requests = startRequests(lab(), URL, {
+    timeoutMs: REQUEST_TIMEOUT_MS,
+    intervalMs: SPACING_MS,
+    ports: REUSED_PORTS,
+  });
   // also after a failure: the next test uses the same ports
   onTestFinished(async () => void (await Promise.allSettled([held.stop(), requests.stop()])));
-  await requests.until(({ succeeded }) => succeeded > 3 * REUSED.count, 60_000);
+  await requests.until(({ succeeded }) => succeeded > 3 * REUSED_PORTS.count, 60_000);
   await held.until(
     (report) =>
       report.held.length === connections + downloads && report.held.every(({ server }) => server !== undefined),
@@ -132,65 +136,65 @@ async function loaded({ connections, downloads }: Load) {
   return { held, requests };
 }
 
-type Loaded = Awaited<ReturnType<typeof loaded>>;
+type RunningLoad = Awaited<ReturnType<typeof startLoad>>;
 
 /** Who serves most: with persistence it is the only one. */
-function busiest({ requests }: Loaded): string {
+function findBusiestRealserver({ requests }: RunningLoad): string {
   const servers = Object.entries(requests.latest()?.servers ?? {});
   return servers.toSorted(([, a], [, b]) => b.count - a.count)[0]?.[0] ?? 'nobody';
 }
 
 /** Answers of a realserver, when those that were on their way have come. */
-async function answersOf({ requests }: Loaded, realserver: string): Promise<number> {
+async function countResponses({ requests }: RunningLoad, realserver: string): Promise<number> {
   const since = requests.latest()?.sent ?? 0;
   await requests.until(({ sent }) => sent > since + 100, 30_000);
   return requests.latest()?.servers[realserver]?.count ?? 0;
 }
 
 /** In the middle of a drain: an agent killed while the other director has no power; then that comes back. */
-async function troubles(owner: Machine, realserver: string): Promise<void> {
+async function injectFaults(owner: Machine, realserver: string): Promise<void> {
   const other = owner === 'lb1' ? 'lb2' : 'lb1';
-  const { startedAt } = await stateOf(owner);
+  const { startedAt } = await readAgentState(owner);
   await powerOff(lab(), other);
   await sh(lab(), owner, 'kill -9 $(systemctl show lvs-agent -p MainPID --value)');
   const booted = powerOn(lab(), other);
   await eventually(
-    () => stateOf(owner).catch(() => null),
+    () => readAgentState(owner).catch(() => null),
     (state) => (state?.startedAt ?? 0) > startedAt,
-    RESTARTED_MS,
+    RESTART_TIMEOUT_MS,
   );
-  expect(await drainAt(owner, realserver)).toBe('0 new kernel');
+  expect(await readWeightAndReason(owner, realserver)).toBe('0 new kernel');
   await booted;
   await eventually(
-    () => drainAt(other, realserver).catch((error: Error) => error.message),
+    () => readWeightAndReason(other, realserver).catch((error: Error) => error.message),
     (found) => found === '0 new kernel',
-    BOOTED_MS,
+    BOOT_TIMEOUT_MS,
   );
 }
 
-async function drained(load: Load, withTroubles: boolean): Promise<void> {
-  const owner = await master();
-  const traffic = await loaded(load);
-  const realserver = busiest(traffic);
-  const all = await told('drain', 'web1', 'web2');
+async function testDrainUnderLoad(load: Load, withFaults: boolean): Promise<void> {
+  const owner = await waitForMaster();
+  const traffic = await startLoad(load);
+  const realserver = findBusiestRealserver(traffic);
+  const all = await runJsonCommand('drain', 'web1', 'web2');
   expect([all.exitCode, all.stdout]).toEqual([3, '']);
   expect(all.stderr).toMatch(/http would keep weight 0 of \d+, and its quorum is 1/);
-  const now = await told('drain', realserver, '--reason', 'new kernel');
+  const now = await runJsonCommand('drain', realserver, '--reason', 'new kernel');
   expect(now.exitCode, now.stderr).toBe(0);
   expect(now.document.directors).toMatchObject([{ outcome: 'done' }, { outcome: 'done' }]);
-  const before = await answersOf(traffic, realserver);
+  const before = await countResponses(traffic, realserver);
   expect(before).toBeGreaterThan(0);
-  if (withTroubles) await troubles(owner, realserver);
-  const late = await told('drain', realserver, '--wait', '--timeout', '2s');
+  if (withFaults) await injectFaults(owner, realserver);
+  const late = await runJsonCommand('drain', realserver, '--wait', '--timeout', '2s');
   expect([late.exitCode, late.document.realservers]).toMatchObject([3, [{ outcome: 'timeout' }]]);
-  expect(await drainAt(owner, realserver)).toBe('0 new kernel');
+  expect(await readWeightAndReason(owner, realserver)).toBe('0 new kernel');
   const { cutConnections, cutDownloads, held } = await traffic.held.stop();
-  const theirs = held.filter(({ server }) => server === realserver).length;
-  const empty = await told('drain', realserver, '--wait', '--timeout', '2m');
+  const heldOnDrained = held.filter(({ server }) => server === realserver).length;
+  const empty = await runJsonCommand('drain', realserver, '--wait', '--timeout', '2m');
   expect(empty.exitCode, empty.stderr).toBe(0);
-  const after = await answersOf(traffic, realserver);
+  const after = await countResponses(traffic, realserver);
   console.log(
-    `${realserver}: ${theirs} of ${held.length} held there, ${before} answers before and ${after} at the end, ` +
+    `${realserver}: ${heldOnDrained} of ${held.length} held there, ${before} answers before and ${after} at the end, ` +
       `empty after ${empty.document.realservers[0].seconds} s`,
   );
   expect({ cutConnections, cutDownloads, added: after - before }).toEqual({
@@ -198,24 +202,24 @@ async function drained(load: Load, withTroubles: boolean): Promise<void> {
     cutDownloads: 0,
     added: 0,
   });
-  expect(theirs).toBeGreaterThan(0);
-  expect((await told('undrain', realserver)).document.realservers).toMatchObject([{ wasDrained: true }]);
+  expect(heldOnDrained).toBeGreaterThan(0);
+  expect((await runJsonCommand('undrain', realserver)).document.realservers).toMatchObject([{ wasDrained: true }]);
   // a port that the client's own kernel has not given back yet was not asked from
   const { EADDRNOTAVAIL: _own, ...failures } = (await traffic.requests.stop()).causes;
   expect(failures).toEqual({});
-  expect(await drainAt(owner, realserver)).toMatch(/^[1-9]\d* $/);
+  expect(await readWeightAndReason(owner, realserver)).toMatch(/^[1-9]\d* $/);
 }
 
 // each takes a minute of load
-const CHOSEN = VARIANTS.filter(({ isQuick = false }) => isQuick || inject('soak'));
+const SELECTED = VARIANTS.filter(({ isQuick = false }) => isQuick || inject('soak'));
 
-describe.each(CHOSEN.map((variant, index) => [variant.title, index, variant] as const))(
+describe.each(SELECTED.map((variant, index) => [variant.title, index, variant] as const))(
   'with %s',
   (_title, index, variant) => {
     beforeAll(async () => {
-      path = await edition(index, variant.lines);
-      const ran = await lvsctl(lab(), ['apply', path, '--yes']);
-      expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0);
+      path = await writeVariant(index, variant.lines);
+      const result = await lvsctl(lab(), ['apply', path, '--yes']);
+      expect(result.exitCode, result.stdout + result.stderr).toBe(0);
     });
     afterEach(async () => {
       for (const machine of ['lb1', 'lb2'] as const) await powerOn(lab(), machine);
@@ -223,17 +227,17 @@ describe.each(CHOSEN.map((variant, index) => [variant.title, index, variant] as 
     });
 
     it('a drain cuts nothing and adds nothing, and is kept over a restart and a loss of power', () =>
-      drained({ connections: 20, downloads: DOWNLOADS }, variant.hasTroubles ?? false));
+      testDrainUnderLoad({ connections: 20, downloads: DOWNLOADS }, variant.injectsFaults ?? false));
   },
 );
 
 describe('a realserver that has refused connections', () => {
   it('gets none from their source ports once it is drained', async () => {
-    path = await edition(VARIANTS.length, ['scheduler: wrr']);
-    const ran = await lvsctl(lab(), ['apply', path, '--yes']);
-    expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0);
-    const owner = await master();
-    const plan = { count: 12, timeoutMs: PATIENCE_MS, ports: { first: 21_000, count: 12 } };
+    path = await writeVariant(VARIANTS.length, ['scheduler: wrr']);
+    const result = await lvsctl(lab(), ['apply', path, '--yes']);
+    expect(result.exitCode, result.stdout + result.stderr).toBe(0);
+    const owner = await waitForMaster();
+    const plan = { count: 12, timeoutMs: REQUEST_TIMEOUT_MS, ports: { first: 21_000, count: 12 } };
     // at the VIP only, so that its checks pass
     const rule = `INPUT -d ${VIP} -p tcp -j REJECT --reject-with tcp-reset`;
     await sh(lab(), 'web2', `iptables-legacy -A ${rule}`);
@@ -241,8 +245,8 @@ describe('a realserver that has refused connections', () => {
       sh(lab(), 'web2', `iptables-legacy -D ${rule}`),
     );
     expect(refused.causes['refused']).toBeGreaterThan(0);
-    onTestFinished(async () => void (await told('undrain', 'web2')));
-    expect((await told('drain', 'web2')).exitCode).toBe(0);
+    onTestFinished(async () => void (await runJsonCommand('undrain', 'web2')));
+    expect((await runJsonCommand('drain', 'web2')).exitCode).toBe(0);
     // the resets went past the director
     expect(await sh(lab(), owner, 'ipvsadm -Lnc')).toMatch(/SYN_RECV +\S+:210\d\d .* 10\.77\.1\.22:80/);
     const { servers, causes } = await startRequests(lab(), URL, plan).report;

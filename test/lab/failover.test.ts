@@ -3,10 +3,18 @@
  * the timers say; the measuring program's own lateness is taken off them.
  */
 import { beforeAll, describe, expect, it } from 'vitest';
-import { attempt, script } from '../../vm-lab/exec.ts';
+import { runScript, tryRun } from '../../vm-lab/exec.ts';
 import { powerOff } from '../../vm-lab/faults.ts';
-import { startHeld, startRequests } from '../../vm-lab/traffic.ts';
-import { apply, arpAnswers, ask, holders, lvsctl, topology, vrrpPid } from './cluster-commands.ts';
+import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
+import {
+  apply,
+  findArpResponders,
+  findVipOwners,
+  findVrrpPid,
+  lvsctl,
+  sendRequests,
+  topologyPath,
+} from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const VIP = '10.77.1.100';
@@ -30,8 +38,8 @@ interface VrrpView {
 }
 
 /** State and time of the last transition of the one instance, by director. */
-async function vrrp(): Promise<Record<string, string>> {
-  const { stdout } = await lvsctl(lab(), ['status', topology('dr'), '--json']);
+async function readVrrpStates(): Promise<Record<string, string>> {
+  const { stdout } = await lvsctl(lab(), ['status', topologyPath('dr'), '--json']);
   const view = JSON.parse(stdout) as VrrpView;
   return Object.fromEntries(
     view.directors.map(({ director, state }) => {
@@ -41,9 +49,13 @@ async function vrrp(): Promise<Record<string, string>> {
   );
 }
 
-async function settled(): Promise<void> {
+async function waitUntilStable(): Promise<void> {
   await eventually(
-    async () => ({ owners: await holders(lab(), VIP), vrrp: await vrrp(), answers: await ask(lab(), URL, 6) }),
+    async () => ({
+      owners: await findVipOwners(lab(), VIP),
+      vrrp: await readVrrpStates(),
+      answers: await sendRequests(lab(), URL, 6),
+    }),
     ({ owners, vrrp: states, answers }) =>
       owners.length === 1 &&
       Object.values(states).filter((state) => state.startsWith('BACKUP')).length === 1 &&
@@ -55,8 +67,8 @@ async function settled(): Promise<void> {
 
 describe('the MASTER', () => {
   it('loses its power: the other takes over within master_down', async () => {
-    await settled();
-    const [master = 'lb1'] = await holders(lab(), VIP);
+    await waitUntilStable();
+    const [master = 'lb1'] = await findVipOwners(lab(), VIP);
     const requests = startRequests(lab(), URL);
     await requests.until(({ succeeded }) => succeeded > 100, 20_000);
     await powerOff(lab(), master);
@@ -69,17 +81,17 @@ describe('the MASTER', () => {
 
 describe('the agent on the MASTER', () => {
   it('whose VRRP process is killed goes on: no failed request, no transition, no cut connection', async () => {
-    await settled();
-    const before = await vrrp();
-    const [master = 'lb1'] = await holders(lab(), VIP);
+    await waitUntilStable();
+    const before = await readVrrpStates();
+    const [master = 'lb1'] = await findVipOwners(lab(), VIP);
     const requests = startRequests(lab(), URL, { timeoutMs: 2000 });
-    const held = startHeld(lab(), URL, { connections: 10, downloads: 2, downloadPath: '/slow' });
+    const held = startHeldConnections(lab(), URL, { connections: 10, downloads: 2, downloadPath: '/slow' });
     await requests.until(({ succeeded }) => succeeded > 50, 20_000);
-    const pid = await vrrpPid(lab(), master);
-    await script(lab(), master, `kill -9 ${pid}`);
+    const pid = await findVrrpPid(lab(), master);
+    await runScript(lab(), master, `kill -9 ${pid}`);
     const killedMs = Date.now();
     await eventually(
-      () => vrrpPid(lab(), master),
+      () => findVrrpPid(lab(), master),
       (now) => now !== '' && now !== pid,
       20_000,
     );
@@ -89,40 +101,40 @@ describe('the agent on the MASTER', () => {
     expect(report.causes).toEqual({});
     const { cutConnections, cutDownloads } = await held.stop();
     expect({ cutConnections, cutDownloads }).toEqual({ cutConnections: 0, cutDownloads: 0 });
-    const after = await eventually(vrrp, (states) => !Object.values(states).includes('unknown'), 20_000);
+    const after = await eventually(readVrrpStates, (states) => !Object.values(states).includes('unknown'), 20_000);
     expect(Object.values(after).map((state) => state.split(' ')[0])).toEqual(
       Object.values(before).map((state) => state.split(' ')[0]),
     );
   });
 
   it('that never comes back leaves exactly one host answering ARP for the VIP', async () => {
-    await settled();
-    const [master = 'lb1'] = await holders(lab(), VIP);
+    await waitUntilStable();
+    const [master = 'lb1'] = await findVipOwners(lab(), VIP);
     // Without its release no restart succeeds, as after a broken upgrade.
-    await script(
+    await runScript(
       lab(),
       master,
       'mv /opt/lvs-agent/current /opt/lvs-agent/away; systemctl kill -s KILL lvs-agent lvs-vrrp',
     );
     await eventually(
-      () => holders(lab(), VIP),
+      () => findVipOwners(lab(), VIP),
       ([owner]) => owner !== undefined && owner !== master,
       20_000,
     );
     await eventually(
-      () => holders(lab(), VIP),
+      () => findVipOwners(lab(), VIP),
       (owners) => owners.length === 1,
       20_000,
     );
-    expect(await arpAnswers(lab(), VIP)).toHaveLength(1);
-    expect(Object.keys(await ask(lab(), URL, 20)).sort()).toEqual(['web1', 'web2']);
-    await script(lab(), master, 'mv /opt/lvs-agent/away /opt/lvs-agent/current');
-    await settled();
-    expect(await holders(lab(), VIP)).not.toEqual([master]);
+    expect(await findArpResponders(lab(), VIP)).toHaveLength(1);
+    expect(Object.keys(await sendRequests(lab(), URL, 20)).sort()).toEqual(['web1', 'web2']);
+    await runScript(lab(), master, 'mv /opt/lvs-agent/away /opt/lvs-agent/current');
+    await waitUntilStable();
+    expect(await findVipOwners(lab(), VIP)).not.toEqual([master]);
   });
 
   it('gives scripts no capability', async () => {
-    const output = await script(
+    const output = await runScript(
       lab(),
       'lb1',
       '/opt/lvs-agent/current/lvs-run lvs-script -- /bin/grep -E "^(Uid|CapEff|CapPrm|CapBnd|CapAmb|NoNewPrivs)" /proc/self/status',
@@ -133,8 +145,8 @@ describe('the agent on the MASTER', () => {
   });
 
   it('goes on after malformed control requests and VRRP packets', async () => {
-    await settled();
-    const pids = () => script(lab(), 'lb1', 'systemctl show -P MainPID lvs-agent lvs-vrrp');
+    await waitUntilStable();
+    const pids = () => runScript(lab(), 'lb1', 'systemctl show -P MainPID lvs-agent lvs-vrrp');
     const before = await pids();
     const requests = [
       'PUT /v1/config HTTP/1.1\\r\\nContent-Length: 9\\r\\n\\r\\n{"config"',
@@ -142,13 +154,13 @@ describe('the agent on the MASTER', () => {
       'GET /v1/nothing HTTP/1.0\\r\\n\\r\\n',
     ];
     for (const request of requests) {
-      await attempt(lab(), 'lb1', [
+      await tryRun(lab(), 'lb1', [
         'sh',
         '-c',
         `printf '${request}' | timeout 5 /opt/lvs-agent/current/stdio /run/lvs-agent/control.sock`,
       ]);
     }
-    await script(
+    await runScript(
       lab(),
       'web3',
       `python3 - <<'END'
@@ -160,6 +172,6 @@ for _ in range(2000):
 END`,
     );
     expect(await pids()).toBe(before);
-    await settled();
+    await waitUntilStable();
   });
 });

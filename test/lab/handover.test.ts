@@ -3,22 +3,22 @@
  * the old MASTER afterwards; in NAT the command says beforehand what would be lost.
  */
 import { afterEach, beforeAll, describe, expect, inject, it } from 'vitest';
-import { attempt } from '../../vm-lab/exec.ts';
+import { tryRun } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
-import { startHeld, startRequests } from '../../vm-lab/traffic.ts';
-import { apply, arpAnswers, holders, lvsctl, sh, topology } from './cluster-commands.ts';
+import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { apply, findArpResponders, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 /** Fresh: connections of clients that other tests have killed would be waited for. */
 const lab = labForTests({ fresh: true });
 /** A busy machine needs more than the milliseconds of a quiet one; what it takes is printed, and measured by the benchmark. */
-const LONGEST_GAP_MS = 1_000;
-const PATIENCE_MS = 3_000;
+const MAX_GAP_MS = 1_000;
+const REQUEST_TIMEOUT_MS = 3_000;
 /** Each comes again after six seconds, as those of a proxy do. */
 const PORTS = 600;
 
-interface Moved {
+interface Move {
   readonly instances: readonly string[];
   readonly from: string;
   readonly to: string;
@@ -29,39 +29,39 @@ interface Moved {
 }
 
 async function failover(name: string, ...args: string[]) {
-  const ran = await lvsctl(lab(), ['failover', ...args, '-t', topology(name), '--json']);
-  const document = ran.stdout === '' ? { moves: [] } : (JSON.parse(ran.stdout) as { moves: Moved[] });
-  return { ...ran, moves: document.moves };
+  const result = await lvsctl(lab(), ['failover', ...args, '-t', topologyPath(name), '--json']);
+  const document = result.stdout === '' ? { moves: [] } : (JSON.parse(result.stdout) as { moves: Move[] });
+  return { ...result, moves: document.moves };
 }
 
 /** Both agents are well, one of them is MASTER, and it is known which. */
-async function settled(name: string, vip: string): Promise<Machine> {
+async function waitForMaster(name: string, vip: string): Promise<Machine> {
   await eventually(
     async () => ({
-      owners: await holders(lab(), vip),
-      status: (await lvsctl(lab(), ['status', topology(name)])).stdout,
+      owners: await findVipOwners(lab(), vip),
+      status: (await lvsctl(lab(), ['status', topologyPath(name)])).stdout,
     }),
     ({ owners, status }) => owners.length === 1 && /BACKUP/.test(status) && !/waits for|! /.test(status),
     60_000,
   );
-  const [owner = 'lb1'] = await holders(lab(), vip);
+  const [owner = 'lb1'] = await findVipOwners(lab(), vip);
   return owner;
 }
 
 /** Requests, held connections of which 25 are opened in each second, and downloads. */
-function load(url: string) {
+function startLoad(url: string) {
   const ports = { first: 20_000, count: PORTS };
-  const requests = startRequests(lab(), url, { timeoutMs: PATIENCE_MS, freshSource: true, ports });
+  const requests = startRequests(lab(), url, { timeoutMs: REQUEST_TIMEOUT_MS, freshSource: true, ports });
   const held = [
-    startHeld(lab(), url, { connections: 25, downloads: 10, downloadPath: '/slow', freshSource: true }),
-    startHeld(lab(), url, { connections: 200, spacingMs: 40, freshSource: true }),
+    startHeldConnections(lab(), url, { connections: 25, downloads: 10, downloadPath: '/slow', freshSource: true }),
+    startHeldConnections(lab(), url, { connections: 200, spacingMs: 40, freshSource: true }),
   ];
   return {
     requests,
     /** All ports have been used, so that the directors remember connections that have ended. */
-    begun: () => requests.until(({ succeeded }) => succeeded > PORTS, 30_000),
+    waitUntilWarm: () => requests.until(({ succeeded }) => succeeded > PORTS, 30_000),
     /** Goes on for so long, then every connection must prove that it works. */
-    async ended(afterMs: number) {
+    async finish(afterMs: number) {
       const until = Date.now() + afterMs;
       await requests.until(({ endedMs }) => endedMs > until, afterMs + 30_000);
       const { causes, longestGap, latestBeginMs, succeeded } = await requests.stop();
@@ -86,54 +86,59 @@ async function expectNothingOpen(directors: readonly Machine[]): Promise<void> {
   );
 }
 
-type Ended = Awaited<ReturnType<ReturnType<typeof load>['ended']>>;
+type LoadResult = Awaited<ReturnType<ReturnType<typeof startLoad>['finish']>>;
 
 async function expectNothingLost(
-  { causes, cuts, gapMs }: Ended,
+  { causes, cuts, gapMs }: LoadResult,
   directors: readonly Machine[] = ['lb1', 'lb2'],
 ): Promise<void> {
   expect({ causes, cuts }).toEqual({ causes: {}, cuts: [] });
-  expect(gapMs).toBeLessThan(LONGEST_GAP_MS);
+  expect(gapMs).toBeLessThan(MAX_GAP_MS);
   await expectNothingOpen(directors);
 }
 
 const DR = { vip: '10.77.1.100', url: 'http://10.77.1.100/' };
 
-async function thereAndBackInDr(): Promise<void> {
-  const owner = await settled('dr', DR.vip);
+async function testRoundTripInDr(): Promise<void> {
+  const owner = await waitForMaster('dr', DR.vip);
   const other = owner === 'lb1' ? 'lb2' : 'lb1';
-  const traffic = load(DR.url);
-  await traffic.begun();
+  const traffic = startLoad(DR.url);
+  await traffic.waitUntilWarm();
   const there = await failover('dr', '--to', other);
   expect(there.moves, there.stderr).toMatchObject([{ from: owner, to: other, outcome: 'done', left: 0 }]);
   expect(there.exitCode).toBe(0);
-  expect([await holders(lab(), DR.vip), (await arpAnswers(lab(), DR.vip)).length]).toEqual([[other], 1]);
+  expect([await findVipOwners(lab(), DR.vip), (await findArpResponders(lab(), DR.vip)).length]).toEqual([[other], 1]);
   expect((await failover('dr', '--to', other)).moves).toEqual([]);
   const back = await failover('dr', '--to', owner);
   expect(back.moves, back.stderr).toMatchObject([{ from: other, to: owner, outcome: 'done', left: 0 }]);
   console.log(`taken after ${there.moves[0]?.seconds} s and ${back.moves[0]?.seconds} s`);
-  await expectNothingLost(await traffic.ended(1_000));
+  await expectNothingLost(await traffic.finish(1_000));
   // what was lent to the kernel is given back, and a plan finds nothing to change
   await eventually(
-    () => lvsctl(lab(), ['plan', topology('dr')]),
+    () => lvsctl(lab(), ['plan', topologyPath('dr')]),
     ({ exitCode }) => exitCode === 0,
     20_000,
   );
 }
 
-async function poweredOffInDr(): Promise<void> {
-  if ((await settled('dr', DR.vip)) !== 'lb1') await failover('dr', '--back');
-  const traffic = load(DR.url);
-  await traffic.begun();
+async function testPowerOffInDr(): Promise<void> {
+  if ((await waitForMaster('dr', DR.vip)) !== 'lb1') await failover('dr', '--back');
+  const traffic = startLoad(DR.url);
+  await traffic.waitUntilWarm();
   const away = await failover('dr', '--no-wait');
   expect(away.moves).toMatchObject([{ from: 'lb1', to: 'lb2', outcome: 'done' }]);
   await new Promise((resolve) => setTimeout(resolve, 5_000));
   await powerOff(lab(), 'lb1');
-  await expectNothingLost(await traffic.ended(5_000), ['lb2']);
+  await expectNothingLost(await traffic.finish(5_000), ['lb2']);
   // it knows none of these when it comes back
-  const idle = startHeld(lab(), DR.url, { connections: 40, everyMs: 2_000, downloads: 2, freshSource: true });
+  const idle = startHeldConnections(lab(), DR.url, {
+    connections: 40,
+    everyMs: 2_000,
+    downloads: 2,
+    freshSource: true,
+  });
   await powerOn(lab(), 'lb1');
-  await settled('dr', DR.vip);
+  await waitForMaster('dr', DR.vip);
   const back = await failover('dr', '--back');
   expect(back.moves, back.stderr).toMatchObject([{ from: 'lb2', to: 'lb1', outcome: 'done', left: 0 }]);
   await new Promise((resolve) => setTimeout(resolve, 3_000));
@@ -142,46 +147,50 @@ async function poweredOffInDr(): Promise<void> {
   await expectNothingOpen(['lb1', 'lb2']);
 }
 
-async function stoppedInDr(): Promise<void> {
-  const owner = await settled('dr', DR.vip);
-  const traffic = load(DR.url);
-  await traffic.begun();
+async function testAgentStopInDr(): Promise<void> {
+  const owner = await waitForMaster('dr', DR.vip);
+  const traffic = startLoad(DR.url);
+  await traffic.waitUntilWarm();
   await sh(lab(), owner, 'systemctl stop lvs-agent');
   await eventually(
-    () => holders(lab(), DR.vip),
+    () => findVipOwners(lab(), DR.vip),
     ([now]) => now !== undefined && now !== owner,
     20_000,
   );
-  const { stdout } = await attempt(lab(), owner, ['ip', '-o', 'address', 'show', 'dev', 'lo', 'to', DR.vip]);
+  const { stdout } = await tryRun(lab(), owner, ['ip', '-o', 'address', 'show', 'dev', 'lo', 'to', DR.vip]);
   expect(String(stdout)).toMatch(/valid_lft [1-6]?\dsec/);
-  await expectNothingLost(await traffic.ended(5_000));
+  await expectNothingLost(await traffic.finish(5_000));
 }
 
-async function thereAndBackInTun(): Promise<void> {
-  await settled('tun', '10.77.1.102');
-  const traffic = load('http://10.77.1.102/');
-  await traffic.begun();
+async function testRoundTripInTun(): Promise<void> {
+  await waitForMaster('tun', '10.77.1.102');
+  const traffic = startLoad('http://10.77.1.102/');
+  await traffic.waitUntilWarm();
   for (let round = 0; round < 2; round++) {
-    const ran = await failover('tun');
-    expect(ran.moves, ran.stderr).toMatchObject([{ outcome: 'done', left: 0 }]);
+    const result = await failover('tun');
+    expect(result.moves, result.stderr).toMatchObject([{ outcome: 'done', left: 0 }]);
   }
-  await expectNothingLost(await traffic.ended(1_000));
+  await expectNothingLost(await traffic.finish(1_000));
 }
 
-async function askedInNat(): Promise<void> {
-  await settled('nat', '10.77.1.101');
-  const held = startHeld(lab(), 'http://10.77.1.101:8080/', { connections: 60, spacingMs: 100, freshSource: true });
+async function testLossWarningInNat(): Promise<void> {
+  await waitForMaster('nat', '10.77.1.101');
+  const held = startHeldConnections(lab(), 'http://10.77.1.101:8080/', {
+    connections: 60,
+    spacingMs: 100,
+    freshSource: true,
+  });
   await held.until(({ held: open }) => open.length > 20, 20_000);
-  const asked = await failover('nat', '--allow-loss', '0');
-  expect(asked.moves[0]?.instances.length).toBe(2);
-  if (asked.exitCode === 3) expect(asked.moves).toMatchObject([{ outcome: 'refused', lost: expect.any(Number) }]);
-  else expect([asked.exitCode, asked.moves[0]?.lost]).toEqual([0, 0]);
-  const told = await failover('nat', '--yes');
-  expect(told.moves, told.stderr).toMatchObject([{ outcome: 'done' }]);
+  const cautious = await failover('nat', '--allow-loss', '0');
+  expect(cautious.moves[0]?.instances.length).toBe(2);
+  if (cautious.exitCode === 3) expect(cautious.moves).toMatchObject([{ outcome: 'refused', lost: expect.any(Number) }]);
+  else expect([cautious.exitCode, cautious.moves[0]?.lost]).toEqual([0, 0]);
+  const confirmed = await failover('nat', '--yes');
+  expect(confirmed.moves, confirmed.stderr).toMatchObject([{ outcome: 'done' }]);
   const { cutConnections } = await held.stop();
-  const said = (asked.moves[0]?.lost ?? 0) + (told.moves[0]?.lost ?? 0);
-  console.log(`NAT: ${cutConnections} cut, ${said} told beforehand`);
-  expect(cutConnections).toBeLessThanOrEqual(said);
+  const predicted = (cautious.moves[0]?.lost ?? 0) + (confirmed.moves[0]?.lost ?? 0);
+  console.log(`NAT: ${cutConnections} cut, ${predicted} told beforehand`);
+  expect(cutConnections).toBeLessThanOrEqual(predicted);
 }
 
 interface Case {
@@ -196,31 +205,31 @@ const CASES: readonly Case[] = [
   {
     topology: 'dr',
     claim: 'failover --to and back lose nothing, and one host answers for the VIP',
-    run: thereAndBackInDr,
+    run: testRoundTripInDr,
     isQuick: true,
   },
   {
     topology: 'dr',
     claim: 'the old MASTER may lose its power five seconds later; rebooted, it gets the role back without a loss',
-    run: poweredOffInDr,
+    run: testPowerOffInDr,
   },
   {
     topology: 'dr',
     claim: 'systemctl stop on the MASTER loses nothing, and leaves its silent addresses to the kernel',
-    run: stoppedInDr,
+    run: testAgentStopInDr,
   },
-  { topology: 'tun', claim: 'failover there and back loses nothing', run: thereAndBackInTun },
+  { topology: 'tun', claim: 'failover there and back loses nothing', run: testRoundTripInTun },
   {
     topology: 'nat',
     claim: 'failover says what would be lost, does nothing without a yes, and loses no more than it said',
-    run: askedInNat,
+    run: testLossWarningInNat,
   },
 ];
 
 // each takes a minute of load: a quick run has the one whose way the others share
-const CHOSEN = CASES.filter(({ isQuick = false }) => isQuick || inject('soak'));
+const SELECTED = CASES.filter(({ isQuick = false }) => isQuick || inject('soak'));
 
-describe.each([...Map.groupBy(CHOSEN, (item) => item.topology)])('in %s', (name, cases) => {
+describe.each([...Map.groupBy(SELECTED, (item) => item.topology)])('in %s', (name, cases) => {
   beforeAll(() => apply(lab(), name));
   it.each(cases.map((item) => [item.claim, item] as const))('%s', (_claim, { run }) => run());
   afterEach(async () => {

@@ -6,16 +6,24 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { script } from '../../vm-lab/exec.ts';
+import { runScript } from '../../vm-lab/exec.ts';
 import { reboot } from '../../vm-lab/faults.ts';
 import { isMachine } from '../../vm-lab/layout.ts';
-import { apply, ask, holders, lvsctl, type Ran, sh, topology } from './cluster-commands.ts';
+import {
+  apply,
+  type CommandResult,
+  findVipOwners,
+  lvsctl,
+  sendRequests,
+  sh,
+  topologyPath,
+} from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ profile: 'hostile' });
 
 /** Host → the commands that its message gives. */
-function commandsIn({ stderr }: Ran): Map<string, string[]> {
+function parseFirewallCommands({ stderr }: CommandResult): Map<string, string[]> {
   const messages = stderr.split(/\n(?! )/).map((message) => message.split('\n').map((line) => line.trim()));
   return new Map(
     messages.flatMap(([sentence = '', ...commands]) => {
@@ -27,60 +35,60 @@ function commandsIn({ stderr }: Ran): Map<string, string[]> {
 
 /** What a person does who reads the message: on each host what is said of it, and nothing else. */
 async function open(commands: Map<string, string[]>): Promise<void> {
-  for (const [host, lines] of commands) if (isMachine(host)) await script(lab(), host, lines.join('\n'));
+  for (const [host, lines] of commands) if (isMachine(host)) await runScript(lab(), host, lines.join('\n'));
 }
 
 /** A topology of ours that has its firewalls opened, in a folder that is gone afterwards. */
-async function managed(name: string): Promise<string> {
+async function writeManagedTopology(name: string): Promise<string> {
   folder = await mkdtemp(join(tmpdir(), 'lvsctl-hostile-'));
   const path = join(folder, `${name}.yaml`);
-  await writeFile(path, `firewall: manage\n${await readFile(topology(name), 'utf8')}`);
+  await writeFile(path, `firewall: manage\n${await readFile(topologyPath(name), 'utf8')}`);
   return path;
 }
 let folder = '';
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-const rulesOf = (machine: 'lb1' | 'lb2') => sh(lab(), machine, 'iptables-legacy -S');
+const readRules = (machine: 'lb1' | 'lb2') => sh(lab(), machine, 'iptables-legacy -S');
 
 it('dr: says what to open before it begins, opens it when it is asked to, also for the next boot', async () => {
-  const refused = await lvsctl(lab(), ['apply', topology('dr'), '--yes']);
+  const refused = await lvsctl(lab(), ['apply', topologyPath('dr'), '--yes']);
   expect(refused.exitCode).toBe(2);
   expect(refused.stderr).toMatch(
     /error: lb1: its firewall .* drops what it needs; open protocol 112 \(VRRP\), tcp port 80/,
   );
   expect(refused.stdout).toMatch(/^web1 +: ok=1 +changed=0/m);
-  const path = await managed('dr');
+  const path = await writeManagedTopology('dr');
   const planned = await lvsctl(lab(), ['plan', path]);
   expect(planned.stdout).toMatch(/\+ firewall iptables-legacy INPUT: -p tcp --dport 80 -j ACCEPT/);
   const applied = await lvsctl(lab(), ['apply', path, '--yes']);
   expect(applied.exitCode, applied.stdout + applied.stderr).toBe(0);
   expect((await lvsctl(lab(), ['plan', path])).stdout).toMatch(/^Nothing to change$/m);
-  expect(await holders(lab(), '10.77.1.100')).toEqual(['lb1']);
-  const open = await rulesOf('lb2');
+  expect(await findVipOwners(lab(), '10.77.1.100')).toEqual(['lb1']);
+  const open = await readRules('lb2');
   await reboot(lab(), 'lb2');
   await eventually(
-    () => rulesOf('lb2'),
+    () => readRules('lb2'),
     (rules) => rules === open,
     60_000,
   );
   // A connection that is over must not be waited for when the next topology comes: 2 s instead of 2 minutes.
-  for (const director of ['lb1', 'lb2'] as const) await script(lab(), director, 'ipvsadm --set 900 2 300');
-  expect(await ask(lab(), 'http://10.77.1.100/', 30)).toEqual({ web1: 10, web2: 20 });
+  for (const director of ['lb1', 'lb2'] as const) await runScript(lab(), director, 'ipvsadm --set 900 2 300');
+  expect(await sendRequests(lab(), 'http://10.77.1.100/', 30)).toEqual({ web1: 10, web2: 20 });
 });
 
 it('nat: works once a person has opened what it names, through reverse-path filters on both sides', async () => {
-  const refused = await lvsctl(lab(), ['apply', topology('nat'), '--yes']);
+  const refused = await lvsctl(lab(), ['apply', topologyPath('nat'), '--yes']);
   expect(refused.exitCode).toBe(2);
-  const commands = commandsIn(refused);
+  const commands = parseFirewallCommands(refused);
   expect([...commands.keys()].sort()).toEqual(['lb1', 'lb2']);
   await open(commands);
   await apply(lab(), 'nat');
   // what was opened for dr has gone with it, to the last rule
-  expect(await rulesOf('lb1')).not.toContain('lvsctl');
-  const planned = await lvsctl(lab(), ['plan', topology('nat')]);
+  expect(await readRules('lb1')).not.toContain('lvsctl');
+  const planned = await lvsctl(lab(), ['plan', topologyPath('nat')]);
   expect([planned.exitCode, planned.stdout]).toEqual([0, expect.stringMatching(/^Nothing to change$/m)]);
-  expect(await holders(lab(), '10.77.1.101')).toEqual(['lb1']);
-  const answers = await ask(lab(), 'http://10.77.1.101:8080/', 20);
+  expect(await findVipOwners(lab(), '10.77.1.101')).toEqual(['lb1']);
+  const answers = await sendRequests(lab(), 'http://10.77.1.101:8080/', 20);
   // Persistent: one client stays on one realserver.
   expect([{ web1: 20 }, { web2: 20 }]).toContainEqual(answers);
 });

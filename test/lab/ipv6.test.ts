@@ -6,11 +6,11 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { attempt, run } from '../../vm-lab/exec.ts';
+import { run, tryRun } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn, reboot } from '../../vm-lab/faults.ts';
-import { address6Of, type Machine, macOf } from '../../vm-lab/layout.ts';
-import { startHeld, startRequests } from '../../vm-lab/traffic.ts';
-import { apply, ask, holders, lvsctl, sh, topology } from './cluster-commands.ts';
+import { getAddress6, getMacAddress, type Machine } from '../../vm-lab/layout.ts';
+import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { apply, findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 /** Fresh: other topologies hold other addresses, and their connections would be waited for. */
@@ -20,33 +20,33 @@ const GATEWAY = 'fd77:2::1';
 const DR = `http://[${VIP}]/`;
 const NAT = 'http://[fd77:1::101]:8080/';
 /** A busy machine needs longer than the few seconds of a failover, and TCP then asks again later and later. */
-const PATIENCE_MS = 30_000;
-const BOOTED_MS = 120_000;
+const REQUEST_TIMEOUT_MS = 30_000;
+const BOOT_TIMEOUT_MS = 120_000;
 
 let folder = '';
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'lvsctl-ipv6-'));
   await apply(lab(), 'ipv6');
-  await forgetQuickly();
+  await shortenFinTimeout();
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
 /** lvsctl deletes nothing that the kernel remembers, and the kernel remembers an ended connection for two minutes. */
-async function forgetQuickly(): Promise<void> {
-  for (const machine of ['lb1', 'lb2'] as const) await attempt(lab(), machine, ['ipvsadm', '--set', '0', '2', '0']);
+async function shortenFinTimeout(): Promise<void> {
+  for (const machine of ['lb1', 'lb2'] as const) await tryRun(lab(), machine, ['ipvsadm', '--set', '0', '2', '0']);
 }
 
-async function settled(): Promise<Machine> {
+async function waitForMaster(): Promise<Machine> {
   await eventually(
     async () => ({
-      owners: await holders(lab(), VIP),
-      status: (await lvsctl(lab(), ['status', topology('ipv6')])).stdout,
+      owners: await findVipOwners(lab(), VIP),
+      status: (await lvsctl(lab(), ['status', topologyPath('ipv6')])).stdout,
     }),
     ({ owners, status }) => owners.length === 1 && /BACKUP/.test(status) && !/waits for|! /.test(status),
-    BOOTED_MS,
+    BOOT_TIMEOUT_MS,
   );
-  const [owner = 'lb1'] = await holders(lab(), VIP);
+  const [owner = 'lb1'] = await findVipOwners(lab(), VIP);
   return owner;
 }
 
@@ -54,32 +54,32 @@ async function expectNothingToChange(path: string): Promise<void> {
   const planned = await eventually(
     () => lvsctl(lab(), ['plan', path]),
     ({ exitCode }) => exitCode === 0,
-    BOOTED_MS,
+    BOOT_TIMEOUT_MS,
   );
   expect(planned.stdout + planned.stderr).toContain('Nothing to change');
 }
 
 /** Who answered the client's neighbour solicitation for the VIP, asked anew. */
-async function neighbour(): Promise<string | undefined> {
+async function resolveVipMac(): Promise<string | undefined> {
   await sh(lab(), 'client', 'ip -6 neigh flush dev eth1');
-  await ask(lab(), DR, 1);
+  await sendRequests(lab(), DR, 1);
   const listing = await sh(lab(), 'client', `ip -6 neigh show ${VIP} dev eth1`);
   return /lladdr (\S+)/.exec(listing)?.[1];
 }
 
 /** Requests, keep-alive connections and downloads in direct routing. */
-function load() {
-  const requests = startRequests(lab(), DR, { timeoutMs: PATIENCE_MS, freshSource: true });
-  const held = startHeld(lab(), DR, {
+function startLoad() {
+  const requests = startRequests(lab(), DR, { timeoutMs: REQUEST_TIMEOUT_MS, freshSource: true });
+  const held = startHeldConnections(lab(), DR, {
     connections: 50,
     spacingMs: 40,
     downloads: 5,
     freshSource: true,
-    patienceMs: PATIENCE_MS,
+    patienceMs: REQUEST_TIMEOUT_MS,
   });
   return {
-    begun: () => requests.until(({ succeeded }) => succeeded > 300, 60_000),
-    async ended() {
+    waitUntilWarm: () => requests.until(({ succeeded }) => succeeded > 300, 60_000),
+    async finish() {
       const { causes, longestGap, succeeded } = await requests.stop();
       const { cutConnections, cutDownloads } = await held.stop();
       console.log(`${succeeded} requests, longest gap ${longestGap.ms.toFixed(0)} ms, ${cutConnections} cut`);
@@ -90,21 +90,21 @@ function load() {
 
 describe('IPv6 services', () => {
   it('are applied, and a second plan has nothing to change', async () => {
-    await expectNothingToChange(topology('ipv6'));
-    expect(await holders(lab(), VIP)).toEqual(['lb1']);
-    expect(await holders(lab(), GATEWAY)).toEqual(['lb1']);
+    await expectNothingToChange(topologyPath('ipv6'));
+    expect(await findVipOwners(lab(), VIP)).toEqual(['lb1']);
+    expect(await findVipOwners(lab(), GATEWAY)).toEqual(['lb1']);
   });
 
   it('serve by direct routing as weights say', async () => {
-    const { web1 = 0, web2 = 0, ...others } = await ask(lab(), DR, 39);
+    const { web1 = 0, web2 = 0, ...others } = await sendRequests(lab(), DR, 39);
     expect(others).toEqual({});
     expect(Math.abs(web1 - 13) + Math.abs(web2 - 26)).toBeLessThanOrEqual(2);
   });
 
   it('serve by NAT, with answers that come back through the director', async () => {
-    expect(await ask(lab(), NAT, 20)).toEqual({ web3: 20 });
+    expect(await sendRequests(lab(), NAT, 20)).toEqual({ web3: 20 });
     expect(await sh(lab(), 'web3', 'ip -6 rule')).toContain('from fd77:2::23 lookup 19542');
-    expect(await sh(lab(), 'web3', `ip -6 route get ${address6Of('client', 'front')} from fd77:2::23`)).toContain(
+    expect(await sh(lab(), 'web3', `ip -6 route get ${getAddress6('client', 'front')} from fd77:2::23`)).toContain(
       `via ${GATEWAY}`,
     );
     expect((await sh(lab(), 'lb1', 'sysctl -n net.ipv6.conf.all.forwarding')).trim()).toBe('1');
@@ -112,17 +112,17 @@ describe('IPv6 services', () => {
 
   it('are held silently by realservers: only the MASTER answers for the VIP, and none speaks from it', async () => {
     const answers = new Set<string | undefined>();
-    for (let round = 0; round < 10; round++) answers.add(await neighbour());
-    expect([...answers]).toEqual([macOf('lb1', 'front')]);
+    for (let round = 0; round < 10; round++) answers.add(await resolveVipMac());
+    expect([...answers]).toEqual([getMacAddress('lb1', 'front')]);
     for (const web of ['web1', 'web2'] as const) {
       expect(await sh(lab(), web, `ip -6 -o addr show dev lo to ${VIP}`)).toMatch(/\/128 .*nodad deprecated/);
-      const route = await sh(lab(), web, `ip -6 route get ${address6Of('client', 'front')}`);
-      expect(route).toContain(`src ${address6Of(web, 'front')} `);
+      const route = await sh(lab(), web, `ip -6 route get ${getAddress6('client', 'front')}`);
+      expect(route).toContain(`src ${getAddress6(web, 'front')} `);
     }
   });
 
   it('are shown as ipvsadm shows them', async () => {
-    const { stdout } = await lvsctl(lab(), ['status', topology('ipv6')]);
+    const { stdout } = await lvsctl(lab(), ['status', topologyPath('ipv6')]);
     expect(stdout).toMatch(/^TCP {2}\[fd77:1::100\]:80 wrr$/m);
     expect(stdout).toMatch(/^ {2}-> \[fd77:1::22\]:80 +Route +2 /m);
     expect(stdout).toMatch(/^TCP {2}\[fd77:1::101\]:8080 wlc$/m);
@@ -133,7 +133,7 @@ describe('IPv6 services', () => {
     await sh(lab(), 'web2', 'systemctl stop nginx');
     try {
       await eventually(
-        () => ask(lab(), DR, 6),
+        () => sendRequests(lab(), DR, 6),
         (got) => got['web1'] === 6,
         60_000,
       );
@@ -141,25 +141,25 @@ describe('IPv6 services', () => {
       await sh(lab(), 'web2', 'systemctl start nginx');
     }
     await eventually(
-      () => ask(lab(), DR, 6),
+      () => sendRequests(lab(), DR, 6),
       (got) => (got['web2'] ?? 0) > 0,
       60_000,
     );
   });
 
   it('are drained and undrained', async () => {
-    const drained = await lvsctl(lab(), ['drain', 'web2', '-t', topology('ipv6')]);
+    const drained = await lvsctl(lab(), ['drain', 'web2', '-t', topologyPath('ipv6')]);
     expect(drained.exitCode, drained.stderr).toBe(0);
-    const meanwhile = await ask(lab(), DR, 12);
-    const undrained = await lvsctl(lab(), ['undrain', 'web2', '-t', topology('ipv6')]);
+    const meanwhile = await sendRequests(lab(), DR, 12);
+    const undrained = await lvsctl(lab(), ['undrain', 'web2', '-t', topologyPath('ipv6')]);
     expect(meanwhile).toEqual({ web1: 12 });
     expect(undrained.exitCode, undrained.stderr).toBe(0);
-    expect((await ask(lab(), DR, 12))['web2']).toBeGreaterThan(0);
+    expect((await sendRequests(lab(), DR, 12))['web2']).toBeGreaterThan(0);
   });
 });
 
 /** The other director has as many established connections as the MASTER: a sync message that is not full waits for two seconds. */
-async function isSynced(owner: Machine): Promise<void> {
+async function waitForSync(owner: Machine): Promise<void> {
   const count = async (machine: Machine) =>
     Number(await sh(lab(), machine, "grep -c ' ESTABLISHED ' /proc/net/ip_vs_conn || :"));
   await eventually(
@@ -170,36 +170,36 @@ async function isSynced(owner: Machine): Promise<void> {
 }
 
 /** A director that for a moment does not take the VIP for its own routes its packets on, and redirects clients to the other one. */
-function redirectsSent(): Promise<string[]> {
+function readRedirectCounters(): Promise<string[]> {
   return Promise.all(
     (['lb1', 'lb2'] as const).map((item) => sh(lab(), item, 'grep Icmp6OutRedirects /proc/net/snmp6')),
   );
 }
 
-async function journals(): Promise<string> {
+async function readJournals(): Promise<string> {
   const read = "journalctl -u 'lvs-agent*' -n 40 -o short-precise --no-pager";
   return (await Promise.all((['lb1', 'lb2'] as const).map((item) => sh(lab(), item, read)))).join('\n');
 }
 
 describe('IPv6 directors', () => {
   it('hand over by plan, there and back, and nothing of direct routing is lost', async () => {
-    const owner = await settled();
+    const owner = await waitForMaster();
     const other = owner === 'lb1' ? 'lb2' : 'lb1';
-    const redirects = await redirectsSent();
-    const traffic = load();
+    const redirects = await readRedirectCounters();
+    const traffic = startLoad();
     const moves: unknown[] = [];
     try {
-      await traffic.begun();
+      await traffic.waitUntilWarm();
       for (const to of [other, owner]) {
-        const ran = await lvsctl(lab(), ['failover', 'outside', '--to', to, '-t', topology('ipv6'), '--json']);
-        moves.push({ code: ran.exitCode, ...JSON.parse(ran.stdout).moves[0] });
-        moves.push(await holders(lab(), VIP), await holders(lab(), GATEWAY));
-        await settled();
+        const result = await lvsctl(lab(), ['failover', 'outside', '--to', to, '-t', topologyPath('ipv6'), '--json']);
+        moves.push({ code: result.exitCode, ...JSON.parse(result.stdout).moves[0] });
+        moves.push(await findVipOwners(lab(), VIP), await findVipOwners(lab(), GATEWAY));
+        await waitForMaster();
       }
     } finally {
-      expect(await traffic.ended()).toEqual({ causes: {}, cutConnections: 0, cutDownloads: 0 });
+      expect(await traffic.finish()).toEqual({ causes: {}, cutConnections: 0, cutDownloads: 0 });
     }
-    expect(await redirectsSent(), await journals()).toEqual(redirects);
+    expect(await readRedirectCounters(), await readJournals()).toEqual(redirects);
     expect(moves).toMatchObject([
       { code: 0, to: other, outcome: 'done', left: 0 },
       [other],
@@ -211,22 +211,22 @@ describe('IPv6 directors', () => {
   });
 
   it('know the connections of one that has lost its power', async () => {
-    const owner = await settled();
+    const owner = await waitForMaster();
     const held = [DR, NAT].map((url) =>
-      startHeld(lab(), url, {
+      startHeldConnections(lab(), url, {
         connections: 20,
         everyMs: 500,
         spacingMs: 20,
         freshSource: true,
-        patienceMs: PATIENCE_MS,
+        patienceMs: REQUEST_TIMEOUT_MS,
       }),
     );
     try {
       await Promise.all(held.map((traffic) => traffic.until(({ held: all }) => all.length === 20, 60_000)));
-      await isSynced(owner);
+      await waitForSync(owner);
       await powerOff(lab(), owner);
       await eventually(
-        () => holders(lab(), VIP, ['lb1', 'lb2'].filter((candidate) => candidate !== owner) as Machine[]),
+        () => findVipOwners(lab(), VIP, ['lb1', 'lb2'].filter((candidate) => candidate !== owner) as Machine[]),
         (found) => found.length === 1,
         60_000,
       );
@@ -238,26 +238,26 @@ describe('IPv6 directors', () => {
       await powerOn(lab(), owner);
       expect(cut).toEqual([0, 0]);
     }
-    await settled();
+    await waitForMaster();
   });
 
   it('and realservers are the same after a reboot', async () => {
     await Promise.all((['lb1', 'lb2', 'web1', 'web3'] as const).map((machine) => reboot(lab(), machine)));
-    await settled();
-    await forgetQuickly();
+    await waitForMaster();
+    await shortenFinTimeout();
     await eventually(
-      async () => [await ask(lab(), DR, 6), await ask(lab(), NAT, 6)],
+      async () => [await sendRequests(lab(), DR, 6), await sendRequests(lab(), NAT, 6)],
       ([dr = {}, nat = {}]) => (dr['web1'] ?? 0) > 0 && (dr['web2'] ?? 0) > 0 && nat['web3'] === 6,
-      BOOTED_MS,
+      BOOT_TIMEOUT_MS,
     );
-    await expectNothingToChange(topology('ipv6'));
+    await expectNothingToChange(topologyPath('ipv6'));
   });
 });
 
 describe('what goes with IPv6 services', () => {
   it('a mark for two ports, persistence by prefix, and a local sorry server', async () => {
     // What NAT has ended the kernel remembers for two minutes: its service stays.
-    await applyEdition(`  web:
+    await applyVariant(`  web:
     listen: ["[${VIP}]:80", "[${VIP}]:443"]
     fwmark: auto
     mode: dr
@@ -272,14 +272,14 @@ describe('what goes with IPv6 services', () => {
     const [first = ''] = clients;
     await sh(lab(), 'client', clients.map((client) => `ip addr add ${client}/64 dev eth1 nodad`).join('\n'));
     try {
-      const one = await serversFor(DR, first);
-      expect(one).toHaveLength(1);
-      expect(await serversFor(DR, clients[1])).toEqual(one);
-      expect(await serversFor(`https://[${VIP}]/`, first)).toEqual(one);
-      expect(await serversFor(DR, clients[2])).not.toEqual(one);
+      const firstServers = await findRespondingServers(DR, first);
+      expect(firstServers).toHaveLength(1);
+      expect(await findRespondingServers(DR, clients[1])).toEqual(firstServers);
+      expect(await findRespondingServers(`https://[${VIP}]/`, first)).toEqual(firstServers);
+      expect(await findRespondingServers(DR, clients[2])).not.toEqual(firstServers);
       await Promise.all((['web1', 'web2'] as const).map((web) => sh(lab(), web, 'systemctl stop nginx')));
       await eventually(
-        () => ask(lab(), DR, 3),
+        () => sendRequests(lab(), DR, 3),
         (got) => got['lb1'] === 3 || got['lb2'] === 3,
         60_000,
       );
@@ -297,10 +297,10 @@ describe('what goes with IPv6 services', () => {
     realservers: [web1, web2]
     checks: [{ http: / }]
 `;
-    await applyEdition(service, (text) => text.replace('"fd77:1::22"', '"fd77:2::22"'));
+    await applyVariant(service, (text) => text.replace('"fd77:1::22"', '"fd77:2::22"'));
     const capture = run(lab(), 'web2', ['timeout', '20', 'tcpdump', '-lnni', 'eth2', '-c', '1', 'ip6 proto 41']);
     await eventually(
-      () => ask(lab(), DR, 40),
+      () => sendRequests(lab(), DR, 40),
       (got) => got['web1'] === 20 && got['web2'] === 20,
       60_000,
     );
@@ -308,7 +308,7 @@ describe('what goes with IPv6 services', () => {
   });
 
   it('is taken away with them', async () => {
-    const text = await readFile(topology('dr'), 'utf8');
+    const text = await readFile(topologyPath('dr'), 'utf8');
     const path = join(folder, 'dr.yaml');
     // Still a realserver, with nothing of IPv6.
     await writeFile(path, text.replace('\nvrrp:', '  web3: { rip: 10.77.1.23 }\n\nvrrp:'));
@@ -319,13 +319,13 @@ describe('what goes with IPv6 services', () => {
       expect(await sh(lab(), web, 'ip -6 route show table 19542 2>&1 || :')).not.toContain('default');
       expect(await sh(lab(), web, 'ip -o link show up')).not.toContain('ip6tnl0');
     }
-    expect(await ask(lab(), 'http://10.77.1.100/', 12)).toEqual({ web1: 3, web2: 6, web3: 3 });
+    expect(await sendRequests(lab(), 'http://10.77.1.100/', 12)).toEqual({ web1: 3, web2: 6, web3: 3 });
   });
 });
 
 /** ipv6.yaml with another service in place of `http`, and nothing left to change. */
-async function applyEdition(service: string, change = (text: string) => text): Promise<void> {
-  const text = await readFile(topology('ipv6'), 'utf8');
+async function applyVariant(service: string, change = (text: string) => text): Promise<void> {
+  const text = await readFile(topologyPath('ipv6'), 'utf8');
   const path = join(folder, 'edition.yaml');
   const [before, after] = [text.indexOf('  http:\n'), text.indexOf('  app:\n')];
   await writeFile(path, change(text.slice(0, before) + service + text.slice(after)));
@@ -333,14 +333,14 @@ async function applyEdition(service: string, change = (text: string) => text): P
 }
 
 async function applyFile(path: string): Promise<void> {
-  await forgetQuickly();
-  const ran = await lvsctl(lab(), ['apply', path, '--yes']);
-  expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0);
+  await shortenFinTimeout();
+  const result = await lvsctl(lab(), ['apply', path, '--yes']);
+  expect(result.exitCode, result.stdout + result.stderr).toBe(0);
   await expectNothingToChange(path);
 }
 
 /** Who answers four requests from an address of the client. */
-async function serversFor(url: string, from = ''): Promise<string[]> {
+async function findRespondingServers(url: string, from = ''): Promise<string[]> {
   const { servers } = await startRequests(lab(), url, { count: 4, from, timeoutMs: 2_000 }).report;
   return Object.keys(servers);
 }

@@ -2,18 +2,18 @@
 import { afterEach, beforeAll } from 'vitest';
 import { heal, powerOn } from '../../vm-lab/faults.ts';
 import { type Lab, openLab } from '../../vm-lab/lab.ts';
-import { placeOf } from '../../vm-lab/lab-paths.ts';
+import { getLabPaths } from '../../vm-lab/lab-paths.ts';
 import { readRecord } from '../../vm-lab/lab-record.ts';
 import { MACHINES, type Profile } from '../../vm-lab/layout.ts';
-import { down, up } from '../../vm-lab/lifecycle.ts';
+import { startLab, stopLab } from '../../vm-lab/lifecycle.ts';
 
 /** Two runs side by side need a lab each: LVSCTL_TEST_LAB names another. */
 export const TEST_LAB = process.env['LVSCTL_TEST_LAB'] ?? 'test';
 
 /** On a machine that has other things to do, too. */
-const BOOTED_WITHIN_MS = 600_000;
+const BOOT_TIMEOUT_MS = 600_000;
 
-export interface LabWish {
+export interface LabOptions {
   /** @default 'default' */
   readonly profile?: Profile;
   /** Machines as they come from the image, rather than as earlier test files left them. @default false */
@@ -21,8 +21,8 @@ export interface LabWish {
 }
 
 /** Call it at the top of a test file; what it returns gives the lab inside tests and hooks. */
-export function labForTests({ profile = 'default', fresh = false }: LabWish = {}): () => Lab {
-  const place = placeOf(TEST_LAB);
+export function labForTests({ profile = 'default', fresh = false }: LabOptions = {}): () => Lab {
+  const place = getLabPaths(TEST_LAB);
   let lab: Lab | undefined;
   const current = (): Lab => {
     if (lab === undefined) throw new Error('the lab is there in tests and hooks only');
@@ -30,10 +30,10 @@ export function labForTests({ profile = 'default', fresh = false }: LabWish = {}
   };
   beforeAll(async () => {
     const record = await readRecord(place);
-    if (fresh || (record !== undefined && record.profile !== profile)) await down(place);
-    await up(place, { profile });
+    if (fresh || (record !== undefined && record.profile !== profile)) await stopLab(place);
+    await startLab(place, { profile });
     lab = await openLab(TEST_LAB);
-  }, BOOTED_WITHIN_MS);
+  }, BOOT_TIMEOUT_MS);
   afterEach(async () => {
     await heal(current());
     await Promise.all(MACHINES.map((machine) => powerOn(current(), machine)));
@@ -42,16 +42,16 @@ export function labForTests({ profile = 'default', fresh = false }: LabWish = {}
 }
 
 /** Waits until something holds, asking again and again. @throws Error with the last answer when it does not in time. */
-export async function eventually<Answer>(
-  ask: () => Promise<Answer>,
-  holds: (answer: Answer) => boolean,
+export async function eventually<Value>(
+  read: () => Promise<Value>,
+  isDone: (value: Value) => boolean,
   timeoutMs = 10_000,
-): Promise<Answer> {
+): Promise<Value> {
   const deadline = performance.now() + timeoutMs;
   for (;;) {
-    const answer = await ask();
-    if (holds(answer)) return answer;
-    if (performance.now() > deadline) throw new Error(`still ${JSON.stringify(answer)} after ${timeoutMs} ms`);
+    const value = await read();
+    if (isDone(value)) return value;
+    if (performance.now() > deadline) throw new Error(`still ${JSON.stringify(value)} after ${timeoutMs} ms`);
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }

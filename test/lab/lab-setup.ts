@@ -4,8 +4,8 @@
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { placeOf } from '../../vm-lab/lab-paths.ts';
-import { down } from '../../vm-lab/lifecycle.ts';
+import { getLabPaths } from '../../vm-lab/lab-paths.ts';
+import { stopLab } from '../../vm-lab/lifecycle.ts';
 import { TEST_LAB } from './lab-for-tests.ts';
 
 const GUARD = fileURLToPath(new URL('./lab-guard.ts', import.meta.url));
@@ -14,7 +14,7 @@ let release = async (): Promise<void> => {};
 
 export async function setup(): Promise<void> {
   if (process.env['LVSCTL_LAB_KEEP'] !== undefined) return;
-  await down(placeOf(TEST_LAB));
+  await stopLab(getLabPaths(TEST_LAB));
   const guard = spawn(process.execPath, [GUARD, TEST_LAB], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
   const ended = new Promise((resolve) => guard.on('close', resolve));
   guard.unref();

@@ -1,9 +1,9 @@
 /** The lab's machines as they come up: who they are, what they serve, how they are reached. */
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
-import { attempt, run, script } from '../../vm-lab/exec.ts';
-import { addressOf, HOSTS, isDirector, MACHINES, NETWORKS } from '../../vm-lab/layout.ts';
-import { labStatus } from '../../vm-lab/status.ts';
+import { run, runScript, tryRun } from '../../vm-lab/exec.ts';
+import { getAddress, HOSTS, isDirector, MACHINES, NETWORKS } from '../../vm-lab/layout.ts';
+import { readLabStatus } from '../../vm-lab/status.ts';
 import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
@@ -23,7 +23,7 @@ print(longest)
 const WEBS = MACHINES.filter((machine) => !isDirector(machine));
 
 it('runs a command on every machine as root', async () => {
-  const answers = await Promise.all(MACHINES.map((machine) => script(lab(), machine, 'hostname; id -u')));
+  const answers = await Promise.all(MACHINES.map((machine) => runScript(lab(), machine, 'hostname; id -u')));
   expect(answers).toEqual(MACHINES.map((machine) => `${machine}\n0`));
 });
 
@@ -31,7 +31,7 @@ it('has every address of the lab on its interface, the client included', async (
   for (const host of HOSTS) {
     const listing = await run(lab(), host, ['ip', '-4', '-br', 'address']);
     NETWORKS.forEach((network, index) => {
-      expect(listing).toMatch(new RegExp(`^eth${index}\\b.* ${addressOf(host, network)}/24`, 'm'));
+      expect(listing).toMatch(new RegExp(`^eth${index}\\b.* ${getAddress(host, network)}/24`, 'm'));
     });
   }
 });
@@ -41,7 +41,7 @@ it('passes arguments, input and exit codes through unchanged', async () => {
     const words = ["it's", 'a b', '', '$HOME', 'x;y', '"'];
     expect(await run(lab(), host, ['printf', '<%s>', ...words])).toBe(words.map((word) => `<${word}>`).join(''));
     expect(await run(lab(), host, ['tr', 'a-z', 'A-Z'], 'through stdin')).toBe('THROUGH STDIN');
-    expect(await attempt(lab(), host, ['sh', '-c', 'echo out; echo err >&2; exit 7'])).toEqual({
+    expect(await tryRun(lab(), host, ['sh', '-c', 'echo out; echo err >&2; exit 7'])).toEqual({
       exitCode: 7,
       stdout: 'out',
       stderr: 'err',
@@ -53,8 +53,8 @@ it('serves a page that names the host, over HTTP and HTTPS, on each of its addre
   const get = (url: string) => run(lab(), 'client', ['curl', '-sk', '--max-time', '5', url]);
   for (const web of WEBS) {
     for (const network of ['front', 'back'] as const) {
-      expect(await get(`http://${addressOf(web, network)}/`)).toBe(web);
-      expect(await get(`https://${addressOf(web, network)}/index.html`)).toBe(web);
+      expect(await get(`http://${getAddress(web, network)}/`)).toBe(web);
+      expect(await get(`https://${getAddress(web, network)}/index.html`)).toBe(web);
     }
   }
   // On eth1: a realserver that was set up before is silent about what it has on lo.
@@ -65,19 +65,23 @@ it('serves a page that names the host, over HTTP and HTTPS, on each of its addre
   } finally {
     await run(lab(), 'web2', ['ip', 'address', 'del', '10.77.1.180/32', 'dev', 'eth1']);
   }
-  expect(await get(`http://${addressOf('lb1', 'front')}/`)).toBe('lb1');
+  expect(await get(`http://${getAddress('lb1', 'front')}/`)).toBe('lb1');
 });
 
 it('has on its directors a kernel with IPVS and its schedulers, and nginx for a script to watch', async () => {
-  await script(lab(), 'lb1', 'modprobe -a ip_vs ip_vs_wrr ip_vs_sh ip_vs_mh; pgrep -x nginx; ipvsadm -Ln; ipvsadm -C');
+  await runScript(
+    lab(),
+    'lb1',
+    'modprobe -a ip_vs ip_vs_wrr ip_vs_sh ip_vs_mh; pgrep -x nginx; ipvsadm -Ln; ipvsadm -C',
+  );
 });
 
 it('is reached by a sudo user with nothing but the inventory, and host keys are checked', async () => {
   const args = (knownHosts: string) => [
     '-i',
-    lab().place.key,
+    lab().paths.key,
     '-o',
-    `ProxyCommand=${lab().place.proxy} %h %p`,
+    `ProxyCommand=${lab().paths.proxy} %h %p`,
     '-o',
     `UserKnownHostsFile=${knownHosts}`,
     '-o',
@@ -90,7 +94,7 @@ it('is reached by a sudo user with nothing but the inventory, and host keys are 
     '--',
     'sudo -n id -u; id -un',
   ];
-  expect((await execa('ssh', args(lab().place.knownHosts), { input: '' })).stdout).toBe('0\nops');
+  expect((await execa('ssh', args(lab().paths.knownHosts), { input: '' })).stdout).toBe('0\nops');
   const unknown = await execa('ssh', args('/dev/null'), { input: '', reject: false });
   expect(unknown.stderr).toContain('Host key verification failed');
 });
@@ -98,7 +102,7 @@ it('is reached by a sudo user with nothing but the inventory, and host keys are 
 it('writes to its disk without a hang while the network is busy', async () => {
   const machines = ['lb1', 'lb2', 'web1'] as const;
   const floods = machines.map((machine) =>
-    run(lab(), 'client', ['ping', '-q', '-i', '0.002', '-w', '10', addressOf(machine, 'front')]),
+    run(lab(), 'client', ['ping', '-q', '-i', '0.002', '-w', '10', getAddress(machine, 'front')]),
   );
   const longest = await Promise.all(machines.map((machine) => run(lab(), machine, ['python3', '-c', SYNC_FOR_8_S])));
   await Promise.all(floods);
@@ -107,7 +111,7 @@ it('writes to its disk without a hang while the network is busy', async () => {
 });
 
 it('tells what it is like', async () => {
-  const status = await labStatus(lab());
+  const status = await readLabStatus(lab());
   expect(status.hosts.map(({ host, power, answers }) => [host, power, answers])).toEqual(
     HOSTS.map((host) => [host, 'on', true]),
   );

@@ -9,8 +9,8 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
-import { startHeld, startRequests } from '../../vm-lab/traffic.ts';
-import { holders, lvsctl, sh, topology } from './cluster-commands.ts';
+import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
@@ -19,11 +19,11 @@ const lab = labForTests({ fresh: true });
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 const REALSERVERS = ['web1', 'web2', 'web3'] as const;
-const PATIENCE_MS = 5_000;
+const REQUEST_TIMEOUT_MS = 5_000;
 /** From the start of a run to its death: into every phase of a host. */
-const LONGEST_LIFE_MS = 40_000;
+const MAX_KILL_DELAY_MS = 40_000;
 /** The same without a reboot and without load. */
-const SHORT_LIFE_MS = 10_000;
+const MAX_POWER_OFF_DELAY_MS = 10_000;
 /** Twenty seconds each; three groups take turns, so that two of them are always at it. */
 const DOWNLOAD = { bytes: '2M', rate: '100k', durationMs: 24_000, groups: 3 };
 
@@ -33,7 +33,7 @@ let path = '';
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'lvsctl-maintain-'));
   path = join(folder, 'topology.yaml');
-  const text = (await readFile(topology('dr'), 'utf8')).replace(
+  const text = (await readFile(topologyPath('dr'), 'utf8')).replace(
     'realservers:\n',
     'realservers:\n  web3: { rip: 10.77.1.23 }\n',
   );
@@ -44,15 +44,15 @@ beforeAll(async () => {
       machine,
       `truncate -s ${DOWNLOAD.bytes} /srv/lab/big; echo 'limit_rate ${DOWNLOAD.rate};' >/etc/nginx/conf.d/rate.conf; systemctl reload nginx`,
     );
-  const ran = await lvsctl(lab(), ['apply', path, '--yes']);
-  expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0);
+  const result = await lvsctl(lab(), ['apply', path, '--yes']);
+  expect(result.exitCode, result.stdout + result.stderr).toBe(0);
 }, 600_000);
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
 /** Short requests, connections that are kept and ask now and then, and never fewer than 50 downloads once it has begun. */
-async function load(keepAlives: number) {
-  const requests = startRequests(lab(), URL, { timeoutMs: PATIENCE_MS, freshSource: true });
-  const kept = startHeld(lab(), URL, {
+async function startLoad(keepAlives: number) {
+  const requests = startRequests(lab(), URL, { timeoutMs: REQUEST_TIMEOUT_MS, freshSource: true });
+  const kept = startHeldConnections(lab(), URL, {
     connections: keepAlives,
     everyMs: 5_000,
     patienceMs: 20_000,
@@ -61,20 +61,23 @@ async function load(keepAlives: number) {
   let isOver = false;
   const cuts: unknown[] = [];
   let count = 0;
-  const downloading = async (group: number): Promise<void> => {
+  const downloadRepeatedly = async (group: number): Promise<void> => {
     await pause((group * DOWNLOAD.durationMs) / DOWNLOAD.groups);
     while (!isOver) {
       const plan = { connections: 0, downloads: 25, downloadPath: '/big', patienceMs: 20_000 };
-      const { held } = await startHeld(lab(), URL, { ...plan, durationMs: DOWNLOAD.durationMs, freshSource: true })
-        .report;
+      const { held } = await startHeldConnections(lab(), URL, {
+        ...plan,
+        durationMs: DOWNLOAD.durationMs,
+        freshSource: true,
+      }).report;
       count += held.length;
       cuts.push(...held.filter(({ cut }) => cut !== undefined));
     }
   };
-  const downloads = Array.from({ length: DOWNLOAD.groups }, (_, group) => downloading(group));
+  const downloads = Array.from({ length: DOWNLOAD.groups }, (_, group) => downloadRepeatedly(group));
   await requests.until(({ succeeded }) => succeeded > 200, 30_000);
   return {
-    async ended() {
+    async finish() {
       isOver = true;
       await Promise.all(downloads);
       cuts.push(...(await kept.stop()).held.filter(({ cut }) => cut !== undefined));
@@ -87,16 +90,16 @@ async function load(keepAlives: number) {
   };
 }
 
-async function bootsOf(machines: readonly Machine[]): Promise<string[]> {
+async function readBootIds(machines: readonly Machine[]): Promise<string[]> {
   return Promise.all(machines.map((machine) => sh(lab(), machine, 'cat /proc/sys/kernel/random/boot_id')));
 }
 
 const maintainArgs = (hosts: readonly string[]) => ['maintain', ...hosts, '-t', path, '--run', 'systemctl reboot'];
 
 /** A host that has lost its power twice while it served is rightly said to flap, for five minutes. */
-async function settled(): Promise<void> {
+async function waitUntilStable(): Promise<void> {
   await eventually(
-    async () => ({ owners: await holders(lab(), VIP), status: (await lvsctl(lab(), ['status', path])).stdout }),
+    async () => ({ owners: await findVipOwners(lab(), VIP), status: (await lvsctl(lab(), ['status', path])).stdout }),
     ({ owners, status }) =>
       owners.length === 1 && /BACKUP/.test(status) && !/waits for|! (?!.* flaps: )|lvsctl maintain/.test(status),
     60_000,
@@ -104,7 +107,7 @@ async function settled(): Promise<void> {
 }
 
 /** What is drained is told by `status`. */
-async function expectNoticed(): Promise<void> {
+async function expectDrainsInStatus(): Promise<void> {
   const { stdout } = await lvsctl(lab(), ['status', path, '--json']);
   const { directors } = JSON.parse(stdout) as {
     directors: { state: { overrides: { realserver: string }[] } | null }[];
@@ -117,51 +120,51 @@ async function expectNoticed(): Promise<void> {
 }
 
 /** By the seed of the run. */
-function moments(count: number, latestMs: number): number[] {
+function sampleDelays(count: number, latestMs: number): number[] {
   return fc.sample(fc.noBias(fc.nat(latestMs)), count);
 }
 
 /** Kills lvsctl at random moments, and lets the last run come to its end. */
-async function maintained(hosts: readonly Machine[], kills: number): Promise<void> {
-  const before = await bootsOf(hosts);
-  for (const afterMs of moments(kills, LONGEST_LIFE_MS)) {
+async function maintainWithKills(hosts: readonly Machine[], kills: number): Promise<void> {
+  const before = await readBootIds(hosts);
+  for (const afterMs of sampleDelays(kills, MAX_KILL_DELAY_MS)) {
     const running = startLvsctl(lab(), maintainArgs(hosts));
     await Promise.race([running.ended, pause(afterMs)]);
     running.kill();
     const { exitCode, stderr } = await running.ended;
     console.log(`killed after ${afterMs} ms (${exitCode}): ${stderr.trim().split('\n').at(-1)}`);
-    await expectNoticed();
+    await expectDrainsInStatus();
   }
   const last = await startLvsctl(lab(), maintainArgs(hosts)).ended;
   console.log(last.stderr + last.stdout);
   expect(last.exitCode, last.stderr).toBe(0);
-  const after = await bootsOf(hosts);
+  const after = await readBootIds(hosts);
   expect(after.filter((id) => before.includes(id))).toEqual([]);
   expect((await lvsctl(lab(), ['status', path])).stdout).not.toContain('lvsctl maintain');
 }
 
 /** The host that is worked on loses its power, and gets it back; whatever that run makes of it, the next one leaves the work done. */
-async function powerless(host: Machine, afterMs: number, proof: string): Promise<void> {
-  const args = ['maintain', host, '-t', path, '--run', `sleep 2; touch ${proof}; sync`];
+async function maintainWithPowerLoss(host: Machine, afterMs: number, markerFile: string): Promise<void> {
+  const args = ['maintain', host, '-t', path, '--run', `sleep 2; touch ${markerFile}; sync`];
   const running = startLvsctl(lab(), args);
   await Promise.race([running.ended, pause(afterMs)]);
   await powerOff(lab(), host);
   await powerOn(lab(), host);
   const { exitCode, stderr } = await running.ended;
   console.log(`${host} off after ${afterMs} ms (${exitCode}): ${stderr.trim().split('\n').slice(-3).join(' | ')}`);
-  await expectNoticed();
+  await expectDrainsInStatus();
   const next = await lvsctl(lab(), args);
   expect(next.exitCode, next.stderr).toBe(0);
-  expect(await sh(lab(), host, `ls ${proof} || :`)).toBe(proof);
+  expect(await sh(lab(), host, `ls ${markerFile} || :`)).toBe(markerFile);
   expect((await lvsctl(lab(), ['lock', 'release', path])).exitCode).toBe(0);
-  await settled();
+  await waitUntilStable();
 }
 
-async function underLoad(keepAlives: number, work: () => Promise<void>): Promise<void> {
-  await settled();
-  const traffic = await load(keepAlives);
+async function expectNoLossDuring(keepAlives: number, work: () => Promise<void>): Promise<void> {
+  await waitUntilStable();
+  const traffic = await startLoad(keepAlives);
   await work();
-  expect(await traffic.ended()).toEqual({ causes: {}, cuts: [] });
+  expect(await traffic.finish()).toEqual({ causes: {}, cuts: [] });
 }
 
 // a reboot under load takes a minute
@@ -169,20 +172,22 @@ const isSoak = inject('soak');
 
 describe('lvsctl maintain', { timeout: isSoak ? 3_600_000 : 1_200_000 }, () => {
   it('reboots realservers in turn without a failed request or a cut download, though it is killed in between', () =>
-    underLoad(0, () => maintained(REALSERVERS, isSoak ? 5 : 1)));
+    expectNoLossDuring(0, () => maintainWithKills(REALSERVERS, isSoak ? 5 : 1)));
 
   it('reboots directors after handing their roles over, and cuts no idle connection', () =>
-    underLoad(40, async () => {
-      const [master = 'lb1'] = await holders(lab(), VIP);
-      await maintained(isSoak ? ['lb1', 'lb2'] : [master as Machine], 0);
-      expect(await holders(lab(), VIP)).not.toEqual(isSoak ? [] : [master]);
+    expectNoLossDuring(40, async () => {
+      const [master = 'lb1'] = await findVipOwners(lab(), VIP);
+      await maintainWithKills(isSoak ? ['lb1', 'lb2'] : [master as Machine], 0);
+      expect(await findVipOwners(lab(), VIP)).not.toEqual(isSoak ? [] : [master]);
     }));
 
-  it.runIf(isSoak)('converges after fifty deaths', () => underLoad(0, () => maintained([...REALSERVERS, 'lb1'], 50)));
+  it.runIf(isSoak)('converges after fifty deaths', () =>
+    expectNoLossDuring(0, () => maintainWithKills([...REALSERVERS, 'lb1'], 50)),
+  );
 
   it('converges after a host has lost its power at any moment', async () => {
-    await settled();
-    for (const [round, afterMs] of moments(isSoak ? 10 : 1, SHORT_LIFE_MS).entries())
-      await powerless(round % 3 === 2 ? 'lb1' : 'web1', afterMs, `/root/maintained-${round}`);
+    await waitUntilStable();
+    for (const [round, afterMs] of sampleDelays(isSoak ? 10 : 1, MAX_POWER_OFF_DELAY_MS).entries())
+      await maintainWithPowerLoss(round % 3 === 2 ? 'lb1' : 'web1', afterMs, `/root/maintained-${round}`);
   });
 });

@@ -8,10 +8,10 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { statusDocument } from '../../src/model/status/status-document.ts';
-import { startHeld, startRequests } from '../../vm-lab/traffic.ts';
+import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { listJsonFields, readFixture, readFixtureLines, readJsonFixture } from '../compatibility/released.ts';
 import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
-import { ask, holders, lvsctl, sh } from './cluster-commands.ts';
+import { findVipOwners, lvsctl, sendRequests, sh } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true });
@@ -30,7 +30,7 @@ beforeAll(async () => {
   const text = readFixture('topology.yaml').replace('    persistence: 10m\n', '');
   await writeFile(topologyFile, `${text}ipvs: { timeouts: { tcp_fin: 3s } }\n`);
   const released = await buildReleasedLvsctl();
-  const options = ['-t', topologyFile, '-i', lab().place.inventory];
+  const options = ['-t', topologyFile, '-i', lab().paths.inventory];
   await execa(released, ['apply', '--yes', ...options]);
   await execa(released, ['drain', 'web1', '--service', 'tunnelled', '--reason', 'set by 0.1.0', ...options]);
 }, 600_000);
@@ -74,25 +74,25 @@ it('upgrades a cluster of release 0.1.0 under load, and keeps its roles and its 
     expect(overrides).toMatchObject([{ realserver: 'web1', service: 'tunnelled', weight: 0, reason: 'set by 0.1.0' }]);
     expect(vrrp.instances.map(({ state }) => state)).toEqual(before[index]!.vrrp.instances.map(({ state }) => state));
   }
-  expect(await ask(lab(), 'http://10.77.1.102/', 6, REQUEST_TIMEOUT_MS)).toEqual({ web2: 6 });
+  expect(await sendRequests(lab(), 'http://10.77.1.102/', 6, REQUEST_TIMEOUT_MS)).toEqual({ web2: 6 });
   await runJson(['undrain', 'web1', '--service', 'tunnelled'], 'undrain.json');
   expect((await lvsctl(lab(), ['plan', topologyFile])).exitCode).toBe(0);
 });
 
 it('hands the MASTER role over without losing a request or a connection in DR', async () => {
-  const held = startHeld(lab(), DR_URL, { connections: 20, freshSource: true });
+  const held = startHeldConnections(lab(), DR_URL, { connections: 20, freshSource: true });
   try {
     await held.until(({ held: open }) => open.length === 20, 30_000);
     await withoutFailedRequests(() => runJson(['failover', '--to', 'lb2', '--yes'], 'failover.json'));
   } finally {
     expect.soft((await held.stop()).cutConnections).toBe(0);
   }
-  expect(await holders(lab(), DR_VIP)).toEqual(['lb2']);
+  expect(await findVipOwners(lab(), DR_VIP)).toEqual(['lb2']);
 });
 
 it("serves through NAT, with the realserver's gateway on the new MASTER", async () => {
-  expect(await holders(lab(), '10.77.2.1')).toEqual(['lb2']);
-  expect(await ask(lab(), NAT_URL, 10, REQUEST_TIMEOUT_MS)).toEqual({ web3: 10 });
+  expect(await findVipOwners(lab(), '10.77.2.1')).toEqual(['lb2']);
+  expect(await sendRequests(lab(), NAT_URL, 10, REQUEST_TIMEOUT_MS)).toEqual({ web3: 10 });
 });
 
 it('maintains a realserver under load and returns it to service', async () => {
@@ -100,7 +100,7 @@ it('maintains a realserver under load and returns it to service', async () => {
   await withoutFailedRequests(() => runJson(args, 'maintain.json'));
   expect(await sh(lab(), 'web2', 'ls /run/maintained')).toContain('/run/maintained');
   await eventually(
-    () => ask(lab(), DR_URL, 6, REQUEST_TIMEOUT_MS),
+    () => sendRequests(lab(), DR_URL, 6, REQUEST_TIMEOUT_MS),
     (counts) => counts['web1'] === 2 && counts['web2'] === 4,
     30_000,
   );

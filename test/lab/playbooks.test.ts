@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Machine } from '../../vm-lab/layout.ts';
-import { startHeld, startRequests } from '../../vm-lab/traffic.ts';
-import { ask, holders, lvsctl, sh, topology } from './cluster-commands.ts';
+import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
@@ -19,34 +19,34 @@ const UPDATE = JSON.stringify({ update: 'touch /run/reboot-required' });
 
 let folder = '';
 /** The cluster of dr.yaml, and the same with a third realserver; ended connections are forgotten soon, not waited for. */
-let two = '';
-let three = '';
+let twoRealservers = '';
+let threeRealservers = '';
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'lvsctl-playbooks-'));
-  three = join(folder, 'three.yaml');
-  two = join(folder, 'two.yaml');
-  const text = `${await readFile(topology('dr'), 'utf8')}\nipvs: { timeouts: { tcp_fin: 5s } }\n`;
-  await writeFile(two, text);
-  await writeFile(three, text.replace('\nvrrp:', '  web3: { rip: 10.77.1.23 }\n\nvrrp:'));
+  threeRealservers = join(folder, 'three.yaml');
+  twoRealservers = join(folder, 'two.yaml');
+  const text = `${await readFile(topologyPath('dr'), 'utf8')}\nipvs: { timeouts: { tcp_fin: 5s } }\n`;
+  await writeFile(twoRealservers, text);
+  await writeFile(threeRealservers, text.replace('\nvrrp:', '  web3: { rip: 10.77.1.23 }\n\nvrrp:'));
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
 /** Runs one and requires that every host is done. @returns what PLAY RECAP counts, by host */
 async function play(name: string, path: string, ...args: string[]): Promise<Record<string, Record<string, number>>> {
-  const ran = await startLvsctl(lab(), ['play', join(FOLDER, `${name}.yaml`), '-t', path, ...args, '--json']).ended;
-  expect(ran.exitCode, `${ran.stdout}\n${ran.stderr}`).toBe(0);
-  const end = JSON.parse(ran.stdout.split('\n').at(-1) ?? '');
+  const result = await startLvsctl(lab(), ['play', join(FOLDER, `${name}.yaml`), '-t', path, ...args, '--json']).ended;
+  expect(result.exitCode, `${result.stdout}\n${result.stderr}`).toBe(0);
+  const end = JSON.parse(result.stdout.split('\n').at(-1) ?? '');
   return Object.fromEntries(end.hosts.map((host: { host: string; counts: object }) => [host.host, host.counts]));
 }
 
 /** Nothing is left to do. */
-async function isApplied(path: string): Promise<void> {
-  const ran = await lvsctl(lab(), ['plan', path]);
-  expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0);
+async function expectEmptyPlan(path: string): Promise<void> {
+  const result = await lvsctl(lab(), ['plan', path]);
+  expect(result.exitCode, result.stdout + result.stderr).toBe(0);
 }
 
-function bootIds(machines: readonly Machine[]): Promise<string[]> {
+function readBootIds(machines: readonly Machine[]): Promise<string[]> {
   return Promise.all(machines.map((machine) => sh(lab(), machine, 'cat /proc/sys/kernel/random/boot_id')));
 }
 
@@ -58,9 +58,9 @@ const HELD = {
 };
 
 /** While clients ask and hold connections: none may notice. */
-async function unnoticed(kind: keyof typeof HELD, work: () => Promise<unknown>): Promise<void> {
+async function expectNoLossDuring(kind: keyof typeof HELD, work: () => Promise<unknown>): Promise<void> {
   const requests = startRequests(lab(), URL, { timeoutMs: 5_000, intervalMs: 20, freshSource: true });
-  const held = startHeld(lab(), URL, { ...HELD[kind], patienceMs: 20_000, freshSource: true });
+  const held = startHeldConnections(lab(), URL, { ...HELD[kind], patienceMs: 20_000, freshSource: true });
   await requests.until(({ succeeded }) => succeeded > 50, 20_000);
   await held.until((report) => report.held.length > 2, 20_000);
   await work();
@@ -72,56 +72,62 @@ async function unnoticed(kind: keyof typeof HELD, work: () => Promise<unknown>):
 // machines that reboot in turn, each when it is empty
 describe('the playbook', { timeout: 1_200_000 }, () => {
   it('site.yaml does all that apply does', async () => {
-    await play('site', two);
-    await isApplied(two);
-    expect(Object.keys(await ask(lab(), URL, 20)).sort()).toEqual(['web1', 'web2']);
-    for (const counts of Object.values(await play('site', two)))
+    await play('site', twoRealservers);
+    await expectEmptyPlan(twoRealservers);
+    expect(Object.keys(await sendRequests(lab(), URL, 20)).sort()).toEqual(['web1', 'web2']);
+    for (const counts of Object.values(await play('site', twoRealservers)))
       expect(counts).toMatchObject({ changed: 0, failed: 0 });
   });
 
   it('realserver.yaml and director.yaml bring the parts of it', async () => {
-    expect(await play('realserver', three, '--check')).toMatchObject({ web1: { changed: 0 }, web3: { changed: 1 } });
-    expect(await play('realserver', three)).toMatchObject({ web1: { changed: 0 }, web3: { changed: 1 } });
-    expect(await play('director', two)).toMatchObject({ lb1: { changed: 0 }, lb2: { changed: 0 } });
+    expect(await play('realserver', threeRealservers, '--check')).toMatchObject({
+      web1: { changed: 0 },
+      web3: { changed: 1 },
+    });
+    expect(await play('realserver', threeRealservers)).toMatchObject({ web1: { changed: 0 }, web3: { changed: 1 } });
+    expect(await play('director', twoRealservers)).toMatchObject({ lb1: { changed: 0 }, lb2: { changed: 0 } });
   });
 
   it('add-realserver.yaml takes a realserver into service', async () => {
-    await unnoticed('connections', () => play('add-realserver', three, '-e', 'realservers=web3'));
-    await isApplied(three);
-    expect(Object.keys(await ask(lab(), URL, 20))).toContain('web3');
+    await expectNoLossDuring('connections', () => play('add-realserver', threeRealservers, '-e', 'realservers=web3'));
+    await expectEmptyPlan(threeRealservers);
+    expect(Object.keys(await sendRequests(lab(), URL, 20))).toContain('web3');
   });
 
   it('rolling-maintenance.yaml reboots realserver after realserver, and no client notices', async () => {
     const machines = ['web1', 'web2', 'web3'] as const;
-    const before = await bootIds(machines);
-    await unnoticed('downloads', () => play('rolling-maintenance', three, '-e', UPDATE));
-    for (const [at, id] of (await bootIds(machines)).entries()) expect(id).not.toBe(before[at]);
-    await isApplied(three);
+    const before = await readBootIds(machines);
+    await expectNoLossDuring('downloads', () => play('rolling-maintenance', threeRealservers, '-e', UPDATE));
+    for (const [at, id] of (await readBootIds(machines)).entries()) expect(id).not.toBe(before[at]);
+    await expectEmptyPlan(threeRealservers);
   });
 
   it('failover-and-patch-directors.yaml reboots both directors, and gives the roles back', async () => {
-    const before = await bootIds(['lb1', 'lb2']);
-    await unnoticed('connections', () => play('failover-and-patch-directors', three, '-e', UPDATE));
-    for (const [at, id] of (await bootIds(['lb1', 'lb2'])).entries()) expect(id).not.toBe(before[at]);
-    expect(await holders(lab(), VIP)).toEqual(['lb1']);
+    const before = await readBootIds(['lb1', 'lb2']);
+    await expectNoLossDuring('connections', () => play('failover-and-patch-directors', threeRealservers, '-e', UPDATE));
+    for (const [at, id] of (await readBootIds(['lb1', 'lb2'])).entries()) expect(id).not.toBe(before[at]);
+    expect(await findVipOwners(lab(), VIP)).toEqual(['lb1']);
   });
 
   it('rolling-agent-upgrade.yaml finds nothing to do where the release is there', async () => {
-    expect(await play('rolling-agent-upgrade', three)).toMatchObject({ lb1: { changed: 0 }, lb2: { changed: 0 } });
+    expect(await play('rolling-agent-upgrade', threeRealservers)).toMatchObject({
+      lb1: { changed: 0 },
+      lb2: { changed: 0 },
+    });
   });
 
   it('emergency-stop.yaml takes the service off the air, and back', async () => {
-    await play('emergency-stop', three, '-e', 'service=http');
-    const refused = await ask(lab(), URL, 10, 500);
+    await play('emergency-stop', threeRealservers, '-e', 'service=http');
+    const refused = await sendRequests(lab(), URL, 10, 500);
     expect(Object.keys(refused).filter((name) => name.startsWith('web'))).toEqual([]);
-    await play('emergency-stop', three, '-e', 'service=http', '-e', 'stop=false');
-    expect(Object.keys(await ask(lab(), URL, 30)).sort()).toEqual(['web1', 'web2', 'web3']);
+    await play('emergency-stop', threeRealservers, '-e', 'service=http', '-e', 'stop=false');
+    expect(Object.keys(await sendRequests(lab(), URL, 30)).sort()).toEqual(['web1', 'web2', 'web3']);
   });
 
   it('remove-realserver.yaml empties one and leaves nothing there, and site.yaml then forgets it', async () => {
-    await unnoticed('downloads', () => play('remove-realserver', three, '-e', 'realservers=web3'));
+    await expectNoLossDuring('downloads', () => play('remove-realserver', threeRealservers, '-e', 'realservers=web3'));
     expect(await sh(lab(), 'web3', `ip -o address show to ${VIP}; ls /etc/sysctl.d | grep lvsctl || :`)).toBe('');
-    await play('site', two);
-    await isApplied(two);
+    await play('site', twoRealservers);
+    await expectEmptyPlan(twoRealservers);
   });
 });

@@ -3,8 +3,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { startHeld } from '../../vm-lab/traffic.ts';
-import { holders, lvsctl, type Ran, sh, topology } from './cluster-commands.ts';
+import { startHeldConnections } from '../../vm-lab/traffic.ts';
+import { type CommandResult, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
@@ -13,41 +13,41 @@ const URL = `http://${VIP}/`;
 const SERVICE = `-t ${VIP}:80`;
 const FOREIGN = '-t 10.77.1.99:99';
 /** The agent looks twice a second; the rest is for a machine that others use too. */
-const MENDED_MS = 5_000;
-const CLEARED = inject('soak') ? 30 : 5;
+const REPAIR_TIMEOUT_MS = 5_000;
+const CLEAR_COUNT = inject('soak') ? 30 : 5;
 
 let folder = '';
-let editions = 0;
-let asWanted = '';
+let variantCount = 0;
+let expectedTable = '';
 
-const table = async () => (await sh(lab(), 'lb1', 'ipvsadm -Sn | sort')).trim();
-const mended = () => eventually(table, (text) => text === asWanted, MENDED_MS);
+const readTable = async () => (await sh(lab(), 'lb1', 'ipvsadm -Sn | sort')).trim();
+const waitForRepair = () => eventually(readTable, (text) => text === expectedTable, REPAIR_TIMEOUT_MS);
 
 /** dr.yaml with one text in place of another. */
-async function applied(was = '', is = ''): Promise<Ran> {
-  const text = await readFile(topology('dr'), 'utf8');
-  if (!text.includes(was)) throw new Error(`dr.yaml has no ${was}`);
-  const path = join(folder, `edition-${editions++}.yaml`);
-  await writeFile(path, text.replace(was, is));
+async function applyVariant(from = '', to = ''): Promise<CommandResult> {
+  const text = await readFile(topologyPath('dr'), 'utf8');
+  if (!text.includes(from)) throw new Error(`dr.yaml has no ${from}`);
+  const path = join(folder, `edition-${variantCount++}.yaml`);
+  await writeFile(path, text.replace(from, to));
   return lvsctl(lab(), ['apply', path, '--yes']);
 }
 
-async function expectApplied(was = '', is = ''): Promise<void> {
-  const ran = await applied(was, is);
-  expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0);
+async function expectApplied(from = '', to = ''): Promise<void> {
+  const result = await applyVariant(from, to);
+  expect(result.exitCode, result.stdout + result.stderr).toBe(0);
 }
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'lvsctl-reconcile-'));
   await expectApplied();
-  asWanted = await eventually(table, (text) => /:80 -g -w 1\n.*:80 -g -w 2/.test(text), 60_000);
+  expectedTable = await eventually(readTable, (text) => /:80 -g -w 1\n.*:80 -g -w 2/.test(text), 60_000);
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
 it('the table comes back after ipvsadm -C', async () => {
   // on the director's own clock: what SSH takes is not in it
   const script = `want=$(ipvsadm -Sn | sort)
-for time in $(seq ${CLEARED}); do
+for time in $(seq ${CLEAR_COUNT}); do
   # anywhere between two looks
   sleep 0.$(( time * 37 % 90 + 10 ))
   began=$(date +%s%N)
@@ -61,8 +61,8 @@ for time in $(seq ${CLEARED}); do
 done`;
   const tookMs = (await sh(lab(), 'lb1', script)).trim().split('\n').map(Number);
   console.log(`mended after ${tookMs.join(', ')} ms`);
-  expect(tookMs).toHaveLength(CLEARED);
-  expect(Math.max(...tookMs)).toBeLessThan(MENDED_MS);
+  expect(tookMs).toHaveLength(CLEAR_COUNT);
+  expect(Math.max(...tookMs)).toBeLessThan(REPAIR_TIMEOUT_MS);
 });
 
 it.each([
@@ -76,20 +76,20 @@ it.each([
   ['a realserver added', `ipvsadm -a ${SERVICE} -r 10.77.1.23:80 -g`],
 ])('%s by hand is set right', async (_what, command) => {
   await sh(lab(), 'lb1', command);
-  await mended();
+  await waitForRepair();
 });
 
 it('a service that is not ours is left alone', async () => {
   await sh(lab(), 'lb1', `ipvsadm -A ${FOREIGN} -s lc && ipvsadm -a ${FOREIGN} -r 10.77.1.21:99 -g -w 5`);
   try {
-    const withForeign = await table();
+    const withForeign = await readTable();
     expect(withForeign).toContain('10.77.1.99:99');
     // ours is mended around it, by hand and by apply
     await sh(lab(), 'lb1', `ipvsadm -D ${SERVICE}`);
-    await eventually(table, (text) => text === withForeign, MENDED_MS);
+    await eventually(readTable, (text) => text === withForeign, REPAIR_TIMEOUT_MS);
     await expectApplied('weight: 2', 'weight: 3');
     await expectApplied();
-    await eventually(table, (text) => text === withForeign, MENDED_MS);
+    await eventually(readTable, (text) => text === withForeign, REPAIR_TIMEOUT_MS);
   } finally {
     await sh(lab(), 'lb1', `ipvsadm -D ${FOREIGN}`);
   }
@@ -101,8 +101,8 @@ describe('connections that are held go on', () => {
     ['another scheduler', () => expectApplied('scheduler: wrr', 'scheduler: { name: mh, flags: [port] }')],
     ['another weight', () => expectApplied('weight: 2', 'weight: 5')],
   ])('over %s', async (_what, change) => {
-    expect(await holders(lab(), VIP)).toEqual(['lb1']);
-    const traffic = startHeld(lab(), URL, { connections: 20, downloads: 2, patienceMs: 20_000 });
+    expect(await findVipOwners(lab(), VIP)).toEqual(['lb1']);
+    const traffic = startHeldConnections(lab(), URL, { connections: 20, downloads: 2, patienceMs: 20_000 });
     try {
       await traffic.until(({ held }) => held.length === 22, 60_000);
       await traffic.until(
@@ -111,7 +111,7 @@ describe('connections that are held go on', () => {
       );
       await change();
       await expectApplied();
-      await mended();
+      await waitForRepair();
     } finally {
       const { held } = await traffic.stop();
       expect(held.filter(({ cut, server }) => cut !== undefined || server === undefined)).toEqual([]);
@@ -121,7 +121,7 @@ describe('connections that are held go on', () => {
 
 describe('a scheduler that the kernel has no module for', () => {
   const MODULES = '/lib/modules/$(uname -r)/kernel/net/netfilter/ipvs';
-  const missing = (isMissing: boolean) =>
+  const setModuleMissing = (isMissing: boolean) =>
     sh(
       lab(),
       'lb2',
@@ -131,17 +131,17 @@ describe('a scheduler that the kernel has no module for', () => {
     );
 
   it('is named, with the command that brings it, and nothing is changed', async () => {
-    await missing(true);
+    await setModuleMissing(true);
     try {
-      const ran = await applied('scheduler: wrr', 'scheduler: fo');
-      expect(ran.exitCode).toBe(2);
-      expect(ran.stderr).toMatch(/error: lb2: the kernel has no module ip_vs_fo; install it: apt-get install /);
-      expect(await table()).toBe(asWanted);
+      const result = await applyVariant('scheduler: wrr', 'scheduler: fo');
+      expect(result.exitCode).toBe(2);
+      expect(result.stderr).toMatch(/error: lb2: the kernel has no module ip_vs_fo; install it: apt-get install /);
+      expect(await readTable()).toBe(expectedTable);
     } finally {
-      await missing(false);
+      await setModuleMissing(false);
     }
     await expectApplied('scheduler: wrr', 'scheduler: fo');
     await expectApplied();
-    await mended();
+    await waitForRepair();
   });
 });

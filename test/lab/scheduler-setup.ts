@@ -1,6 +1,6 @@
 /** What the test of schedulers stands on: many clients in one namespace, realservers that answer on more ports, the kernel's own list. */
 import type { Lab } from '../../vm-lab/lab.ts';
-import { addressOf, type Machine } from '../../vm-lab/layout.ts';
+import { getAddress, type Machine } from '../../vm-lab/layout.ts';
 import type { Packet, Server } from '../reference-schedulers/scheduler.ts';
 import { sh } from './cluster-commands.ts';
 
@@ -18,15 +18,15 @@ export const CLIENT_ADDRESSES: readonly string[] = Array.from(
 export async function addClients(lab: Lab): Promise<void> {
   await sh(lab, 'client', `ip route replace local ${CLIENTS} dev lo`);
   const machines: readonly Machine[] = ['lb1', 'lb2', ...WEBS];
-  const way = `via ${addressOf('client', 'front')} dev eth1`;
-  await Promise.all(machines.map((machine) => sh(lab, machine, `ip route replace ${CLIENTS} ${way}`)));
+  const nextHop = `via ${getAddress('client', 'front')} dev eth1`;
+  await Promise.all(machines.map((machine) => sh(lab, machine, `ip route replace ${CLIENTS} ${nextHop}`)));
 }
 
 export async function removeClients(lab: Lab): Promise<void> {
   await sh(lab, 'client', `ip route del local ${CLIENTS} dev lo`);
 }
 
-const PORTS = `server {
+const NGINX_PORTS_CONFIG = `server {
   listen 8001-8029;
   keepalive_timeout 1h;
   access_log off;
@@ -35,7 +35,7 @@ const PORTS = `server {
 }`;
 
 /** Answers each datagram with the machine's name, from the address that was asked. */
-const ECHO = `import select, socket, sys
+const UDP_ECHO_PROGRAM = `import select, socket, sys
 sockets = []
 for port in map(int, sys.argv[2:]):
     one = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -47,9 +47,9 @@ while True:
 `;
 
 /** The script that has a machine answer on these ports, and no longer on earlier ones. */
-export function answerUdp(address: string, ports: readonly number[]): string {
+export function buildUdpEchoScript(address: string, ports: readonly number[]): string {
   return `cat >/root/echo.py <<'END'
-${ECHO}
+${UDP_ECHO_PROGRAM}
 END
 systemctl stop lab-echo 2>/dev/null || :
 systemd-run --quiet --collect --unit=lab-echo python3 /root/echo.py ${address} ${ports.join(' ')}`;
@@ -58,10 +58,10 @@ systemd-run --quiet --collect --unit=lab-echo python3 /root/echo.py ${address} $
 /** @param udpPorts of the VIP, which the realservers must have already */
 export async function openPorts(lab: Lab, vip: string, udpPorts: readonly number[]): Promise<void> {
   const script = `cat >/etc/nginx/conf.d/ports.conf <<'END'
-${PORTS}
+${NGINX_PORTS_CONFIG}
 END
 systemctl reload nginx
-${answerUdp(vip, udpPorts)}`;
+${buildUdpEchoScript(vip, udpPorts)}`;
   await Promise.all(WEBS.map((machine) => sh(lab, machine, script)));
 }
 
@@ -72,10 +72,10 @@ export async function closePorts(lab: Lab): Promise<void> {
 }
 
 /** `TCP 10.77.1.100:80`, `FWM 1` → its servers, in the kernel's order. */
-export type Table = ReadonlyMap<string, readonly Server[]>;
+export type IpvsTable = ReadonlyMap<string, readonly Server[]>;
 
 /** What `ipvsadm -Ln --nosort` prints. */
-export function readTable(text: string): Table {
+export function parseIpvsTable(text: string): IpvsTable {
   const table = new Map<string, Server[]>();
   let servers: Server[] = [];
   for (const line of text.split('\n')) {
@@ -100,6 +100,6 @@ export function readTable(text: string): Table {
   return table;
 }
 
-export function packetOf({ from, fromPort, to }: { from: string; fromPort: number; to: string }): Packet {
+export function toPacket({ from, fromPort, to }: { from: string; fromPort: number; to: string }): Packet {
   return { source: from, sourcePort: fromPort, destination: to };
 }

@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { lvsctl, sh, topology } from './cluster-commands.ts';
+import { lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true });
@@ -22,10 +22,10 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
 /** What one association after the other is told. */
-async function answers(count: number): Promise<Record<string, number>> {
+async function countResponses(count: number): Promise<Record<string, number>> {
   const once = `timeout 5 socat -u SCTP-CONNECT:10.77.1.100:${PORT},connect-timeout=4 - 2>/dev/null || echo nobody`;
-  const told = await sh(lab(), 'web3', `i=0; while [ $i -lt ${count} ]; do ${once}; i=$((i + 1)); done`);
-  const names = told.trim().split('\n');
+  const output = await sh(lab(), 'web3', `i=0; while [ $i -lt ${count} ]; do ${once}; i=$((i + 1)); done`);
+  const names = output.trim().split('\n');
   return Object.fromEntries(
     [...new Set(names)].map((name) => [name, names.filter((candidate) => candidate === name).length]),
   );
@@ -34,14 +34,14 @@ async function answers(count: number): Promise<Record<string, number>> {
 describe.each(['dr', 'tun'])('SCTP in %s', (mode) => {
   it('is balanced over realservers by turns', async () => {
     const path = join(folder, `${mode}.yaml`);
-    const text = await readFile(topology('dr'), 'utf8');
+    const text = await readFile(topologyPath('dr'), 'utf8');
     const service = `  sctp: { listen: 10.77.1.100:${PORT}/sctp, mode: ${mode}, scheduler: rr, checks: [ping] }\n`;
     await writeFile(path, text.slice(0, text.indexOf('  http:\n')) + service);
-    const ran = await lvsctl(lab(), ['apply', path, '--yes']);
-    expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0);
+    const result = await lvsctl(lab(), ['apply', path, '--yes']);
+    expect(result.exitCode, result.stdout + result.stderr).toBe(0);
     expect((await lvsctl(lab(), ['plan', path])).exitCode).toBe(0);
     await eventually(
-      () => answers(10),
+      () => countResponses(10),
       (got) => got['web1'] === 5 && got['web2'] === 5,
       60_000,
     );

@@ -6,9 +6,9 @@
 import { readdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';
-import { attempt, run } from '../../vm-lab/exec.ts';
+import { run, tryRun } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
-import { apply, ask, holders, lvsctl, rebootAll, topology } from './cluster-commands.ts';
+import { apply, findVipOwners, lvsctl, rebootAll, sendRequests, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 interface Case {
@@ -75,9 +75,9 @@ function isRebooted(name: string): boolean {
  * The kernel remembers an ended connection for two minutes, and lvsctl deletes nothing that the kernel remembers: two
  * minutes for each topology that takes another one away. In DR and TUN two seconds will do to see it wait.
  */
-async function forgetQuickly(): Promise<void> {
+async function shortenFinTimeout(): Promise<void> {
   await Promise.all(
-    (['lb1', 'lb2'] as const).map((machine) => attempt(lab(), machine, ['ipvsadm', '--set', '0', '2', '0'])),
+    (['lb1', 'lb2'] as const).map((machine) => tryRun(lab(), machine, ['ipvsadm', '--set', '0', '2', '0'])),
   );
 }
 
@@ -87,45 +87,49 @@ const lab = labForTests({ fresh: true });
  * Counts may differ by one where the scheduler does not begin at the first realserver; `one` is whichever
  * realserver answers all, `director` whichever director is MASTER.
  */
-function like(wanted: Readonly<Record<string, number>>, got: Readonly<Record<string, number>>): boolean {
-  if ('one' in wanted) return Object.values(got).length === 1 && Object.keys(got).every((name) => /^web\d$/.test(name));
-  if ('director' in wanted)
-    return Object.values(got).length === 1 && Object.keys(got).every((name) => /^lb\d$/.test(name));
-  const names = new Set([...Object.keys(wanted), ...Object.keys(got)]);
+function matchesDistribution(
+  expected: Readonly<Record<string, number>>,
+  actual: Readonly<Record<string, number>>,
+): boolean {
+  if ('one' in expected)
+    return Object.values(actual).length === 1 && Object.keys(actual).every((name) => /^web\d$/.test(name));
+  if ('director' in expected)
+    return Object.values(actual).length === 1 && Object.keys(actual).every((name) => /^lb\d$/.test(name));
+  const names = new Set([...Object.keys(expected), ...Object.keys(actual)]);
   return [...names].every(
-    (name) => Math.abs((wanted[name] ?? 0) - (got[name] ?? 0)) <= (wanted[name] === undefined ? 0 : 1),
+    (name) => Math.abs((expected[name] ?? 0) - (actual[name] ?? 0)) <= (expected[name] === undefined ? 0 : 1),
   );
 }
 
 describe('topologies in the lab', () => {
   it('has a case for every example but full.yaml, and that of IPv6, which has a file of its own', () => {
     const elsewhere = ['full.yaml', 'ipv6.yaml'];
-    const examples = readdirSync(dirname(topology('dr'))).filter((file) => !elsewhere.includes(file));
+    const examples = readdirSync(dirname(topologyPath('dr'))).filter((file) => !elsewhere.includes(file));
     expect(new Set(['dr', ...CASES.map(({ name }) => name)].map((name) => `${name}.yaml`))).toEqual(new Set(examples));
   });
 
   describe.each(CASES)('$name', ({ name, traffic, owners }) => {
     it('applies, and a second plan has nothing to change', async () => {
       await apply(lab(), name);
-      await forgetQuickly();
-      const planned = await lvsctl(lab(), ['plan', topology(name)]);
+      await shortenFinTimeout();
+      const planned = await lvsctl(lab(), ['plan', topologyPath(name)]);
       expect(planned.stdout + planned.stderr).toContain('Nothing to change');
       expect(planned.exitCode).toBe(0);
     });
 
     it('gives each VIP to the director that is preferred for it, and to it alone', async () => {
-      for (const [vip, owner] of Object.entries(owners)) expect(await holders(lab(), vip)).toEqual([owner]);
+      for (const [vip, owner] of Object.entries(owners)) expect(await findVipOwners(lab(), vip)).toEqual([owner]);
     });
 
-    it.each(Object.entries(traffic))('serves %s', async (url, wanted) => {
-      const got = await ask(lab(), url, 40);
-      expect(like(wanted, got), JSON.stringify(got)).toBe(true);
+    it.each(Object.entries(traffic))('serves %s', async (url, expected) => {
+      const actual = await sendRequests(lab(), url, 40);
+      expect(matchesDistribution(expected, actual), JSON.stringify(actual)).toBe(true);
     });
 
     if (name === 'tun') {
       it('reaches the realserver as IPIP', async () => {
         const capture = run(lab(), 'web1', ['timeout', '10', 'tcpdump', '-lnni', 'eth1', '-c', '1', 'ip proto 4']);
-        await ask(lab(), 'http://10.77.1.102/', 100);
+        await sendRequests(lab(), 'http://10.77.1.102/', 100);
         expect(await capture).toMatch(/10\.77\.1\.254\.\d+ > 10\.77\.1\.102\.80/);
       });
     }
@@ -133,16 +137,16 @@ describe('topologies in the lab', () => {
     if (!isRebooted(name)) return;
     it('is the same after a reboot of every machine, without another apply', async () => {
       await rebootAll(lab());
-      await forgetQuickly();
-      for (const [url, wanted] of Object.entries(traffic)) {
+      await shortenFinTimeout();
+      for (const [url, expected] of Object.entries(traffic)) {
         await eventually(
-          () => ask(lab(), url, 40),
-          (got) => like(wanted, got),
+          () => sendRequests(lab(), url, 40),
+          (actual) => matchesDistribution(expected, actual),
           60_000,
         );
       }
       const planned = await eventually(
-        () => lvsctl(lab(), ['plan', topology(name)]),
+        () => lvsctl(lab(), ['plan', topologyPath(name)]),
         ({ exitCode }) => exitCode === 0,
         30_000,
       );

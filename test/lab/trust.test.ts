@@ -8,34 +8,35 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { attempt, run, script } from '../../vm-lab/exec.ts';
+import { run, runScript, tryRun } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
-import { apply, ask, lvsctl, topology } from './cluster-commands.ts';
+import { apply, lvsctl, sendRequests, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
-import { lookOn } from './vip-monitor.ts';
+import { startVipMonitor } from './vip-monitor.ts';
 
 const lab = labForTests({ fresh: true });
 const HOSTS = ['lb1', 'lb2', 'web1', 'web2'] as const satisfies readonly Machine[];
 const URL = 'http://10.77.1.100/';
 /** All machines are looked at, and the agent goes to both directors. */
-const BEGUN_WITHIN_MS = 900_000;
+const SETUP_TIMEOUT_MS = 900_000;
 
 let folder = '';
 let before: readonly (readonly string[])[] = [];
-let edition = 0;
+let variantCount = 0;
 
 /** dr.yaml with something else in it. */
-async function changed(from: string | RegExp, to: string): Promise<string> {
-  edition += 1;
-  const path = join(folder, `dr-${edition}.yaml`);
-  await writeFile(path, (await readFile(topology('dr'), 'utf8')).replace(from, to));
+async function writeVariant(from: string | RegExp, to: string): Promise<string> {
+  variantCount += 1;
+  const path = join(folder, `dr-${variantCount}.yaml`);
+  await writeFile(path, (await readFile(topologyPath('dr'), 'utf8')).replace(from, to));
   return path;
 }
 
 /** Sysctls that the kernel derives from its free memory, which differs from one boot to the next. */
-const BY_MEMORY = '(tcp|udp)_[rw]?mem |inet_peer_threshold|tcp_ehash_entries|tcp_max_(orphans|tw_buckets|syn_backlog)';
+const MEMORY_DEPENDENT_SYSCTLS =
+  '(tcp|udp)_[rw]?mem |inet_peer_threshold|tcp_ehash_entries|tcp_max_(orphans|tw_buckets|syn_backlog)';
 
 /**
  * All that can be seen of a machine and that does not change by itself: files by name, kind, mode and size, sysctls, addresses,
@@ -43,7 +44,7 @@ const BY_MEMORY = '(tcp|udp)_[rw]?mem |inet_peer_threshold|tcp_ehash_entries|tcp
  */
 const SNAPSHOT = `find /etc /opt /usr/local /usr/lib/systemd /var/lib /root /home -xdev -path /var/lib/dpkg -prune -o ! -path '/var/lib/systemd/*' ! -name '*-' ! -type d -printf '%p %y %m %s %l\\n' -o -type d -printf '%p %m\\n'
 find /run -maxdepth 1 -name 'lvs*'; find /var/log -name 'lvsctl*'
-sysctl -a -r '^net[.]ipv[46][.]' 2>/dev/null | grep -v '[.]vs[.]\\|[.]neigh[.]\\|tunl0\\|_stats\\|ipfrag' | grep -Ev '${BY_MEMORY}'
+sysctl -a -r '^net[.]ipv[46][.]' 2>/dev/null | grep -v '[.]vs[.]\\|[.]neigh[.]\\|tunl0\\|_stats\\|ipfrag' | grep -Ev '${MEMORY_DEPENDENT_SYSCTLS}'
 ip -o address show | grep -v tunl0 | sed 's/valid_lft.*//'; ip rule; ip -6 rule; ip route show table all | grep -v ' expires '
 # on a busy machine systemd takes longer than systemctl waits
 for try in 1 2 3 4 5; do systemctl list-unit-files --no-legend && break; done
@@ -51,33 +52,33 @@ systemctl list-units --type=service --no-legend --plain --state=active | cut -d'
 getent passwd; getent group; iptables-save 2>/dev/null | grep '^-A' || :; nft list ruleset 2>/dev/null || :; ipvsadm -Ln 2>/dev/null | grep '^[TUF]' || :`;
 
 /** It takes a busy machine longer than a connection is kept that says nothing: so it is begun, and fetched when it is there. */
-const BEGIN = `rm -f /tmp/seen; cat >/tmp/look
+const START_SNAPSHOT = `rm -f /tmp/seen; cat >/tmp/look
 setsid sh -c 'sh /tmp/look >/tmp/seen.new 2>/dev/null; mv /tmp/seen.new /tmp/seen' </dev/null >/dev/null 2>&1 &`;
 
-async function snapshotOf(host: Machine): Promise<string> {
-  await run(lab(), host, ['sh', '-c', BEGIN], SNAPSHOT);
+async function takeSnapshot(host: Machine): Promise<string> {
+  await run(lab(), host, ['sh', '-c', START_SNAPSHOT], SNAPSHOT);
   // Asked without a break, the machine would spend its one processor on the questions.
-  const fetch = () => attempt(lab(), host, ['sh', '-c', '[ -e /tmp/seen ] || sleep 3; cat /tmp/seen']);
+  const fetch = () => tryRun(lab(), host, ['sh', '-c', '[ -e /tmp/seen ] || sleep 3; cat /tmp/seen']);
   return (await eventually(fetch, ({ exitCode }) => exitCode === 0, 180_000)).stdout;
 }
 
-async function looks(): Promise<string[][]> {
-  const texts = await Promise.all(HOSTS.map(snapshotOf));
+async function snapshotAllHosts(): Promise<string[][]> {
+  const texts = await Promise.all(HOSTS.map(takeSnapshot));
   return texts.map((text) => text.split('\n').sort());
 }
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'trust-'));
-  before = await looks();
+  before = await snapshotAllHosts();
   await apply(lab(), 'dr');
-}, BEGUN_WITHIN_MS);
+}, SETUP_TIMEOUT_MS);
 
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
 describe('an apply', { timeout: 900_000 }, () => {
   it('takes a saved plan, does exactly that, and refuses it when it is stale', async () => {
     const file = join(folder, 'wlc.plan');
-    const path = await changed('scheduler: wrr', 'scheduler: wlc');
+    const path = await writeVariant('scheduler: wrr', 'scheduler: wlc');
     const planned = await lvsctl(lab(), ['plan', path, '-o', file, '--diff']);
     expect(planned.exitCode, planned.stderr).toBe(2);
     expect(planned.stdout).toMatch(/-services\.http\.scheduler: "wrr"\n\s+\+services\.http\.scheduler: "wlc"/);
@@ -86,109 +87,115 @@ describe('an apply', { timeout: 900_000 }, () => {
     const stale = await lvsctl(lab(), ['apply', file]);
     expect(stale.stderr).toMatch(/things have moved since this plan was made .*\n.*lb1: .*no longer ~ configuration/s);
     expect(stale.exitCode).toBe(5);
-    expect(await script(lab(), 'lb1', 'tail -1 /var/log/lvsctl.log')).toMatch(/: apply of shop: ~ configuration, gen/);
+    expect(await runScript(lab(), 'lb1', 'tail -1 /var/log/lvsctl.log')).toMatch(
+      /: apply of shop: ~ configuration, gen/,
+    );
   });
 
   it('ends no service that it was not told to end, and changes one alone', async () => {
     const gone = await lvsctl(lab(), [
       'apply',
-      await changed(/ {2}http:(\n.*):80/, '  https:$1:443'),
+      await writeVariant(/ {2}http:(\n.*):80/, '  https:$1:443'),
       '--yes',
       '--allow-removals',
       '0',
     ]);
     expect(gone.stderr).toMatch(/clients would lose what they have now.*\n\s+service http\n.*--allow-removals 1/s);
     expect(gone.exitCode).toBe(3);
-    const both = await changed('scheduler: wrr', 'scheduler: rr');
+    const both = await writeVariant('scheduler: wrr', 'scheduler: rr');
     await writeFile(both, (await readFile(both, 'utf8')).replace('vrid: 51', 'vrid: 52'));
     const alone = await lvsctl(lab(), ['apply', both, '--yes', '--service', 'http', '--json']);
     expect(alone.exitCode, alone.stderr).toBe(0);
     expect(JSON.parse(alone.stdout)).toMatchObject({ ended: 'done' });
-    expect(await script(lab(), 'lb1', 'ipvsadm -Ln')).toMatch(/10\.77\.1\.100:80 rr/);
+    expect(await runScript(lab(), 'lb1', 'ipvsadm -Ln')).toMatch(/10\.77\.1\.100:80 rr/);
     expect((await lvsctl(lab(), ['plan', both])).stdout).toMatch(/vrid/i);
   });
 });
 
 describe('a run that ends at any moment', { timeout: 900_000 }, () => {
-  const ends = {
+  const interruptions = {
     'lvsctl is killed': async (running: ReturnType<typeof startLvsctl>) => running.kill(),
     'the connection is cut': async (running: ReturnType<typeof startLvsctl>) =>
-      running.cut(HOSTS[edition % 4] ?? 'lb1').catch(() => undefined),
+      running.cut(HOSTS[variantCount % 4] ?? 'lb1').catch(() => undefined),
     'a host loses power': async () => {
-      const host = HOSTS[edition % 4] ?? 'lb1';
+      const host = HOSTS[variantCount % 4] ?? 'lb1';
       await powerOff(lab(), host);
       await powerOn(lab(), host);
     },
   };
   const rounds = Array.from({ length: inject('soak') ? 17 : 1 }, (_, round) => round);
-  const cases = rounds.flatMap((round) => Object.keys(ends).map((end) => [end, round] as const));
+  const cases = rounds.flatMap((round) =>
+    Object.keys(interruptions).map((interruption) => [interruption, round] as const),
+  );
   /** When, in thousandths of a whole run; by the seed. */
   const moments = fc.sample(fc.noBias(fc.nat(1000)), cases.length);
   /** As long as such an apply takes: measured by the first, which is let run. */
-  let wholeMs = 0;
+  let applyDurationMs = 0;
 
   /** Something to do on every host. What the sysctls were before lvsctl came is told by their file alone: those lines stay. */
-  async function spoil(): Promise<string> {
+  async function causeDrift(): Promise<string> {
     await Promise.all([
       ...(['web1', 'web2'] as const).map((host) =>
-        script(
+        runScript(
           lab(),
           host,
           "sed -i '/^-/d' /etc/sysctl.d/99-zz-lvsctl.conf; ip address del 10.77.1.100/32 dev lo || :",
         ),
       ),
-      script(lab(), 'lb2', 'rm -f /opt/lvs-agent/releases/*/stamp /etc/modules-load.d/lvsctl.conf'),
+      runScript(lab(), 'lb2', 'rm -f /opt/lvs-agent/releases/*/stamp /etc/modules-load.d/lvsctl.conf'),
     ]);
-    return changed('status: 200 }', `status: 200, interval: ${4000 + edition}ms }`);
+    return writeVariant('status: 200 }', `status: 200, interval: ${4000 + variantCount}ms }`);
   }
 
   beforeAll(async () => {
-    const path = await spoil();
-    const begun = Date.now();
+    const path = await causeDrift();
+    const startedMs = Date.now();
     expect((await lvsctl(lab(), ['apply', path, '--yes'])).exitCode).toBe(0);
-    wholeMs = Date.now() - begun;
-  }, BEGUN_WITHIN_MS);
+    applyDurationMs = Date.now() - startedMs;
+  }, SETUP_TIMEOUT_MS);
 
   it.each(cases.map((item, at) => [...item, moments[at] ?? 0] as const))(
     '%s (%i): the next one converges, and no file is torn',
-    async (end, _round, moment) => {
-      const path = await spoil();
+    async (interruption, _round, moment) => {
+      const path = await causeDrift();
       const running = startLvsctl(lab(), ['apply', path, '--yes']);
-      await new Promise((resolve) => setTimeout(resolve, (moment / 1000) * wholeMs));
-      await ends[end as keyof typeof ends](running);
+      await new Promise((resolve) => setTimeout(resolve, (moment / 1000) * applyDurationMs));
+      await interruptions[interruption as keyof typeof interruptions](running);
       await running.ended;
       const next = await lvsctl(lab(), ['apply', path, '--yes', '--lock-wait', '60s']);
       expect(next.exitCode, next.stderr).toBe(0);
       expect((await lvsctl(lab(), ['plan', path])).exitCode).toBe(0);
       // One that had nothing left to do has not asked for the lock, which nobody holds any more.
       expect((await lvsctl(lab(), ['lock', 'release', path])).exitCode).toBe(0);
-      const halves = `find /etc /usr/local /run /opt -xdev -name '*.lvsctl-new' -o -path '/opt/*/incoming*' -o -name 'lvsctl.lock*'`;
-      expect(await Promise.all(HOSTS.map((host) => script(lab(), host, halves)))).toEqual(HOSTS.map(() => ''));
+      const findLeftovers = `find /etc /usr/local /run /opt -xdev -name '*.lvsctl-new' -o -path '/opt/*/incoming*' -o -name 'lvsctl.lock*'`;
+      expect(await Promise.all(HOSTS.map((host) => runScript(lab(), host, findLeftovers)))).toEqual(
+        HOSTS.map(() => ''),
+      );
       // One that has just come back is checked twice first.
       const both = (answers: object) => String(Object.keys(answers).sort()) === 'web1,web2';
-      await eventually(() => ask(lab(), URL, 6), both, 60_000);
+      await eventually(() => sendRequests(lab(), URL, 6), both, 60_000);
     },
   );
 });
 
 describe('destroy', () => {
   it('leaves every host as it was before the first apply, and nobody answers for a VIP twice on the way', async () => {
-    const onlookers = await lookOn(lab(), '10.77.1.100');
-    const ran = await lvsctl(lab(), ['destroy', topology('dr'), '--yes']);
-    expect(ran.exitCode, ran.stderr).toBe(0);
-    expect(ran.stderr).toMatch(/modules stay loaded until the next boot: ip_vs/);
-    expect(onlookers.answering).toHaveLength(1);
-    onlookers.end();
-    const after = await looks();
+    const monitor = await startVipMonitor(lab(), '10.77.1.100');
+    const result = await lvsctl(lab(), ['destroy', topologyPath('dr'), '--yes']);
+    expect(result.exitCode, result.stderr).toBe(0);
+    expect(result.stderr).toMatch(/modules stay loaded until the next boot: ip_vs/);
+    expect(monitor.arpResponders).toHaveLength(1);
+    monitor.stop();
+    const after = await snapshotAllHosts();
     for (const [index, host] of HOSTS.entries()) {
-      const [was = [], is = []] = [before[index], after[index]];
+      const [oldLines = [], newLines = []] = [before[index], after[index]];
       const differing = [
-        ...was.filter((candidate) => !is.includes(candidate)),
-        ...is.filter((candidate) => !was.includes(candidate)),
+        ...oldLines.filter((candidate) => !newLines.includes(candidate)),
+        ...newLines.filter((candidate) => !oldLines.includes(candidate)),
       ];
       expect({ host, differing }).toEqual({ host, differing: [] });
     }
-    const again = await lvsctl(lab(), ['destroy', topology('dr'), '--yes', '--json']);
+    const again = await lvsctl(lab(), ['destroy', topologyPath('dr'), '--yes', '--json']);
     expect(JSON.parse(again.stdout)).toMatchObject({ ended: 'nothing done' });
     expect(again.exitCode).toBe(0);
   }, 600_000);

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { reboot } from '../../vm-lab/faults.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
-import { apply, ask, lvsctl, sh, topology } from './cluster-commands.ts';
+import { apply, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true });
@@ -18,7 +18,7 @@ const LBS = ['lb1', 'lb2'] as const;
 const WEBS = ['web1', 'web2'] as const;
 
 /** What tells a client that its packets are too large for a tunnel. */
-const UNHEARD = 'OUTPUT -p icmp --icmp-type fragmentation-needed -j DROP';
+const DROP_FRAGMENTATION_NEEDED = 'OUTPUT -p icmp --icmp-type fragmentation-needed -j DROP';
 
 interface Variant {
   readonly title: string;
@@ -75,28 +75,28 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
 /** tun.yaml with this tunnel. */
-async function edition(index: number, tunnel: string): Promise<string> {
-  const text = await readFile(topology('tun'), 'utf8');
+async function writeVariant(index: number, tunnel: string): Promise<string> {
+  const text = await readFile(topologyPath('tun'), 'utf8');
   const written = join(folder, `tunnel-${index}.yaml`);
   await writeFile(written, text.replace(/^ {4}mode: tun.*$/m, `    mode: tun\n    tunnel: ${tunnel}`));
   return written;
 }
 
-async function applied(path: string): Promise<void> {
-  const ran = await lvsctl(lab(), ['apply', path, '--yes']);
-  expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0);
+async function applyFile(path: string): Promise<void> {
+  const result = await lvsctl(lab(), ['apply', path, '--yes']);
+  expect(result.exitCode, result.stdout + result.stderr).toBe(0);
   // Or what takes the service away would wait for ended connections.
   for (const name of LBS) await sh(lab(), name, 'ipvsadm --set 0 2 0');
 }
 
-async function isServed(): Promise<void> {
-  const got = await ask(lab(), URL, 40);
+async function expectBalanced(): Promise<void> {
+  const got = await sendRequests(lab(), URL, 40);
   expect(Object.keys(got).sort()).toEqual([...WEBS]);
   for (const name of WEBS) expect(Math.abs((got[name] ?? 0) - 20)).toBeLessThanOrEqual(1);
 }
 
 /** As the realservers have it now. */
-async function setUp({ ports, device, route }: Pick<Variant, 'ports' | 'device' | 'route'>): Promise<void> {
+async function expectTunnelSetup({ ports, device, route }: Pick<Variant, 'ports' | 'device' | 'route'>): Promise<void> {
   for (const name of WEBS) {
     expect(await sh(lab(), name, 'ip fou show 2>/dev/null || :')).toBe(ports);
     expect(await sh(lab(), name, 'ip -o -d link show dev lvs-gre 2>/dev/null || :')).toMatch(device);
@@ -109,38 +109,38 @@ describe('tunnels in the lab', () => {
     let path = '';
 
     it('is applied, and a second plan has nothing to change', async () => {
-      path = await edition(variant.index, variant.tunnel);
-      await applied(path);
+      path = await writeVariant(variant.index, variant.tunnel);
+      await applyFile(path);
       const planned = await lvsctl(lab(), ['plan', path]);
       expect(planned.stdout + planned.stderr).toContain('Nothing to change');
       expect(planned.exitCode).toBe(0);
-      await setUp(variant);
+      await expectTunnelSetup(variant);
     });
 
     it('serves, and packets come in it as they should', async () => {
       const capture = sh(lab(), 'web1', `timeout 20 tcpdump -lnni eth1 -c 1 '${variant.filter}'`);
-      await isServed();
+      await expectBalanced();
       expect(await capture).not.toBe('');
     });
 
     it('carries more than fits into one packet, also where nobody hears of it', async () => {
-      for (const name of LBS) await sh(lab(), name, `iptables-legacy -A ${UNHEARD}`);
+      for (const name of LBS) await sh(lab(), name, `iptables-legacy -A ${DROP_FRAGMENTATION_NEEDED}`);
       const sent = await sh(
         lab(),
         'client',
         `head -c 300000 /dev/zero | curl -sS -o /dev/null -m 20 -w '%{http_code} %{size_upload}' --data-binary @- ${URL}index.html`,
       );
-      for (const name of LBS) await sh(lab(), name, `iptables-legacy -D ${UNHEARD}`);
+      for (const name of LBS) await sh(lab(), name, `iptables-legacy -D ${DROP_FRAGMENTATION_NEEDED}`);
       expect(sent).toBe('200 300000');
     });
   });
 
   it('is the same after a reboot of a realserver, without another apply', async () => {
-    const path = await edition(8, '{ type: gre }');
-    await applied(path);
+    const path = await writeVariant(8, '{ type: gre }');
+    await applyFile(path);
     await reboot(lab(), 'web1');
     await eventually(
-      () => ask(lab(), URL, 20),
+      () => sendRequests(lab(), URL, 20),
       (got) => WEBS.every((name) => got[name] === 10),
       60_000,
     );
@@ -148,23 +148,23 @@ describe('tunnels in the lab', () => {
   });
 
   it('mends a tunnel that somebody has taken down, or made anew for himself', async () => {
-    const path = await edition(8, '{ type: gre }');
+    const path = await writeVariant(8, '{ type: gre }');
     await sh(lab(), 'web1', 'ip link set lvs-gre down');
     expect((await lvsctl(lab(), ['plan', path])).stdout).toContain('interface lvs-gre up');
-    await applied(path);
+    await applyFile(path);
     await sh(
       lab(),
       'web1',
       'ip link del lvs-gre && ip link add lvs-gre type gre local 10.77.1.21 && ip link set lvs-gre up',
     );
-    await applied(path);
-    await isServed();
+    await applyFile(path);
+    await expectBalanced();
   });
 
   it('serves all the way from one tunnel to another', async () => {
     const requests = startRequests(lab(), URL, { timeoutMs: 5_000, intervalMs: 50 });
     await requests.until(({ succeeded }) => succeeded > 20, 20_000);
-    await applied(await edition(9, '{ type: gue, port: 6091 }'));
+    await applyFile(await writeVariant(9, '{ type: gue, port: 6091 }'));
     await requests.until(({ sent, succeeded }) => succeeded > 60 && sent > 60, 20_000);
     const { failed } = await requests.stop();
     expect(failed).toBe(0);
@@ -172,7 +172,7 @@ describe('tunnels in the lab', () => {
 
   it('takes away what it set up', async () => {
     await apply(lab(), 'dr');
-    await setUp({ ports: '', device: NO_DEVICE, route: /^(?!.*advmss)/s });
+    await expectTunnelSetup({ ports: '', device: NO_DEVICE, route: /^(?!.*advmss)/s });
     for (const name of WEBS) expect(await sh(lab(), name, 'ip -o link show up dev tunl0')).toBe('');
   });
 });

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { agentState } from '../../src/model/status/agent-state.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
-import { apply, sh, topology, vrrpPid } from './cluster-commands.ts';
+import { apply, findVrrpPid, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
@@ -22,7 +22,7 @@ beforeAll(async () => {
 });
 
 /** A package like this one, but for these bundles. */
-async function nextVersion(changed: readonly string[]): Promise<string> {
+async function buildNextVersion(changed: readonly string[]): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'lvsctl-next-'));
   folders.push(folder);
   for (const part of ['bin', 'dist', 'package.json']) {
@@ -33,10 +33,10 @@ async function nextVersion(changed: readonly string[]): Promise<string> {
   return folder;
 }
 
-async function standing(machine: Machine) {
+async function readAgentSummary(machine: Machine) {
   const answer = await sh(lab(), machine, "printf 'GET /v1/state HTTP/1.0\\r\\n\\r\\n' | lvs-agent stdio");
   const { release, vrrp } = agentState.parse(JSON.parse(answer.slice(answer.indexOf('{'))));
-  const pid = await vrrpPid(lab(), machine);
+  const pid = await findVrrpPid(lab(), machine);
   return { release, pid, roles: vrrp.instances.map(({ name, state }) => `${name} ${state}`) };
 }
 
@@ -49,18 +49,18 @@ it.each([
   ],
   ['the VRRP process too', ['agent.mjs', 'vrrp.mjs'], true, ['apply', '--yes']],
 ])('an upgrade of %s loses no request', async (_what, changed, isVrrpNew, command) => {
-  const folder = await nextVersion(changed);
-  const before = await Promise.all(DIRECTORS.map(standing));
+  const folder = await buildNextVersion(changed);
+  const before = await Promise.all(DIRECTORS.map(readAgentSummary));
   const traffic = startRequests(lab(), 'http://10.77.1.100/', { timeoutMs: 2_000, freshSource: true });
   await traffic.until(({ succeeded }) => succeeded > 50, 10_000);
-  await execa(join(folder, 'bin/lvsctl'), [...command, '-t', topology('dr'), '-i', lab().place.inventory], {
+  await execa(join(folder, 'bin/lvsctl'), [...command, '-t', topologyPath('dr'), '-i', lab().paths.inventory], {
     stdin: 'ignore',
   });
   const { succeeded } = traffic.latest() ?? { succeeded: 0 };
   await traffic.until((figures) => figures.succeeded > succeeded + 300, 20_000);
   const { failed } = await traffic.stop();
   expect(failed).toBe(0);
-  const after = await Promise.all(DIRECTORS.map(standing));
+  const after = await Promise.all(DIRECTORS.map(readAgentSummary));
   expect(after.map(({ roles }) => roles)).toEqual(before.map(({ roles }) => roles));
   expect(after.map(({ release }, at) => release !== before[at]?.release)).toEqual([true, true]);
   expect(after.map(({ pid }, at) => pid !== before[at]?.pid)).toEqual([isVrrpNew, isVrrpNew]);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { agentState } from '../../src/model/status/agent-state.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
-import { holders, lvsctl, sh } from './cluster-commands.ts';
+import { findVipOwners, lvsctl, sh } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 /** Fresh: each apply would wait until what other tests connected to is forgotten. */
@@ -13,7 +13,7 @@ const lab = labForTests({ fresh: true });
 const VIP = '10.77.1.100';
 const DIRECTORS = ['lb1', 'lb2'] as const;
 /** A timeout or two at a check a second, and what a busy machine needs. */
-const SOON_MS = 30_000;
+const SETTLE_TIMEOUT_MS = 30_000;
 /** Of each director's probes while nobody but web1 fails. */
 const PROBES = inject('soak') ? 1_000 : 250;
 
@@ -31,45 +31,46 @@ directors:
 const PUBLIC = `vrrp:
   public: { vrid: 51, vips: [${VIP}], prefer: [lb1, lb2] }`;
 
-async function applied(...parts: readonly string[]): Promise<void> {
-  await appliedWhole(HEAD, ...parts);
+async function applyWithDirectors(...parts: readonly string[]): Promise<void> {
+  await applyTopology(HEAD, ...parts);
 }
 
-async function appliedWhole(...parts: readonly string[]): Promise<void> {
+async function applyTopology(...parts: readonly string[]): Promise<void> {
   const path = join(folder, 'topology.yaml');
   await writeFile(path, `${parts.join('\n')}\n`);
   const { exitCode, stdout, stderr } = await lvsctl(lab(), ['apply', path, '--yes']);
   if (exitCode !== 0) throw new Error(`apply ended with ${exitCode}\n${stdout}\n${stderr}`);
 }
 
-async function stateOf(machine: Machine) {
+async function readAgentState(machine: Machine) {
   const answer = await sh(lab(), machine, "printf 'GET /v1/state HTTP/1.0\\r\\n\\r\\n' | lvs-agent stdio");
   return agentState.parse(JSON.parse(answer.slice(answer.indexOf('{'))));
 }
 
 /** `web1 rip up, web1 vip down`: what both directors say of the service http, where they say the same. */
-async function verdicts(): Promise<string> {
-  const said = await Promise.all(
+async function readCheckResults(): Promise<string> {
+  const summaries = await Promise.all(
     DIRECTORS.map(async (director) => {
-      const { checks } = await stateOf(director);
-      const words = checks
+      const { checks } = await readAgentState(director);
+      const results = checks
         .filter(({ service }) => service === 'http')
         .map(
           ({ realserver, check, verdict }) =>
             `${realserver} ${check.includes(' through IPVS ') ? 'vip' : 'rip'} ${verdict}`,
         );
-      return [...new Set(words)].sort().join(', ');
+      return [...new Set(results)].sort().join(', ');
     }),
   );
-  return new Set(said).size === 1 ? (said[0] ?? '') : said.join(' | ');
+  return new Set(summaries).size === 1 ? (summaries[0] ?? '') : summaries.join(' | ');
 }
 
-const settle = (wanted: string) => eventually(verdicts, (seen) => seen === wanted, SOON_MS);
+const waitForCheckResults = (expected: string) =>
+  eventually(readCheckResults, (seen) => seen === expected, SETTLE_TIMEOUT_MS);
 const ALL_UP = 'web1 rip up, web1 vip up, web2 rip up, web2 vip up';
 
 /** What a check by the VIP says of web1 on each director. */
-async function causes(): Promise<(string | null)[]> {
-  const states = await Promise.all(DIRECTORS.map(stateOf));
+async function readVipCheckErrors(): Promise<(string | null)[]> {
+  const states = await Promise.all(DIRECTORS.map(readAgentState));
   return states.flatMap(({ checks }) =>
     checks
       .filter(({ realserver, check }) => realserver === 'web1' && check.includes(' through IPVS '))
@@ -78,10 +79,10 @@ async function causes(): Promise<(string | null)[]> {
 }
 
 /** Does it, looks, and always undoes it. */
-async function during(text: string, undo: string, look: () => Promise<void>): Promise<void> {
+async function withFault(text: string, undo: string, verify: () => Promise<void>): Promise<void> {
   await sh(lab(), 'web1', text);
   try {
-    await look();
+    await verify();
   } finally {
     await sh(lab(), 'web1', undo);
   }
@@ -90,23 +91,23 @@ async function during(text: string, undo: string, look: () => Promise<void>): Pr
 const REALSERVERS = `realservers:
   web1: { rip: 10.77.1.21 }
   web2: { rip: 10.77.1.22 }`;
-const BOTH_WAYS = 'checks: [{ http: /index.html }, { http: /index.html, via: vip }]';
+const RIP_AND_VIP_CHECKS = 'checks: [{ http: /index.html }, { http: /index.html, via: vip }]';
 
 describe('direct routing', () => {
   beforeAll(async () => {
-    await applied(
+    await applyWithDirectors(
       DEFAULTS,
       REALSERVERS,
       PUBLIC,
       'services:',
-      `  http: { listen: ${VIP}:80, mode: dr, scheduler: wrr, ${BOTH_WAYS} }`,
+      `  http: { listen: ${VIP}:80, mode: dr, scheduler: wrr, ${RIP_AND_VIP_CHECKS} }`,
       `  echo: { listen: ${VIP}:9/udp, mode: dr, scheduler: rr, realservers: [web2], checks: [{ udp: ping, expect: ping, via: vip, timeout: 1s }] }`,
       `  secure: { listen: ${VIP}:443, mode: dr, scheduler: rr, realservers: [web2], checks: [{ https: /, verify: false, via: vip }, { tcp: true, via: vip }] }`,
     );
     await eventually(
-      () => holders(lab(), VIP),
+      () => findVipOwners(lab(), VIP),
       (found) => found.length === 1,
-      SOON_MS,
+      SETTLE_TIMEOUT_MS,
     );
   });
 
@@ -117,12 +118,12 @@ describe('direct routing', () => {
       `systemd-run --quiet --collect --unit=test-echo socat UDP-RECVFROM:9,bind=${VIP},fork EXEC:cat`,
     );
     try {
-      await settle(ALL_UP);
+      await waitForCheckResults(ALL_UP);
       for (const director of DIRECTORS) {
         const { ipvs, alarms } = await eventually(
-          () => stateOf(director),
+          () => readAgentState(director),
           ({ checks }) => checks.filter(({ service, verdict }) => service !== 'http' && verdict === 'up').length === 3,
-          SOON_MS,
+          SETTLE_TIMEOUT_MS,
         );
         expect(ipvs.services.map(({ name }) => name).sort()).toEqual(['echo', 'http', 'secure']);
         expect(alarms.filter((alarm) => alarm.includes('via: vip'))).toEqual([]);
@@ -136,70 +137,72 @@ describe('direct routing', () => {
   });
 
   it('finds a missing VIP on the loopback, which the other check does not', async () => {
-    await during(`ip address del ${VIP}/32 dev lo`, `ip address add ${VIP}/32 dev lo`, async () => {
-      await settle('web1 rip up, web1 vip down, web2 rip up, web2 vip up');
-      const why = expect.stringContaining(`${VIP}:80 (through IPVS to 10.77.1.21) did not answer within 2000 ms`);
-      expect(await causes()).toEqual([why, why]);
+    await withFault(`ip address del ${VIP}/32 dev lo`, `ip address add ${VIP}/32 dev lo`, async () => {
+      await waitForCheckResults('web1 rip up, web1 vip down, web2 rip up, web2 vip up');
+      const expectedError = expect.stringContaining(
+        `${VIP}:80 (through IPVS to 10.77.1.21) did not answer within 2000 ms`,
+      );
+      expect(await readVipCheckErrors()).toEqual([expectedError, expectedError]);
     });
-    await settle(ALL_UP);
+    await waitForCheckResults(ALL_UP);
   });
 
   it('finds an application that listens on its own address only', async () => {
     const config = '/etc/nginx/conf.d/lab.conf';
     const bound = `cp ${config} /run/lab.conf && sed -i 's/listen 80 /listen 10.77.1.21:80 /; /listen \\[/d' ${config} && systemctl restart nginx`;
-    await during(bound, `cp /run/lab.conf ${config} && systemctl restart nginx`, async () => {
-      await settle('web1 rip up, web1 vip down, web2 rip up, web2 vip up');
-      const why = expect.stringContaining(`${VIP}:80 (through IPVS to 10.77.1.21) refused the connection`);
-      expect(await causes()).toEqual([why, why]);
+    await withFault(bound, `cp /run/lab.conf ${config} && systemctl restart nginx`, async () => {
+      await waitForCheckResults('web1 rip up, web1 vip down, web2 rip up, web2 vip up');
+      const expectedError = expect.stringContaining(`${VIP}:80 (through IPVS to 10.77.1.21) refused the connection`);
+      expect(await readVipCheckErrors()).toEqual([expectedError, expectedError]);
     });
-    await settle(ALL_UP);
+    await waitForCheckResults(ALL_UP);
   });
 
   it('a table that was emptied behind our back is blamed on nobody', async () => {
-    const since = await now();
+    const since = await readClocks();
     for (let round = 0; round < 5; round++) {
       await Promise.all(DIRECTORS.map((director) => sh(lab(), director, 'ipvsadm -C; sleep 1.5')));
     }
-    await settle(ALL_UP);
-    expect((await downs(since)).filter((line) => line.includes('http'))).toEqual([]);
+    await waitForCheckResults(ALL_UP);
+    expect((await readDownMessages(since)).filter((line) => line.includes('http'))).toEqual([]);
   });
 });
 
 it('a dead tunnel is found', async () => {
-  await applied(
+  await applyWithDirectors(
     DEFAULTS,
     REALSERVERS,
     PUBLIC,
     'services:',
-    `  http: { listen: ${VIP}:80, mode: tun, scheduler: rr, ${BOTH_WAYS} }`,
+    `  http: { listen: ${VIP}:80, mode: tun, scheduler: rr, ${RIP_AND_VIP_CHECKS} }`,
   );
-  await settle(ALL_UP);
-  await during('ip link set tunl0 down', 'ip link set tunl0 up', async () => {
-    await settle('web1 rip up, web1 vip down, web2 rip up, web2 vip up');
+  await waitForCheckResults(ALL_UP);
+  await withFault('ip link set tunl0 down', 'ip link set tunl0 up', async () => {
+    await waitForCheckResults('web1 rip up, web1 vip down, web2 rip up, web2 vip up');
   });
-  await settle(ALL_UP);
+  await waitForCheckResults(ALL_UP);
 });
 
 it('NAT with another port is probed there and back on both directors', async () => {
-  await applied(
+  await applyWithDirectors(
     DEFAULTS,
     'realservers:',
     '  web1: { rip: 10.77.2.21, gateway: 10.77.2.1 }',
     '  web2: { rip: 10.77.2.22, gateway: 10.77.2.1 }',
     `${PUBLIC.slice(0, -2)}, extra_vips: [{ address: 10.77.2.1, interface: eth2 }] }`,
     'services:',
-    `  http: { listen: ${VIP}:8080, mode: nat, scheduler: rr, realservers: [{ name: web1, port: 80 }, { name: web2, port: 80 }], ${BOTH_WAYS} }`,
+    `  http: { listen: ${VIP}:8080, mode: nat, scheduler: rr, realservers: [{ name: web1, port: 80 }, { name: web2, port: 80 }], ${RIP_AND_VIP_CHECKS} }`,
   );
-  await settle(ALL_UP);
-  await during('systemctl stop nginx', 'systemctl start nginx', async () => {
-    await settle('web1 rip down, web1 vip down, web2 rip up, web2 vip up');
+  await waitForCheckResults(ALL_UP);
+  await withFault('systemctl stop nginx', 'systemctl start nginx', async () => {
+    await waitForCheckResults('web1 rip down, web1 vip down, web2 rip up, web2 vip up');
   });
-  await settle(ALL_UP);
+  await waitForCheckResults(ALL_UP);
 });
 
 it('over IPv6 a missing VIP is found by direct routing, and NAT is probed there and back, on both directors', async () => {
-  const six = (mode: string, realservers: readonly string[]) =>
-    appliedWhole(
+  const applyIpv6 = (mode: string, realservers: readonly string[]) =>
+    applyTopology(
       'cluster: shop',
       'directors:',
       '  lb1: { dip: { eth1: "fd77:1::11", eth2: "fd77:2::11" } }',
@@ -210,31 +213,31 @@ it('over IPv6 a missing VIP is found by direct routing, and NAT is probed there 
       'vrrp:',
       '  public: { vrid: 51, vips: ["fd77:1::100"], extra_vips: [{ address: "fd77:2::1", interface: eth2 }], prefer: [lb1, lb2] }',
       'services:',
-      `  http: { listen: "[fd77:1::100]:80", mode: ${mode}, scheduler: rr, ${BOTH_WAYS} }`,
+      `  http: { listen: "[fd77:1::100]:80", mode: ${mode}, scheduler: rr, ${RIP_AND_VIP_CHECKS} }`,
     );
-  await six('dr', ['  web1: { rip: "fd77:1::21" }', '  web2: { rip: "fd77:1::22" }']);
-  await settle(ALL_UP);
-  const silent = 'fd77:1::100/128 dev lo';
-  await during(`ip address del ${silent}`, `ip address add ${silent} nodad preferred_lft 0`, () =>
-    settle('web1 rip up, web1 vip down, web2 rip up, web2 vip up').then(() => {}),
+  await applyIpv6('dr', ['  web1: { rip: "fd77:1::21" }', '  web2: { rip: "fd77:1::22" }']);
+  await waitForCheckResults(ALL_UP);
+  const loopbackVip = 'fd77:1::100/128 dev lo';
+  await withFault(`ip address del ${loopbackVip}`, `ip address add ${loopbackVip} nodad preferred_lft 0`, () =>
+    waitForCheckResults('web1 rip up, web1 vip down, web2 rip up, web2 vip up').then(() => {}),
   );
-  await settle(ALL_UP);
+  await waitForCheckResults(ALL_UP);
   const gateway = 'gateway: "fd77:2::1"';
-  await six('nat', [`  web1: { rip: "fd77:2::21", ${gateway} }`, `  web2: { rip: "fd77:2::22", ${gateway} }`]);
-  await settle(ALL_UP);
-  await during('systemctl stop nginx', 'systemctl start nginx', () =>
-    settle('web1 rip down, web1 vip down, web2 rip up, web2 vip up').then(() => {}),
+  await applyIpv6('nat', [`  web1: { rip: "fd77:2::21", ${gateway} }`, `  web2: { rip: "fd77:2::22", ${gateway} }`]);
+  await waitForCheckResults(ALL_UP);
+  await withFault('systemctl stop nginx', 'systemctl start nginx', () =>
+    waitForCheckResults('web1 rip down, web1 vip down, web2 rip up, web2 vip up').then(() => {}),
   );
-  await settle(ALL_UP);
+  await waitForCheckResults(ALL_UP);
 });
 
 /** Seconds of the directors' clocks. */
-async function now(): Promise<readonly string[]> {
+async function readClocks(): Promise<readonly string[]> {
   return Promise.all(DIRECTORS.map((director) => sh(lab(), director, 'date +%s.%N')));
 }
 
 /** Of both directors: who went down since then, and why. */
-async function downs(since: readonly string[]): Promise<string[]> {
+async function readDownMessages(since: readonly string[]): Promise<string[]> {
   const journals = await Promise.all(
     DIRECTORS.map((director, index) =>
       sh(
@@ -248,7 +251,7 @@ async function downs(since: readonly string[]): Promise<string[]> {
 }
 
 /** Connections that a director's IPVS has made by marks, probes all of them. */
-async function probesOf(director: Machine): Promise<number> {
+async function countProbes(director: Machine): Promise<number> {
   const text = await sh(lab(), director, 'ipvsadm -Ln --stats --exact');
   const [, ...marked] = text.split(/^FWM /m);
   const counts = marked.flatMap((block) => /-> [\d.]+:\d+ +(\d+)/.exec(block)?.slice(1, 2) ?? []);
@@ -258,7 +261,7 @@ async function probesOf(director: Machine): Promise<number> {
 it(`of ${PROBES} probes none blames the wrong realserver`, async () => {
   const use = (name: string): string =>
     `      - { name: ${name}, checks: [{ http: /, body: "^${name}\\n", via: vip, interval: 100ms, retries: 0, rise: 1 }] }`;
-  await applied(
+  await applyWithDirectors(
     DEFAULTS,
     REALSERVERS,
     '  web3: { rip: 10.77.1.23 }',
@@ -267,24 +270,24 @@ it(`of ${PROBES} probes none blames the wrong realserver`, async () => {
     `  http:\n    listen: ${VIP}:80\n    mode: dr\n    scheduler: rr\n    realservers:`,
     ...['web1', 'web2', 'web3'].map(use),
   );
-  await settle('web1 vip up, web2 vip up, web3 vip up');
-  const since = await now();
-  const before = await Promise.all(DIRECTORS.map(probesOf));
+  await waitForCheckResults('web1 vip up, web2 vip up, web3 vip up');
+  const since = await readClocks();
+  const before = await Promise.all(DIRECTORS.map(countProbes));
   for (;;) {
     // what it leaves behind: connections that nobody answered, and some that were refused
-    await during(`ip address del ${VIP}/32 dev lo`, `ip address add ${VIP}/32 dev lo`, () =>
-      settle('web1 vip down, web2 vip up, web3 vip up').then(() => {}),
+    await withFault(`ip address del ${VIP}/32 dev lo`, `ip address add ${VIP}/32 dev lo`, () =>
+      waitForCheckResults('web1 vip down, web2 vip up, web3 vip up').then(() => {}),
     );
-    await during('systemctl stop nginx', 'systemctl start nginx', () =>
-      settle('web1 vip down, web2 vip up, web3 vip up').then(() => {}),
+    await withFault('systemctl stop nginx', 'systemctl start nginx', () =>
+      waitForCheckResults('web1 vip down, web2 vip up, web3 vip up').then(() => {}),
     );
-    const counts = await Promise.all(DIRECTORS.map(probesOf));
+    const counts = await Promise.all(DIRECTORS.map(countProbes));
     if (counts.every((count, index) => count - (before[index] ?? 0) >= PROBES)) break;
   }
-  await settle('web1 vip up, web2 vip up, web3 vip up');
-  const blamed = await downs(since);
-  expect(blamed.filter((line) => !line.includes('web1 is down'))).toEqual([]);
+  await waitForCheckResults('web1 vip up, web2 vip up, web3 vip up');
+  const downMessages = await readDownMessages(since);
+  expect(downMessages.filter((line) => !line.includes('web1 is down'))).toEqual([]);
   // nobody else answered for it
-  expect(blamed.filter((line) => line.includes('does not match'))).toEqual([]);
-  expect(blamed.length).toBeGreaterThanOrEqual(4);
+  expect(downMessages.filter((line) => line.includes('does not match'))).toEqual([]);
+  expect(downMessages.length).toBeGreaterThanOrEqual(4);
 });

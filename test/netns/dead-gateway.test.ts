@@ -20,7 +20,7 @@ import { startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
 const RETURN_ROUTE = { rip: '10.9.0.2' as Address, via: '10.9.0.99' as Address, direct: [], hostWide: true as const };
 
 /** What the realserver is: its sshd, and a router beside it with the controller's address behind. */
-function place(folder: string): string {
+function buildSetupScript(folder: string): string {
   return `mount -t tmpfs none /run; mkdir /run/sshd
 mount -t tmpfs none /usr/local/lib; mkdir /usr/local/lib/lvsctl
 install -m 755 ${folder}/realserver ${MANAGED_PATHS.realserverScript}
@@ -46,7 +46,10 @@ it('gives SSH back within a minute', { timeout: 240_000 }, async () => {
     join(sshd.folder, 'realserver'),
     renderRealserverScript({ ...EMPTY_REALSERVER_NETWORK, returnRoute: RETURN_ROUTE }, {}),
   );
-  const host = spawn('unshare', ['-n', '-m', 'sh', '-c', place(sshd.folder)], { detached: true, stdio: 'ignore' });
+  const host = spawn('unshare', ['-n', '-m', 'sh', '-c', buildSetupScript(sshd.folder)], {
+    detached: true,
+    stdio: 'ignore',
+  });
   try {
     const router = await vi.waitFor(() => readFileSync(join(sshd.folder, 'router'), 'utf8').trim(), 20_000);
     const proxyCommand = `nsenter -t ${router} -n socat - TCP:10.9.0.2:${sshd.port},bind=198.51.100.1`;
@@ -64,7 +67,7 @@ it('gives SSH back within a minute', { timeout: 240_000 }, async () => {
       opens: false,
       ...lists,
     };
-    const own: HostRun = {
+    const hostRun: HostRun = {
       target: { wanted, connection: target },
       connection,
       facts: freshFacts(),
@@ -73,23 +76,23 @@ it('gives SSH back within a minute', { timeout: 240_000 }, async () => {
       failure: null,
       activity: '',
     };
-    const run = { hosts: [own], absent: [], emit: () => {}, stopping: () => false, connect };
-    const began = performance.now();
+    const run = { hosts: [hostRun], absent: [], emit: () => {}, stopping: () => false, connect };
+    const startedMs = performance.now();
     const isMoved = await switchDefaultRoute(
       { ...run, shared: { releases: { x64: {} }, pins: [] } } as unknown as Run,
-      own,
+      hostRun,
     );
     expect(isMoved).toBe(false);
-    expect(own.failure?.message).toMatch(/nobody could reach it while its default route went by 10\.9\.0\.99/);
+    expect(hostRun.failure?.message).toMatch(/nobody could reach it while its default route went by 10\.9\.0\.99/);
     // By itself, whatever the controller does: the trial is over by now, or about to be.
-    const again = await vi.waitFor(() => connect(target, { connectTimeoutMs: 3_000 }), {
+    const newConnection = await vi.waitFor(() => connect(target, { connectTimeoutMs: 3_000 }), {
       timeout: 60_000,
       interval: 200,
     });
-    expect(performance.now() - began).toBeLessThan(60_000);
-    const { steps } = await again.runScript([{ name: 'way', text: 'ip -o route get 198.51.100.1' }]);
+    expect(performance.now() - startedMs).toBeLessThan(60_000);
+    const { steps } = await newConnection.runScript([{ name: 'way', text: 'ip -o route get 198.51.100.1' }]);
     expect(steps[0]?.stdout).toContain('via 10.9.0.1 ');
-    await Promise.all([again.close(), connection.close()]);
+    await Promise.all([newConnection.close(), connection.close()]);
   } finally {
     process.kill(-(host.pid ?? 0), 'SIGKILL');
     await sshd.stop();

@@ -12,20 +12,20 @@ const folder = mkdtempSync(join(tmpdir(), 'lvsctl-export-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 /** A session of its own: where a script is tracked, keepalived 2.2 ends its own group by SIGTERM after all is read. */
-const CHECK = `for i in 0 1 2; do ip link add eth$i type veth peer name peer$i; ip link set eth$i up; done
+const CHECK_SCRIPT = `for i in 0 1 2; do ip link add eth$i type veth peer name peer$i; ip link set eth$i up; done
 ip address add 192.0.2.11/24 dev eth0
 exec setsid -w keepalived -t -f "$1"`;
 
-async function complaints(text: string): Promise<string> {
+async function getConfigErrors(text: string): Promise<string> {
   const path = join(folder, 'keepalived.conf');
   writeFileSync(path, text);
-  const { all, exitCode, signal } = await execa('unshare', ['-n', 'sh', '-c', CHECK, 'sh', path], {
+  const { all, exitCode, signal } = await execa('unshare', ['-n', 'sh', '-c', CHECK_SCRIPT, 'sh', path], {
     all: true,
     reject: false,
     timeout: 20_000,
   });
-  const said = all.replace(/^Terminated$/m, '').trim();
-  return said === '' && exitCode !== 0 && signal !== 'SIGTERM' ? `ended with ${exitCode ?? signal}` : said;
+  const output = all.replace(/^Terminated$/m, '').trim();
+  return output === '' && exitCode !== 0 && signal !== 'SIGTERM' ? `ended with ${exitCode ?? signal}` : output;
 }
 
 it.each(['dr', 'nat', 'tun', 'ipv6', 'fwmark', 'dual-master', 'vrrp-only', 'one-director', 'full'])(
@@ -42,10 +42,10 @@ it.each(['dr', 'nat', 'tun', 'ipv6', 'fwmark', 'dual-master', 'vrrp-only', 'one-
     expect(files.length).toBeGreaterThan(0);
     // as it has this user
     for (const { director, text } of files)
-      expect([director, await complaints(text.replaceAll('lvs-script', 'nobody'))]).toEqual([director, '']);
+      expect([director, await getConfigErrors(text.replaceAll('lvs-script', 'nobody'))]).toEqual([director, '']);
   },
 );
 
 it('a keyword that it does not know is a complaint', async () => {
-  expect(await complaints('vrrp_instance a {\n  interface eth0\n  frobnicate 1\n}\n')).toContain('frobnicate');
+  expect(await getConfigErrors('vrrp_instance a {\n  interface eth0\n  frobnicate 1\n}\n')).toContain('frobnicate');
 });

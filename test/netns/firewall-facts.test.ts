@@ -17,7 +17,7 @@ import {
 import { loadExampleTopology } from '../controller/host/desired/example-topologies.ts';
 import { freshFacts } from '../controller/host/operations/host-facts-fixture.ts';
 
-const NEEDS: readonly InboundTraffic[] = [
+const REQUIRED_TRAFFIC: readonly InboundTraffic[] = [
   { family: 4, protocol: 'vrrp', port: null, purpose: 'VRRP' },
   { family: 6, protocol: 'vrrp', port: null, purpose: 'VRRP' },
   { family: 6, protocol: 'icmpv6', port: 135, purpose: 'neighbours' },
@@ -26,12 +26,12 @@ const NEEDS: readonly InboundTraffic[] = [
 ];
 
 /** What the fact prints in a network namespace of its own that has this ruleset, after these commands. */
-function factsWith(ruleset: string, commands: readonly string[] = []): string {
+function runFactScript(ruleset: string, commands: readonly string[] = []): string {
   const text = `nft -f - <<'END'\n${ruleset}\nEND\n${commands.join('\n')}\n${firewallFact.script(null)}`;
   return execFileSync('unshare', ['-n', 'sh', '-euc', text], { encoding: 'utf8', timeout: 20_000 });
 }
 
-const closed = (family: string) => `table ${family} own {
+const buildClosedRuleset = (family: string) => `table ${family} own {
   set web { type inet_service; elements = { 80, 443 } }
   chain zone {
     udp dport 8848 counter accept
@@ -61,26 +61,26 @@ describe('nftables', () => {
     ['ip', ['protocol 112 (VRRP)', 'tcp port 80 (service http) before the rule that drops INVALID']],
     ['ip6', ['protocol 112 (VRRP)', 'ICMPv6 type 135 (neighbours)']],
   ])('of family %s', (family, expected) => {
-    const ruleset = closed(family);
-    const [filter, ...others] = firewallFact.parse(factsWith(ruleset)).filters;
+    const ruleset = buildClosedRuleset(family);
+    const [filter, ...others] = firewallFact.parse(runFactScript(ruleset)).filters;
     expect(others).toEqual([]);
-    const blocked = findBlockedTraffic(filter!, NEEDS);
+    const blocked = findBlockedTraffic(filter!, REQUIRED_TRAFFIC);
     expect(describeBlockedTraffic(blocked)).toEqual(expected);
-    const opened = firewallFact.parse(factsWith(ruleset, buildAcceptCommands(filter!, blocked))).filters;
-    expect(opened.flatMap((packetFilter) => findBlockedTraffic(packetFilter, NEEDS))).toEqual([]);
+    const opened = firewallFact.parse(runFactScript(ruleset, buildAcceptCommands(filter!, blocked))).filters;
+    expect(opened.flatMap((packetFilter) => findBlockedTraffic(packetFilter, REQUIRED_TRAFFIC))).toEqual([]);
   });
 
   it('without a chain for what comes in is not asked further', () => {
     expect(
-      factsWith('table bridge b {\n  chain in {\n    type filter hook input priority 0; policy drop;\n  }\n}'),
+      runFactScript('table bridge b {\n  chain in {\n    type filter hook input priority 0; policy drop;\n  }\n}'),
     ).toBe('');
     expect(
-      factsWith('table inet marks {\n  chain pre {\n    type filter hook prerouting priority mangle;\n  }\n}'),
+      runFactScript('table inet marks {\n  chain pre {\n    type filter hook prerouting priority mangle;\n  }\n}'),
     ).toBe('');
   });
 
   it('is opened by our script as often as it is asked, and closed again to the last rule', () => {
-    const ruleset = `${closed('inet')}
+    const ruleset = `${buildClosedRuleset('inet')}
 table ip nat {
   chain through {
     type filter hook forward priority filter; policy drop;
@@ -88,16 +88,18 @@ table ip nat {
 }`;
     const [lb1] = buildDesiredHosts(loadExampleTopology('nat'));
     const wanted = { ...lb1!, opens: true };
-    const before = freshFacts({ firewall: firewallFact.parse(factsWith(ruleset)) });
-    const openings = listAcceptRules(wanted, before);
-    expect(openings.map(({ base }) => base)).toEqual(expect.arrayContaining(['in', 'through']));
+    const before = freshFacts({ firewall: firewallFact.parse(runFactScript(ruleset)) });
+    const acceptRules = listAcceptRules(wanted, before);
+    expect(acceptRules.map(({ base }) => base)).toEqual(expect.arrayContaining(['in', 'through']));
     const path = join(folder, 'firewall');
-    writeFileSync(path, renderFirewallScript(openings), { mode: 0o755 });
-    const after = freshFacts({ firewall: firewallFact.parse(factsWith(ruleset, [`${path} start`, `${path} start`])) });
+    writeFileSync(path, renderFirewallScript(acceptRules), { mode: 0o755 });
+    const after = freshFacts({
+      firewall: firewallFact.parse(runFactScript(ruleset, [`${path} start`, `${path} start`])),
+    });
     expect(after.firewall.filters.flatMap((filter) => findBlockedTraffic(filter, wanted.inbound))).toEqual([]);
-    expect(listAcceptRules(wanted, after)).toEqual(openings);
+    expect(listAcceptRules(wanted, after)).toEqual(acceptRules);
     const listing = `nft list ruleset >${folder}/before; ${path} start; ${path} start; ${path} stop; nft list ruleset | diff ${folder}/before -`;
-    expect(factsWith(ruleset, [listing])).not.toMatch(/^[<>]/m);
+    expect(runFactScript(ruleset, [listing])).not.toMatch(/^[<>]/m);
   });
 });
 

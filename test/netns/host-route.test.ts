@@ -16,7 +16,7 @@ const folder = mkdtempSync(join(tmpdir(), 'host-route-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 /** A host 10.9.0.2, and behind the routers .1 and .3 (one machine) somebody with 198.51.100.1, as whom `asks` reaches it. */
-const PLACE = `mount -t tmpfs none /run
+const SETUP_SCRIPT = `mount -t tmpfs none /run
 mount -t tmpfs none /usr/local/lib
 mkdir /usr/local/lib/lvsctl
 ip link set lo up
@@ -38,15 +38,15 @@ abroad() { ip -o route get 198.51.100.1 | sed 's/.* via \\([^ ]*\\) .*/\\1/'; }
 until_begun() { until "$1" begun; do sleep 0.1; done; }
 `;
 
-function scriptFor(via: string): string {
+function writeScript(via: string): string {
   const path = join(folder, `by-${via}`);
   const returnRoute = { rip: '10.9.0.2' as Address, via: via as Address, direct: [], hostWide: true as const };
   writeFileSync(path, renderRealserverScript({ ...EMPTY_REALSERVER_NETWORK, returnRoute }, {}), { mode: 0o755 });
   return path;
 }
 
-function inPlace(text: string): string[] {
-  const { stdout, stderr, status } = spawnSync('unshare', ['-n', '-m', 'sh', '-euc', `${PLACE}${text}`], {
+function runOnHost(text: string): string[] {
+  const { stdout, stderr, status } = spawnSync('unshare', ['-n', '-m', 'sh', '-euc', `${SETUP_SCRIPT}${text}`], {
     encoding: 'utf8',
     timeout: 50_000,
   });
@@ -55,8 +55,8 @@ function inPlace(text: string): string[] {
 }
 
 it('a dead gateway is given up by the host itself, and a boot does not try it again', () => {
-  const dead = scriptFor('10.9.0.99');
-  const said = inPlace(`asks before
+  const dead = writeScript('10.9.0.99');
+  const output = runOnHost(`asks before
 ${dead} trial 3 &
 trial=$!
 until_begun ${dead}
@@ -65,12 +65,12 @@ wait $trial
 asks after
 ${dead} start
 abroad`);
-  expect(said).toEqual(['before: reached', 'meanwhile: lost', 'after: reached', '10.9.0.1']);
+  expect(output).toEqual(['before: reached', 'meanwhile: lost', 'after: reached', '10.9.0.1']);
 });
 
 it('a good one that is confirmed stays, also over a boot, until it is taken away', () => {
-  const good = scriptFor('10.9.0.3');
-  const said = inPlace(`${good} confirm && echo 'confirmed too early'
+  const good = writeScript('10.9.0.3');
+  const output = runOnHost(`${good} confirm && echo 'confirmed too early'
 ${good} trial 1 &
 trial=$!
 until_begun ${good}
@@ -84,5 +84,5 @@ abroad
 ${good} stop
 abroad
 cat ${MANAGED_PATHS.hostRoute}`);
-  expect(said).toEqual(['meanwhile: reached', '10.9.0.3', '10.9.0.3', '10.9.0.1', '10.9.0.3']);
+  expect(output).toEqual(['meanwhile: reached', '10.9.0.3', '10.9.0.3', '10.9.0.1', '10.9.0.3']);
 });

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { configuration, instance } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { until } from './vrrp/wait-until.ts';
+import { waitUntil } from './vrrp/wait-until.ts';
 
 const AGENT = resolve(import.meta.dirname, '../../src/agent.ts');
 const VIP = '10.9.0.100';
@@ -25,16 +25,16 @@ class Director {
   readonly #host: string;
   readonly #folder: string;
   #child: ChildProcess | undefined;
-  #said = '';
+  #output = '';
 
   constructor(on: VrrpLan, host: string) {
     this.#lan = on;
     this.#host = host;
     this.#folder = join(on.dir, `agent-${host}`);
     mkdirSync(this.#folder);
-    const tell = join(this.#folder, 'tell');
-    writeFileSync(tell, `#!/bin/sh\necho "$LVS_FROM>$LVS_STATE" >>${this.#folder}/told\n`, { mode: 0o755 });
-    const notify = { master: null, backup: null, fault: null, stop: null, any: [tell], user: 'root' };
+    const script = join(this.#folder, 'tell');
+    writeFileSync(script, `#!/bin/sh\necho "$LVS_FROM>$LVS_STATE" >>${this.#folder}/told\n`, { mode: 0o755 });
+    const notify = { master: null, backup: null, fault: null, stop: null, any: [script], user: 'root' };
     const config = configuration([instance({ notify })]);
     const stored = { generation: 1, hash: 'x', self: host, config };
     writeFileSync(join(this.#folder, 'config.json'), JSON.stringify(stored));
@@ -52,16 +52,16 @@ class Director {
     const at = (name: string): string => join(this.#folder, name);
     const files = ['--config', at('config.json'), '--socket', at('control.sock')];
     const shared = ['--vrrp-socket', join(this.#lan.dir, `${this.#host}.sock`)];
-    const mark = ['--handover', join(this.#lan.dir, `${this.#host}.handover`)];
-    this.#child = this.#lan.spawn(this.#host, [process.execPath, AGENT, ...files, ...shared, ...mark]);
-    this.#said = '';
+    const handover = ['--handover', join(this.#lan.dir, `${this.#host}.handover`)];
+    this.#child = this.#lan.spawn(this.#host, [process.execPath, AGENT, ...files, ...shared, ...handover]);
+    this.#output = '';
     this.#child.stdout?.on('data', (text: Buffer) => {
-      this.#said += text;
+      this.#output += text;
     });
     this.#child.stderr?.resume();
   }
 
-  async endSupervisor(signal: NodeJS.Signals): Promise<void> {
+  async stopSupervisor(signal: NodeJS.Signals): Promise<void> {
     const child = this.#child;
     const ended = new Promise((done) => child?.on('exit', done));
     child?.kill(signal);
@@ -69,39 +69,39 @@ class Director {
   }
 
   get isLinked(): boolean {
-    return this.#said.includes('the VRRP process answers');
+    return this.#output.includes('the VRRP process answers');
   }
 
-  get told(): string[] {
+  get notifications(): string[] {
     const path = join(this.#folder, 'told');
     return existsSync(path) ? readFileSync(path, 'utf8').trimEnd().split('\n') : [];
   }
 
-  tells(...states: string[]): Promise<boolean> {
-    const what = (): string => `${this.#host} tells ${states}; it told ${this.told}`;
-    return until(what, () => this.told.join() === states.join(), 20_000);
+  waitForNotifications(...states: string[]): Promise<boolean> {
+    const describeWait = (): string => `${this.#host} tells ${states}; it told ${this.notifications}`;
+    return waitUntil(describeWait, () => this.notifications.join() === states.join(), 20_000);
   }
 }
 
 it('tells of a failover in order on both directors, and once across a restart of the supervisor', async () => {
   const a = await new Director(lan, 'a').start();
   const b = await new Director(lan, 'b').start();
-  await a.tells('>BACKUP', 'BACKUP>MASTER');
-  await b.tells('>BACKUP');
+  await a.waitForNotifications('>BACKUP', 'BACKUP>MASTER');
+  await b.waitForNotifications('>BACKUP');
   // The supervisor of b is away while b takes over.
-  await b.endSupervisor('SIGKILL');
+  await b.stopSupervisor('SIGKILL');
   lan.ip('lan', 'link set aeth1 down');
-  await a.tells('>BACKUP', 'BACKUP>MASTER', 'MASTER>FAULT');
-  await b.vrrp.reaches('MASTER');
+  await a.waitForNotifications('>BACKUP', 'BACKUP>MASTER', 'MASTER>FAULT');
+  await b.vrrp.waitForState('MASTER');
   b.startSupervisor();
-  await b.tells('>BACKUP', 'BACKUP>MASTER');
+  await b.waitForNotifications('>BACKUP', 'BACKUP>MASTER');
   lan.ip('lan', 'link set aeth1 up');
-  await a.tells('>BACKUP', 'BACKUP>MASTER', 'MASTER>FAULT', 'FAULT>BACKUP');
-  await b.endSupervisor('SIGTERM');
+  await a.waitForNotifications('>BACKUP', 'BACKUP>MASTER', 'MASTER>FAULT', 'FAULT>BACKUP');
+  await b.stopSupervisor('SIGTERM');
   b.startSupervisor();
-  await until('the supervisor of b is linked again', () => b.isLinked);
-  await Promise.all([b.vrrp.stopForGood(), b.endSupervisor('SIGTERM')]);
-  expect(b.told).toEqual(['>BACKUP', 'BACKUP>MASTER', 'MASTER>STOP']);
-  await a.tells('>BACKUP', 'BACKUP>MASTER', 'MASTER>FAULT', 'FAULT>BACKUP', 'BACKUP>MASTER');
-  expect([lan.has('a', VIP), lan.has('b', VIP)]).toEqual([true, false]);
+  await waitUntil('the supervisor of b is linked again', () => b.isLinked);
+  await Promise.all([b.vrrp.stopPermanently(), b.stopSupervisor('SIGTERM')]);
+  expect(b.notifications).toEqual(['>BACKUP', 'BACKUP>MASTER', 'MASTER>STOP']);
+  await a.waitForNotifications('>BACKUP', 'BACKUP>MASTER', 'MASTER>FAULT', 'FAULT>BACKUP', 'BACKUP>MASTER');
+  expect([lan.hasAddress('a', VIP), lan.hasAddress('b', VIP)]).toEqual([true, false]);
 });

@@ -20,8 +20,8 @@ describe('probes by TCP', () => {
   });
 
   it('ask from the address and port that are given', () => {
-    const unheard = '10.1.1.3:80 did not answer within 200 ms (while connecting)';
-    expect(result['from']).toEqual(['passed', 'passed', unheard]);
+    const timedOut = '10.1.1.3:80 did not answer within 200 ms (while connecting)';
+    expect(result['from']).toEqual(['passed', 'passed', timedOut]);
     expect(result['fromNowhere']).toMatch(/^10\.1\.1\.1:80 cannot be asked from the address .*EADDRNOTAVAIL/);
   });
 

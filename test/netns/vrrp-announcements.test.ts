@@ -3,39 +3,39 @@ import { afterEach, beforeEach, describe, expect, inject, it } from 'vitest';
 import type { GarpConfig, InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { configuration, GARP, instance, instance6, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
-import type { SeenAnnouncement } from './vrrp/frames.ts';
+import type { CapturedAnnouncement } from './vrrp/frames.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import type { Witness } from './vrrp/packet-capture.ts';
-import { until } from './vrrp/wait-until.ts';
+import type { PacketCapture } from './vrrp/packet-capture.ts';
+import { waitUntil } from './vrrp/wait-until.ts';
 
 let lan: VrrpLan;
-let witness: Witness;
+let capture: PacketCapture;
 const A = { source: '10.9.0.1', mac: '02:00:00:00:01:01' };
 const B = { source: '10.9.0.2', mac: '02:00:00:00:01:02' };
 const VIP = '10.9.0.100';
-const garp = (more: Partial<GarpConfig>): GarpConfig => ({ ...GARP, again: 0, refreshMs: 0, ...more });
+const garp = (overrides: Partial<GarpConfig>): GarpConfig => ({ ...GARP, again: 0, refreshMs: 0, ...overrides });
 
 beforeEach(async () => {
   lan = new VrrpLan();
   lan.addHost('a', { eth1: [A.source, 'fd09::1'] });
   lan.addHost('b', { eth1: [B.source, 'fd09::2'] });
-  witness = await lan.watch();
+  capture = await lan.startCapture();
 });
 afterEach(() => lan.close());
 
 const start = (host: string, ...instances: InstanceConfig[]): Promise<VrrpAgent> =>
   new VrrpAgent(lan, host, configuration(instances)).start().connect();
-const of = (mac: string, text?: string): SeenAnnouncement[] =>
-  witness.announcements.filter(
+const findAnnouncements = (mac: string, text?: string): CapturedAnnouncement[] =>
+  capture.announcements.filter(
     (announcement) => announcement.mac === mac && (text === undefined || announcement.address === text),
   );
 
 describe('a new MASTER', () => {
   it('announces so often at once, again after a while, and regularly', async () => {
     const often = garp({ count: 3, againAfterMs: 700, again: 2, refreshMs: 1500, refreshCount: 4 });
-    await (await start('a', instance({ advertIntervalMs: 100, garp: often }))).reaches('MASTER');
-    await until('the refresh', () => of(A.mac, VIP).length >= 9);
-    const [first, ...others] = of(A.mac, VIP).map(({ atMs }) => atMs);
+    await (await start('a', instance({ advertIntervalMs: 100, garp: often }))).waitForState('MASTER');
+    await waitUntil('the refresh', () => findAnnouncements(A.mac, VIP).length >= 9);
+    const [first, ...others] = findAnnouncements(A.mac, VIP).map(({ atMs }) => atMs);
     const after = others.map((atMs) => (atMs - (first ?? 0)) / 100).map(Math.round);
     expect(after.slice(0, 2)).toEqual([0, 0]);
     for (const tenths of after.slice(2, 4)) expect(tenths).toBeGreaterThanOrEqual(7);
@@ -46,25 +46,25 @@ describe('a new MASTER', () => {
     const paced = { advertIntervalMs: 100, garp: garp({ count: 3, intervalMs: 200 }) };
     const four = instance({ ...paced, vips: [vip(VIP), vip('10.9.0.101')] });
     const a = await start('a', four, instance6({ ...paced, name: 'six' }));
-    await a.reaches('MASTER');
-    await a.reaches('MASTER', 'six');
-    await until('three rounds of three', () => of(A.mac).length >= 9);
-    const times = of(A.mac).map(({ atMs }) => atMs);
+    await a.waitForState('MASTER');
+    await a.waitForState('MASTER', 'six');
+    await waitUntil('three rounds of three', () => findAnnouncements(A.mac).length >= 9);
+    const times = findAnnouncements(A.mac).map(({ atMs }) => atMs);
     // what the sender spaced by 200 ms a busy machine may bring nearer together
     for (const [index, atMs] of times.slice(1).entries()) expect(atMs - (times[index] ?? atMs)).toBeGreaterThan(100);
-    for (const text of [VIP, '10.9.0.101', 'fd09::100']) expect(of(A.mac, text).length).toBe(3);
+    for (const text of [VIP, '10.9.0.101', 'fd09::100']) expect(findAnnouncements(A.mac, text).length).toBe(3);
   });
 
   it('of 600 VIPs announces each five times, and its advertisements keep coming', async () => {
     const extraVips = Array.from({ length: 599 }, (_, index) => vip(`10.9.${4 + (index >> 8)}.${index & 255}`));
     const a = await start('a', instance({ advertIntervalMs: 100, extraVips, garp: garp({ count: 5 }) }));
-    await a.reaches('MASTER');
-    const first = await witness.next(A.source, 0);
-    await until('all are announced', () => of(A.mac).length >= 3000, 30_000);
-    const counts = Map.groupBy(of(A.mac), (announcement) => announcement.address);
+    await a.waitForState('MASTER');
+    const first = await capture.next(A.source, 0);
+    await waitUntil('all are announced', () => findAnnouncements(A.mac).length >= 3000, 30_000);
+    const counts = Map.groupBy(findAnnouncements(A.mac), (announcement) => announcement.address);
     expect([counts.size, ...new Set([...counts.values()].map(({ length }) => length))]).toEqual([600, 5]);
-    const lastMs = of(A.mac).at(-1)?.atMs ?? 0;
-    const gapMs = witness.longestGapMs(first.atMs, (await witness.next(A.source, lastMs)).atMs);
+    const lastMs = findAnnouncements(A.mac).at(-1)?.atMs ?? 0;
+    const gapMs = capture.longestGapMs(first.atMs, (await capture.next(A.source, lastMs)).atMs);
     console.log(
       `600 VIPs: ${(lastMs - first.atMs).toFixed(0)} ms until all were announced, longest gap ${gapMs.toFixed(0)} ms`,
     );
@@ -73,44 +73,50 @@ describe('a new MASTER', () => {
 });
 
 describe('a split brain', () => {
-  const one = instance({ advertIntervalMs: 500, garp: garp({ count: 1, lowerPriority: { count: 3, afterMs: 800 } }) });
+  const config = instance({
+    advertIntervalMs: 500,
+    garp: garp({ count: 1, lowerPriority: { count: 3, afterMs: 800 } }),
+  });
   /** Each is MASTER on its side of a cut cable; then it is mended. */
-  async function healed(): Promise<{ readonly a: VrrpAgent; readonly b: VrrpAgent; readonly atMs: number }> {
-    const a = await start('a', one);
-    await a.reaches('MASTER');
-    const b = await start('b', one);
-    await b.reaches('BACKUP');
+  async function healSplitBrain(): Promise<{ readonly a: VrrpAgent; readonly b: VrrpAgent; readonly atMs: number }> {
+    const a = await start('a', config);
+    await a.waitForState('MASTER');
+    const b = await start('b', config);
+    await b.waitForState('BACKUP');
     lan.cut('b');
-    await b.reaches('MASTER');
+    await b.waitForState('MASTER');
     const atMs = Date.now();
     lan.heal('b');
-    await b.reaches('BACKUP');
+    await b.waitForState('BACKUP');
     return { a, b, atMs };
   }
 
   it('that heals: the winner announces at once, and again when the loser has been silent for a while', async () => {
-    const { atMs } = await healed();
-    const since = (): SeenAnnouncement[] => of(A.mac, VIP).filter((announcement) => announcement.atMs > atMs);
-    await until('both rounds', () => since().length >= 6);
+    const { atMs } = await healSplitBrain();
+    const since = (): CapturedAnnouncement[] =>
+      findAnnouncements(A.mac, VIP).filter((announcement) => announcement.atMs > atMs);
+    await waitUntil('both rounds', () => since().length >= 6);
     const first = since()[0]?.atMs ?? 0;
     expect(since()[3]?.atMs).toBeGreaterThan(first + 700);
-    const lastOfB = Math.max(...of(B.mac).map((announcement) => announcement.atMs));
+    const lastOfB = Math.max(...findAnnouncements(B.mac).map((announcement) => announcement.atMs));
     expect(lastOfB).toBeLessThan(first);
-    expect([lan.has('a', VIP), lan.has('b', VIP)]).toEqual([true, false]);
+    expect([lan.hasAddress('a', VIP), lan.hasAddress('b', VIP)]).toEqual([true, false]);
   });
 
   it('that heals again and again: every time the winner is told that there were two', async () => {
-    const a = await start('a', one);
-    await a.reaches('MASTER');
-    const b = await start('b', one);
-    await b.reaches('BACKUP');
-    for (let turn = 0; turn < (inject('soak') ? 10 : 2); turn++) {
+    const a = await start('a', config);
+    await a.waitForState('MASTER');
+    const b = await start('b', config);
+    await b.waitForState('BACKUP');
+    for (let round = 0; round < (inject('soak') ? 10 : 2); round++) {
       lan.cut('b');
-      await b.reaches('MASTER');
+      await b.waitForState('MASTER');
       const atMs = Date.now();
       lan.heal('b');
-      await until('the winner announces', () => of(A.mac, VIP).some((told) => told.atMs > atMs));
-      await b.reaches('BACKUP');
+      await waitUntil('the winner announces', () =>
+        findAnnouncements(A.mac, VIP).some((announcement) => announcement.atMs > atMs),
+      );
+      await b.waitForState('BACKUP');
     }
   });
 });
@@ -119,16 +125,16 @@ describe('a MASTER that has lost the role', () => {
   it('in a stall announces nothing any more, though rounds were waiting', async () => {
     const paced = instance({ advertIntervalMs: 250, garp: garp({ count: 100, intervalMs: 100 }) });
     const a = await start('a', paced);
-    await a.reaches('MASTER');
+    await a.waitForState('MASTER');
     const b = await start('b', paced);
-    await b.reaches('BACKUP');
+    await b.waitForState('BACKUP');
     await a.signal('SIGSTOP');
-    await b.reaches('MASTER');
-    const goesOnMs = Date.now();
+    await b.waitForState('MASTER');
+    const resumedMs = Date.now();
     await a.signal('SIGCONT');
-    await a.reaches('BACKUP');
-    await until('the new MASTER goes on', () => of(B.mac, VIP).length >= 10);
-    expect(of(A.mac, VIP).filter(({ atMs }) => atMs > goesOnMs)).toEqual([]);
+    await a.waitForState('BACKUP');
+    await waitUntil('the new MASTER goes on', () => findAnnouncements(B.mac, VIP).length >= 10);
+    expect(findAnnouncements(A.mac, VIP).filter(({ atMs }) => atMs > resumedMs)).toEqual([]);
   });
 });
 
@@ -138,15 +144,15 @@ describe('the checksum of version 3 over IPv4', () => {
     async (checksum) => {
       const other = checksum === 'plain' ? 'pseudo-header' : 'plain';
       const a = await start('a', instance({ advertIntervalMs: 250, checksum }));
-      await a.reaches('MASTER');
+      await a.waitForState('MASTER');
       const b = await start('b', instance({ advertIntervalMs: 250, checksum: other }));
-      await b.reaches('BACKUP');
-      await witness.next(A.source, (await witness.next(A.source, Date.now())).atMs + 1500);
+      await b.waitForState('BACKUP');
+      await capture.next(A.source, (await capture.next(A.source, Date.now())).atMs + 1500);
       expect(b.instance()).toMatchObject({ state: 'BACKUP', master: A.source, dropped: {} });
-      await a.stopForGood();
-      await b.reaches('MASTER');
-      expect(witness.last(A.source)?.checksum).toBe(checksum);
-      expect((await witness.next(B.source, 0)).checksum).toBe(other);
+      await a.stopPermanently();
+      await b.waitForState('MASTER');
+      expect(capture.last(A.source)?.checksum).toBe(checksum);
+      expect((await capture.next(B.source, 0)).checksum).toBe(other);
     },
   );
 });

@@ -12,8 +12,8 @@ import { buildMixedConfig } from '../../src/controller/host/desired/mixed-cluste
 import type { Config } from '../../src/model/config/config.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import type { Witness } from './vrrp/packet-capture.ts';
-import { until } from './vrrp/wait-until.ts';
+import type { PacketCapture } from './vrrp/packet-capture.ts';
+import { waitUntil } from './vrrp/wait-until.ts';
 
 const CASE = resolve(import.meta.dirname, '../controller/convert/keepalived/cases/pair');
 const ADDRESS = { lb1: '10.77.1.11', lb2: '10.77.1.12' } as const;
@@ -21,21 +21,21 @@ const VIP = '10.77.1.100';
 type Name = keyof typeof ADDRESS;
 
 let lan: VrrpLan;
-let witness: Witness;
+let capture: PacketCapture;
 
 beforeEach(async () => {
   lan = new VrrpLan();
   for (const [name, address] of Object.entries(ADDRESS)) lan.addHost(name, { eth1: address });
-  witness = await lan.watch();
+  capture = await lan.startCapture();
 });
 afterEach(() => lan.close());
 
-const textOf = (name: Name): string => readFileSync(join(CASE, `${name}.conf`), 'utf8');
+const readConf = (name: Name): string => readFileSync(join(CASE, `${name}.conf`), 'utf8');
 
-function imported(change: (text: string) => string): Config {
+function importConfig(change: (text: string) => string): Config {
   const files = (['lb1', 'lb2'] as const).map((name) => ({
     director: name,
-    file: { name, text: change(textOf(name)) },
+    file: { name, text: change(readConf(name)) },
   }));
   const { topology } = importKeepalived({
     files,
@@ -52,25 +52,25 @@ function imported(change: (text: string) => string): Config {
 class Keepalived {
   readonly #host: Name;
   readonly #text: string;
-  readonly #said: string[] = [];
+  readonly #output: string[] = [];
   #child: ChildProcess | undefined;
 
   constructor(host: Name, change: (text: string) => string) {
     this.#host = host;
-    this.#text = change(textOf(host)).replace(/lvs_sync_daemon.*/, '');
+    this.#text = change(readConf(host)).replace(/lvs_sync_daemon.*/, '');
   }
 
   async start(): Promise<this> {
     const file = (name: string): string => join(lan.dir, `${this.#host}-${name}`);
     writeFileSync(file('keepalived.conf'), this.#text, { mode: 0o600 });
     const pids = ['-p', file('keepalived.pid'), '-r', file('vrrp.pid')];
-    this.#said.length = 0;
+    this.#output.length = 0;
     this.#child = lan.spawn(this.#host, ['keepalived', '-n', '-l', '-P', '-f', file('keepalived.conf'), ...pids]);
     for (const stream of [this.#child.stdout, this.#child.stderr])
-      stream?.on('data', (text: Buffer) => this.#said.push(text.toString()));
-    await until(
-      () => `keepalived takes part; it says ${this.#said.join('')}`,
-      () => /Entering (BACKUP|MASTER) STATE/.test(this.#said.join('')),
+      stream?.on('data', (text: Buffer) => this.#output.push(text.toString()));
+    await waitUntil(
+      () => `keepalived takes part; it says ${this.#output.join('')}`,
+      () => /Entering (BACKUP|MASTER) STATE/.test(this.#output.join('')),
     );
     return this;
   }
@@ -84,13 +84,13 @@ class Keepalived {
   }
 }
 
-const owners = (): string => (['lb1', 'lb2'] as const).filter((name) => lan.has(name, VIP)).join();
-const owned = (by: Name): Promise<unknown> =>
-  until(`${by} alone has the VIP, not ${owners()}`, () => owners() === by, 20_000, 50);
-const lastOf = (name: Name): number => witness.last(ADDRESS[name])?.atMs ?? 0;
+const listVipHolders = (): string => (['lb1', 'lb2'] as const).filter((name) => lan.hasAddress(name, VIP)).join();
+const waitForSoleHolder = (by: Name): Promise<unknown> =>
+  waitUntil(`${by} alone has the VIP, not ${listVipHolders()}`, () => listVipHolders() === by, 20_000, 50);
+const getLastAdvertMs = (name: Name): number => capture.last(ADDRESS[name])?.atMs ?? 0;
 
 /** Version 2 as the files are, and version 3 as they might be. */
-const KINDS: [string, (text: string) => string][] = [
+const VARIANTS: [string, (text: string) => string][] = [
   ['version 2, unicast, password', (text) => text],
   ['version 3, unicast', (text) => text.replace('advert_int 1', 'version 3\n    advert_int 0.5')],
   [
@@ -105,61 +105,61 @@ const KINDS: [string, (text: string) => string][] = [
 ];
 
 /** A quick run has one of them. */
-const CHOSEN = inject('soak') ? KINDS : [KINDS[inject('seed') % KINDS.length]!];
+const CHOSEN = inject('soak') ? VARIANTS : [VARIANTS[inject('seed') % VARIANTS.length]!];
 
 describe.each(CHOSEN)('a keepalived and one of ours: %s', (_name, change) => {
-  const preempts = !change(textOf('lb1')).includes('nopreempt');
+  const preempts = !change(readConf('lb1')).includes('nopreempt');
 
   it('are a pair: each takes over from the other, and gives way', async () => {
     const keepalived = await new Keepalived('lb1', change).start();
-    await owned('lb1');
-    const config = imported(change);
+    await waitForSoleHolder('lb1');
+    const config = importConfig(change);
     const agent = await new VrrpAgent(lan, 'lb2', config).start().connect();
-    expect((await agent.reaches('BACKUP', 'shop')).priority).toBe(100);
-    await until('it hears keepalived', () => agent.instance('shop')?.master === ADDRESS.lb1);
+    expect((await agent.waitForState('BACKUP', 'shop')).priority).toBe(100);
+    await waitUntil('it hears keepalived', () => agent.instance('shop')?.master === ADDRESS.lb1);
     // the farewell of keepalived, and its return
     await keepalived.stop();
-    await owned('lb2');
+    await waitForSoleHolder('lb2');
     await keepalived.start();
-    if (preempts) await owned('lb1');
+    if (preempts) await waitForSoleHolder('lb1');
     else {
-      const heardMs = lastOf('lb2');
-      await until('ours speaks on', () => lastOf('lb2') > heardMs + 3_000);
-      expect(owners()).toBe('lb2');
+      const lastAdvertMs = getLastAdvertMs('lb2');
+      await waitUntil('ours speaks on', () => getLastAdvertMs('lb2') > lastAdvertMs + 3_000);
+      expect(listVipHolders()).toBe('lb2');
       agent.send({ type: 'yield', instance: 'shop' });
-      await owned('lb1');
+      await waitForSoleHolder('lb1');
     }
     expect(agent.instance('shop')?.dropped).toEqual({});
-    expect(witness.seen.every(({ vrid }) => vrid === 51)).toBe(true);
+    expect(capture.adverts.every(({ vrid }) => vrid === 51)).toBe(true);
   });
 
   it('change roles make before break when ours is raised, and as they were when it is not', async () => {
     const keepalived = await new Keepalived('lb1', change).start();
-    await owned('lb1');
-    const config = imported(change);
+    await waitForSoleHolder('lb1');
+    const config = importConfig(change);
     const agent = await new VrrpAgent(lan, 'lb2', config).start().connect();
-    await agent.reaches('BACKUP', 'shop');
-    await until('it hears keepalived', () => agent.instance('shop')?.master === ADDRESS.lb1);
+    await agent.waitForState('BACKUP', 'shop');
+    await waitUntil('it hears keepalived', () => agent.instance('shop')?.master === ADDRESS.lb1);
     const raised = withRaisedPriority(config, 'lb2');
     agent.writeConfig(raised);
     agent.send({ type: 'config', config: raised });
-    await owned('lb2');
+    await waitForSoleHolder('lb2');
     // keepalived let go because it heard the other: it has sent no farewell
-    expect(witness.seen.filter(({ priority }) => priority === 0)).toEqual([]);
-    const zeroesBefore = witness.seen.length;
+    expect(capture.adverts.filter(({ priority }) => priority === 0)).toEqual([]);
+    const advertsBefore = capture.adverts.length;
     await keepalived.stop();
-    const at = lastOf('lb2');
-    await until('ours speaks on alone', () => lastOf('lb2') > at + 2_000);
-    expect(owners()).toBe('lb2');
-    expect(witness.seen.slice(zeroesBefore).filter(({ source }) => source === ADDRESS.lb1)).toEqual([]);
+    const at = getLastAdvertMs('lb2');
+    await waitUntil('ours speaks on alone', () => getLastAdvertMs('lb2') > at + 2_000);
+    expect(listVipHolders()).toBe('lb2');
+    expect(capture.adverts.slice(advertsBefore).filter(({ source }) => source === ADDRESS.lb1)).toEqual([]);
     agent.writeConfig(config);
     agent.send({ type: 'config', config });
-    await until('it has its own priority', () => witness.last(ADDRESS.lb2)?.priority === 100);
+    await waitUntil('it has its own priority', () => capture.last(ADDRESS.lb2)?.priority === 100);
     // the way back
     await keepalived.start();
     if (!preempts) agent.send({ type: 'yield', instance: 'shop' });
-    await owned('lb1');
-    await agent.stopForGood();
-    expect(owners()).toBe('lb1');
+    await waitForSoleHolder('lb1');
+    await agent.stopPermanently();
+    expect(listVipHolders()).toBe('lb1');
   });
 });

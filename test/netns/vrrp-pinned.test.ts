@@ -4,7 +4,7 @@ import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { configuration, instance } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { until } from './vrrp/wait-until.ts';
+import { waitUntil } from './vrrp/wait-until.ts';
 
 let lan: VrrpLan;
 const [A, B, VIP] = ['10.9.0.1', '10.9.0.2', '10.9.0.100'];
@@ -19,7 +19,7 @@ beforeEach(() => {
 afterEach(() => lan.close());
 
 /** A ping every 20 ms, and what became of them. */
-function pinging(): () => Promise<{ sent: number; received: number }> {
+function startPing(): () => Promise<{ sent: number; received: number }> {
   const ping = lan.spawn('client', ['ping', '-n', '-q', '-i', '0.02', '-W', '1', VIP]);
   let text = '';
   ping.stdout?.on('data', (more: Buffer) => {
@@ -27,13 +27,16 @@ function pinging(): () => Promise<{ sent: number; received: number }> {
   });
   return async () => {
     ping.kill('SIGINT');
-    const tally = await until('the tally of ping', () => /(\d+) packets transmitted, (\d+) /.exec(text) ?? undefined);
-    return { sent: Number(tally[1]), received: Number(tally[2]) };
+    const summary = await waitUntil(
+      'the tally of ping',
+      () => /(\d+) packets transmitted, (\d+) /.exec(text) ?? undefined,
+    );
+    return { sent: Number(summary[1]), received: Number(summary[2]) };
   };
 }
 
 /** What the kernel says of the VIP in a host from now on: it comes, or is renewed, or goes. */
-function monitored(host: string): string[] {
+function monitorVip(host: string): string[] {
   const monitor = lan.spawn(host, ['ip', '-o', 'monitor', 'address']);
   const lines: string[] = [];
   monitor.stdout?.on('data', (more: Buffer) => {
@@ -47,19 +50,19 @@ function monitored(host: string): string[] {
   return lines;
 }
 
-const hold = (agent: VrrpAgent, isHeld: boolean): void =>
+const setHold = (agent: VrrpAgent, isHeld: boolean): void =>
   agent.send({
     type: 'holds',
     holds: isHeld ? [{ instance: 'public', reason: 'x', untilMs: null, endsAlone: false }] : [],
   });
 
-function give(agent: VrrpAgent, more: Partial<InstanceConfig>): void {
+function applyConfig(agent: VrrpAgent, more: Partial<InstanceConfig>): void {
   const config = configuration([instance({ advertIntervalMs: INTERVAL, ...more })]);
   agent.writeConfig(config);
   agent.send({ type: 'config', config });
 }
 
-const secret = (value: string): Partial<InstanceConfig> => ({
+const withPassword = (value: string): Partial<InstanceConfig> => ({
   version: 2,
   advertIntervalMs: 1000,
   authentication: { pass: { source: 'literal', value } },
@@ -70,31 +73,31 @@ describe('a pinned change', () => {
     ['VRRP version', {}, { version: 2, advertIntervalMs: 1000 }],
     ['VRID', {}, { vrid: 52 }],
     ['transport', {}, { transport: 'multicast' }],
-    ['password', secret('one'), secret('two')],
+    ['password', withPassword('one'), withPassword('two')],
   ])('of the %s', async (_what, before, after) => {
     const config = configuration([instance({ advertIntervalMs: INTERVAL, ...before })]);
     const a = await new VrrpAgent(lan, 'a', config).start().connect();
-    await a.reaches('MASTER');
+    await a.waitForState('MASTER');
     const b = await new VrrpAgent(lan, 'b', config).start().connect();
-    await until('b hears a', () => b.instance()?.master === A);
-    const pinged = pinging();
-    const [onA, onB] = [monitored('a'), monitored('b')];
-    await until('the kernel is listened to', () => onA.length > 0);
+    await waitUntil('b hears a', () => b.instance()?.master === A);
+    const stopPing = startPing();
+    const [onA, onB] = [monitorVip('a'), monitorVip('b')];
+    await waitUntil('the kernel is listened to', () => onA.length > 0);
 
-    hold(b, true);
-    await until('b is held', () => b.instance()?.waitingFor === 'x');
-    give(b, after);
-    await until('b has changed', () => b.instance()?.state === 'BACKUP' && b.instance()?.master === null);
+    setHold(b, true);
+    await waitUntil('b is held', () => b.instance()?.waitingFor === 'x');
+    applyConfig(b, after);
+    await waitUntil('b has changed', () => b.instance()?.state === 'BACKUP' && b.instance()?.master === null);
     // longer than any master_down of these: without the hold b would be MASTER by now
     const changedMs = Date.now();
-    await until('time has passed', () => Date.now() - changedMs > 5_000);
+    await waitUntil('time has passed', () => Date.now() - changedMs > 5_000);
     expect(b.instance()).toMatchObject({ state: 'BACKUP', waitingFor: 'x' });
-    give(a, after);
-    await until('b hears a again', () => b.instance()?.master === A);
-    hold(b, false);
-    await until('b is let go', () => b.instance()?.waitingFor === null);
+    applyConfig(a, after);
+    await waitUntil('b hears a again', () => b.instance()?.master === A);
+    setHold(b, false);
+    await waitUntil('b is let go', () => b.instance()?.waitingFor === null);
 
-    const { sent, received } = await pinged();
+    const { sent, received } = await stopPing();
     console.log(`${sent} pings, ${sent - received} lost`);
     expect(received).toBe(sent);
     expect(onB).toEqual([]);
@@ -102,7 +105,7 @@ describe('a pinned change', () => {
     expect(b.transitions.map(({ to }) => to)).not.toContain('MASTER');
     // what it was for: b takes over when a is gone
     await a.signal('SIGKILL');
-    await b.reaches('MASTER');
-    await until('b alone has the VIP', () => !lan.has('a', VIP) && lan.has('b', VIP));
+    await b.waitForState('MASTER');
+    await waitUntil('b alone has the VIP', () => !lan.hasAddress('a', VIP) && lan.hasAddress('b', VIP));
   });
 });

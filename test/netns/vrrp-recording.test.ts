@@ -2,10 +2,10 @@
 import { readFileSync, statSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { configuration, instance } from '../agent/vrrp/protocol/config-fixtures.ts';
-import { firstDifference, type Recording, readRecording } from '../agent/vrrp/protocol/replay-recording.ts';
+import { findFirstDifference, type Recording, readRecording } from '../agent/vrrp/protocol/replay-recording.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { until } from './vrrp/wait-until.ts';
+import { waitUntil } from './vrrp/wait-until.ts';
 
 let lan: VrrpLan;
 beforeEach(() => {
@@ -16,12 +16,12 @@ beforeEach(() => {
 afterEach(() => lan.close());
 
 const read = (path: string): Recording => readRecording(readFileSync(path, 'utf8'));
-const states = ({ steps }: Recording): string[] =>
+const listStates = ({ steps }: Recording): string[] =>
   steps.flatMap(({ effects }) => effects).flatMap((effect) => (effect.type === 'transition' ? effect.to : []));
 
 /** The file of a process that records from its start, as it says. */
-const ownFile = (agent: VrrpAgent, count: number): Promise<string> =>
-  until('the recording', () => {
+const waitForRecordingPath = (agent: VrrpAgent, count: number): Promise<string> =>
+  waitUntil('the recording', () => {
     const paths = agent.lines.flatMap((line) => /^<5>recording path=(\S+)/.exec(line)?.[1] ?? []);
     return paths[count];
   });
@@ -30,32 +30,36 @@ describe('recordings of VRRP processes', () => {
   it('replay to the same effects and the same state', async () => {
     const config = configuration([instance({ advertIntervalMs: 250 })]);
     const a = await new VrrpAgent(lan, 'a', config).start('alone', '--record').connect();
-    await a.reaches('MASTER');
+    await a.waitForState('MASTER');
     const b = await new VrrpAgent(lan, 'b', config).start().connect();
     b.send({ type: 'record', on: true });
-    const { path = null } = await until('the answer', () => b.recordings[0]);
-    await until('it is heard', () => b.instance()?.master === '10.9.0.1');
+    const { path = null } = await waitUntil('the answer', () => b.recordings[0]);
+    await waitUntil('it is heard', () => b.instance()?.master === '10.9.0.1');
     await a.signal('SIGKILL');
-    await b.reaches('MASTER');
+    await b.waitForState('MASTER');
     await a.start('alone', '--record').connect();
-    await until('it is heard', () => a.instance()?.master === '10.9.0.2');
+    await waitUntil('it is heard', () => a.instance()?.master === '10.9.0.2');
     b.send({ type: 'yield', instance: 'public' });
-    await a.reaches('MASTER');
-    await b.reaches('BACKUP');
+    await a.waitForState('MASTER');
+    await b.waitForState('BACKUP');
     b.send({ type: 'record', on: false });
-    const ended = await until('the end', () => b.recordings[1]);
-    await a.stopForGood();
+    const ended = await waitUntil('the end', () => b.recordings[1]);
+    await a.stopPermanently();
 
     expect(ended).toMatchObject({ path, error: null, bytes: statSync(path ?? '').size });
     expect(statSync(path ?? '').mode & 0o777).toBe(0o600);
-    const [killed, taken, stopped] = [read(await ownFile(a, 0)), read(path ?? ''), read(await ownFile(a, 1))];
-    for (const recording of [killed, taken, stopped]) expect(firstDifference(recording)).toBeUndefined();
+    const [killed, taken, stopped] = [
+      read(await waitForRecordingPath(a, 0)),
+      read(path ?? ''),
+      read(await waitForRecordingPath(a, 1)),
+    ];
+    for (const recording of [killed, taken, stopped]) expect(findFirstDifference(recording)).toBeUndefined();
     expect(killed).toMatchObject({ end: undefined });
-    expect(states(killed)).toEqual(['BACKUP', 'MASTER']);
+    expect(listStates(killed)).toEqual(['BACKUP', 'MASTER']);
     expect(taken.end?.reason).toBe('asked');
-    expect(states(taken)).toEqual(['MASTER', 'BACKUP']);
+    expect(listStates(taken)).toEqual(['MASTER', 'BACKUP']);
     expect(taken.steps.map(({ event }) => event.type)).toContain('yield');
     expect(stopped.end?.reason).toBe('stopped');
-    expect(states(stopped)).toEqual(['BACKUP', 'MASTER', 'INIT']);
+    expect(listStates(stopped)).toEqual(['BACKUP', 'MASTER', 'INIT']);
   });
 });

@@ -11,7 +11,7 @@ import { loadTopology } from '../../src/model/config/load-topology.ts';
 import { type AgentState, agentState } from '../../src/model/status/agent-state.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { until } from './vrrp/wait-until.ts';
+import { waitUntil } from './vrrp/wait-until.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const VIP = '10.9.0.100';
@@ -59,7 +59,7 @@ class Director {
     this.#supervisor = lan.spawn(this.host, [process.execPath, join(ROOT, 'src/agent.ts'), ...argv]);
     this.#supervisor.stdout?.on('data', (text: Buffer) => this.lines.push(text.toString()));
     this.#supervisor.stderr?.on('data', (text: Buffer) => this.lines.push(text.toString()));
-    await until(
+    await waitUntil(
       () => `the agent of ${this.host} answers; it says ${this.lines.join('')}`,
       () => existsSync(paths.socket),
     );
@@ -72,7 +72,7 @@ class Director {
     await ended;
   }
 
-  ask(path: string): string {
+  get(path: string): string {
     return lan.exec(
       this.host,
       'curl',
@@ -84,7 +84,7 @@ class Director {
   }
 
   state(): AgentState {
-    return agentState.parse(JSON.parse(this.ask('/v1/state')));
+    return agentState.parse(JSON.parse(this.get('/v1/state')));
   }
 }
 
@@ -102,20 +102,23 @@ vrrp:
   return JSON.parse(JSON.stringify(loaded.config)) as Config;
 }
 
-async function pair(of: Config): Promise<{ a: Director; b: Director }> {
-  const a = await new Director('a', of).start();
-  await owner('a');
-  return { a, b: await new Director('b', of).start() };
+async function startPair(directorConfig: Config): Promise<{ a: Director; b: Director }> {
+  const a = await new Director('a', directorConfig).start();
+  await waitForSoleHolder('a');
+  return { a, b: await new Director('b', directorConfig).start() };
 }
 
 /** Answers TCP on port 8080 of the realservers' host. */
-function listener(address: string): ChildProcess {
+function startListener(address: string): ChildProcess {
   const program = `require('node:net').createServer((socket) => socket.destroy()).listen(8080, '${address}')`;
   return lan.spawn('w', [process.execPath, '-e', program]);
 }
 
-const owner = (host: string): Promise<unknown> =>
-  until(`${host} alone holds the VIP`, () => ['a', 'b'].filter((candidate) => lan.has(candidate, VIP)).join() === host);
+const waitForSoleHolder = (host: string): Promise<unknown> =>
+  waitUntil(
+    `${host} alone holds the VIP`,
+    () => ['a', 'b'].filter((candidate) => lan.hasAddress(candidate, VIP)).join() === host,
+  );
 
 describe('the VIP moves', () => {
   it.each([
@@ -124,59 +127,59 @@ describe('the VIP moves', () => {
   ])('while a file exists, with %s', async (_name, weight, preempt, state) => {
     const hold = join(lan.dir, 'hold');
     // Each director looks at a file of its own: only a's is made.
-    const of = (path: string) =>
+    const directorConfig = (path: string) =>
       config(`preempt: ${preempt}, track: { files: [{ path: ${path}, weight: ${weight} }] }`);
-    const a = await new Director('a', of(hold)).start();
-    await owner('a');
-    const b = await new Director('b', of(`${hold}.b`)).start();
+    const a = await new Director('a', directorConfig(hold)).start();
+    await waitForSoleHolder('a');
+    const b = await new Director('b', directorConfig(`${hold}.b`)).start();
     writeFileSync(hold, '');
-    await owner('b');
-    await a.vrrp.reaches(state as 'FAULT' | 'BACKUP');
-    await until('the state says it', () => a.state().alarms.includes(`file ${hold} exists`));
+    await waitForSoleHolder('b');
+    await a.vrrp.waitForState(state as 'FAULT' | 'BACKUP');
+    await waitUntil('the state says it', () => a.state().alarms.includes(`file ${hold} exists`));
     expect(a.state().vrrp.instances[0]?.trackers).toMatchObject([
       { kind: 'file', name: hold, state: 'down', isDown: true },
     ]);
     rmSync(hold);
-    await owner(preempt ? 'a' : 'b');
-    const ofFile = (director: Director) => director.state().alarms.filter((alarm) => alarm.startsWith('file '));
-    await until('the state says it', () => ofFile(a).length === 0);
-    expect(ofFile(b)).toEqual([]);
-    await until('the journal says it', () => a.lines.join('').includes(`file ${hold} is gone`));
+    await waitForSoleHolder(preempt ? 'a' : 'b');
+    const listFileAlarms = (director: Director) => director.state().alarms.filter((alarm) => alarm.startsWith('file '));
+    await waitUntil('the state says it', () => listFileAlarms(a).length === 0);
+    expect(listFileAlarms(b)).toEqual([]);
+    await waitUntil('the journal says it', () => a.lines.join('').includes(`file ${hold} is gone`));
   });
 
   it('when a tracked interface goes down, and back with it', async () => {
-    const { a } = await pair(config('preempt: true, track: { interfaces: [{ name: eth2, weight: -20 }] }'));
+    const { a } = await startPair(config('preempt: true, track: { interfaces: [{ name: eth2, weight: -20 }] }'));
     lan.ip('lan', 'link set aeth2 down');
-    await owner('b');
-    expect((await a.vrrp.reaches('BACKUP')).priority).toBe(90);
+    await waitForSoleHolder('b');
+    expect((await a.vrrp.waitForState('BACKUP')).priority).toBe(90);
     lan.ip('lan', 'link set aeth2 up');
-    await owner('a');
+    await waitForSoleHolder('a');
   });
 
   it('when too few realservers of a service live, on the director that does not reach them', async () => {
     lan.addHost('w', { eth2: '10.9.1.3' });
     lan.ip('w', 'addr add 10.9.1.4/24 dev eth2');
-    const [web1, web2] = ['10.9.1.3', '10.9.1.4'].map((address) => listener(address));
+    const [web1, web2] = ['10.9.1.3', '10.9.1.4'].map((address) => startListener(address));
     const top = `
 realservers: { web1: { rip: 10.9.1.3 }, web2: { rip: 10.9.1.4 } }
 sync: { enabled: false }
 check_defaults: { interval: 200ms, timeout: 200ms, retries: 0, warmup: 0s, rise: 1 }
 services: { http: { listen: "${VIP}:80", mode: dr, checks: [{ tcp: 8080 }] } }`;
-    const { a } = await pair(config('preempt: true, track: { services: [{ name: http, weight: -20 }] }', top));
+    const { a } = await startPair(config('preempt: true, track: { services: [{ name: http, weight: -20 }] }', top));
     const verdicts = (): string =>
       a
         .state()
         .checks.map(({ verdict }) => verdict)
         .join();
-    await until('both realservers are up', () => verdicts() === 'up,up');
+    await waitUntil('both realservers are up', () => verdicts() === 'up,up');
     web1?.kill('SIGKILL');
-    await until('one is down', () => verdicts() === 'down,up');
+    await waitUntil('one is down', () => verdicts() === 'down,up');
     expect(a.vrrp.instance()).toMatchObject({ state: 'MASTER', priority: 110 });
     lan.cut('a', 'eth2');
-    await owner('b');
+    await waitForSoleHolder('b');
     expect(a.state().alarms).toContain('service http is down');
     lan.heal('a', 'eth2');
-    await owner('a');
+    await waitForSoleHolder('a');
     expect(web2?.exitCode).toBeNull();
   });
 
@@ -187,18 +190,18 @@ services: { http: { listen: "${VIP}:80", mode: dr, checks: [{ tcp: 8080 }] } }`;
     writeFileSync(script, `#!/bin/sh\n[ "$(id -un)" = nobody ] || exit 9\n${onB} || [ ! -e ${flag} ]\n`);
     chmodSync(script, 0o755);
     const scripts = `scripts: { own: { run: [${script}], interval: 200ms, timeout: 2s, user: nobody, start: down } }`;
-    const { a } = await pair(config('preempt: true, track: { scripts: [own] }', scripts));
+    const { a } = await startPair(config('preempt: true, track: { scripts: [own] }', scripts));
     writeFileSync(flag, '');
-    await owner('b');
-    await a.vrrp.reaches('FAULT');
+    await waitForSoleHolder('b');
+    await a.vrrp.waitForState('FAULT');
     expect(a.state().vrrp.instances[0]?.trackers[0]?.error).toMatch(/check\.sh ended with 1/);
     rmSync(flag);
-    await owner('a');
-    const { since } = await a.vrrp.reaches('MASTER');
+    await waitForSoleHolder('a');
+    const { since } = await a.vrrp.waitForState('MASTER');
     await a.stopSupervisor();
     a.lines.length = 0;
     await a.startSupervisor();
-    await until('the new supervisor knows the script', () => a.lines.join('').includes('script own is up'));
+    await waitUntil('the new supervisor knows the script', () => a.lines.join('').includes('script own is up'));
     const now = a.vrrp.instance();
     expect(now?.state).toBe('MASTER');
     // told on the wall clock, kept on the monotonic one: a millisecond may lie between two readings
@@ -208,15 +211,15 @@ services: { http: { listen: "${VIP}:80", mode: dr, checks: [{ tcp: 8080 }] } }`;
 
   it('not before preempt_delay is over', async () => {
     const hold = join(lan.dir, 'hold');
-    const of = (path: string) =>
+    const directorConfig = (path: string) =>
       config(`preempt: true, preempt_delay: 3s, track: { files: [{ path: ${path}, weight: -20 }] }`);
-    const a = await new Director('a', of(hold)).start();
-    await owner('a');
-    await new Director('b', of(`${hold}.b`)).start();
+    const a = await new Director('a', directorConfig(hold)).start();
+    await waitForSoleHolder('a');
+    await new Director('b', directorConfig(`${hold}.b`)).start();
     const startedMs = performance.now();
     writeFileSync(hold, '');
-    await until('the priority is lower', () => a.vrrp.instance()?.priority === 90);
-    await owner('b');
+    await waitUntil('the priority is lower', () => a.vrrp.instance()?.priority === 90);
+    await waitForSoleHolder('b');
     expect(performance.now() - startedMs).toBeGreaterThan(3000);
   });
 
@@ -227,13 +230,13 @@ services: { http: { listen: "${VIP}:80", mode: dr, checks: [{ tcp: 8080 }] } }`;
     chmodSync(script, 0o777);
     const scripts = `scripts: { own: { run: [${script}], interval: 200ms, user: root } }`;
     const a = await new Director('a', config('track: { scripts: [own] }', scripts)).start();
-    await a.vrrp.reaches('FAULT');
+    await a.vrrp.waitForState('FAULT');
     const refusal = `script own is down: ${script} is not run as root: others than root can change ${script}`;
-    await until('the state says it', () => a.state().alarms.includes(refusal));
-    await until('the journal says it', () => a.lines.join('').includes(refusal));
+    await waitUntil('the state says it', () => a.state().alarms.includes(refusal));
+    await waitUntil('the journal says it', () => a.lines.join('').includes(refusal));
     chmodSync(script, 0o755);
-    await owner('a');
-    expect(a.ask('/v1/metrics')).toContain(
+    await waitForSoleHolder('a');
+    expect(a.get('/v1/metrics')).toContain(
       'lvs_vrrp_tracker_down{vrrp_instance="public",kind="script",tracker="own"} 0\n',
     );
   });

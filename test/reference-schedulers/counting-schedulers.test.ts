@@ -13,14 +13,14 @@ function sequence<Memory>(algorithm: Algorithm<Memory>, list: readonly Server[],
     .join('');
 }
 
-const with_ = (list: readonly Server[], index: number, more: Partial<Server>): Server[] =>
-  list.map((server, at) => (at === index ? { ...server, ...more } : server));
+const withServer = (list: readonly Server[], index: number, overrides: Partial<Server>): Server[] =>
+  list.map((server, at) => (at === index ? { ...server, ...overrides } : server));
 
 describe('in turn', () => {
   it('rr goes round, and passes over who is quiesced or full', () => {
     expect(sequence(rr, servers(1, 1, 1), 7)).toBe('abcabca');
     expect(sequence(rr, servers(5, 0, 1), 4)).toBe('acac');
-    expect(sequence(rr, with_(servers(1, 1, 1), 0, { isOverloaded: true }), 4)).toBe('bcbc');
+    expect(sequence(rr, withServer(servers(1, 1, 1), 0, { isOverloaded: true }), 4)).toBe('bcbc');
     expect(sequence(rr, servers(0, 0), 2)).toBe('--');
   });
 
@@ -31,15 +31,15 @@ describe('in turn', () => {
     expect(sequence(wrr, servers(4, 2), 6)).toBe('aabaab');
     expect(sequence(wrr, servers(2, 0, 1), 6)).toBe('aacaac');
     expect(sequence(wrr, servers(0, 0), 2)).toBe('--');
-    expect(sequence(wrr, with_(servers(1, 3), 1, { isOverloaded: true }), 3)).toBe('aaa');
+    expect(sequence(wrr, withServer(servers(1, 3), 1, { isOverloaded: true }), 3)).toBe('aaa');
   });
 });
 
 describe('by connections', () => {
   it('lc levels them, whatever the weights', () => {
     expect(sequence(lc, servers(1, 5, 1), 7)).toBe('abcabca');
-    expect(sequence(lc, with_(servers(1, 1), 0, { inactive: 255 }), 3)).toBe('bab');
-    expect(sequence(lc, with_(servers(1, 1), 0, { inactive: 257 }), 3)).toBe('bba');
+    expect(sequence(lc, withServer(servers(1, 1), 0, { inactive: 255 }), 3)).toBe('bab');
+    expect(sequence(lc, withServer(servers(1, 1), 0, { inactive: 257 }), 3)).toBe('bba');
   });
 
   it('wlc levels them by weight, ties to the first', () => {
@@ -59,7 +59,7 @@ describe('by connections', () => {
 describe('by weight', () => {
   it('fo takes the greatest', () => {
     expect(sequence(fo, servers(1, 3, 2), 3)).toBe('bbb');
-    expect(sequence(fo, with_(servers(1, 3, 2), 1, { isOverloaded: true }), 2)).toBe('cc');
+    expect(sequence(fo, withServer(servers(1, 3, 2), 1, { isOverloaded: true }), 2)).toBe('cc');
   });
 
   it('ovf goes on to the next when one has more than its weight', () => {
@@ -72,14 +72,14 @@ describe('by locality', () => {
     // five are more than four; the third one has none then
     expect(sequence(lblc, servers(4, 4, 4), 16)).toBe('aaaaabbbbbcccccc');
     // nobody is below the half of a weight of 1 with a connection
-    expect(sequence(lblc, with_(servers(1, 1), 1, { active: 1 }), 4)).toBe('aaaa');
+    expect(sequence(lblc, withServer(servers(1, 1), 1, { active: 1 }), 4)).toBe('aaaa');
   });
 
   it('lblcr lets another join, and levels among them', () => {
     expect(sequence(lblcr, servers(4, 4, 4), 9)).toBe('aaaaabbbb');
     expect(sequence(lblcr, servers(4, 4, 4), 16)).toBe('aaaaabbbbbcccccc');
     // the set levels: a has a connection less than b
-    const fewer = with_(with_(servers(4, 4), 0, { active: 5 }), 1, { active: 1 });
+    const fewer = withServer(withServer(servers(4, 4), 0, { active: 5 }), 1, { active: 1 });
     expect(sequence(lblcr, fewer, 5)).toBe('bbbbb');
   });
 

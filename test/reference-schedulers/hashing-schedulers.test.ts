@@ -1,12 +1,12 @@
 /** The algorithms that hash: known vectors, and what must hold of any such table. */
 import { describe, expect, it } from 'vitest';
-import { dh, numberOf, sh } from './hashing.ts';
+import { dh, ipv4ToNumber, sh } from './hashing.ts';
 import { mh } from './maglev.ts';
 import { simulate } from './scheduler.ts';
 import { clients, packets, servers } from './servers.ts';
 import { sipHash13 } from './siphash.ts';
 
-const MANY = 4_000;
+const CLIENT_COUNT = 4_000;
 const plain = { port: false, fallback: false };
 
 function shares(names: readonly string[]): Record<string, number> {
@@ -35,7 +35,7 @@ describe('SipHash-1-3', () => {
 });
 
 it('reads an address as the kernel orders it', () => {
-  expect(numberOf('10.77.1.254')).toBe(0x0a4d_01fe);
+  expect(ipv4ToNumber('10.77.1.254')).toBe(0x0a4d_01fe);
 });
 
 describe('sh', () => {
@@ -61,15 +61,15 @@ describe.each([
   ['mh', mh],
 ])('%s', (_name, algorithm) => {
   it('gives shares by weight', () => {
-    const { a = 0, b = 0, c = 0 } = shares(simulate(algorithm(plain), servers(1, 2, 3), clients(MANY)));
+    const { a = 0, b = 0, c = 0 } = shares(simulate(algorithm(plain), servers(1, 2, 3), clients(CLIENT_COUNT)));
     expect([a * 6, b * 3, c * 2].map((share) => Math.abs(share - 1) < 0.2)).toEqual([true, true, true]);
   });
 
   it('refuses the clients of a quiesced server, or gives them others, and moves nobody else much', () => {
-    const whole = simulate(algorithm(plain), servers(2, 2, 2), clients(MANY));
+    const whole = simulate(algorithm(plain), servers(2, 2, 2), clients(CLIENT_COUNT));
     const quiesced = servers(0, 2, 2).map((server) => ({ ...server, lastWeight: 2 }));
-    const refused = simulate(algorithm(plain), quiesced, clients(MANY));
-    const moved = simulate(algorithm({ ...plain, fallback: true }), quiesced, clients(MANY));
+    const refused = simulate(algorithm(plain), quiesced, clients(CLIENT_COUNT));
+    const moved = simulate(algorithm({ ...plain, fallback: true }), quiesced, clients(CLIENT_COUNT));
     expect(refused).toContain('refused');
     expect(refused).not.toContain('a');
     expect(moved).not.toContain('refused');
@@ -81,14 +81,14 @@ describe.each([
 
 describe('mh', () => {
   it('moves only the clients of a server that goes, nearly', () => {
-    const before = simulate(mh(plain), servers(1, 1, 1, 1), clients(MANY));
-    const after = simulate(mh(plain), servers(1, 1, 1), clients(MANY));
+    const before = simulate(mh(plain), servers(1, 1, 1, 1), clients(CLIENT_COUNT));
+    const after = simulate(mh(plain), servers(1, 1, 1), clients(CLIENT_COUNT));
     const disturbed = before.filter((name, index) => name !== 'd' && after[index] !== name).length;
-    expect(disturbed / MANY).toBeLessThan(0.05);
+    expect(disturbed / CLIENT_COUNT).toBeLessThan(0.05);
   });
 
   it('shifts great weights, and gives a small one a turn all the same', () => {
-    const { a = 0, b = 0 } = shares(simulate(mh(plain), servers(1, 1000), clients(MANY)));
+    const { a = 0, b = 0 } = shares(simulate(mh(plain), servers(1, 1000), clients(CLIENT_COUNT)));
     // 1000 has ten bits: four too many
     expect(a).toBeCloseTo(1 / 63, 2);
     expect(a + b).toBeCloseTo(1);
@@ -97,8 +97,8 @@ describe('mh', () => {
   it('keeps the table of a quiesced server', () => {
     const list = servers(3, 1);
     const quiesced = list.map((server, index) => (index === 0 ? { ...server, weight: 0, lastWeight: 3 } : server));
-    const whole = simulate(mh(plain), list, clients(MANY));
-    const refused = simulate(mh(plain), quiesced, clients(MANY));
+    const whole = simulate(mh(plain), list, clients(CLIENT_COUNT));
+    const refused = simulate(mh(plain), quiesced, clients(CLIENT_COUNT));
     expect(refused).toEqual(whole.map((name) => (name === 'a' ? 'refused' : name)));
   });
 });

@@ -3,7 +3,7 @@ import { type Algorithm, isAvailable, type Server } from './scheduler.ts';
 
 /** rr: the next in the list that is available, after the last one; it remembers the last one's place. */
 export const rr: Algorithm<number> = {
-  begin: -1,
+  initialMemory: -1,
   choose(last, servers) {
     for (let step = 1; step <= servers.length; step += 1) {
       const index = (last + step) % servers.length;
@@ -26,7 +26,7 @@ interface WrrMark {
  * greatest weight to 1, by the greatest common divisor of all weights, and begins again.
  */
 export const wrr: Algorithm<WrrMark> = {
-  begin: { last: -1, level: 0 },
+  initialMemory: { last: -1, level: 0 },
   choose(mark, servers) {
     const weights = servers.map(({ weight }) => weight);
     const step = Math.max(1, weights.reduce(gcd, 0));
@@ -34,7 +34,7 @@ export const wrr: Algorithm<WrrMark> = {
     let { last, level } = { ...mark, level: mark.level || top };
     // a pass from where it stands, one at each level, and the rest of the first
     for (let passes = 0; passes <= top / step + 1; passes += 1) {
-      const found = servers.findIndex((server, index) => index > last && reaches(server, level));
+      const found = servers.findIndex((server, index) => index > last && isEligible(server, level));
       if (found >= 0) return { chosen: found, memory: { last: found, level } };
       last = -1;
       level = level - step <= 0 ? top : level - step;
@@ -43,7 +43,7 @@ export const wrr: Algorithm<WrrMark> = {
   },
 };
 
-function reaches({ weight, isOverloaded }: Server, level: number): boolean {
+function isEligible({ weight, isOverloaded }: Server, level: number): boolean {
   return weight >= level && weight > 0 && !isOverloaded;
 }
 

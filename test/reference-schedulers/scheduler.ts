@@ -29,7 +29,7 @@ export interface Packet {
 
 /** An algorithm and what it remembers between two connections. */
 export interface Algorithm<Memory> {
-  readonly begin: Memory;
+  readonly initialMemory: Memory;
   /** @param servers in the kernel's order; @returns the index of the chosen one, undefined when the connection is refused */
   choose(
     memory: Memory,
@@ -43,7 +43,7 @@ export function memoryless(
   choose: (servers: readonly Server[], packet: Packet) => number | undefined,
 ): Algorithm<undefined> {
   return {
-    begin: undefined,
+    initialMemory: undefined,
     choose: (_memory, servers, packet) => ({ chosen: choose(servers, packet), memory: undefined }),
   };
 }
@@ -54,20 +54,20 @@ export function isAvailable({ weight, isOverloaded }: Server): boolean {
 }
 
 /** Whether there is such a server, and it is available. */
-export function takes(servers: readonly Server[], index: number | undefined): boolean {
+export function isAvailableAt(servers: readonly Server[], index: number | undefined): boolean {
   const server = index === undefined ? undefined : servers[index];
   return server !== undefined && isAvailable(server);
 }
 
 /** The first of the least by `isLess`, among those that pass; ties go to the first in the list. */
-export function first(
+export function findBest(
   servers: readonly Server[],
-  passes: (server: Server, index: number) => boolean,
+  isCandidate: (server: Server, index: number) => boolean,
   isLess: (server: Server, best: Server) => boolean,
 ): number | undefined {
   let best: number | undefined;
   for (const [index, server] of servers.entries()) {
-    if (!passes(server, index)) continue;
+    if (!isCandidate(server, index)) continue;
     const leader = best === undefined ? undefined : servers[best];
     if (leader === undefined || isLess(server, leader)) best = index;
   }
@@ -80,7 +80,7 @@ export function simulate<Memory>(
   servers: readonly Server[],
   packets: readonly Packet[],
 ): string[] {
-  let memory = algorithm.begin;
+  let memory = algorithm.initialMemory;
   let now = servers;
   return packets.map((packet) => {
     const step = algorithm.choose(memory, now, packet);

@@ -16,11 +16,11 @@ beforeEach(async () => {
 afterEach(() => agent.end());
 
 async function ctl(...argv: string[]) {
-  const said = { stdout: '', stderr: '' };
+  const output = { stdout: '', stderr: '' };
   const code = await runCtl(agent.socket, argv, (stream, text) => {
-    said[stream] += text;
+    output[stream] += text;
   });
-  return { code, ...said };
+  return { code, ...output };
 }
 
 it('shows the state, drains and takes it back', async () => {
@@ -71,8 +71,8 @@ describe('a drain on the director', () => {
     count(0);
     expect((await again).code).toBe(0);
     count(2);
-    const late = await ctl('drain', 'web1', '--timeout', '1500ms');
-    expect([late.code, JSON.parse(late.stderr)]).toMatchObject([
+    const timedOut = await ctl('drain', 'web1', '--timeout', '1500ms');
+    expect([timedOut.code, JSON.parse(timedOut.stderr)]).toMatchObject([
       1,
       { empty: false, drained: true, realservers: [{ active: 2 }] },
     ]);
@@ -80,8 +80,8 @@ describe('a drain on the director', () => {
 });
 
 it('holds an instance, or all of them, and lets go of whatever is held', async () => {
-  const held = await ctl('hold', 'public', '--reason', 'new cable', '--minutes', '5');
-  expect(JSON.parse(held.stdout).holds).toMatchObject([{ instance: 'public', reason: 'new cable' }]);
+  const holdResult = await ctl('hold', 'public', '--reason', 'new cable', '--minutes', '5');
+  expect(JSON.parse(holdResult.stdout).holds).toMatchObject([{ instance: 'public', reason: 'new cable' }]);
   expect(await ctl('hold')).toMatchObject({ code: 0 });
   expect((await agent.state()).holds).toHaveLength(2);
   expect(JSON.parse((await ctl('release', 'public')).stdout)).toMatchObject({
@@ -106,22 +106,22 @@ it('hands a role over, and waits for what comes of it', async () => {
     });
   report({});
   await expect.poll(async () => (await agent.state()).vrrp.alive, { timeout: 5_000 }).toBe(true);
-  const given = ctl('failover', 'public');
+  const handover = ctl('failover', 'public');
   await expect.poll(() => vrrp.received.at(-1), { timeout: 5_000 }).toEqual({ type: 'yield', instance: 'public' });
   report({ handingOver: { since: 1, deadline: 2, cause: 'x' } });
   report({ state: 'BACKUP', cause: 'handed over', master: '10.77.1.12' });
-  const { code, stdout } = await given;
+  const { code, stdout } = await handover;
   expect([code, JSON.parse(stdout)]).toEqual([
     0,
     { instance: 'public', state: 'BACKUP', cause: 'handed over', master: '10.77.1.12' },
   ]);
   report({});
   await expect.poll(async () => (await agent.state()).vrrp.instances[0]?.state, { timeout: 5_000 }).toBe('MASTER');
-  const kept = ctl('failover', 'public');
+  const failedHandover = ctl('failover', 'public');
   report({ handingOver: { since: 1, deadline: 2, cause: 'x' } });
   await expect.poll(async () => (await agent.state()).vrrp.instances[0]?.handingOver, { timeout: 5_000 }).toBeDefined();
   setTimeout(() => report({ cause: 'still MASTER: nobody took it' }), 600);
-  expect(await kept).toMatchObject({ code: 1, stderr: expect.stringContaining('nobody took it') });
+  expect(await failedHandover).toMatchObject({ code: 1, stderr: expect.stringContaining('nobody took it') });
   expect(await ctl('failover', 'gone')).toMatchObject({ code: 1, stderr: expect.stringContaining('no instance gone') });
 });
 

@@ -17,7 +17,7 @@ afterEach(() => agent.end());
 
 const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 5_000, interval: 10 });
 
-async function serving(more: Partial<WebOptions> = {}) {
+async function startServing(more: Partial<WebOptions> = {}) {
   const servers = [await agent.realserver(1), await agent.realserver(2)] as const;
   const ports = servers.map(({ port }) => port);
   await agent.start();
@@ -62,7 +62,7 @@ describe('an agent', () => {
   it.each(['fail', 'hang'] as const)(
     'takes a realserver out that starts to %s, and brings it back',
     async (behaviour) => {
-      const { servers } = await serving();
+      const { servers } = await startServing();
       servers[0].behaviour = behaviour;
       await eventually(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=2');
       expect(agent.lines.filter((line) => line.includes('web1 is down') && line.includes('kind=check'))).toHaveLength(
@@ -75,7 +75,7 @@ describe('an agent', () => {
   );
 
   it('puts back what vanishes from the kernel, soon', async () => {
-    await serving();
+    await startServing();
     await agent.ipvs.flush();
     const started = performance.now();
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
@@ -87,7 +87,7 @@ describe('an agent', () => {
     const id = { kind: 'address', protocol: 'tcp', address, port: 99 } as const;
     const flags = { onePacket: false, schedulerFallback: false, schedulerPort: false, persistence: null };
     await agent.ipvs.apply([{ op: 'new-service', service: { id, scheduler: 'rr', ...flags } }]);
-    await serving();
+    await startServing();
     expect((await agent.state()).ipvs.services.map(({ name }) => name)).toEqual([null, 'http']);
     await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports: [1] }), { generation: 2 }));
     expect((await agent.ipvs.read()).map(({ service }) => service.scheduler)).toEqual(['rr', 'wrr']);
@@ -96,7 +96,7 @@ describe('an agent', () => {
 
 describe('a restart', () => {
   it('keeps what the kernel has: no change, no realserver out', async () => {
-    await serving();
+    await startServing();
     await agent.stop();
     const before = agent.ipvs.changes.length;
     await agent.start();
@@ -105,7 +105,7 @@ describe('a restart', () => {
   });
 
   it('brings up what was down only after its rise', async () => {
-    const { servers } = await serving();
+    const { servers } = await startServing();
     servers[0].behaviour = 'fail';
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=2');
     await agent.stop();
@@ -117,7 +117,7 @@ describe('a restart', () => {
   });
 
   it('takes the last good configuration when the file is damaged', async () => {
-    await serving();
+    await startServing();
     await agent.stop();
     writeFileSync(agent.configPath, '{"generation": 1, "config": {}');
     await agent.start();
@@ -128,7 +128,7 @@ describe('a restart', () => {
   });
 
   it('takes away what an earlier configuration named, also when that was long ago', async () => {
-    const { ports } = await serving();
+    const { ports } = await startServing();
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.22:80', { active: 3 });
     await agent.request(
       'PUT',
@@ -146,14 +146,14 @@ describe('a restart', () => {
 
 describe('a new configuration', () => {
   it('changes a scheduler and a weight as edits', async () => {
-    const { ports } = await serving();
+    const { ports } = await startServing();
     const before = agent.ipvs.changes.length;
     await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports, scheduler: 'wlc' }), { generation: 2 }));
     expect(agent.ipvs.changes.slice(before).map(({ op }) => op)).toEqual(['set-service']);
   });
 
   it('does not take a realserver out because an option of its check has changed', async () => {
-    const { ports } = await serving();
+    const { ports } = await startServing();
     const before = agent.ipvs.changes.length;
     const other = webTopology({ ports }).replaceAll('http: /,', 'http: /other,');
     expect(await agent.request('PUT', '/v1/config', storedConfig(other, { generation: 2 }))).toMatchObject({
@@ -164,7 +164,7 @@ describe('a new configuration', () => {
   });
 
   it('is rolled back when the kernel refuses it', async () => {
-    const { ports } = await serving();
+    const { ports } = await startServing();
     agent.ipvs.missingSchedulers.add('mh');
     const refused = storedConfig(webTopology({ ports, scheduler: 'mh' }), { generation: 2, hash: 'hash-2' });
     const answer = await agent.request('PUT', '/v1/config', refused);
@@ -179,7 +179,7 @@ describe('a new configuration', () => {
 
   it('is rolled back when the VRRP process refuses it', async () => {
     const vrrp = await agent.startVrrp();
-    const { ports } = await serving();
+    const { ports } = await startServing();
     await eventually(() => vrrp.connections).toBe(1);
     vrrp.refusal = 'no such interface';
     const next = storedConfig(webTopology({ ports }), { generation: 2 });
@@ -190,7 +190,7 @@ describe('a new configuration', () => {
   });
 
   it('is refused when it is older than the one in force', async () => {
-    const { ports } = await serving();
+    const { ports } = await startServing();
     const older = storedConfig(webTopology({ ports }), { generation: 0 });
     expect(await agent.request('PUT', '/v1/config', older)).toMatchObject({ status: 409 });
   });
@@ -207,7 +207,7 @@ describe('a new configuration', () => {
   });
 
   it('starts both sync daemons on the last dip, and leaves them alone afterwards', async () => {
-    const { ports } = await serving();
+    const { ports } = await startServing();
     const daemons = await agent.ipvs.daemons();
     expect(daemons.map(({ role, interface: device, maxlen }) => [role, device, maxlen])).toEqual([
       ['master', 'eth1', 64],
@@ -228,7 +228,7 @@ describe('without ip_vs', () => {
   });
 
   it('an agent goes on, alarms, and programs the table once the module is there', async () => {
-    const { ports } = await serving();
+    const { ports } = await startServing();
     await agent.stop();
     Object.assign(agent, { ipvs: new FakeIpvs() });
     agent.ipvs.loaded = false;
@@ -258,7 +258,7 @@ describe('without ip_vs', () => {
 
 describe('a drain', () => {
   it('sets weight 0, survives a restart, and is taken back', async () => {
-    await serving();
+    await startServing();
     const drained = await agent.request('POST', '/v1/drain', {
       realservers: ['web1'],
       owner: 'ann@ops',
@@ -279,7 +279,7 @@ describe('a drain', () => {
   });
 
   it('ends by itself at its time', async () => {
-    await serving();
+    await startServing();
     const body = { realservers: ['web2'], services: ['http'], owner: 'ann', until: Date.now() + 300 };
     await agent.request('POST', '/v1/drain', body);
     expect(await agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0');
@@ -288,14 +288,14 @@ describe('a drain', () => {
   });
 
   it('of what is not there is refused', async () => {
-    await serving();
-    const ask = (body: object) => agent.request('POST', '/v1/drain', { owner: 'ann', ...body });
-    expect(await ask({ realservers: ['web9'] })).toMatchObject({
+    await startServing();
+    const requestDrain = (body: object) => agent.request('POST', '/v1/drain', { owner: 'ann', ...body });
+    expect(await requestDrain({ realservers: ['web9'] })).toMatchObject({
       status: 404,
       json: { error: 'no service has a realserver web9' },
     });
-    expect(await ask({ realservers: ['web1'], services: ['ftp'] })).toMatchObject({ status: 404 });
-    expect(await ask({ realservers: [] })).toMatchObject({ status: 400 });
+    expect(await requestDrain({ realservers: ['web1'], services: ['ftp'] })).toMatchObject({ status: 404 });
+    expect(await requestDrain({ realservers: [] })).toMatchObject({ status: 400 });
     expect((await agent.state()).overrides).toEqual([]);
   });
 });
@@ -305,7 +305,7 @@ describe('beside the VRRP process', () => {
 
   it('opens the gate once IPVS is programmed and every check was answered, and again for a new process', async () => {
     const vrrp = await agent.startVrrp();
-    const { servers } = await serving();
+    const { servers } = await startServing();
     await eventually(() => vrrp.received.some(({ type }) => type === 'ready')).toBe(true);
     expect(servers.every(({ requests }) => requests > 0)).toBe(true);
     await vrrp.close();
@@ -319,7 +319,7 @@ describe('beside the VRRP process', () => {
   });
 
   it('shows its report, hands on a request to yield, and follows its transitions', async () => {
-    await serving();
+    await startServing();
     expect(await agent.request('POST', '/v1/yield', { instance: 'public' })).toMatchObject({ status: 503 });
     const vrrp = await agent.startVrrp();
     await eventually(() => vrrp.connections).toBe(1);
@@ -340,12 +340,12 @@ describe('beside the VRRP process', () => {
     const [hold, unsafe] = [join(agent.folder, 'hold'), join(agent.folder, 'check')];
     writeFileSync(unsafe, '#!/bin/sh\n');
     chmodSync(unsafe, 0o777);
-    const { servers } = await serving({
+    const { servers } = await startServing({
       top: `scripts: { own: { run: [${unsafe}], user: root } }`,
       instance: `, preempt: true, track: { services: [{ name: http, weight: -20 }], files: [${hold}], scripts: [own] }`,
     });
-    const told = () => vrrp.received.findLast(({ type }) => type === 'tracking');
-    await eventually(told).toEqual({
+    const lastTrackingMessage = () => vrrp.received.findLast(({ type }) => type === 'tracking');
+    await eventually(lastTrackingMessage).toEqual({
       type: 'tracking',
       scripts: { own: 'down' },
       services: { http: 'up' },
@@ -353,7 +353,7 @@ describe('beside the VRRP process', () => {
     });
     for (const server of servers) server.behaviour = 'fail';
     writeFileSync(hold, '');
-    await eventually(told).toMatchObject({ services: { http: 'down' }, files: { [hold]: 'down' } });
+    await eventually(lastTrackingMessage).toMatchObject({ services: { http: 'down' }, files: { [hold]: 'down' } });
     const trackers = [
       { kind: 'service', name: 'http', weight: -20, state: 'down', isDown: true },
       { kind: 'file', name: hold, weight: 0, state: 'down', isDown: true },

@@ -10,24 +10,24 @@ import { createWebhookChannel } from '../../src/agent/notify/alerts/webhook-chan
 import type { AlertsConfig } from '../../src/model/config/config.ts';
 import { alert as alertSchema } from '../../src/model/status/alert.ts';
 import { alert } from '../agent/notify/alerts/alert-fixture.ts';
-import { type Certificate, SmtpServer, selfSigned } from './smtp-server.ts';
+import { type Certificate, createSelfSignedCertificate, SmtpServer } from './smtp-server.ts';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const literal = (value: string) => ({ source: 'literal', value }) as const;
 let certificate: Certificate;
 beforeAll(() => {
-  certificate = selfSigned();
+  certificate = createSelfSignedCertificate();
 });
 const trust = () => createSecureContext({ ca: certificate.cert });
 
-const closing: (() => unknown)[] = [];
+const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
-  for (const close of closing.splice(0)) await close();
+  for (const close of cleanups.splice(0)) await close();
 });
 
-async function smtp(options: ConstructorParameters<typeof SmtpServer>[0] = {}): Promise<SmtpServer> {
+async function startSmtpServer(options: ConstructorParameters<typeof SmtpServer>[0] = {}): Promise<SmtpServer> {
   const server = await new SmtpServer(options).start();
-  closing.push(() => server.stop());
+  cleanups.push(() => server.stop());
   return server;
 }
 
@@ -49,12 +49,12 @@ const mail = (port: number, change: Partial<Smtp> = {}) => createMailChannel(set
 
 describe('mail', () => {
   it('is one message however many alerts there are, and says who sends it', async () => {
-    const server = await smtp();
+    const server = await startSmtpServer();
     expect(
-      await mail(server.port).send([alert('1', { cause: 'größer → kleiner' }), alert('2')], never),
+      await mail(server.port).send([alert('1', { cause: 'größer → kleiner' }), alert('2')], neverAborted),
     ).toBeUndefined();
-    expect(server.taken).toHaveLength(1);
-    const { helo, secure, login, from, to, data } = server.taken[0]!;
+    expect(server.received).toHaveLength(1);
+    const { helo, secure, login, from, to, data } = server.received[0]!;
     expect({ helo, secure, login, from, to }).toEqual({
       helo: 'lb1',
       secure: false,
@@ -71,52 +71,52 @@ describe('mail', () => {
   });
 
   it('goes by STARTTLS, with a login', async () => {
-    const server = await smtp({ tls: certificate });
-    await mail(server.port, { tls: 'starttls', helo: 'lb.example.com', ...LOGIN }).send([alert('1')], never);
-    expect(server.taken).toMatchObject([{ helo: 'lb.example.com', secure: true, login: 'lvs:hunter2' }]);
+    const server = await startSmtpServer({ tls: certificate });
+    await mail(server.port, { tls: 'starttls', helo: 'lb.example.com', ...LOGIN }).send([alert('1')], neverAborted);
+    expect(server.received).toMatchObject([{ helo: 'lb.example.com', secure: true, login: 'lvs:hunter2' }]);
   });
 
   it('goes by TLS from the first byte', async () => {
-    const server = await smtp({ tls: certificate, implicit: true });
-    await mail(server.port, { tls: 'required', ...LOGIN }).send([alert('1')], never);
-    expect(server.taken).toMatchObject([{ secure: true, login: 'lvs:hunter2' }]);
+    const server = await startSmtpServer({ tls: certificate, implicit: true });
+    await mail(server.port, { tls: 'required', ...LOGIN }).send([alert('1')], neverAborted);
+    expect(server.received).toMatchObject([{ secure: true, login: 'lvs:hunter2' }]);
   });
 
   it('is not sent without TLS where TLS is wanted, nor to somebody without a certificate that is believed', async () => {
-    const plain = await smtp();
-    await expect(mail(plain.port, { tls: 'starttls', ...LOGIN }).send([alert('1')], never)).rejects.toThrow(
+    const plain = await startSmtpServer();
+    await expect(mail(plain.port, { tls: 'starttls', ...LOGIN }).send([alert('1')], neverAborted)).rejects.toThrow(
       /STARTTLS/i,
     );
-    const server = await smtp({ tls: certificate });
+    const server = await startSmtpServer({ tls: certificate });
     const strict = createMailChannel(settings(server.port, { tls: 'starttls', ...LOGIN }), 'lb1');
-    await expect(strict.send([alert('1')], never)).rejects.toThrow(/self-signed certificate/);
-    expect([...plain.taken, ...server.taken]).toEqual([]);
+    await expect(strict.send([alert('1')], neverAborted)).rejects.toThrow(/self-signed certificate/);
+    expect([...plain.received, ...server.received]).toEqual([]);
   });
 
   it('that is refused for some is taken for the others, and says for whom it was refused', async () => {
-    const server = await smtp();
-    server.unknown.add('boss@example.com');
-    expect(await mail(server.port).send([alert('1')], never)).toBe('refused for boss@example.com');
-    expect(server.taken[0]?.to).toEqual(['ops@example.com']);
+    const server = await startSmtpServer();
+    server.unknownRecipients.add('boss@example.com');
+    expect(await mail(server.port).send([alert('1')], neverAborted)).toBe('refused for boss@example.com');
+    expect(server.received[0]?.to).toEqual(['ops@example.com']);
   });
 
   it('fails where the server is busy, refuses the login, or is not there; never with the password in its words', async () => {
-    const server = await smtp();
+    const server = await startSmtpServer();
     server.behaviour = 'busy';
-    await expect(mail(server.port).send([alert('1')], never)).rejects.toThrow(/451 try again later/);
+    await expect(mail(server.port).send([alert('1')], neverAborted)).rejects.toThrow(/451 try again later/);
     server.behaviour = 'quote';
     const refused = await mail(server.port, LOGIN)
-      .send([alert('1')], never)
+      .send([alert('1')], neverAborted)
       .catch((error: Error) => error.message);
     expect(refused).toMatch(/535 cannot make anything of AUTH PLAIN \*\*\*/);
     await server.stop();
-    await expect(mail(server.port).send([alert('1')], never)).rejects.toThrow(/ECONNREFUSED/);
+    await expect(mail(server.port).send([alert('1')], neverAborted)).rejects.toThrow(/ECONNREFUSED/);
   });
 
   it('ends with its time, and with the agent', async () => {
-    const server = await smtp();
+    const server = await startSmtpServer();
     server.behaviour = 'silent';
-    await expect(mail(server.port, { timeoutMs: 300 }).send([alert('1')], never)).rejects.toThrow(
+    await expect(mail(server.port, { timeoutMs: 300 }).send([alert('1')], neverAborted)).rejects.toThrow(
       'it was not taken within 0.3 s',
     );
     const aborter = new AbortController();
@@ -127,15 +127,15 @@ describe('mail', () => {
   });
 });
 
-interface Posted {
+interface WebhookRequest {
   readonly method: string;
   readonly headers: NodeJS.Dict<string | string[]>;
   readonly body: unknown;
 }
 
-async function hook(status = 204): Promise<{ port: number; posted: Posted[]; server: Server }> {
-  const posted: Posted[] = [];
-  const answer: RequestListener = (request, response) => {
+async function startWebhook(status = 204): Promise<{ port: number; posted: WebhookRequest[]; server: Server }> {
+  const posted: WebhookRequest[] = [];
+  const handleRequest: RequestListener = (request, response) => {
     let text = '';
     request.setEncoding('utf8').on('data', (part: string) => {
       text += part;
@@ -145,14 +145,14 @@ async function hook(status = 204): Promise<{ port: number; posted: Posted[]; ser
       response.writeHead(status, { Location: '/elsewhere' }).end('x'.repeat(100));
     });
   };
-  const server = createHttp(answer);
-  return { port: await listening(server), posted, server };
+  const server = createHttp(handleRequest);
+  return { port: await listen(server), posted, server };
 }
 
-async function listening(server: Server): Promise<number> {
+async function listen(server: Server): Promise<number> {
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
-  closing.push(() => {
+  cleanups.push(() => {
     server.closeAllConnections();
     server.close();
   });
@@ -162,10 +162,10 @@ async function listening(server: Server): Promise<number> {
 
 describe('a webhook', () => {
   it('is sent each alert as JSON of its schema, with the headers that were given', async () => {
-    const { port, posted } = await hook();
+    const { port, posted } = await startWebhook();
     const headers = { authorization: literal('Bearer t0ken'), 'x-team': literal('ops') };
     const channel = createWebhookChannel({ url: `http://127.0.0.1:${port}/hook?key=s3cret`, headers });
-    await channel.send([alert('1')], never);
+    await channel.send([alert('1')], neverAborted);
     expect(posted).toMatchObject([
       {
         method: 'POST',
@@ -182,52 +182,54 @@ describe('a webhook', () => {
     [500, 'it answers 500'],
     [401, 'it answers 401'],
   ])('that answers %i has not taken it', async (status, message) => {
-    const { port } = await hook(status);
+    const { port } = await startWebhook(status);
     await expect(
-      createWebhookChannel({ url: `http://127.0.0.1:${port}/`, headers: {} }).send([alert('1')], never),
+      createWebhookChannel({ url: `http://127.0.0.1:${port}/`, headers: {} }).send([alert('1')], neverAborted),
     ).rejects.toThrow(message);
   });
 
   it('that refuses what one alert says is not asked again: those after it would wait for days', async () => {
-    const { port, posted } = await hook(413);
-    const said = await createWebhookChannel({ url: `http://127.0.0.1:${port}/`, headers: {} }).send(
+    const { port, posted } = await startWebhook(413);
+    const warning = await createWebhookChannel({ url: `http://127.0.0.1:${port}/`, headers: {} }).send(
       [alert('1')],
-      never,
+      neverAborted,
     );
-    expect(said).toBe(`it refuses the alert (413), which is given up: ${alert('1').message}`);
+    expect(warning).toBe(`it refuses the alert (413), which is given up: ${alert('1').message}`);
     expect(posted).toHaveLength(1);
   });
 
   it('is verified where it speaks TLS', async () => {
     const server = createHttps({ ...certificate }, (_request, response) => response.end()) as unknown as Server;
-    const url = `https://127.0.0.1:${await listening(server)}/t0ken`;
-    await createWebhookChannel({ url, headers: {} }, trust).send([alert('1')], never);
-    await expect(createWebhookChannel({ url, headers: {} }).send([alert('1')], never)).rejects.toThrow(
+    const url = `https://127.0.0.1:${await listen(server)}/t0ken`;
+    await createWebhookChannel({ url, headers: {} }, trust).send([alert('1')], neverAborted);
+    await expect(createWebhookChannel({ url, headers: {} }).send([alert('1')], neverAborted)).rejects.toThrow(
       /^self-signed certificate/,
     );
   });
 
   it('that never answers is left with the agent', async () => {
-    let isAsked = false;
+    let hasRequest = false;
     const server = createHttp(() => {
-      isAsked = true;
+      hasRequest = true;
     });
     const aborter = new AbortController();
-    const url = `http://127.0.0.1:${await listening(server)}/`;
+    const url = `http://127.0.0.1:${await listen(server)}/`;
     const pending = createWebhookChannel({ url, headers: {} }).send([alert('1')], aborter.signal);
-    await expect.poll(() => isAsked).toBe(true);
+    await expect.poll(() => hasRequest).toBe(true);
     aborter.abort();
     await expect(pending).rejects.toThrow();
   });
 
   it('that is gone, or a header that cannot be sent, is a failure without secrets', async () => {
-    const { port, server } = await hook();
+    const { port, server } = await startWebhook();
     server.close();
     await expect.poll(() => canConnect(port)).toBe(false);
-    const gone = createWebhookChannel({ url: `http://127.0.0.1:${port}/hook?key=s3cret`, headers: {} });
-    await expect(gone.send([alert('1')], never)).rejects.toThrow(/^connect ECONNREFUSED 127\.0\.0\.1:\d+$/);
+    const unreachable = createWebhookChannel({ url: `http://127.0.0.1:${port}/hook?key=s3cret`, headers: {} });
+    await expect(unreachable.send([alert('1')], neverAborted)).rejects.toThrow(
+      /^connect ECONNREFUSED 127\.0\.0\.1:\d+$/,
+    );
     const bad = createWebhookChannel({ url: 'http://127.0.0.1:9/', headers: { 'x-key': literal('s3cret\n') } });
-    const message = await bad.send([alert('1')], never).catch((error: Error) => error.message);
+    const message = await bad.send([alert('1')], neverAborted).catch((error: Error) => error.message);
     expect(message).toMatch(/header/);
     expect(message).not.toContain('s3cret');
   });

@@ -9,15 +9,15 @@ import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, inject, it } from 'vitest';
 import { ensureHostPackages } from '../../vm-lab/host-packages.ts';
-import { lvsctlIn } from './lvsctl-runner.ts';
+import { createLvsctlRunner } from './lvsctl-runner.ts';
 import { type OverlayHost, startOverlayHost } from './overlay-host.ts';
 
 const CASES = resolve(import.meta.dirname, 'ansible');
 /** What either leaves of itself. */
-const OWN = /^\/(?:root|tmp|run|usr)\/|^\/var\/(?:$|lib\/|log\/|cache\/|tmp\/)|^\/etc\/$/;
-const ANSIBLE_MS = 600_000;
+const IGNORED_PATHS = /^\/(?:root|tmp|run|usr)\/|^\/var\/(?:$|lib\/|log\/|cache\/|tmp\/)|^\/etc\/$/;
+const ANSIBLE_TIMEOUT_MS = 600_000;
 
-interface Ran {
+interface PlayResult {
   /** Of PLAY RECAP. */
   readonly counts: Readonly<Record<string, string>>;
   readonly files: Readonly<Record<string, Readonly<Record<string, string>>>>;
@@ -41,52 +41,52 @@ describe.runIf(userInfo().uid === 0)('the same playbook', () => {
   it.runIf(inject('soak')).each(cases)(
     '%s, by Ansible',
     async (name) => {
-      await ensureHostPackages({ doing: () => {}, done: () => {} }, { 'ansible-playbook': 'ansible-core' });
-      const ran = await byAnsible(name);
+      await ensureHostPackages({ update: () => {}, done: () => {} }, { 'ansible-playbook': 'ansible-core' });
+      const result = await runWithAnsible(name);
       const file = join(CASES, name, 'ansible.json');
-      if (!existsSync(file)) writeFileSync(file, `${JSON.stringify(ran, null, 2)}\n`);
-      expect(ran).toEqual(JSON.parse(readFileSync(file, 'utf8')));
+      if (!existsSync(file)) writeFileSync(file, `${JSON.stringify(result, null, 2)}\n`);
+      expect(result).toEqual(JSON.parse(readFileSync(file, 'utf8')));
     },
-    ANSIBLE_MS,
+    ANSIBLE_TIMEOUT_MS,
   );
 
   it.each(cases)('%s', async (name) => {
-    const { at, inventory } = placed(name);
+    const { at, inventory } = copyCase(name);
     // One inventory: a folder is read whole, but for names that end in .ini.
-    const whole = join(at, 'whole');
+    const inventoryFolder = join(at, 'whole');
     for (const part of ['reached.yml', inventory, 'group_vars', 'host_vars'])
       if (existsSync(join(at, part)))
-        cpSync(join(at, part), join(whole, part.replace('.ini', '')), { recursive: true });
-    const { stdout, stderr } = await lvsctlIn(at)('play', 'play.yml', '-i', 'whole');
+        cpSync(join(at, part), join(inventoryFolder, part.replace('.ini', '')), { recursive: true });
+    const { stdout, stderr } = await createLvsctlRunner(at)('play', 'play.yml', '-i', 'whole');
     const expected = JSON.parse(readFileSync(join(CASES, name, 'ansible.json'), 'utf8'));
-    expect({ counts: countsIn(stdout), files: files() }, stdout + stderr).toEqual(expected);
+    expect({ counts: parseRecapCounts(stdout), files: getChangedFiles() }, stdout + stderr).toEqual(expected);
   });
 });
 
-async function byAnsible(name: string): Promise<Ran> {
-  const { at, inventory } = placed(name);
+async function runWithAnsible(name: string): Promise<PlayResult> {
+  const { at, inventory } = copyCase(name);
   const { all } = await execa('ansible-playbook', ['-i', 'reached.yml', '-i', inventory, 'play.yml'], {
     cwd: at,
     reject: false,
     all: true,
     env: { ANSIBLE_PIPELINING: 'True', ANSIBLE_NOCOLOR: 'True', LC_ALL: 'C.UTF-8' },
   });
-  const counts = countsIn(all);
+  const counts = parseRecapCounts(all);
   expect(Object.keys(counts), all).toEqual(['h1', 'h2']);
-  return { counts, files: files() };
+  return { counts, files: getChangedFiles() };
 }
 
 /** A copy of the case, with how to reach the hosts beside its inventory. */
-function placed(name: string): { readonly at: string; readonly inventory: string } {
+function copyCase(name: string): { readonly at: string; readonly inventory: string } {
   const at = mkdtempSync(join(folder, name));
   cpSync(join(CASES, name), at, { recursive: true });
-  const reached = hosts.map(({ sshd }, index) => [`h${index + 1}`, reachedBy(sshd)] as const);
-  writeFileSync(join(at, 'reached.yml'), JSON.stringify({ all: { hosts: Object.fromEntries(reached) } }));
+  const connections = hosts.map(({ sshd }, index) => [`h${index + 1}`, getConnectionVars(sshd)] as const);
+  writeFileSync(join(at, 'reached.yml'), JSON.stringify({ all: { hosts: Object.fromEntries(connections) } }));
   const [inventory = ''] = globSync(['hosts', 'hosts.*', 'inventory.*'], { cwd: at });
   return { at, inventory };
 }
 
-function reachedBy({ port, folder: keys }: OverlayHost['sshd']) {
+function getConnectionVars({ port, folder: keys }: OverlayHost['sshd']) {
   return {
     ansible_host: '127.0.0.1',
     ansible_port: port,
@@ -97,17 +97,19 @@ function reachedBy({ port, folder: keys }: OverlayHost['sshd']) {
   };
 }
 
-function files(): Ran['files'] {
+function getChangedFiles(): PlayResult['files'] {
   return Object.fromEntries(
     hosts.map((host, index) => [
       `h${index + 1}`,
-      Object.fromEntries([...host.changed()].filter(([path]) => !OWN.test(path)).sort(([a], [b]) => (a < b ? -1 : 1))),
+      Object.fromEntries(
+        [...host.listChanges()].filter(([path]) => !IGNORED_PATHS.test(path)).sort(([a], [b]) => (a < b ? -1 : 1)),
+      ),
     ]),
   );
 }
 
 /** But `ok`: one of the two gathers facts always, the other where they are spoken of. */
-function countsIn(said: string): Record<string, string> {
-  const lines = said.matchAll(/^(h\d)\s+: ok=\d+\s+(changed=.*?ignored=\d+)/gm);
+function parseRecapCounts(output: string): Record<string, string> {
+  const lines = output.matchAll(/^(h\d)\s+: ok=\d+\s+(changed=.*?ignored=\d+)/gm);
   return Object.fromEntries([...lines].map(([, host = '', counts = '']) => [host, counts.split(/\s+/).join(' ')]));
 }

@@ -11,28 +11,28 @@ import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { acquireLock } from '../../src/controller/cluster/lock.ts';
 import { HEADER_MARK, MANAGED_PATHS } from '../../src/controller/host/desired/managed-file.ts';
 import { ROOT } from './lvsctl-runner.ts';
-import { type Name, SystemdCluster } from './systemd-cluster.ts';
+import { type HostName, SystemdCluster } from './systemd-cluster.ts';
 import { Terminal } from './terminal.ts';
 
-const HOSTS: readonly Name[] = ['lb1', 'lb2', 'web1', 'web2'];
-const DIRECTORS: readonly Name[] = ['lb1', 'lb2'];
+const HOSTS: readonly HostName[] = ['lb1', 'lb2', 'web1', 'web2'];
+const DIRECTORS: readonly HostName[] = ['lb1', 'lb2'];
 
-const NO_RELEASE = 'rm /opt/lvs-agent/releases/*/stamp';
+const INVALIDATE_RELEASE = 'rm /opt/lvs-agent/releases/*/stamp';
 
 let cluster: SystemdCluster;
 
 /** The next apply makes it good, and a plan after it has nothing to do. */
 async function expectConverges(path: string): Promise<void> {
-  const ran = await cluster.lvsctl('apply', path, '--yes').ended;
-  expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0);
+  const result = await cluster.lvsctl('apply', path, '--yes').ended;
+  expect(result.exitCode, result.stdout + result.stderr).toBe(0);
   const planned = await cluster.lvsctl('plan', path).ended;
   expect(planned.stdout).toMatch(/^Nothing to change$/m);
-  const halves = `find /etc /usr/local /opt /var/lib /run -name '*.lvsctl-new' -o -path '/opt/*/incoming*' -o -name 'lvsctl.lock*'`;
-  expect(await Promise.all(HOSTS.map((name) => cluster.sh(name, halves)))).toEqual(['', '', '', '']);
+  const findLeftovers = `find /etc /usr/local /opt /var/lib /run -name '*.lvsctl-new' -o -path '/opt/*/incoming*' -o -name 'lvsctl.lock*'`;
+  expect(await Promise.all(HOSTS.map((name) => cluster.sh(name, findLeftovers)))).toEqual(['', '', '', '']);
 }
 
 /** Every file of ours is as somebody wanted it: its header has the hash of the rest. */
-async function expectWholeFiles(): Promise<void> {
+async function expectIntactFiles(): Promise<void> {
   for (const name of HOSTS) {
     const printed = await cluster.sh(name, `head -v -c 99999 ${Object.values(MANAGED_PATHS).join(' ')} 2>/dev/null; :`);
     const files = [...printed.matchAll(/==> (\/\S+) <==\n([\s\S]*?)(?=\n==> |$(?![\s\S]))/g)];
@@ -50,8 +50,8 @@ async function expectWholeFiles(): Promise<void> {
 describe.runIf(userInfo().uid === 0)('an apply', () => {
   beforeAll(async () => {
     cluster = await SystemdCluster.start();
-    const ran = await cluster.lvsctl('apply', cluster.nextEdition(), '--yes').ended;
-    expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0);
+    const result = await cluster.lvsctl('apply', cluster.writeNextTopology(), '--yes').ended;
+    expect(result.exitCode, result.stdout + result.stderr).toBe(0);
   });
   afterAll(() => cluster.stop());
 
@@ -59,7 +59,9 @@ describe.runIf(userInfo().uid === 0)('an apply', () => {
     const terminal = new Terminal();
     try {
       await terminal.open({ columns: 100, rows: 40 });
-      await terminal.run(`${resolve(ROOT, 'bin/lvsctl')} apply ${cluster.nextEdition()} --yes; echo ended with $?`);
+      await terminal.run(
+        `${resolve(ROOT, 'bin/lvsctl')} apply ${cluster.writeNextTopology()} --yes; echo ended with $?`,
+      );
       await expect.poll(() => terminal.screen(), { timeout: 90_000 }).toMatch(/ended with 0/);
       const screen = await terminal.screen();
       for (const [name, what] of [
@@ -76,11 +78,11 @@ describe.runIf(userInfo().uid === 0)('an apply', () => {
   });
 
   it('stops after the current host at ^C, and says what is done and what is not', async () => {
-    const path = cluster.nextEdition();
+    const path = cluster.writeNextTopology();
     const running = cluster.lvsctl('apply', path, '--yes');
-    await running.says(/lb1: director\n/);
+    await running.waitForStderr(/lb1: director\n/);
     running.kill('SIGINT');
-    await running.says(/stopping after the current host; \^C again gives up at once\n/);
+    await running.waitForStderr(/stopping after the current host; \^C again gives up at once\n/);
     const { exitCode, stdout, stderr } = await running.ended;
     expect(exitCode, stderr).toBe(130);
     expect(stderr).toMatch(/lb1: director: 1 change\n/);
@@ -92,12 +94,12 @@ describe.runIf(userInfo().uid === 0)('an apply', () => {
   });
 
   it('stops at once at the second ^C, and keeps nobody out', async () => {
-    const path = cluster.nextEdition();
+    const path = cluster.writeNextTopology();
     await cluster.sh('lb1', 'systemctl stop lvs-agent.service lvs-vrrp.service');
     const running = cluster.lvsctl('apply', path, '--yes');
-    await running.says(/lb1: director\n/);
+    await running.waitForStderr(/lb1: director\n/);
     running.kill('SIGINT');
-    await running.says(/stopping after/);
+    await running.waitForStderr(/stopping after/);
     running.kill('SIGINT');
     const { exitCode, stderr } = await running.ended;
     expect(exitCode, stderr).toBe(130);
@@ -108,7 +110,7 @@ describe.runIf(userInfo().uid === 0)('an apply', () => {
   });
 
   it('waits no longer for the lock of another run after ^C', async () => {
-    const path = cluster.nextEdition();
+    const path = cluster.writeNextTopology();
     const other = await cluster.connect('lb1');
     const lock = await acquireLock([other], {
       token: 'a',
@@ -117,7 +119,7 @@ describe.runIf(userInfo().uid === 0)('an apply', () => {
       why: 'a test',
     });
     const running = cluster.lvsctl('apply', path, '--yes', '--lock-wait', '10m');
-    await running.says(/lb1: waits for the lock of ops@desk \(a test\)\n/);
+    await running.waitForStderr(/lb1: waits for the lock of ops@desk \(a test\)\n/);
     running.kill('SIGINT');
     const { exitCode, stderr } = await running.ended;
     await lock.release();
@@ -127,7 +129,7 @@ describe.runIf(userInfo().uid === 0)('an apply', () => {
   });
 
   it('with nothing to change leaves the lock of a living run, and removes that of a dead one', async () => {
-    const path = cluster.nextEdition();
+    const path = cluster.writeNextTopology();
     await expectConverges(path);
     const other = await cluster.connect('lb1');
     await acquireLock([other], { token: 'a', who: 'ops@desk', since: '2026-12-01T10:00:00Z', why: 'a test' });
@@ -139,31 +141,31 @@ describe.runIf(userInfo().uid === 0)('an apply', () => {
     await expectConverges(path);
   });
 
-  const points = fc.sample(
+  const killPoints = fc.sample(
     fc.record({
       /** Percent of the time from the plan to the end. */
       at: fc.noBias(fc.integer({ min: 0, max: 100 })),
       dies: fc.constantFrom('lvsctl', 'its connections'),
       // 40 MB that are sent again take their time
-      before: fc.constantFrom('', 'systemctl stop lvs-agent.service', ...(inject('soak') ? [NO_RELEASE] : [])),
+      before: fc.constantFrom('', 'systemctl stop lvs-agent.service', ...(inject('soak') ? [INVALIDATE_RELEASE] : [])),
       isReleased: fc.boolean(),
     }),
     { seed: inject('seed'), numRuns: inject('soak') ? 50 : 3 },
   );
 
-  it(`converges after ${points.length} deaths`, { timeout: 60_000 * points.length }, async () => {
-    for (const { at, dies, before, isReleased } of points) {
+  it(`converges after ${killPoints.length} deaths`, { timeout: 60_000 * killPoints.length }, async () => {
+    for (const { at, dies, before, isReleased } of killPoints) {
       if (before !== '') await Promise.all(DIRECTORS.map((name) => cluster.sh(name, before)));
-      const path = cluster.nextEdition();
+      const path = cluster.writeNextTopology();
       const running = cluster.lvsctl('apply', path, '--yes');
-      const afterMs = Math.round((at / 100) * (before === NO_RELEASE ? 10_000 : 3_000));
-      await running.says(/ on 4 hosts\n/);
+      const afterMs = Math.round((at / 100) * (before === INVALIDATE_RELEASE ? 10_000 : 3_000));
+      await running.waitForStderr(/ on 4 hosts\n/);
       await Promise.race([running.ended, sleep(afterMs)]);
       if (dies === 'lvsctl') running.kill();
-      else cluster.cut();
+      else cluster.cutConnections();
       const { exitCode, stderr } = await running.ended;
       console.log(`${dies} after ${afterMs} ms (${exitCode}): ${stderr.trim().split('\n').at(-1)}`);
-      await expectWholeFiles();
+      await expectIntactFiles();
       if (isReleased)
         await expect
           .poll(async () => (await cluster.lvsctl('lock', 'release', path).ended).exitCode, { timeout: 30_000 })

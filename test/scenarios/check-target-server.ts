@@ -13,7 +13,7 @@ import type { CheckConfig } from '../../src/model/config/virtual-service.ts';
 import { buildSpec } from '../agent/checks/probes/probe-builders.ts';
 
 /** 'passed', or why not; asked once, on loopback. */
-export async function ask(check: CheckConfig, port: number): Promise<string> {
+export async function runCheck(check: CheckConfig, port: number): Promise<string> {
   const sockets = openProbeSockets(loadRawio());
   const runScript = () => Promise.resolve({ exitCode: null, problem: 'no scripts here' });
   const result = await createProbeFactory({ sockets, streams: createTcpConnector(loadRawio()), runScript })(
@@ -22,11 +22,11 @@ export async function ask(check: CheckConfig, port: number): Promise<string> {
   return result.ok ? 'passed' : result.error.replace(/^127\.0\.0\.1:\d+ /, '');
 }
 
-export class ProbedServer {
+export class CheckTargetServer {
   readonly port: number;
   readonly #child: ChildProcess;
   readonly #folder: string;
-  #said = '';
+  #output = '';
 
   private constructor(port: number, folder: string, command: string) {
     this.port = port;
@@ -45,7 +45,7 @@ export class ProbedServer {
     );
     for (const stream of [this.#child.stdout, this.#child.stderr])
       stream?.setEncoding('utf8').on('data', (text: string) => {
-        this.#said += text;
+        this.#output += text;
       });
   }
 
@@ -53,16 +53,16 @@ export class ProbedServer {
   static async start(
     { command, config }: { command: string; config: (port: number) => string },
     isReady: (port: number) => Promise<boolean>,
-  ): Promise<ProbedServer> {
-    const port = await freePort();
+  ): Promise<CheckTargetServer> {
+    const port = await findFreePort();
     const folder = mkdtempSync(join(tmpdir(), 'probed-'));
     writeFileSync(join(folder, 'conf'), config(port));
-    const server = new ProbedServer(port, folder, command);
+    const server = new CheckTargetServer(port, folder, command);
     const endMs = performance.now() + 30_000;
     while (!(await isReady(port))) {
       if (performance.now() < endMs && server.#child.exitCode === null) continue;
       await server.stop();
-      throw new Error(`${command} does not answer: ${server.#said}`);
+      throw new Error(`${command} does not answer: ${server.#output}`);
     }
     return server;
   }
@@ -74,16 +74,16 @@ export class ProbedServer {
 
   async stop(): Promise<void> {
     if (this.#child.exitCode === null && this.#child.signalCode === null) {
-      const gone = once(this.#child, 'exit');
+      const exited = once(this.#child, 'exit');
       this.signal('SIGKILL');
-      await gone;
+      await exited;
     }
     rmSync(this.#folder, { recursive: true, force: true });
   }
 }
 
 /** For TCP; whoever asks takes it at once. */
-async function freePort(): Promise<number> {
+async function findFreePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const address = server.address();

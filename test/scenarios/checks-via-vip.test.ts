@@ -11,12 +11,12 @@ import { storedConfig } from '../agent/stored-config-fixture.ts';
 let agent: AgentFixture;
 let servers: Realserver[];
 /** Whether the packets of probes keep their marks. */
-let marksStay: boolean;
+let keepsMarks: boolean;
 
 beforeEach(async () => {
   agent = new AgentFixture();
-  agent.streams = new FakeTcpConnector(balanced);
-  marksStay = true;
+  agent.streams = new FakeTcpConnector(routeLikeIpvs);
+  keepsMarks = true;
   servers = [await agent.realserver(1), await agent.realserver(2)];
 });
 afterEach(() => agent.end());
@@ -25,10 +25,10 @@ afterEach(() => agent.end());
 const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 10_000, interval: 10 });
 
 /** By the service of its mark, as IPVS does it, else by that of the address, else to the director itself, where nobody listens. */
-function balanced({ address, port, mark }: TcpTarget): { host: string; port: number } {
+function routeLikeIpvs({ address, port, mark }: TcpTarget): { host: string; port: number } {
   const found = table.get(`fwm ${mark}`);
   const [key, destinations] =
-    found !== undefined && marksStay
+    found !== undefined && keepsMarks
       ? [`fwm ${mark}`, found]
       : [`tcp ${address}:${port}`, table.get(`tcp ${address}:${port}`)];
   const [first] = destinations ?? [];
@@ -40,9 +40,9 @@ function balanced({ address, port, mark }: TcpTarget): { host: string; port: num
 
 /** What the kernel has, looked at again and again: a fake's reads are promises. */
 let table = new Map<string, string[]>();
-let watch: NodeJS.Timeout;
+let refreshTimer: NodeJS.Timeout;
 beforeEach(() => {
-  const look = async (): Promise<void> => {
+  const refreshTable = async (): Promise<void> => {
     const entries = await agent.ipvs.read();
     table = new Map(
       entries.map(({ service, destinations }) => [
@@ -51,9 +51,9 @@ beforeEach(() => {
       ]),
     );
   };
-  watch = setInterval(() => void look(), 1);
+  refreshTimer = setInterval(() => void refreshTable(), 1);
 });
-afterEach(() => clearInterval(watch));
+afterEach(() => clearInterval(refreshTimer));
 
 function topology(check = '{ http: /, via: vip }'): string {
   const uses = servers.map(({ port }, index) => `{ name: web${index + 1}, port: ${port} }`).join(', ');
@@ -75,8 +75,8 @@ async function put(text: string, generation: number): Promise<void> {
 }
 
 const verdicts = async () => (await agent.state()).checks.map(({ realserver, verdict }) => `${realserver} ${verdict}`);
-const marked = () => [...table.keys()].filter((key) => key.startsWith('fwm '));
-const downs = () => agent.lines.filter((line) => line.includes(' is down for '));
+const fwmarkServices = () => [...table.keys()].filter((key) => key.startsWith('fwm '));
+const downLogLines = () => agent.lines.filter((line) => line.includes(' is down for '));
 
 describe('checks by the VIP', () => {
   beforeEach(async () => {
@@ -91,9 +91,9 @@ describe('checks by the VIP', () => {
     expect(new Set(targets.map(({ address, port, from }) => `${address}:${port} from ${from?.address}`))).toEqual(
       new Set(['10.77.1.100:80 from 10.77.1.11']),
     );
-    const marksOfPorts = Map.groupBy(targets, ({ from }) => from?.port);
-    expect(marksOfPorts.size).toBe(8);
-    for (const port of marksOfPorts.values()) expect(new Set(port.map(({ mark }) => mark)).size).toBe(1);
+    const targetsByPort = Map.groupBy(targets, ({ from }) => from?.port);
+    expect(targetsByPort.size).toBe(8);
+    for (const port of targetsByPort.values()) expect(new Set(port.map(({ mark }) => mark)).size).toBe(1);
     expect((await agent.state()).checks[0]?.check).toBe('http 10.77.1.100:80 / through IPVS to 127.0.0.21');
   });
 
@@ -101,17 +101,17 @@ describe('checks by the VIP', () => {
     await eventually(verdicts).toEqual(['web1 up', 'web2 up']);
     servers[0]!.behaviour = 'fail';
     await eventually(verdicts).toEqual(['web1 down', 'web2 up']);
-    expect(downs()[0]).toContain('10.77.1.100:80 (through IPVS to 127.0.0.21) answered 502');
+    expect(downLogLines()[0]).toContain('10.77.1.100:80 (through IPVS to 127.0.0.21) answered 502');
     servers[0]!.behaviour = 'serve';
     await eventually(verdicts).toEqual(['web1 up', 'web2 up']);
   });
 
   it('have services of their own that nobody is shown, and that go with the checks', async () => {
-    await eventually(() => marked().length).toBe(2);
+    await eventually(() => fwmarkServices().length).toBe(2);
     const { ipvs } = await agent.state();
     expect(ipvs.services.map(({ name, protocol }) => [name, protocol])).toEqual([['web', 'tcp']]);
     await put(topology('{ http: / }'), 2);
-    await eventually(marked).toEqual([]);
+    await eventually(fwmarkServices).toEqual([]);
     expect((await agent.state()).ipvs).toMatchObject({ leaving: [], inSync: true });
   });
 
@@ -150,17 +150,17 @@ describe('checks by the VIP', () => {
     await eventually(verdicts).toEqual(['web1 up', 'web2 up']);
     for (let round = 0; round < 3; round++) {
       await agent.ipvs.flush();
-      await eventually(() => marked().length).toBe(0);
-      await eventually(() => marked().length).toBe(2);
+      await eventually(() => fwmarkServices().length).toBe(0);
+      await eventually(() => fwmarkServices().length).toBe(2);
     }
     expect(await verdicts()).toEqual(['web1 up', 'web2 up']);
-    expect(downs()).toEqual([]);
+    expect(downLogLines()).toEqual([]);
   });
 
   it('blame nobody when somebody takes their marks away, and say so', async () => {
     await eventually(verdicts).toEqual(['web1 up', 'web2 up']);
-    marksStay = false;
-    for (const key of marked())
+    keepsMarks = false;
+    for (const key of fwmarkServices())
       for (const item of table.get(key) ?? []) agent.ipvs.setCounters(key, item, { inactive: 0 });
     servers[0]!.behaviour = 'fail'; // the first of the service that they come to now
     await eventually(async () => (await agent.state()).alarms.join('\n')).toMatch(
@@ -168,7 +168,7 @@ describe('checks by the VIP', () => {
     );
     expect(await verdicts()).toEqual(['web1 up', 'web2 up']);
     servers[0]!.behaviour = 'serve';
-    marksStay = true;
+    keepsMarks = true;
     await eventually(async () => (await agent.state()).alarms.join('\n')).not.toContain('via: vip');
     expect(agent.lines.join()).toContain('checks via: vip can be made again');
   });

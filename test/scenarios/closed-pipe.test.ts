@@ -4,8 +4,8 @@ import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { ROOT } from './lvsctl-runner.ts';
 
-it.each(['--help', 'apply --help', 'validate --help', 'schema'])('%s ends in silence', async (words) => {
-  const program = `"$1" "$2" ${words} | true`;
+it.each(['--help', 'apply --help', 'validate --help', 'schema'])('%s ends in silence', async (args) => {
+  const program = `"$1" "$2" ${args} | true`;
   const { stderr } = await execa('sh', ['-c', program, 'sh', process.execPath, resolve(ROOT, 'src/cli.ts')]);
   expect(stderr).toBe('');
 });

@@ -13,13 +13,13 @@ const launcher = join(FOLDER, 'lvsctl');
 writeFileSync(launcher, `#!/bin/sh\nexec '${process.execPath}' '${ROOT}/src/cli.ts' "$@"\n`, { mode: 0o755 });
 
 /** What it prints is asked for `lvsctl drain w`: names of the topology that lies here. */
-const ASKED = {
+const COMPLETION_SCRIPTS = {
   bash: `source <(lvsctl completion bash); COMP_WORDS=(lvsctl drain w); COMP_CWORD=2; _lvsctl; printf '%s\\n' "\${COMPREPLY[@]}"`,
   zsh: `compadd() { shift; print -l -- "$@" }; source <(lvsctl completion zsh); words=(lvsctl drain w); CURRENT=3; _lvsctl`,
   fish: `lvsctl completion fish | source; complete -C 'lvsctl drain w'`,
 } as const;
 
-it.each(Object.entries(ASKED))('%s', async (shell, script) => {
+it.each(Object.entries(COMPLETION_SCRIPTS))('%s', async (shell, script) => {
   const flags = { bash: ['--norc'], zsh: ['-f'], fish: ['--no-config'] }[shell] ?? [];
   const { stdout } = await execa(shell, [...flags, '-c', script], {
     cwd: FOLDER,

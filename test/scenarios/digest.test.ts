@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { lvsctlIn, ROOT } from './lvsctl-runner.ts';
+import { createLvsctlRunner, ROOT } from './lvsctl-runner.ts';
 
 const PAGE = 'It works\n';
-const lvsctl = lvsctlIn(ROOT);
+const lvsctl = createLvsctlRunner(ROOT);
 const server = createServer(({ url, headers }, response) => {
   if (url === '/gone') response.writeHead(302, { location: '/' }).end();
   else if (headers['accept-encoding'] === 'identity') response.end(headers.host === 'shop' ? 'shop' : PAGE);

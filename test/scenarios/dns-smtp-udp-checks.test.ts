@@ -6,7 +6,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { buildNative } from '../../bin/build-native.ts';
 import type { CheckConfig } from '../../src/model/config/virtual-service.ts';
 import { buildCheck } from '../agent/checks/probes/probe-builders.ts';
-import { ask, ProbedServer } from './check-target-server.ts';
+import { CheckTargetServer, runCheck } from './check-target-server.ts';
 
 beforeAll(() => buildNative(), 60_000);
 
@@ -42,13 +42,13 @@ forward-zone:
 remote-control:
   control-enable: no
 `;
-  const dns = (name: string, type = 'A', wanted: string | null = null, timeoutMs = 5_000): CheckConfig =>
-    buildCheck({ kind: 'dns', name, type, expect: wanted }, { timeoutMs });
-  let server: ProbedServer;
+  const dns = (name: string, type = 'A', expected: string | null = null, timeoutMs = 5_000): CheckConfig =>
+    buildCheck({ kind: 'dns', name, type, expect: expected }, { timeoutMs });
+  let server: CheckTargetServer;
   beforeAll(async () => {
-    server = await ProbedServer.start(
+    server = await CheckTargetServer.start(
       { command: 'unbound -d -c conf', config: CONFIG },
-      async (port) => (await ask(dns('example', 'SOA', null, 1_000), port)) === 'passed',
+      async (port) => (await runCheck(dns('example', 'SOA', null, 1_000), port)) === 'passed',
     );
   });
   afterAll(() => server?.stop());
@@ -69,8 +69,8 @@ remote-control:
     ['example', 'A', null], // exists, without an address
     ['long.example', 'TXT', null], // cut short for UDP
     ['long.example', 'TXT', LONG[11]!], // and whole over TCP
-  ])('passes %s %s with %j', async (name, type, wanted) => {
-    expect(await ask(dns(name, type, wanted), server.port)).toBe('passed');
+  ])('passes %s %s with %j', async (name, type, expected) => {
+    expect(await runCheck(dns(name, type, expected), server.port)).toBe('passed');
   });
 
   it.each<[string, string, string | null, RegExp]>([
@@ -81,25 +81,25 @@ remote-control:
     ['www.example', 'A', '192.0.2.9', /^answered A 192\.0\.2\.[12], 192\.0\.2\.[12], expected 192\.0\.2\.9$/],
     ['www.example', 'MX', 'mail.example', /^answered without a record of type MX, expected mail\.example$/],
     ['long.example', 'TXT', 'short', /^answered TXT \d+x+, \d+x+, \d+x+, …, expected short$/],
-  ])('fails %s %s with %j', async (name, type, wanted, error) => {
+  ])('fails %s %s with %j', async (name, type, expected, error) => {
     const timeoutMs = name.startsWith('silent') ? 500 : 5_000;
-    expect(await ask(dns(name, type, wanted, timeoutMs), server.port)).toMatch(error);
+    expect(await runCheck(dns(name, type, expected, timeoutMs), server.port)).toMatch(error);
   });
 
   it('fails while it hangs, and passes again', async () => {
     server.signal('SIGSTOP');
     try {
-      expect(await ask(dns('www.example', 'A', null, 300), server.port)).toBe('did not answer within 300 ms');
+      expect(await runCheck(dns('www.example', 'A', null, 300), server.port)).toBe('did not answer within 300 ms');
     } finally {
       server.signal('SIGCONT');
     }
-    await expect.poll(() => ask(dns('www.example'), server.port), { timeout: 10_000 }).toBe('passed');
+    await expect.poll(() => runCheck(dns('www.example'), server.port), { timeout: 10_000 }).toBe('passed');
   });
 
   it('fails when it is gone', async () => {
     await server.stop();
     // what it had open is closed a moment later
-    const now = () => ask(dns('www.example', 'A', null, 300), server.port);
+    const now = () => runCheck(dns('www.example', 'A', null, 300), server.port);
     await expect.poll(now, { timeout: 20_000 }).toMatch(/nobody listens on this port/);
   });
 });
@@ -109,9 +109,9 @@ describe.runIf(process.getuid?.() === 0)('smtp, against OpenSMTPD', () => {
   const smtp = (helo = 'lb.example', timeoutMs = 10_000): CheckConfig =>
     buildCheck({ kind: 'smtp', helo }, { timeoutMs });
   const sockets: Socket[] = [];
-  let server: ProbedServer;
+  let server: CheckTargetServer;
   beforeAll(async () => {
-    server = await ProbedServer.start(
+    server = await CheckTargetServer.start(
       {
         command: 'smtpd -d -f conf',
         config: (port) => `listen on 127.0.0.1 port ${port}
@@ -119,7 +119,7 @@ action "local" mbox
 match for local action "local"
 `,
       },
-      async (port) => (await ask(smtp(), port)) === 'passed',
+      async (port) => (await runCheck(smtp(), port)) === 'passed',
     );
   });
   afterEach(() => {
@@ -128,23 +128,23 @@ match for local action "local"
   afterAll(() => server?.stop());
 
   it('passes', async () => {
-    for (let count = 0; count < 5; count++) expect(await ask(smtp(), server.port)).toBe('passed');
+    for (let count = 0; count < 5; count++) expect(await runCheck(smtp(), server.port)).toBe('passed');
   });
 
   it('fails with a name that it does not take', async () => {
-    expect(await ask(smtp('<none>'), server.port)).toMatch(/^answered 5\d\d .* to HELO$/);
+    expect(await runCheck(smtp('<none>'), server.port)).toMatch(/^answered 5\d\d .* to HELO$/);
   });
 
   it('fails while it hangs: the kernel accepts for it, and no greeting comes', async () => {
     server.signal('SIGSTOP');
     try {
-      expect(await ask(smtp('lb.example', 300), server.port)).toBe(
+      expect(await runCheck(smtp('lb.example', 300), server.port)).toBe(
         'did not answer within 300 ms (the connection was accepted, but no greeting came)',
       );
     } finally {
       server.signal('SIGCONT');
     }
-    await expect.poll(() => ask(smtp(), server.port), { timeout: 20_000 }).toBe('passed');
+    await expect.poll(() => runCheck(smtp(), server.port), { timeout: 20_000 }).toBe('passed');
   });
 
   it('does not care for other clients that say nothing', async () => {
@@ -153,13 +153,13 @@ match for local action "local"
       sockets.push(socket);
       await once(socket, 'connect');
     }
-    expect(await ask(smtp(), server.port)).toBe('passed');
+    expect(await runCheck(smtp(), server.port)).toBe('passed');
   });
 
   it('fails when it is gone', async () => {
     await server.stop();
     await expect
-      .poll(() => ask(smtp('lb.example', 300), server.port), { timeout: 20_000 })
+      .poll(() => runCheck(smtp('lb.example', 300), server.port), { timeout: 20_000 })
       .toBe('refused the connection');
   });
 });
@@ -177,13 +177,13 @@ describe('udp, against an echo', () => {
     echo.bind(0, '127.0.0.1');
     await once(echo, 'listening');
     const { port } = echo.address();
-    expect(await ask(udp(null), port)).toBe('passed');
-    expect(await ask(udp('30'), port)).toBe('passed');
-    expect(await ask(udp('31'), port)).toBe('answered 0x3031, expected 0x31 at the beginning');
+    expect(await runCheck(udp(null), port)).toBe('passed');
+    expect(await runCheck(udp('30'), port)).toBe('passed');
+    expect(await runCheck(udp('31'), port)).toBe('answered 0x3031, expected 0x31 at the beginning');
     delayMs = 600;
-    expect(await ask(udp('30', 200), port)).toBe('did not answer within 200 ms');
+    expect(await runCheck(udp('30', 200), port)).toBe('did not answer within 200 ms');
     echo.close();
     await once(echo, 'close');
-    expect(await ask(udp(null), port)).toMatch(/^answered that nobody listens on this port/);
+    expect(await runCheck(udp(null), port)).toMatch(/^answered that nobody listens on this port/);
   });
 });

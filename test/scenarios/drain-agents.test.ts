@@ -48,15 +48,15 @@ afterEach(async () => {
   await lb2.end();
 });
 
-function over(name: string, agent: AgentFixture): DirectorAgent {
-  const silent = (error: Error): never => {
+function toDirectorAgent(name: string, agent: AgentFixture): DirectorAgent {
+  const throwHostError = (error: Error): never => {
     throw new HostError(name, error.message);
   };
   return {
     name,
-    state: () => agent.state().catch(silent),
+    state: () => agent.state().catch(throwHostError),
     async post(path, body) {
-      const { status, json } = await agent.request('POST', path, body).catch(silent);
+      const { status, json } = await agent.request('POST', path, body).catch(throwHostError);
       if (status >= 300) throw new HostError(name, json.error);
     },
     async established() {
@@ -65,20 +65,21 @@ function over(name: string, agent: AgentFixture): DirectorAgent {
   };
 }
 
-const both = () => new Map([['lb1', over('lb1', lb1)] as const, ['lb2', over('lb2', lb2)] as const]);
-const subjects = (...names: string[]): DrainTarget[] =>
+const bothDirectors = () =>
+  new Map([['lb1', toDirectorAgent('lb1', lb1)] as const, ['lb2', toDirectorAgent('lb2', lb2)] as const]);
+const resolveTargets = (...names: string[]): DrainTarget[] =>
   resolveDrainTargets(storedConfig(topology).config, { names, services: null });
 
 async function run(directors: ReadonlyMap<string, DirectorAgent>, more: Partial<DrainOptions> = {}) {
   const states = await Promise.all([...directors.values()].map((agent) => agent.state()));
-  const found = subjects('web1');
+  const targets = resolveTargets('web1');
   return drain({
-    subjects: found,
+    targets,
     directors,
     owner: 'ann@ops',
     persistent: new Set(),
     waitMs: 60_000,
-    orders: buildDrainBodies(states, found, { reason: 'disk', forMs: null }),
+    requests: buildDrainBodies(states, targets, { reason: 'disk', forMs: null }),
     doing: () => {},
     stopping: () => false,
     ...more,
@@ -88,23 +89,23 @@ async function run(directors: ReadonlyMap<string, DirectorAgent>, more: Partial<
 describe('a drain', () => {
   it('is kept over a restart, counts on, and is over when nothing is left', async () => {
     lb1.ipvs.setCounters(HTTP, WEB1, { active: 2 });
-    const said: string[] = [];
-    const draining = run(both(), { doing: (_realserver, what) => said.push(what) });
+    const progress: string[] = [];
+    const draining = run(bothDirectors(), { doing: (_realserver, what) => progress.push(what) });
     await eventually(() => lb1.weights()).toBe(DRAINED);
     await eventually(() => lb2.weights()).toBe(DRAINED);
-    await eventually(() => said.at(-1)).toBe('2 active at lb1; nothing at lb2');
+    await eventually(() => progress.at(-1)).toBe('2 active at lb1; nothing at lb2');
     await lb1.restart();
     expect(await lb1.weights()).toBe(DRAINED);
     lb1.ipvs.setCounters(HTTP, WEB1, { active: 0, inactive: 2 });
-    await eventually(() => said.at(-1)).toBe('2 inactive at lb1; nothing at lb2');
+    await eventually(() => progress.at(-1)).toBe('2 inactive at lb1; nothing at lb2');
     lb1.ipvs.setCounters(HTTP, WEB1, { inactive: 0 });
     expect(await draining).toMatchObject({ realservers: [{ outcome: 'empty' }], failures: [] });
   });
 
   it('and its end come to the director that was away', async () => {
     await lb2.stop();
-    const only = new Map([...both()].slice(0, 1));
-    expect(await run(only)).toMatchObject({ realservers: [{ outcome: 'empty' }], failures: [] });
+    const onlyLb1 = new Map([...bothDirectors()].slice(0, 1));
+    expect(await run(onlyLb1)).toMatchObject({ realservers: [{ outcome: 'empty' }], failures: [] });
     expect(await lb2.weights()).toBe(SERVING);
     await lb2.start();
     await eventually(() => lb2.weights()).toBe(DRAINED);
@@ -112,8 +113,8 @@ describe('a drain', () => {
     await lb2.restart();
     expect(await lb2.weights()).toBe(DRAINED);
     await lb2.stop();
-    const back = await undrain({ subjects: subjects('web1'), services: null, directors: only });
-    expect(back).toEqual({ realservers: [{ realserver: 'web1', weights: { http: 1 } }], failures: [] });
+    const result = await undrain({ targets: resolveTargets('web1'), services: null, directors: onlyLb1 });
+    expect(result).toEqual({ realservers: [{ realserver: 'web1', weights: { http: 1 } }], failures: [] });
     await lb2.start();
     await eventually(() => lb2.weights()).toBe(SERVING);
   });
@@ -124,20 +125,20 @@ describe('a drain', () => {
     await eventually(() => lb2.weights()).toBe(DRAINED);
     await lb2.stop();
     await lb1.start();
-    const only = new Map([...both()].slice(0, 1));
-    const back = await undrain({ subjects: [], also: subjects('web1'), services: null, directors: only });
-    expect(back.failures).toEqual([]);
+    const onlyLb1 = new Map([...bothDirectors()].slice(0, 1));
+    const result = await undrain({ targets: [], also: resolveTargets('web1'), services: null, directors: onlyLb1 });
+    expect(result.failures).toEqual([]);
     await lb2.start();
     await eventually(() => lb2.weights()).toBe(SERVING);
     expect([(await lb1.state()).overrides, await lb1.weights()]).toEqual([[], SERVING]);
   });
 
   it('of the last one is objected to by what the agents say', async () => {
-    await run(both(), { waitMs: null });
+    await run(bothDirectors(), { waitMs: null });
     const states = [await lb1.state(), await lb2.state()];
-    expect(findDrainObjections(storedConfig(topology).config, states, subjects('web2'))).toEqual([
+    expect(findDrainObjections(storedConfig(topology).config, states, resolveTargets('web2'))).toEqual([
       'http would keep weight 0 of 2, and its quorum is 1',
     ]);
-    expect(buildDrainBodies(states, subjects('web1'), { reason: null, forMs: null })).toEqual([]);
+    expect(buildDrainBodies(states, resolveTargets('web1'), { reason: null, forMs: null })).toEqual([]);
   });
 });

@@ -6,7 +6,7 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { buildNative } from '../../bin/build-native.ts';
 import { webTopology } from '../agent/stored-config-fixture.ts';
-import { Director, filesFor } from './ssh-director.ts';
+import { SshDirector, writeClusterFiles } from './ssh-director.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const HTTP = 'tcp 10.77.1.100:80';
@@ -16,7 +16,7 @@ const DRAINED = '127.0.0.21:80=0 127.0.0.22:80=2';
 /** The port of the exchange is fixed, and another run of this test may be on this machine. */
 const host = randomInt(1, 250);
 
-const [lb1, lb2] = [new Director('lb1'), new Director('lb2')];
+const [lb1, lb2] = [new SshDirector('lb1'), new SshDirector('lb2')];
 const both = [lb1, lb2] as const;
 let files: readonly string[];
 
@@ -28,7 +28,7 @@ beforeAll(async () => {
     .replace('eth1: 10.77.1.12', `eth1: 127.9.${host}.12`);
   await Promise.all(both.map((director) => director.start(topology)));
   await Promise.all(both.map((director) => director.listen()));
-  files = filesFor(lb1.agent.folder, topology, both);
+  files = writeClusterFiles(lb1.agent.folder, topology, both);
 });
 afterAll(() => Promise.all(both.map((director) => director.end())));
 beforeEach(async () => {
@@ -53,12 +53,13 @@ const lvsctl = async (...args: string[]) => {
   const { exitCode, stdout, stderr } = await start(...args);
   return { exitCode, stdout, stderr };
 };
-const count = (counters: { active?: number; inactive?: number }) => lb1.agent.ipvs.setCounters(HTTP, WEB1, counters);
+const setCounters = (counters: { active?: number; inactive?: number }) =>
+  lb1.agent.ipvs.setCounters(HTTP, WEB1, counters);
 const weights = () => Promise.all(both.map(({ agent }) => agent.weights()));
 
 describe.runIf(userInfo().uid === 0)('lvsctl drain', () => {
   it('drains at every director, and shows so in status until undrain', async () => {
-    count({ active: 2, inactive: 1 });
+    setCounters({ active: 2, inactive: 1 });
     expect(await lvsctl('drain', 'web1', '--reason', 'new kernel', '--for', '2h')).toEqual({
       exitCode: 0,
       stdout: 'web1 is drained: nothing new arrives; 2 active, 1 inactive at lb1; nothing at lb2',
@@ -80,25 +81,25 @@ describe.runIf(userInfo().uid === 0)('lvsctl drain', () => {
   });
 
   it('waits until nothing is left, and counts down meanwhile', async () => {
-    count({ active: 2 });
+    setCounters({ active: 2 });
     const draining = start('drain', 'web1', '--wait');
-    let said = '';
+    let progress = '';
     draining.stderr?.on('data', (chunk: Buffer) => {
-      said += String(chunk);
+      progress += String(chunk);
     });
     await expect
-      .poll(() => said, { timeout: 30_000 })
+      .poll(() => progress, { timeout: 30_000 })
       .toMatch(/^\d\d:\d\d:\d\d web1: 2 active at lb1; nothing at lb2$/m);
-    count({ active: 0 });
+    setCounters({ active: 0 });
     const { exitCode, stdout } = await draining;
     expect(exitCode).toBe(0);
     expect(stdout).toMatch(/^web1 is drained and empty after \S+ s$/);
   });
 
   it('ends with 3 when the time is over, with 130 when it is interrupted, and says what stays', async () => {
-    count({ active: 2 });
-    const late = await lvsctl('drain', 'web1', '--timeout', '1s', '--json');
-    expect([late.exitCode, JSON.parse(late.stdout)]).toMatchObject([
+    setCounters({ active: 2 });
+    const timedOut = await lvsctl('drain', 'web1', '--timeout', '1s', '--json');
+    expect([timedOut.exitCode, JSON.parse(timedOut.stdout)]).toMatchObject([
       3,
       {
         schema: 1,
@@ -112,7 +113,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl drain', () => {
         ],
       },
     ]);
-    expect(late.stderr).toContain(
+    expect(timedOut.stderr).toContain(
       'error: web1 is not empty after 1 s, and stays drained: 2 active at lb1; nothing at lb2\n',
     );
     const draining = start('drain', 'web1', '--wait');
@@ -159,8 +160,8 @@ describe.runIf(userInfo().uid === 0)('lvsctl drain', () => {
     expect((await lvsctl('drain', 'web1', '--wait')).stdout).toMatch(
       /empty after \S+ s at lb1; what lb2 may have is not known$/,
     );
-    const back = await lvsctl('undrain', 'web1');
-    expect([back.exitCode, back.stdout]).toEqual([4, 'web1 is drained no longer: weight 1 in http']);
+    const undrained = await lvsctl('undrain', 'web1');
+    expect([undrained.exitCode, undrained.stdout]).toEqual([4, 'web1 is drained no longer: weight 1 in http']);
     await expect.poll(() => lb2.agent.weights(), { timeout: 15_000 }).toBe(SERVING);
   });
 });

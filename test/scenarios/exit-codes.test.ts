@@ -11,11 +11,11 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { acquireLock } from '../../src/controller/cluster/lock.ts';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import { type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
-import { lvsctlIn, ROOT } from './lvsctl-runner.ts';
+import { createLvsctlRunner, ROOT } from './lvsctl-runner.ts';
 
 let sshd: Sshd;
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-codes-'));
-const lvsctl = lvsctlIn(folder);
+const lvsctl = createLvsctlRunner(folder);
 
 /** A host that has nothing of ours, and one thing to be changed by a topology that wants it. */
 function topology(name: string, { port = sshd.port, known = 'known_hosts', sysctl = '' } = {}): string {
@@ -36,8 +36,8 @@ realservers: { web1: { rip: 10.0.0.3${sysctl} } }
 
 describe.runIf(userInfo().uid === 0)('exit code', () => {
   beforeAll(async () => {
-    const own = 'mount -t tmpfs tmpfs /run && mkdir /run/sshd && exec "$@"';
-    sshd = await startSshd({ wrap: ['unshare', '-m', 'sh', '-c', own, 'sh'] });
+    const mountPrivateRun = 'mount -t tmpfs tmpfs /run && mkdir /run/sshd && exec "$@"';
+    sshd = await startSshd({ wrap: ['unshare', '-m', 'sh', '-c', mountPrivateRun, 'sh'] });
   });
   afterAll(async () => {
     await sshd.stop();
@@ -64,9 +64,11 @@ describe.runIf(userInfo().uid === 0)('exit code', () => {
 
   it('1: what nobody has foreseen, in one line', async () => {
     const bug = 'data:text/javascript,process.stdout.write = () => { throw new TypeError("a bug"); };';
-    const ran = await execa(process.execPath, ['--import', bug, join(ROOT, 'src/cli.ts'), 'schema'], { reject: false });
-    expect(ran.stderr).toMatch(/^\S+ unexpected: a bug \(-vv shows where\)$/);
-    expect(ran.exitCode).toBe(1);
+    const result = await execa(process.execPath, ['--import', bug, join(ROOT, 'src/cli.ts'), 'schema'], {
+      reject: false,
+    });
+    expect(result.stderr).toMatch(/^\S+ unexpected: a bug \(-vv shows where\)$/);
+    expect(result.exitCode).toBe(1);
   });
 
   it('4: hosts that cannot be reached, and no difference is told of the others', async () => {

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, expect, it } from 'vitest';
-import { lvsctlIn, ROOT } from './lvsctl-runner.ts';
+import { createLvsctlRunner, ROOT } from './lvsctl-runner.ts';
 
 const FOLDER = mkdtempSync(join(tmpdir(), 'lvsctl-'));
 afterAll(() => rmSync(FOLDER, { recursive: true }));
-const lvsctl = lvsctlIn(FOLDER);
+const lvsctl = createLvsctlRunner(FOLDER);
 const topology = (name: string) => resolve(ROOT, `inventory/topologies/${name}.yaml`);
 
 it('tells what keepalived cannot say, ends 2, and wants to know which director', async () => {
@@ -43,7 +43,7 @@ it('gives records that a name server takes', async () => {
   const head =
     '$ORIGIN example.com.\n@ 300 IN SOA ns.example.com. ops.example.com. 1 2 3 4 5\n@ 300 IN NS ns\nns A 192.0.2.1\n';
   writeFileSync(join(FOLDER, 'zone'), `${head}${stdout}\n`);
-  const { stdout: said } = await execa('named-checkzone', ['-D', 'example.com', join(FOLDER, 'zone')]);
-  expect(said).toMatch(/www\.example\.com\.\s+300\s+IN A\s+10\.77\.1\.103\n/);
+  const { stdout: zone } = await execa('named-checkzone', ['-D', 'example.com', join(FOLDER, 'zone')]);
+  expect(zone).toMatch(/www\.example\.com\.\s+300\s+IN A\s+10\.77\.1\.103\n/);
   expect((await lvsctl('export', 'dns', topology('dr'))).stderr).toContain('the topology has no `dns`');
 });

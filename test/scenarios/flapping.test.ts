@@ -5,45 +5,46 @@ import { storedConfig, webTopology } from '../agent/stored-config-fixture.ts';
 
 const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 10_000, interval: 10 });
 
-async function started() {
+async function startAgent() {
   const agent = new AgentFixture();
   onTestFinished(() => agent.end());
   const [flapping, steady] = [await agent.realserver(1), await agent.realserver(2)];
   const topology = webTopology({ ports: [flapping.port, steady.port] }).replace('timeout: 150ms', 'timeout: 5s');
-  const weighs = (weight: number) => eventually(() => agent.weights()).toBe(`127.0.0.21:80=${weight} 127.0.0.22:80=2`);
+  const waitForWeight = (weight: number) =>
+    eventually(() => agent.weights()).toBe(`127.0.0.21:80=${weight} 127.0.0.22:80=2`);
   await agent.start();
   await agent.request('PUT', '/v1/config', storedConfig(topology));
-  return { agent, flapping, weighs };
+  return { agent, flapping, weighs: waitForWeight };
 }
 
 it('a realserver that flaps is kept out for longer, and journal and alarms tell of it', async () => {
-  const { agent, flapping, weighs } = await started();
-  for (let falls = 0; falls < 3; falls++) {
+  const { agent, flapping, weighs: waitForWeight } = await startAgent();
+  for (let failures = 0; failures < 3; failures++) {
     flapping.behaviour = 'serve';
-    await weighs(1);
+    await waitForWeight(1);
     flapping.behaviour = 'fail';
-    await weighs(0);
+    await waitForWeight(0);
   }
   expect(agent.lines.join('')).toContain('it flaps, and is back after 8 successes in a row');
   expect((await agent.state()).alarms.join('\n')).toMatch(/web1 flaps: .* failed 3 times .* 8 successes/);
-  const mendedMs = performance.now();
+  const recoveredAtMs = performance.now();
   flapping.behaviour = 'serve';
-  await weighs(1);
+  await waitForWeight(1);
   // eight probes, 100 ms apart; its `rise` is two
-  expect(performance.now() - mendedMs).toBeGreaterThan(600);
+  expect(performance.now() - recoveredAtMs).toBeGreaterThan(600);
 });
 
 it('a drained realserver that is rebooted again and again does not flap', async () => {
-  const { agent, flapping, weighs } = await started();
-  await weighs(1);
+  const { agent, flapping, weighs: waitForWeight } = await startAgent();
+  await waitForWeight(1);
   await agent.request('POST', '/v1/drain', { realservers: ['web1'], owner: 'ops' });
-  await weighs(0);
+  await waitForWeight(0);
   const verdict = () =>
     agent.lines
       .join('')
       .match(/(?<=web1 is )(up|down)(?= for)/g)
       ?.at(-1);
-  for (let falls = 0; falls < 3; falls++) {
+  for (let failures = 0; failures < 3; failures++) {
     flapping.behaviour = 'fail';
     await eventually(verdict).toBe('down');
     flapping.behaviour = 'serve';

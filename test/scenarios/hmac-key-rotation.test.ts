@@ -16,7 +16,7 @@ let topology: string;
 const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 15_000, interval: 20 });
 const key = (number: number): string => `${number} hex:${`${number}a`.repeat(32)}`;
 
-function give(agent: AgentFixture, self: string, generation: number, number: number | null) {
+function putConfig(agent: AgentFixture, self: string, generation: number, number: number | null) {
   const hmac = number === null ? '' : `, hmac: { key: "${key(number)}" }`;
   const text = topology.replace('vrid: 51', `vrid: 51${hmac}`);
   expect(text.includes('hmac')).toBe(number !== null);
@@ -25,7 +25,7 @@ function give(agent: AgentFixture, self: string, generation: number, number: num
 }
 
 /** By the file that the VRRP process is told to read. */
-function signsWith(agent: AgentFixture): number | null {
+function getSigningKeyId(agent: AgentFixture): number | null {
   const rings = validate(
     rotationStatesSchema,
     JSON.parse(readFileSync(join(agent.folder, 'hmac.json'), 'utf8')),
@@ -34,7 +34,7 @@ function signsWith(agent: AgentFixture): number | null {
   const ring = rings['public'];
   return ring === undefined ? null : (getSigningKey(ring)?.id ?? null);
 }
-const told = ({ vrrp }: AgentFixture): number =>
+const countKeyUpdates = ({ vrrp }: AgentFixture): number =>
   vrrp?.received.filter(({ type }) => type === 'protections').length ?? 0;
 
 beforeEach(async () => {
@@ -47,32 +47,32 @@ afterEach(async () => {
 
 describe('a key', () => {
   it('begins to be signed with when both have told each other that they have it, and so does the next', async () => {
-    await give(lb1, 'lb1', 1, null);
-    await give(lb2, 'lb2', 1, null);
+    await putConfig(lb1, 'lb1', 1, null);
+    await putConfig(lb2, 'lb2', 1, null);
     for (const [generation, before, next] of [
       [2, null, 3],
       [3, 3, 4],
       [4, 4, null],
     ] as const) {
       // biome-ignore format: short
-      const messages = told(lb1);
-      expect(await give(lb2, 'lb2', generation, next)).toMatchObject({ status: 200 });
-      expect(signsWith(lb2)).toBe(before);
-      expect(await give(lb1, 'lb1', generation, next)).toMatchObject({ status: 200 });
-      await eventually(() => [signsWith(lb1), signsWith(lb2)]).toEqual([next, next]);
-      expect(told(lb1)).toBeGreaterThan(messages);
+      const messages = countKeyUpdates(lb1);
+      expect(await putConfig(lb2, 'lb2', generation, next)).toMatchObject({ status: 200 });
+      expect(getSigningKeyId(lb2)).toBe(before);
+      expect(await putConfig(lb1, 'lb1', generation, next)).toMatchObject({ status: 200 });
+      await eventually(() => [getSigningKeyId(lb1), getSigningKeyId(lb2)]).toEqual([next, next]);
+      expect(countKeyUpdates(lb1)).toBeGreaterThan(messages);
     }
-    const said = [...lb1.lines, ...lb2.lines, JSON.stringify(await lb1.state())].join();
-    expect(said).toContain('public signs with key 4 from now on');
-    expect(said).not.toContain('4a4a');
+    const output = [...lb1.lines, ...lb2.lines, JSON.stringify(await lb1.state())].join();
+    expect(output).toContain('public signs with key 4 from now on');
+    expect(output).not.toContain('4a4a');
   });
 
   it('that one of them refuses is not signed with by the other', async () => {
-    await give(lb1, 'lb1', 1, 3);
-    await give(lb2, 'lb2', 1, 3);
+    await putConfig(lb1, 'lb1', 1, 3);
+    await putConfig(lb2, 'lb2', 1, 3);
     lb1.vrrp!.refusal = 'no';
-    await give(lb2, 'lb2', 2, 4);
-    expect(await give(lb1, 'lb1', 2, 4)).toMatchObject({ status: 422 });
-    expect([signsWith(lb1), signsWith(lb2)]).toEqual([3, 3]);
+    await putConfig(lb2, 'lb2', 2, 4);
+    expect(await putConfig(lb1, 'lb1', 2, 4)).toMatchObject({ status: 422 });
+    expect([getSigningKeyId(lb1), getSigningKeyId(lb2)]).toEqual([3, 3]);
   });
 });

@@ -17,7 +17,7 @@ const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { time
 const hold = (more: object = {}) =>
   agent.request('POST', '/v1/hold', { owner: 'ann@ops', instance: 'public', ...more });
 const release = (body?: object) => agent.request('POST', '/v1/release', body);
-const told = () => {
+const lastHolds = () => {
   const last = agent.vrrp?.received.findLast(({ type }) => type === 'holds');
   return last?.type === 'holds' ? last.holds.map(({ instance, reason }) => `${instance}: ${reason}`) : undefined;
 };
@@ -25,14 +25,14 @@ const told = () => {
 describe('a hold', () => {
   it('is told to the VRRP process at once, and to every new one', async () => {
     const vrrp = await agent.startVrrp();
-    await eventually(told).toEqual([]);
+    await eventually(lastHolds).toEqual([]);
     expect(await hold({ reason: 'new cable' })).toMatchObject({ status: 200 });
-    await eventually(told).toEqual(['public: release by ann@ops (new cable)']);
+    await eventually(lastHolds).toEqual(['public: release by ann@ops (new cable)']);
     await vrrp.close();
     await agent.startVrrp();
-    await eventually(told).toEqual(['public: release by ann@ops (new cable)']);
+    await eventually(lastHolds).toEqual(['public: release by ann@ops (new cable)']);
     await release();
-    await eventually(told).toEqual([]);
+    await eventually(lastHolds).toEqual([]);
   });
 
   it('is told in the state with its end, ten minutes later unless said otherwise, and survives a restart', async () => {
@@ -48,12 +48,12 @@ describe('a hold', () => {
 
   it('ends by itself, and says so', async () => {
     const vrrp = await agent.startVrrp();
-    await eventually(told).toEqual([]);
+    await eventually(lastHolds).toEqual([]);
     await hold({ forMs: 200 });
     await eventually(() => vrrp.received.some((toVrrp) => toVrrp.type === 'holds' && toVrrp.holds.length === 1)).toBe(
       true,
     );
-    await eventually(told).toEqual([]);
+    await eventually(lastHolds).toEqual([]);
     expect((await agent.state()).holds).toEqual([]);
     expect(agent.lines.filter((line) => line.includes('the hold of public by ann@ops has run out'))).toHaveLength(1);
   });

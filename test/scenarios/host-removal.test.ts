@@ -5,37 +5,37 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ROOT } from './lvsctl-runner.ts';
 import { SystemdCluster } from './systemd-cluster.ts';
 
-const OWN_FILES = 'ls /etc/sysctl.d | grep lvsctl || :';
+const LIST_MANAGED_FILES = 'ls /etc/sysctl.d | grep lvsctl || :';
 
 let cluster: SystemdCluster;
 let path = '';
 
 /** @returns what it printed on both streams */
 async function lvsctl(exitCode: number, ...args: string[]): Promise<string> {
-  const ran = await cluster.lvsctl(...args).ended;
-  const said = ran.stdout + ran.stderr;
-  expect(ran.exitCode, said).toBe(exitCode);
-  return said;
+  const result = await cluster.lvsctl(...args).ended;
+  const output = result.stdout + result.stderr;
+  expect(result.exitCode, output).toBe(exitCode);
+  return output;
 }
 
 describe.runIf(userInfo().uid === 0)('a host that leaves', () => {
   beforeAll(async () => {
     cluster = await SystemdCluster.start();
-    path = cluster.nextEdition();
+    path = cluster.writeNextTopology();
     await lvsctl(0, 'apply', path, '--yes');
   });
   afterAll(() => cluster.stop());
 
   it('has nothing of lvsctl any more, and nothing has changed elsewhere', async () => {
     const playbook = resolve(ROOT, 'playbooks/remove-realserver.yaml');
-    const ways = [
+    const commands = [
       ['destroy', path, '--limit', 'web2', '--yes'],
       ['play', playbook, '-t', path, '-e', 'realservers=web2'],
     ];
-    for (const way of ways) {
-      expect(await cluster.sh('web2', OWN_FILES)).not.toBe('');
-      await lvsctl(0, ...way);
-      expect(await cluster.sh('web2', OWN_FILES)).toBe('');
+    for (const command of commands) {
+      expect(await cluster.sh('web2', LIST_MANAGED_FILES)).not.toBe('');
+      await lvsctl(0, ...command);
+      expect(await cluster.sh('web2', LIST_MANAGED_FILES)).toBe('');
       const planned = await lvsctl(2, 'plan', path);
       expect(planned).toMatch(/ on 1 host$/m);
       await lvsctl(0, 'apply', path, '--yes');

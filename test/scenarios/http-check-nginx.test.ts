@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { buildNative } from '../../bin/build-native.ts';
 import type { CheckConfig } from '../../src/model/config/virtual-service.ts';
 import { buildCheck } from '../agent/checks/probes/probe-builders.ts';
-import { ask, ProbedServer } from './check-target-server.ts';
+import { CheckTargetServer, runCheck } from './check-target-server.ts';
 
 beforeAll(() => buildNative(), 60_000);
 
@@ -15,7 +15,7 @@ const md5 = (text: string) => createHash('md5').update(text).digest('hex');
 const sha256 = (text: string) => createHash('sha256').update(text).digest('hex');
 
 /** One process, as whoever runs the tests: workers of another user would need root. */
-const config = (port: number, behind: number): string => `master_process off;
+const config = (port: number, upstream: number): string => `master_process off;
 pid nginx.pid;
 error_log stderr crit;
 events {}
@@ -37,13 +37,13 @@ http {
     location = /slammed { return 444; }
     # nobody listens there: the application has died
     location = /dead { proxy_pass http://127.0.0.1:9/; }
-    location /behind/ { proxy_pass http://127.0.0.1:${behind}/; proxy_read_timeout 1s; }
+    location /behind/ { proxy_pass http://127.0.0.1:${upstream}/; proxy_read_timeout 1s; }
   }
 }
 `;
 
 /** An application behind it, by the first line of the request: each way of not answering properly. */
-function answer(line: string, socket: Socket): void {
+function respond(line: string, socket: Socket): void {
   const head = (length: number) => `HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: ${length}\r\n\r\n`;
   if (line.includes('/short')) socket.end(`${head(100)}only a part`);
   if (line.includes('/torn')) socket.write(`${head(100)}only a part`, () => socket.resetAndDestroy());
@@ -53,30 +53,30 @@ function answer(line: string, socket: Socket): void {
   // what comes to /silent waits for ever
 }
 
-let behind: Server;
-let server: ProbedServer;
+let upstream: Server;
+let server: CheckTargetServer;
 const open = new Set<Socket>();
 
 const http = (path: string, more: Partial<Extract<CheckConfig, { kind: 'http' }>> = {}, timeoutMs = 5_000) =>
   buildCheck({ kind: 'http', path, ...more }, { timeoutMs });
 
 beforeAll(async () => {
-  behind = createServer((socket) => {
+  upstream = createServer((socket) => {
     open.add(socket.on('error', () => {}).on('close', () => open.delete(socket)));
-    socket.once('data', (data) => answer(String(data).split('\r\n')[0] ?? '', socket));
+    socket.once('data', (data) => respond(String(data).split('\r\n')[0] ?? '', socket));
   }).listen(0, '127.0.0.1');
-  await once(behind, 'listening');
-  const address = behind.address();
-  const behindPort = typeof address === 'object' ? (address?.port ?? 0) : 0;
-  server = await ProbedServer.start(
-    { command: "nginx -p . -c conf -e stderr -g 'daemon off;'", config: (port) => config(port, behindPort) },
-    async (port) => (await ask(http('/'), port)) === 'passed',
+  await once(upstream, 'listening');
+  const address = upstream.address();
+  const upstreamPort = typeof address === 'object' ? (address?.port ?? 0) : 0;
+  server = await CheckTargetServer.start(
+    { command: "nginx -p . -c conf -e stderr -g 'daemon off;'", config: (port) => config(port, upstreamPort) },
+    async (port) => (await runCheck(http('/'), port)) === 'passed',
   );
 });
 afterAll(async () => {
   await server?.stop();
   for (const socket of open) socket.destroy();
-  behind?.close();
+  upstream?.close();
 });
 
 describe('passes', () => {
@@ -90,7 +90,7 @@ describe('passes', () => {
     ['what comes from behind it', http('/behind/whole', { sha256: sha256(PAGE) })],
     ['an answer that is late, but not too late', http('/behind/late')],
   ])('%s', async (_what, check) => {
-    expect(await ask(check, server.port)).toBe('passed');
+    expect(await runCheck(check, server.port)).toBe('passed');
   });
 });
 
@@ -130,23 +130,25 @@ describe('fails', () => {
     ],
     ['a page without the pattern', http('/', { body: '^down' }), /^sent a body that does not match \/\^down\/$/],
   ])('%s', async (_what, check, error) => {
-    expect(await ask(check, server.port)).toMatch(error);
+    expect(await runCheck(check, server.port)).toMatch(error);
   });
 
   it('while it hangs: the kernel accepts for it, and nothing comes', async () => {
     server.signal('SIGSTOP');
     try {
-      expect(await ask(http('/', {}, 300), server.port)).toBe(
+      expect(await runCheck(http('/', {}, 300), server.port)).toBe(
         'did not answer within 300 ms (the connection was accepted, but nothing came)',
       );
     } finally {
       server.signal('SIGCONT');
     }
-    await expect.poll(() => ask(http('/'), server.port), { timeout: 20_000 }).toBe('passed');
+    await expect.poll(() => runCheck(http('/'), server.port), { timeout: 20_000 }).toBe('passed');
   });
 
   it('when it is gone', async () => {
     await server.stop();
-    await expect.poll(() => ask(http('/', {}, 300), server.port), { timeout: 20_000 }).toBe('refused the connection');
+    await expect
+      .poll(() => runCheck(http('/', {}, 300), server.port), { timeout: 20_000 })
+      .toBe('refused the connection');
   });
 });

@@ -11,8 +11,8 @@ import { buildCheck, buildSpec, createTestProbe } from '../agent/checks/probes/p
 
 const folder = mkdtempSync(join(tmpdir(), 'certificates-'));
 const before = process.env['SSL_CERT_FILE'];
-const openssl = (...words: string[]): void => {
-  execFileSync('openssl', words, { cwd: folder, stdio: 'ignore' });
+const openssl = (...args: string[]): void => {
+  execFileSync('openssl', args, { cwd: folder, stdio: 'ignore' });
 };
 const servers = new LoopbackServers();
 
@@ -35,25 +35,25 @@ afterAll(() => {
 const NAME = 'subjectAltName=DNS:shop.example';
 const OK = 'HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nweb1\n';
 
-async function probe(certificate: 'valid' | 'expired', options: object, answer = OK): Promise<ProbeResult> {
+async function probe(certificate: 'valid' | 'expired', options: object, response = OK): Promise<ProbeResult> {
   const [key, cert] = ['key', certificate].map((name) => readFileSync(join(folder, name)));
   const server = createServer({ key: key!, cert: cert! }, (socket) => {
     servers.track(socket);
-    socket.once('data', () => socket.end(answer));
+    socket.once('data', () => socket.end(response));
   });
   const check = buildCheck({ kind: 'https', sni: 'shop.example', ...options });
   return createTestProbe(buildSpec(check, await servers.listen(server)))(new AbortController().signal);
 }
 
-async function ask(...asked: Parameters<typeof probe>): Promise<string> {
-  const result = await probe(...asked);
+async function probeOutcome(...args: Parameters<typeof probe>): Promise<string> {
+  const result = await probe(...args);
   return result.ok ? 'passed' : result.error;
 }
 
 describe('https', () => {
   it('passes a valid certificate, and without verification any', async () => {
-    expect(await ask('valid', {})).toBe('passed');
-    expect(await ask('expired', { verify: false })).toBe('passed');
+    expect(await probeOutcome('valid', {})).toBe('passed');
+    expect(await probeOutcome('expired', { verify: false })).toBe('passed');
   });
 
   it('tells when the certificate ends', async () => {
@@ -69,7 +69,7 @@ describe('https', () => {
     ['another body', 'valid', { sha256: '0'.repeat(64) }, /sent a body with SHA-256 [0-9a-f]{64}, expected 0{64}$/],
     ['502', 'valid', {}, /answered 502 Bad Gateway, expected 200–299$/, 'HTTP/1.1 502 Bad Gateway\r\n\r\n'],
     ['an answer that ends in the middle', 'valid', {}, /in the middle of the answer/, OK.slice(0, -2)],
-  ])('fails %s', async (_title, certificate, options, error, answer) => {
-    expect(await ask(certificate, options, answer)).toMatch(error);
+  ])('fails %s', async (_title, certificate, options, error, response) => {
+    expect(await probeOutcome(certificate, options, response)).toMatch(error);
   });
 });

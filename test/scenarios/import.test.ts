@@ -3,13 +3,13 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { lvsctlIn, ROOT } from './lvsctl-runner.ts';
+import { createLvsctlRunner, ROOT } from './lvsctl-runner.ts';
 
 const CASES = resolve(ROOT, 'test/controller/convert/keepalived/cases');
 const FOLDER = mkdtempSync(join(tmpdir(), 'lvsctl-'));
 afterAll(() => rmSync(FOLDER, { recursive: true }));
 
-const lvsctl = lvsctlIn(FOLDER);
+const lvsctl = createLvsctlRunner(FOLDER);
 
 describe('lvsctl import', () => {
   it('writes a topology that validate accepts, and ends 0 when all is carried', async () => {
@@ -63,9 +63,9 @@ describe('lvsctl import', () => {
       join(FOLDER, 'odd.conf'),
       'vrrp_instance A {\n interface "eth0; rm"\n virtual_router_id 5\n virtual_ipaddress { 10.0.0.9 }\n}\n',
     );
-    const nothing = await lvsctl('import', 'odd.conf');
-    expect(nothing).toMatchObject({ exitCode: 5, stdout: '' });
-    expect(nothing.stderr).toContain('odd.conf:1: directors.odd.dip.eth0; rm');
+    const invalid = await lvsctl('import', 'odd.conf');
+    expect(invalid).toMatchObject({ exitCode: 5, stdout: '' });
+    expect(invalid.stderr).toContain('odd.conf:1: directors.odd.dip.eth0; rm');
   });
 
   it('reads no device that a file includes', async () => {

@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { afterAll, describe, expect, it } from 'vitest';
 import { CATALOGUE } from '../../src/controller/commands/catalogue.ts';
-import { lvsctlIn, ROOT } from './lvsctl-runner.ts';
+import { createLvsctlRunner, ROOT } from './lvsctl-runner.ts';
 
 const FOLDER = mkdtempSync(join(tmpdir(), 'lvsctl-json-'));
 afterAll(() => rmSync(FOLDER, { recursive: true }));
@@ -25,10 +25,10 @@ services: { http: { listen: 10.0.0.9:80, mode: dr, checks: [{ tcp: 80 }] } }
 );
 
 /** The lab's own machines are no business of this test. */
-const HARMLESS: Readonly<Record<string, readonly string[]>> = { lab: ['status'] };
+const SAFE_SUBCOMMANDS: Readonly<Record<string, readonly string[]>> = { lab: ['status'] };
 
 /** What stands for an argument by its name. */
-const WORDS: Readonly<Record<string, string>> = {
+const SAMPLE_ARGUMENTS: Readonly<Record<string, string>> = {
   topology: TOPOLOGY,
   director: 'lb1',
   realservers: 'web1',
@@ -38,25 +38,27 @@ const WORDS: Readonly<Record<string, string>> = {
   url: 'http://127.0.0.1:1/',
 };
 
-function leaves(command: Command, path: readonly string[]): (readonly string[])[] {
-  const wanted = HARMLESS[path[0] ?? ''];
-  const children = command.commands.filter((child) => wanted === undefined || wanted.includes(child.name()));
-  if (children.length > 0) return children.flatMap((child) => leaves(child, [...path, child.name()]));
-  return [[...path, ...command.registeredArguments.map((argument) => WORDS[argument.name()] ?? 'web1')]];
+function listLeafCommands(command: Command, path: readonly string[]): (readonly string[])[] {
+  const allowed = SAFE_SUBCOMMANDS[path[0] ?? ''];
+  const children = command.commands.filter((child) => allowed === undefined || allowed.includes(child.name()));
+  if (children.length > 0) return children.flatMap((child) => listLeafCommands(child, [...path, child.name()]));
+  return [[...path, ...command.registeredArguments.map((argument) => SAMPLE_ARGUMENTS[argument.name()] ?? 'web1')]];
 }
 
-const commands = (await Promise.all(CATALOGUE.map(async ({ name, load }) => leaves(await load(), [name])))).flat();
-const lvsctl = lvsctlIn(FOLDER);
+const commands = (
+  await Promise.all(CATALOGUE.map(async ({ name, load }) => listLeafCommands(await load(), [name])))
+).flat();
+const lvsctl = createLvsctlRunner(FOLDER);
 
 describe('with --json', () => {
   it('sees every command', () => {
     expect(new Set(commands.map(([name]) => name)).size).toBe(CATALOGUE.length);
   });
 
-  it.concurrent.each(commands.map((words) => [words.join(' ').replaceAll(FOLDER, '.'), words] as const))(
+  it.concurrent.each(commands.map((args) => [args.join(' ').replaceAll(FOLDER, '.'), args] as const))(
     '%s prints JSON or nothing',
-    async (_name, words) => {
-      const { stdout, stderr, exitCode } = await lvsctl('--json', '-t', TOPOLOGY, ...words);
+    async (_name, args) => {
+      const { stdout, stderr, exitCode } = await lvsctl('--json', '-t', TOPOLOGY, ...args);
       expect(stderr).not.toMatch(/^\s+at .*:\d+:\d+|unexpected:/m);
       expect([0, 2, 3, 4, 5, 7]).toContain(exitCode);
       expect(isJson(stdout), stdout.slice(0, 300)).toBe(true);

@@ -4,23 +4,23 @@ import { execa } from 'execa';
 
 const LVSCTL = resolve(import.meta.dirname, '../../bin/lvsctl');
 
-export interface Ended {
+export interface ProcessResult {
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-export interface Running {
+export interface LvsctlProcess {
   readonly pid: number;
   /** Waits until stderr has it. @throws Error when lvsctl ends without having said it. */
-  says(pattern: RegExp): Promise<void>;
+  waitForStderr(pattern: RegExp): Promise<void>;
   /** -1 as exit code: a signal has ended it. */
-  readonly ended: Promise<Ended>;
+  readonly ended: Promise<ProcessResult>;
   kill(signal?: NodeJS.Signals): void;
 }
 
 /** Runs from a folder that is not the project's. */
-export function startBuilt(args: readonly string[], env: Readonly<Record<string, string>> = {}): Running {
+export function startBuiltLvsctl(args: readonly string[], env: Readonly<Record<string, string>> = {}): LvsctlProcess {
   const child = execa(LVSCTL, args, {
     cwd: '/',
     reject: false,
@@ -28,31 +28,31 @@ export function startBuilt(args: readonly string[], env: Readonly<Record<string,
     timeout: 900_000,
     env: { LVSCTL_TOPOLOGY: undefined, ...env },
   });
-  let said = '';
-  let isOver = false;
+  let stderrText = '';
+  let hasExited = false;
   const listeners = new Set<() => void>();
-  const tell = (): void => {
+  const notifyListeners = (): void => {
     for (const listener of listeners) listener();
   };
   child.stderr?.on('data', (chunk: Buffer) => {
-    said += String(chunk);
-    tell();
+    stderrText += String(chunk);
+    notifyListeners();
   });
-  const ended = child.then(({ exitCode, stdout, stderr }): Ended => {
-    isOver = true;
-    tell();
+  const ended = child.then(({ exitCode, stdout, stderr }): ProcessResult => {
+    hasExited = true;
+    notifyListeners();
     return { exitCode: exitCode ?? -1, stdout: String(stdout), stderr: String(stderr) };
   });
   return {
     pid: child.pid ?? 0,
-    says: (pattern) =>
+    waitForStderr: (pattern) =>
       new Promise((resolve, reject) => {
         const listener = (): void => {
-          const isSaid = pattern.test(said);
-          if (!isSaid && !isOver) return;
+          const matches = pattern.test(stderrText);
+          if (!matches && !hasExited) return;
           listeners.delete(listener);
-          if (isSaid) resolve();
-          else reject(new Error(`lvsctl ended without ${pattern}:\n${said}`));
+          if (matches) resolve();
+          else reject(new Error(`lvsctl ended without ${pattern}:\n${stderrText}`));
         };
         listeners.add(listener);
         listener();

@@ -4,14 +4,14 @@ import { execa } from 'execa';
 
 export const ROOT = resolve(import.meta.dirname, '../..');
 
-export interface Ended {
+export interface RunResult {
   readonly stdout: string;
   readonly stderr: string;
   readonly exitCode: number | undefined;
 }
 
 /** @param folder - where it is run */
-export function lvsctlIn(folder: string): (...args: string[]) => Promise<Ended> {
+export function createLvsctlRunner(folder: string): (...args: string[]) => Promise<RunResult> {
   return async (...args) => {
     const { stdout, stderr, exitCode } = await execa(process.execPath, [resolve(ROOT, 'src/cli.ts'), ...args], {
       cwd: folder,

@@ -12,24 +12,24 @@ import { afterAll, beforeAll, beforeEach, describe, expect, inject, it } from 'v
 import { buildNative } from '../../bin/build-native.ts';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import { webTopology } from '../agent/stored-config-fixture.ts';
-import { type Running, startBuilt } from './lvsctl-process.ts';
+import { type LvsctlProcess, startBuiltLvsctl } from './lvsctl-process.ts';
 import { type OverlayHost, startOverlayHost } from './overlay-host.ts';
-import { Director } from './ssh-director.ts';
-import { type Way, wayTo } from './ssh-proxy.ts';
+import { SshDirector } from './ssh-director.ts';
+import { type SshProxy, startSshProxy } from './ssh-proxy.ts';
 
 const HTTP = 'tcp 10.77.1.100:80';
 const WEB1 = '127.0.0.21:80';
 const SERVING = '127.0.0.21:80=1 127.0.0.22:80=2';
-const OUT = '127.0.0.21:80=0 127.0.0.22:80=2';
+const DRAINED = '127.0.0.21:80=0 127.0.0.22:80=2';
 /** From the start of a run for both of them to its end, on a quiet machine. */
-const WHOLE_MS = 8_000;
+const FULL_RUN_MS = 8_000;
 /** The port of the exchange is fixed, and another run of this test may be on this machine. */
 const host = randomInt(1, 250);
 
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-maintain-'));
-const directors = [new Director('lb1'), new Director('lb2')] as const;
+const directors = [new SshDirector('lb1'), new SshDirector('lb2')] as const;
 let webs: readonly OverlayHost[] = [];
-let ways: readonly Way[] = [];
+let proxies: readonly SshProxy[] = [];
 let count = 0;
 
 beforeAll(async () => {
@@ -42,13 +42,13 @@ beforeAll(async () => {
   await Promise.all(directors.map((director) => director.start(topology)));
   await Promise.all(directors.map((director) => director.listen()));
   webs = await Promise.all([startOverlayHost(), startOverlayHost()]);
-  ways = await Promise.all([...directors.map(({ ssh }) => ssh), ...webs.map(({ sshd }) => sshd)].map(wayTo));
-  const lines = ['lb1', 'lb2', 'web1', 'web2'].map((name, index) => `    ${ways[index]?.entry(name)}\n`);
+  proxies = await Promise.all([...directors.map(({ ssh }) => ssh), ...webs.map(({ sshd }) => sshd)].map(startSshProxy));
+  const lines = ['lb1', 'lb2', 'web1', 'web2'].map((name, index) => `    ${proxies[index]?.inventoryLine(name)}\n`);
   writeFileSync(join(folder, 'hosts.yaml'), `all:\n  hosts:\n${lines.join('')}`);
   writeFileSync(join(folder, 'topology.yaml'), topology);
 });
 afterAll(async () => {
-  for (const way of ways) way.end();
+  for (const proxy of proxies) proxy.end();
   await Promise.all([...directors.map((director) => director.end()), ...webs.map((web) => web.stop())]);
   rmSync(folder, { recursive: true, force: true });
 });
@@ -62,11 +62,11 @@ beforeEach(async () => {
 
 const weights = () => Promise.all(directors.map(({ agent }) => agent.weights()));
 
-const lvsctl = (...args: readonly string[]): Running =>
-  startBuilt([...args, '-t', join(folder, 'topology.yaml'), '-i', join(folder, 'hosts.yaml')], { NO_COLOR: '1' });
+const lvsctl = (...args: readonly string[]): LvsctlProcess =>
+  startBuiltLvsctl([...args, '-t', join(folder, 'topology.yaml'), '-i', join(folder, 'hosts.yaml')], { NO_COLOR: '1' });
 
 /** Notes on the host that it has begun, and waits until it may end. */
-function work() {
+function createBlockingCommand() {
   count += 1;
   const go = join(folder, `go-${count}`);
   const command = `echo >>/root/begun-${count}; until [ -e ${go} ]; do sleep 0.1; done`;
@@ -74,7 +74,7 @@ function work() {
 }
 
 /** How often a host has begun a command. */
-async function begun(web: number, number: number): Promise<string> {
+async function countStarts(web: number, number: number): Promise<string> {
   const { sshd } = webs[web - 1] as OverlayHost;
   const connection = await createConnect()(sshd.host);
   const { steps } = await connection.runScript([
@@ -86,24 +86,24 @@ async function begun(web: number, number: number): Promise<string> {
 
 describe.runIf(userInfo().uid === 0)('maintenance', () => {
   it('ends with the current host at ^C, which is given back', async () => {
-    const { command, number, letGo } = work();
+    const { command, number, letGo } = createBlockingCommand();
     const running = lvsctl('maintain', 'web1', 'web2', '--run', command);
-    await running.says(/web1: works\n/);
+    await running.waitForStderr(/web1: works\n/);
     running.kill('SIGINT');
-    await running.says(/stopping when this batch is back; \^C again waits for nothing\n/);
+    await running.waitForStderr(/stopping when this batch is back; \^C again waits for nothing\n/);
     letGo();
     const { exitCode, stdout, stderr } = await running.ended;
     expect(exitCode, stderr).toBe(130);
     expect(stderr).toMatch(/^error: stopped: interrupted; nothing was done to web2$/m);
     expect(stdout).toMatch(/^web1 +: ok=1 +changed=1 .*\nweb2 +: ok=0 +changed=0 +unreachable=0 +failed=0 +skipped=1/m);
     expect(await weights()).toEqual([SERVING, SERVING]);
-    expect([await begun(1, number), await begun(2, number)]).toEqual(['1', '']);
+    expect([await countStarts(1, number), await countStarts(2, number)]).toEqual(['1', '']);
   });
 
   it('gives back at ^C who is still drained, and begins nothing', async () => {
     directors[0].agent.ipvs.setCounters(HTTP, WEB1, { active: 2 });
     const running = lvsctl('maintain', 'web1', '--run', 'true');
-    await running.says(/web1: 2 active at lb1/);
+    await running.waitForStderr(/web1: 2 active at lb1/);
     running.kill('SIGINT');
     const { exitCode, stderr } = await running.ended;
     expect(exitCode, stderr).toBe(130);
@@ -112,11 +112,11 @@ describe.runIf(userInfo().uid === 0)('maintenance', () => {
   });
 
   it('waits for nothing at the second ^C, says who is out, and goes on when it is run again', async () => {
-    const { command, number, letGo } = work();
+    const { command, number, letGo } = createBlockingCommand();
     const running = lvsctl('maintain', 'web1', 'web2', '--run', command);
-    await running.says(/web1: works\n/);
+    await running.waitForStderr(/web1: works\n/);
     running.kill('SIGINT');
-    await running.says(/stopping when/);
+    await running.waitForStderr(/stopping when/);
     running.kill('SIGINT');
     const { exitCode, stderr } = await running.ended;
     expect(exitCode, stderr).toBe(130);
@@ -124,7 +124,7 @@ describe.runIf(userInfo().uid === 0)('maintenance', () => {
     expect(stderr).toMatch(
       /^warning: web1 stays drained \(by \S+\)\nhint: the same lvsctl maintain goes on; lvsctl undrain/m,
     );
-    expect(await weights()).toEqual([OUT, OUT]);
+    expect(await weights()).toEqual([DRAINED, DRAINED]);
     expect((await lvsctl('status').ended).stdout).toMatch(/^web1 +all +0 .*lvsctl maintain: echo/m);
     expect((await lvsctl('lock', 'status').ended).stdout).toBe('lb1: free\nlb2: free');
     letGo();
@@ -132,10 +132,10 @@ describe.runIf(userInfo().uid === 0)('maintenance', () => {
     expect(again.exitCode, again.stderr).toBe(0);
     expect(again.stderr).toMatch(/web1 is still drained by an earlier run .*; this run goes on with it/);
     expect(await weights()).toEqual([SERVING, SERVING]);
-    expect([await begun(1, number), await begun(2, number)]).toEqual(['1', '1']);
+    expect([await countStarts(1, number), await countStarts(2, number)]).toEqual(['1', '1']);
   });
 
-  const points = fc.sample(
+  const killPoints = fc.sample(
     fc.record({
       /** Percent of WHOLE_MS. */
       at: fc.noBias(fc.integer({ min: 0, max: 100 })),
@@ -145,31 +145,31 @@ describe.runIf(userInfo().uid === 0)('maintenance', () => {
     { seed: inject('seed'), numRuns: inject('soak') ? 50 : 3 },
   );
 
-  it(`comes to its end after ${points.length} deaths`, { timeout: 60_000 * points.length }, async () => {
-    for (const { at, dies, isReleased } of points) {
-      const { command, number, letGo } = work();
+  it(`comes to its end after ${killPoints.length} deaths`, { timeout: 60_000 * killPoints.length }, async () => {
+    for (const { at, dies, isReleased } of killPoints) {
+      const { command, number, letGo } = createBlockingCommand();
       letGo();
       const args = ['maintain', 'web1', 'web2', '--run', command];
       const running = lvsctl(...args);
-      const afterMs = (at / 100) * WHOLE_MS;
+      const afterMs = (at / 100) * FULL_RUN_MS;
       await Promise.race([running.ended, sleep(afterMs)]);
       if (dies === 'lvsctl') running.kill();
-      else for (const way of ways) way.cut();
+      else for (const proxy of proxies) proxy.cut();
       const { exitCode, stderr } = await running.ended;
       console.log(`${dies} after ${afterMs} ms (${exitCode}): ${stderr.trim().split('\n').at(-1)}`);
-      await expectNoticed();
+      await expectDrainsInStatus();
       if (isReleased)
         await expect.poll(async () => (await lvsctl('lock', 'release').ended).exitCode, { timeout: 30_000 }).toBe(0);
       const last = await lvsctl(...args).ended;
       expect(last.exitCode, last.stderr).toBe(0);
       expect(await weights()).toEqual([SERVING, SERVING]);
-      for (const web of [1, 2]) expect(Number(await begun(web, number))).toBeGreaterThan(0);
+      for (const web of [1, 2]) expect(Number(await countStarts(web, number))).toBeGreaterThan(0);
     }
   });
 });
 
 /** Takes its hosts in turn, as playbooks/rolling-maintenance.yaml does. */
-function rolling(command: string): string {
+function writeRollingPlaybook(command: string): string {
   const file = join(folder, 'rolling.yaml');
   const tasks = [
     { name: 'drain', drain: { reason: 'maintenance' } },
@@ -182,11 +182,11 @@ function rolling(command: string): string {
 
 describe.runIf(userInfo().uid === 0)('a playbook that takes its hosts in turn', () => {
   it('ends with the current host at ^C', async () => {
-    const { command, number, letGo } = work();
-    const running = lvsctl('play', rolling(command));
-    await expect.poll(() => begun(1, number)).toBe('1');
+    const { command, number, letGo } = createBlockingCommand();
+    const running = lvsctl('play', writeRollingPlaybook(command));
+    await expect.poll(() => countStarts(1, number)).toBe('1');
     running.kill('SIGINT');
-    await running.says(/stopping after .*; \^C again gives up at once\n/);
+    await running.waitForStderr(/stopping after .*; \^C again gives up at once\n/);
     letGo();
     const { exitCode, stdout, stderr } = await running.ended;
     expect(exitCode, stderr).toBe(130);
@@ -196,23 +196,23 @@ describe.runIf(userInfo().uid === 0)('a playbook that takes its hosts in turn', 
   });
 
   it('waits for nothing at the second ^C, and says who is out', async () => {
-    const { command, number, letGo } = work();
-    const running = lvsctl('play', rolling(command));
-    await expect.poll(() => begun(1, number)).toBe('1');
+    const { command, number, letGo } = createBlockingCommand();
+    const running = lvsctl('play', writeRollingPlaybook(command));
+    await expect.poll(() => countStarts(1, number)).toBe('1');
     running.kill('SIGINT');
-    await running.says(/stopping after/);
+    await running.waitForStderr(/stopping after/);
     running.kill('SIGINT');
     const { exitCode, stderr } = await running.ended;
     letGo();
     expect(exitCode, stderr).toBe(130);
     expect(stderr).toMatch(/^error: stopped: interrupted; nothing was done to web2$/m);
     expect(stderr).toMatch(/^warning: web1 stays drained\nhint: lvsctl undrain web1 gives its weight back$/m);
-    expect(await weights()).toEqual([OUT, OUT]);
+    expect(await weights()).toEqual([DRAINED, DRAINED]);
   });
 });
 
 /** Whoever is drained anywhere is told of by `status`, and why. */
-async function expectNoticed(): Promise<void> {
+async function expectDrainsInStatus(): Promise<void> {
   const states = await Promise.all(directors.map(({ agent }) => agent.state()));
   const drained = new Set(states.flatMap(({ overrides }) => overrides.map(({ realserver }) => realserver)));
   const { stdout } = drained.size === 0 ? { stdout: '' } : await lvsctl('status').ended;

@@ -1,11 +1,11 @@
 /** migrate as a whole program, as far as it goes without a host. */
 import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { lvsctlIn, ROOT } from './lvsctl-runner.ts';
+import { createLvsctlRunner, ROOT } from './lvsctl-runner.ts';
 
 const DR = resolve(ROOT, 'inventory/topologies/dr.yaml');
 
-const lvsctl = lvsctlIn('/');
+const lvsctl = createLvsctlRunner('/');
 
 describe('lvsctl migrate', () => {
   it('explains itself with examples', async () => {

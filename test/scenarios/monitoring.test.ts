@@ -21,9 +21,9 @@ interface Rule {
 }
 const rules: readonly Rule[] = parse(readFileSync(RULES, 'utf8')).groups[0].rules;
 
-async function promtool(...args: string[]): Promise<{ readonly said: string; readonly isGood: boolean }> {
+async function promtool(...args: string[]): Promise<{ readonly output: string; readonly succeeded: boolean }> {
   const { all, failed } = await execa('promtool', args, { all: true, reject: false });
-  return { said: all, isGood: !failed };
+  return { output: all, succeeded: !failed };
 }
 
 const state = agentState({
@@ -50,11 +50,11 @@ const state = agentState({
     },
   ],
 });
-const own = { cpuSeconds: 1, residentBytes: 2, openFiles: 3 };
+const processUsage = { cpuSeconds: 1, residentBytes: 2, openFiles: 3 };
 
 it('names and help texts pass the linter of Prometheus', async () => {
   for (const text of [
-    formatMetrics(state, own),
+    formatMetrics(state, processUsage),
     formatClusterMetrics([
       { director: 'lb1', state },
       { director: 'lb2', state: null },
@@ -67,7 +67,7 @@ it('names and help texts pass the linter of Prometheus', async () => {
 
 it('rules and dashboard speak of metrics that there are, and each alert has its runbook', () => {
   const { ipvs } = createAgentState('lb1', { services: 1, realservers: 1 }, 1);
-  const known = new Set(formatMetrics({ ...state, ipvs }, own).match(/^lvs_\w+/gm));
+  const known = new Set(formatMetrics({ ...state, ipvs }, processUsage).match(/^lvs_\w+/gm));
   const dashboard = readFileSync(DASHBOARD, 'utf8');
   JSON.parse(dashboard);
   const unknown = `${readFileSync(RULES, 'utf8')}${dashboard}`
@@ -82,76 +82,79 @@ it('rules and dashboard speak of metrics that there are, and each alert has its 
 });
 
 type Series = readonly (readonly [series: string, values: string])[];
-const on = (director: string, name: string, labels = ''): string =>
+const formatSeries = (director: string, name: string, labels = ''): string =>
   `${name}{job="lvs",instance="${director}"${labels === '' ? '' : `,${labels}`}}`;
 
 /** A cluster of two for two days, a sample a minute; what is given replaces what is well. */
-function cluster(change: Series = []): { series: string; values: string }[] {
-  const well: Series = ['lb1', 'lb2'].flatMap(
+function buildClusterSeries(change: Series = []): { series: string; values: string }[] {
+  const healthy: Series = ['lb1', 'lb2'].flatMap(
     (item): Series => [
-      [on(item, 'lvs_agent_info', 'cluster="shop"'), '1x2880'],
-      [on(item, 'lvs_vrrp_state', 'vrrp_instance="public",state="MASTER"'), item === 'lb1' ? '1x2880' : '0x2880'],
-      [on(item, 'lvs_peer_last_heard_seconds', 'peer="other"'), '0+60x2880'],
-      [on(item, 'lvs_vrrp_process_up'), '1x2880'],
-      [on(item, 'lvs_vrrp_lateness_last_seconds'), '0.001x2880'],
-      [on(item, 'lvs_vrrp_transitions_total', 'vrrp_instance="public"'), '1x2880'],
-      [on(item, 'lvs_vrrp_strangers', 'vrrp_instance="public"'), '0x2880'],
-      [on(item, 'lvs_service_quorum', 'service="http"'), '1x2880'],
-      [on(item, 'lvs_service_fail_open', 'service="http"'), '0x2880'],
-      [on(item, 'lvs_realserver_verdict', 'service="http",realserver="web1",verdict="down"'), '0x2880'],
-      [on(item, 'lvs_ipvs_in_sync'), '1x2880'],
-      [on(item, 'lvs_config_generation'), '3x2880'],
+      [formatSeries(item, 'lvs_agent_info', 'cluster="shop"'), '1x2880'],
+      [
+        formatSeries(item, 'lvs_vrrp_state', 'vrrp_instance="public",state="MASTER"'),
+        item === 'lb1' ? '1x2880' : '0x2880',
+      ],
+      [formatSeries(item, 'lvs_peer_last_heard_seconds', 'peer="other"'), '0+60x2880'],
+      [formatSeries(item, 'lvs_vrrp_process_up'), '1x2880'],
+      [formatSeries(item, 'lvs_vrrp_lateness_last_seconds'), '0.001x2880'],
+      [formatSeries(item, 'lvs_vrrp_transitions_total', 'vrrp_instance="public"'), '1x2880'],
+      [formatSeries(item, 'lvs_vrrp_strangers', 'vrrp_instance="public"'), '0x2880'],
+      [formatSeries(item, 'lvs_service_quorum', 'service="http"'), '1x2880'],
+      [formatSeries(item, 'lvs_service_fail_open', 'service="http"'), '0x2880'],
+      [formatSeries(item, 'lvs_realserver_verdict', 'service="http",realserver="web1",verdict="down"'), '0x2880'],
+      [formatSeries(item, 'lvs_ipvs_in_sync'), '1x2880'],
+      [formatSeries(item, 'lvs_config_generation'), '3x2880'],
     ],
   );
-  const merged = new Map([...well, ...change]);
+  const merged = new Map([...healthy, ...change]);
   return [...merged].map(([series, values]) => ({ series, values }));
 }
 
-const BROKEN: Readonly<Record<string, Series>> = {
-  LvsSplitBrain: [[on('lb2', 'lvs_vrrp_state', 'vrrp_instance="public",state="MASTER"'), '1x2880']],
-  LvsNoMaster: [[on('lb1', 'lvs_vrrp_state', 'vrrp_instance="public",state="MASTER"'), '0x2880']],
-  LvsDirectorSilent: [[on('lb1', 'lvs_peer_last_heard_seconds', 'peer="other"'), '0x2880']],
-  LvsVrrpProcessDown: [[on('lb1', 'lvs_vrrp_process_up'), '0x2880']],
-  LvsVrrpLate: [[on('lb1', 'lvs_vrrp_lateness_last_seconds'), '0.4x2880']],
-  LvsFlapping: [[on('lb1', 'lvs_vrrp_transitions_total', 'vrrp_instance="public"'), '0+1x2880']],
-  LvsForeignVrrp: [[on('lb1', 'lvs_vrrp_strangers', 'vrrp_instance="public"'), '1x2880']],
-  LvsNoQuorum: [[on('lb1', 'lvs_service_quorum', 'service="http"'), '0x2880']],
-  LvsFailOpen: [[on('lb1', 'lvs_service_fail_open', 'service="http"'), '2x2880']],
+const FAULTS_BY_ALERT: Readonly<Record<string, Series>> = {
+  LvsSplitBrain: [[formatSeries('lb2', 'lvs_vrrp_state', 'vrrp_instance="public",state="MASTER"'), '1x2880']],
+  LvsNoMaster: [[formatSeries('lb1', 'lvs_vrrp_state', 'vrrp_instance="public",state="MASTER"'), '0x2880']],
+  LvsDirectorSilent: [[formatSeries('lb1', 'lvs_peer_last_heard_seconds', 'peer="other"'), '0x2880']],
+  LvsVrrpProcessDown: [[formatSeries('lb1', 'lvs_vrrp_process_up'), '0x2880']],
+  LvsVrrpLate: [[formatSeries('lb1', 'lvs_vrrp_lateness_last_seconds'), '0.4x2880']],
+  LvsFlapping: [[formatSeries('lb1', 'lvs_vrrp_transitions_total', 'vrrp_instance="public"'), '0+1x2880']],
+  LvsForeignVrrp: [[formatSeries('lb1', 'lvs_vrrp_strangers', 'vrrp_instance="public"'), '1x2880']],
+  LvsNoQuorum: [[formatSeries('lb1', 'lvs_service_quorum', 'service="http"'), '0x2880']],
+  LvsFailOpen: [[formatSeries('lb1', 'lvs_service_fail_open', 'service="http"'), '2x2880']],
   LvsRealserverDown: [
-    [on('lb1', 'lvs_realserver_verdict', 'service="http",realserver="web1",verdict="down"'), '1x2880'],
+    [formatSeries('lb1', 'lvs_realserver_verdict', 'service="http",realserver="web1",verdict="down"'), '1x2880'],
   ],
-  LvsTableDiffers: [[on('lb1', 'lvs_ipvs_in_sync'), '0x2880']],
-  LvsConfigDiffers: [[on('lb1', 'lvs_config_generation'), '4x2880']],
-  LvsForgottenDrain: [[on('lb1', 'lvs_override_weight', 'realserver="web2",service=""'), '0x2880']],
+  LvsTableDiffers: [[formatSeries('lb1', 'lvs_ipvs_in_sync'), '0x2880']],
+  LvsConfigDiffers: [[formatSeries('lb1', 'lvs_config_generation'), '4x2880']],
+  LvsForgottenDrain: [[formatSeries('lb1', 'lvs_override_weight', 'realserver="web2",service=""'), '0x2880']],
 };
 
 it('each alert fires for its reason, and for nothing else', async () => {
-  expect(Object.keys(BROKEN)).toEqual(rules.map(({ alert }) => alert));
+  expect(Object.keys(FAULTS_BY_ALERT)).toEqual(rules.map(({ alert }) => alert));
   const firing = (alert: string) => `count(ALERTS{alertname="${alert}",alertstate="firing"}) or vector(0)`;
   // Only that one rule waits for a day, and promtool evaluates every minute of it.
-  const tests = [['', []] as const, ...Object.entries(BROKEN)].map(([broken, change]) => ({
+  const tests = [['', []] as const, ...Object.entries(FAULTS_BY_ALERT)].map(([broken, change]) => ({
     interval: '1m',
-    input_series: cluster(change),
+    input_series: buildClusterSeries(change),
     promql_expr_test: rules.map(({ alert }) => ({
       expr: firing(alert),
       eval_time: ['', 'LvsForgottenDrain'].includes(broken) ? '25h' : '1h',
       exp_samples: [{ labels: '{}', value: alert === broken ? 1 : 0 }],
     })),
   }));
-  await expectToHold(tests);
+  await expectRuleTestsPass(tests);
 });
 
-async function expectToHold(tests: readonly object[]): Promise<void> {
+async function expectRuleTestsPass(tests: readonly object[]): Promise<void> {
   const file = join(folder, 'test.yaml');
   writeFileSync(file, stringify({ rule_files: [RULES], evaluation_interval: '1m', tests }));
-  const { said, isGood } = await promtool('test', 'rules', file);
-  expect([isGood, said]).toEqual([true, expect.stringContaining('SUCCESS')]);
+  const { output, succeeded } = await promtool('test', 'rules', file);
+  expect([succeeded, output]).toEqual([true, expect.stringContaining('SUCCESS')]);
 }
 
 it('alerts that compare directors fire also where all come from one target, as by lvsctl metrics', async () => {
   const tests = ['LvsSplitBrain', 'LvsNoMaster', 'LvsConfigDiffers'].map((alert) => ({
     interval: '1m',
-    input_series: cluster(BROKEN[alert]).map(({ series, values }) => ({
+    input_series: buildClusterSeries(FAULTS_BY_ALERT[alert]).map(({ series, values }) => ({
       series: series.replace(',instance=', ',instance="desk",director='),
       values,
     })),
@@ -163,7 +166,7 @@ it('alerts that compare directors fire also where all come from one target, as b
       },
     ],
   }));
-  await expectToHold(tests);
+  await expectRuleTestsPass(tests);
 });
 
 it('the dashboard counts a connection once that the sync daemon has told the BACKUP of', async () => {
@@ -172,7 +175,7 @@ it('the dashboard counts a connection once that the sync daemon has told the BAC
   const query = panels.flatMap(({ targets }) => targets).find(({ expr }) => expr.includes(name));
   const series = ['lb1', 'lb2'].flatMap((item) =>
     ['http', 'smtp'].map((service) => ({
-      series: on(item, name, `service="${service}",realserver="web1"`),
+      series: formatSeries(item, name, `service="${service}",realserver="web1"`),
       values: '5',
     })),
   );
@@ -181,5 +184,5 @@ it('the dashboard counts a connection once that the sync daemon has told the BAC
     eval_time: '0m',
     exp_samples: [{ labels: '{realserver="web1"}', value: 10 }],
   };
-  await expectToHold([{ interval: '1m', input_series: series, promql_expr_test: [test] }]);
+  await expectRuleTestsPass([{ interval: '1m', input_series: series, promql_expr_test: [test] }]);
 });

@@ -10,7 +10,7 @@ import { buildNative } from '../../bin/build-native.ts';
 import { loadRawio } from '../../src/agent/kernel/rawio.ts';
 
 const DIST = resolve(import.meta.dirname, '../../dist/native');
-const own = (name: string): string => join(DIST, process.arch, name);
+const nativePath = (name: string): string => join(DIST, process.arch, name);
 
 beforeAll(() => buildNative(), 60_000);
 
@@ -88,7 +88,7 @@ describe('rawio', () => {
 
   it('lets a worker with an open watch be terminated, and end by itself', async () => {
     const program = (end: string): string => `
-      const rawio = require(${JSON.stringify(own('rawio.node'))});
+      const rawio = require(${JSON.stringify(nativePath('rawio.node'))});
       rawio.poll(rawio.socket(2, 2, 0), 1, () => {});
       require('node:worker_threads').parentPort.postMessage('open');
       ${end}`;
@@ -106,7 +106,7 @@ describe('rawio', () => {
 
   it('turns an exception in a callback into an uncaughtException', async () => {
     const program = `
-      const rawio = require(${JSON.stringify(own('rawio.node'))});
+      const rawio = require(${JSON.stringify(nativePath('rawio.node'))});
       process.on('uncaughtException', (error) => { console.log('caught ' + error.message); process.exit(0); });
       const fd = rawio.socket(2, 2, 0);
       rawio.poll(fd, 2, () => { throw new Error('oops'); });`;
@@ -136,7 +136,7 @@ describe('stdio', () => {
       socket.on('data', (part) => parts.push(part));
       socket.on('end', () => socket.end(Buffer.concat(parts)));
     };
-    const result = await execa(own('stdio'), [join(folder, 'agent.sock')], {
+    const result = await execa(nativePath('stdio'), [join(folder, 'agent.sock')], {
       input: big,
       encoding: 'buffer',
       timeout: 20_000,
@@ -154,7 +154,7 @@ describe('stdio', () => {
       });
       socket.on('end', () => socket.end(String(got)));
     };
-    const result = await execa(own('stdio'), [join(folder, 'agent.sock')], {
+    const result = await execa(nativePath('stdio'), [join(folder, 'agent.sock')], {
       input: big,
       encoding: 'buffer',
       timeout: 20_000,
@@ -164,23 +164,23 @@ describe('stdio', () => {
 
   it('ends when the socket closes, although its input is open', async () => {
     onConnection = (socket) => socket.end('bye');
-    const child = execa(own('stdio'), [join(folder, 'agent.sock')], { stdin: 'pipe', timeout: 10_000 });
+    const child = execa(nativePath('stdio'), [join(folder, 'agent.sock')], { stdin: 'pipe', timeout: 10_000 });
     expect((await child).stdout).toBe('bye');
   });
 
   it('says in a sentence that nobody listens', async () => {
-    const result = await execa(own('stdio'), [join(folder, 'nobody.sock')], { reject: false });
+    const result = await execa(nativePath('stdio'), [join(folder, 'nobody.sock')], { reject: false });
     expect([result.exitCode, result.stderr]).toEqual([
       1,
       `lvs-agent stdio: cannot connect to ${join(folder, 'nobody.sock')}: No such file or directory`,
     ]);
-    expect((await execa(own('stdio'), [], { reject: false })).exitCode).toBe(5);
+    expect((await execa(nativePath('stdio'), [], { reject: false })).exitCode).toBe(5);
   });
 });
 
 describe.runIf(process.getuid?.() === 0)('lvs-run (as root)', () => {
   it('runs a program as the user, without any capability, and with no way back', async () => {
-    const { stdout } = await execa(own('lvs-run'), ['nobody', '--', 'cat', '/proc/self/status']);
+    const { stdout } = await execa(nativePath('lvs-run'), ['nobody', '--', 'cat', '/proc/self/status']);
     const status = Object.fromEntries(stdout.split('\n').map((line) => line.split(/:\s+/)));
     for (const set of ['CapInh', 'CapPrm', 'CapEff', 'CapBnd', 'CapAmb']) expect(status[set]).toBe('0'.repeat(16));
     const { stdout: uid } = await execa('id', ['-u', 'nobody']);
@@ -192,7 +192,7 @@ describe.runIf(process.getuid?.() === 0)('lvs-run (as root)', () => {
   it('keeps arguments, environment and exit status, with HOME and USER of the user', async () => {
     const script = 'echo "$1|$LVS_EVENT|$USER|$HOME"; exit 9';
     const args = ['nobody', '--', 'sh', '-c', script, 'sh', 'a b'];
-    const result = await execa(own('lvs-run'), args, { reject: false, env: { LVS_EVENT: 'up' } });
+    const result = await execa(nativePath('lvs-run'), args, { reject: false, env: { LVS_EVENT: 'up' } });
     expect([result.exitCode, result.stdout]).toEqual([9, 'a b|up|nobody|/nonexistent']);
   });
 
@@ -202,8 +202,8 @@ describe.runIf(process.getuid?.() === 0)('lvs-run (as root)', () => {
     [['nobody', '--', '/no/such'], 127, 'lvs-run: cannot run /no/such: No such file or directory'],
     [['nobody', '--', '/etc/passwd'], 126, 'lvs-run: cannot run /etc/passwd: Permission denied'],
     [['nobody', 'true'], 125, 'usage: lvs-run USER -- PROGRAM [ARGUMENTS]'],
-  ])('refuses %j with %i', async (args, status, words) => {
-    const result = await execa(own('lvs-run'), args, { reject: false });
-    expect([result.exitCode, result.stderr]).toEqual([status, words]);
+  ])('refuses %j with %i', async (args, status, message) => {
+    const result = await execa(nativePath('lvs-run'), args, { reject: false });
+    expect([result.exitCode, result.stderr]).toEqual([status, message]);
   });
 });

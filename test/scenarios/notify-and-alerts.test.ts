@@ -21,14 +21,14 @@ const [PASSWORD, TOKEN] = ['hunter2', 't0ken'];
 
 let agent: AgentFixture;
 let vrrp: FakeVrrp;
-const closing: (() => unknown)[] = [];
+const cleanups: (() => unknown)[] = [];
 beforeEach(async () => {
   agent = new AgentFixture();
   vrrp = await agent.startVrrp();
 });
 afterEach(async () => {
   await agent.end();
-  for (const close of closing.splice(0)) await close();
+  for (const close of cleanups.splice(0)) await close();
 });
 
 type State = InstanceReport['state'];
@@ -38,7 +38,7 @@ const report = (state: State) =>
     latenessMs: { last: 0, worst: 0 },
     instances: [instanceState({ state, cause: 'as found' }) as InstanceReport],
   });
-function go(from: State, to: State): void {
+function sendTransition(from: State, to: State): void {
   const cause = `from ${from}`;
   vrrp.send({ type: 'transition', instance: 'public', from, to, cause, at: Date.now(), priority: 110 });
 }
@@ -52,12 +52,12 @@ async function events(): Promise<AgentEvent[]> {
 const alerts = () => readdirSync(join(agent.folder, 'alerts'));
 
 /** The agent with this topology, linked with a VRRP process that says `state`. */
-async function started(topology: string, state: State = 'BACKUP'): Promise<void> {
+async function startAgent(topology: string, state: State = 'BACKUP'): Promise<void> {
   await agent.start();
   expect(await agent.request('PUT', '/v1/config', storedConfig(topology))).toMatchObject({ status: 200 });
-  await linked(state);
+  await waitForVrrpState(state);
 }
-async function linked(state: State): Promise<void> {
+async function waitForVrrpState(state: State): Promise<void> {
   await eventually(async () => {
     report(state);
     return (await agent.state()).vrrp.instances[0]?.state;
@@ -73,7 +73,7 @@ describe.runIf(isRoot)('notify', () => {
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'notices-'));
     chmodSync(folder, 0o755);
-    closing.push(() => rmSync(folder, { recursive: true }));
+    cleanups.push(() => rmSync(folder, { recursive: true }));
     writeFileSync(join(folder, 'told'), '');
     chmodSync(join(folder, 'told'), 0o666);
     // Long enough that a second one would overlap, if it were started too early.
@@ -88,16 +88,16 @@ echo end >>${folder}/told
     const notify = `notify: { ${commands.join(', ')}, any: [${folder}/tell, any], user: nobody }`;
     topology = webTopology({ ports: [1] }).replace('prefer: [lb1, lb2] }', `prefer: [lb1, lb2], ${notify} }`);
   });
-  const told = () => readFileSync(join(folder, 'told'), 'utf8').split('\n').slice(0, -1);
-  const begun = () => told().filter((line) => line.startsWith('begin'));
+  const scriptLog = () => readFileSync(join(folder, 'told'), 'utf8').split('\n').slice(0, -1);
+  const beginLines = () => scriptLog().filter((line) => line.startsWith('begin'));
 
   it('runs in the order of the transitions, none overlapping, none as root', async () => {
-    await started(topology);
-    go('BACKUP', 'MASTER');
-    go('MASTER', 'FAULT');
-    await eventually(() => told().length).toBe(12);
-    expect(told().filter((_line, index) => index % 2 === 1)).toEqual(Array(6).fill('end'));
-    expect(begun()).toEqual([
+    await startAgent(topology);
+    sendTransition('BACKUP', 'MASTER');
+    sendTransition('MASTER', 'FAULT');
+    await eventually(() => scriptLog().length).toBe(12);
+    expect(scriptLog().filter((_line, index) => index % 2 === 1)).toEqual(Array(6).fill('end'));
+    expect(beginLines()).toEqual([
       'begin backup [nobody public >BACKUP as found]',
       'begin any INSTANCE public BACKUP 110 [nobody public >BACKUP as found]',
       'begin master [nobody public BACKUP>MASTER from BACKUP]',
@@ -118,24 +118,24 @@ echo end >>${folder}/told
   });
 
   it('runs once across a restart, and then for what is new', async () => {
-    await started(topology, 'MASTER');
-    await eventually(() => told().length).toBe(4);
+    await startAgent(topology, 'MASTER');
+    await eventually(() => scriptLog().length).toBe(4);
     await agent.restart();
-    await linked('MASTER');
+    await waitForVrrpState('MASTER');
     await agent.restart();
-    await linked('BACKUP');
-    await eventually(() => told().length).toBe(8);
-    expect(begun().map((line) => line.split(' ')[1])).toEqual(['master', 'any', 'backup', 'any']);
+    await waitForVrrpState('BACKUP');
+    await eventually(() => scriptLog().length).toBe(8);
+    expect(beginLines().map((line) => line.split(' ')[1])).toEqual(['master', 'any', 'backup', 'any']);
   });
 
   it('runs stop at a stop for good, before the agent has ended, and not at a restart', async () => {
-    await started(topology, 'MASTER');
-    await eventually(() => told().length).toBe(4);
+    await startAgent(topology, 'MASTER');
+    await eventually(() => scriptLog().length).toBe(4);
     writeFileSync(join(agent.folder, 'handover'), '');
     const stopped = agent.stop();
-    go('MASTER', 'INIT');
+    sendTransition('MASTER', 'INIT');
     await stopped;
-    expect(begun().slice(2)).toEqual([
+    expect(beginLines().slice(2)).toEqual([
       'begin stop [nobody public MASTER>STOP from MASTER]',
       'begin any INSTANCE public STOP 110 [nobody public MASTER>STOP from MASTER]',
     ]);
@@ -143,11 +143,11 @@ echo end >>${folder}/told
 
   it('refuses what root shall run and others can change', async () => {
     chmodSync(join(folder, 'tell'), 0o777);
-    await started(topology.replace('user: nobody', 'user: root'), 'MASTER');
+    await startAgent(topology.replace('user: nobody', 'user: root'), 'MASTER');
     await eventually(async () => (await events()).filter(({ kind }) => kind === 'notify').at(-1)?.message).toBe(
       `notify any of public (MASTER) failed: ${folder}/tell is not run as root: others than root can change ${folder}/tell`,
     );
-    expect(told()).toEqual([]);
+    expect(scriptLog()).toEqual([]);
   });
 });
 
@@ -159,7 +159,7 @@ describe('alerts', () => {
   let realserver: Realserver;
   beforeEach(async () => {
     mail = await new SmtpServer().start();
-    closing.push(() => mail.stop());
+    cleanups.push(() => mail.stop());
     [posted, isHookDown] = [[], false];
     const hook = createServer((request, response) => {
       let text = '';
@@ -174,32 +174,32 @@ describe('alerts', () => {
     realserver = await agent.realserver(1);
     topology = webTopology({ ports: [realserver.port] }).replace(
       'check_defaults',
-      `${alertsTo(mail.port, await port(hook))}\ncheck_defaults`,
+      `${buildAlertsSection(mail.port, await port(hook))}\ncheck_defaults`,
     );
   });
   async function port(server: Server): Promise<number> {
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
-    closing.push(() => server.close());
+    cleanups.push(() => server.close());
     const address = server.address();
     return typeof address === 'object' && address !== null ? address.port : 0;
   }
-  const alertsTo = (mailPort: number, hookPort: number) => `alerts:
+  const buildAlertsSection = (mailPort: number, hookPort: number) => `alerts:
   smtp: { server: "127.0.0.1:${mailPort}", from: lvs@example.com, to: [ops@example.com], tls: none, user: lvs, password: ${PASSWORD} }
   webhook: { url: "http://127.0.0.1:${hookPort}/${TOKEN}", headers: { authorization: "Bearer ${TOKEN}" } }`;
 
   it('tell a failover once each by webhook, and in one mail', async () => {
-    await started(topology);
-    go('BACKUP', 'MASTER');
-    go('MASTER', 'FAULT');
-    go('FAULT', 'BACKUP');
-    await eventually(() => mail.taken.length).toBe(1);
+    await startAgent(topology);
+    sendTransition('BACKUP', 'MASTER');
+    sendTransition('MASTER', 'FAULT');
+    sendTransition('FAULT', 'BACKUP');
+    await eventually(() => mail.received.length).toBe(1);
     expect(posted.map(({ from, to, cause }) => `${from} → ${to} (${cause})`)).toEqual([
       'BACKUP → MASTER (from BACKUP)',
       'MASTER → FAULT (from MASTER)',
       'FAULT → BACKUP (from FAULT)',
     ]);
-    expect(mail.taken[0]).toMatchObject({ helo: 'lb1', login: `lvs:${PASSWORD}`, to: ['ops@example.com'] });
+    expect(mail.received[0]).toMatchObject({ helo: 'lb1', login: `lvs:${PASSWORD}`, to: ['ops@example.com'] });
     await eventually(alerts).toEqual([]);
     expect((await events()).filter(({ kind }) => kind === 'alert').map(({ message }) => message)).toContain(
       `3 alerts sent by mail to 127.0.0.1:${mail.port}`,
@@ -207,11 +207,11 @@ describe('alerts', () => {
   });
 
   it('outlive a mail server that is away and a restart of the agent, and no secret is written anywhere', async () => {
-    await started(topology);
+    await startAgent(topology);
     const { port: mailPort } = mail;
     await mail.stop();
     isHookDown = true;
-    go('BACKUP', 'MASTER');
+    sendTransition('BACKUP', 'MASTER');
     const wait =
       /1 alerts wait to be sent by (mail|webhook) to 127\.0\.0\.1:\d+: (connect ECONNREFUSED|it answers 503)/;
     await eventually(async () => (await agent.state()).alarms.filter((alarm) => wait.test(alarm)).length).toBe(2);
@@ -221,8 +221,8 @@ describe('alerts', () => {
     mail = await new SmtpServer().start(mailPort);
     isHookDown = false;
     await agent.start();
-    await linked('MASTER');
-    await eventually(() => mail.taken.length).toBe(1);
+    await waitForVrrpState('MASTER');
+    await eventually(() => mail.received.length).toBe(1);
     await eventually(() => posted.map(({ to, late }) => [to, late])).toEqual([['MASTER', false]]);
     await eventually(alerts).toEqual([]);
     for (const text of [spooled, ...agent.lines, JSON.stringify(await events()), JSON.stringify(await agent.state())])
@@ -231,35 +231,35 @@ describe('alerts', () => {
   });
 
   it('tell what the agent finds when it comes back', async () => {
-    await started(topology);
+    await startAgent(topology);
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=1');
     await agent.restart();
-    await linked('MASTER');
+    await waitForVrrpState('MASTER');
     await eventually(() => posted.map(({ from, to, late }) => [from, to, late])).toEqual([['BACKUP', 'MASTER', true]]);
   });
 
   it('are tried at once at a stop for good', async () => {
-    await started(topology);
-    go('BACKUP', 'MASTER');
+    await startAgent(topology);
+    sendTransition('BACKUP', 'MASTER');
     await eventually(() => posted.length).toBe(1);
     writeFileSync(join(agent.folder, 'handover'), '');
     const stopped = agent.stop();
-    go('MASTER', 'INIT');
+    sendTransition('MASTER', 'INIT');
     await stopped;
     expect(posted.map(({ to }) => to)).toEqual(['MASTER', 'STOP']);
-    expect(mail.taken).toHaveLength(1);
+    expect(mail.received).toHaveLength(1);
     expect(alerts()).toEqual([]);
   });
 
   it('tell of a realserver that goes down and comes back, and of its service', async () => {
-    await started(topology);
+    await startAgent(topology);
     await eventually(() => realserver.requests).toBeGreaterThan(1);
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=1');
     realserver.behaviour = 'fail';
-    const said = () => posted.map(({ kind, name, from, to }) => `${kind} ${name}: ${from} → ${to}`);
-    await eventually(said).toEqual(['realserver web1: up → down', 'service http: up → down']);
+    const summaries = () => posted.map(({ kind, name, from, to }) => `${kind} ${name}: ${from} → ${to}`);
+    await eventually(summaries).toEqual(['realserver web1: up → down', 'service http: up → down']);
     expect(posted[0]?.cause).toMatch(/^127\.0\.0\.21:\d+ answered 502/);
     realserver.behaviour = 'serve';
-    await eventually(() => said().slice(2)).toEqual(['realserver web1: down → up', 'service http: down → up']);
+    await eventually(() => summaries().slice(2)).toEqual(['realserver web1: down → up', 'service http: down → up']);
   });
 });

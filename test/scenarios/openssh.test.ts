@@ -50,11 +50,11 @@ function hostWith(change: Partial<HostSettings> = {}): HostConnection {
   return resolveHost(settings, { sshConfig: parseSshConfig(''), home: folder, localUser: user, agentSocket: null });
 }
 
-const left = () => readdirSync(tmpdir()).filter((name) => name.startsWith('lvsctl-ssh-'));
+const listControlFolders = () => readdirSync(tmpdir()).filter((name) => name.startsWith('lvsctl-ssh-'));
 
 describe('the transport openssh', () => {
   it('logs in by a certificate, once, for scripts, programs and uploads', async () => {
-    const before = left();
+    const before = listControlFolders();
     const connection = await createConnect()(hostWith());
     const steps = [
       { name: 'one', text: 'echo "$SSH_CONNECTION"; echo complaint >&2' },
@@ -71,22 +71,24 @@ describe('the transport openssh', () => {
     await connection.upload(path, content, { size: content.length });
     expect(readFileSync(path).equals(content)).toBe(true);
     await connection.close();
-    expect(left()).toEqual(before);
+    expect(listControlFolders()).toEqual(before);
   });
 
   it('tells refusals as ssh2 does', async () => {
-    const codeOf = (host: HostConnection) =>
+    const describeFailure = (host: HostConnection) =>
       createConnect()(host).then(
         () => 0,
         (error: { code: number; message: string }) => `${error.code} ${error.message}`,
       );
-    expect(await codeOf(hostWith({ identity: join(folder, 'stranger') }))).toMatch(
+    expect(await describeFailure(hostWith({ identity: join(folder, 'stranger') }))).toMatch(
       /^7 h1 .* the login as \S+ was refused/,
     );
-    const nobody = join(folder, 'nobody');
-    writeFileSync(nobody, '');
-    expect(await codeOf(hostWith({ knownHostsFiles: [nobody] }))).toMatch(/^7 h1 .*Host key verification failed/);
-    expect(await codeOf(hostWith({ port: 1 }))).toMatch(/^4 h1 .*connection refused/);
+    const emptyKnownHosts = join(folder, 'nobody');
+    writeFileSync(emptyKnownHosts, '');
+    expect(await describeFailure(hostWith({ knownHostsFiles: [emptyKnownHosts] }))).toMatch(
+      /^7 h1 .*Host key verification failed/,
+    );
+    expect(await describeFailure(hostWith({ port: 1 }))).toMatch(/^4 h1 .*connection refused/);
   });
 
   it('is lost when the host goes away in the middle of a script', async () => {

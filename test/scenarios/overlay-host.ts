@@ -20,11 +20,11 @@ import { type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.t
 export interface OverlayHost {
   readonly sshd: Sshd;
   /** Everything that differs from this machine: path → what it is. */
-  changed(): ReadonlyMap<string, string>;
+  listChanges(): ReadonlyMap<string, string>;
   stop(): Promise<void>;
 }
 
-const MOUNTS = `set -e
+const MOUNT_SCRIPT = `set -e
 mount -t overlay overlay -o "lowerdir=/,upperdir=$1/upper,workdir=$1/work" "$1/root"
 for name in proc sys dev tmp run; do mount --rbind "/$name" "$1/root/$name"; done
 mount --bind "$1/home" "$1/root/root"
@@ -36,16 +36,16 @@ exec chroot "$root" "$@"`;
 
 export interface OverlayOptions {
   /** Shell commands before sshd starts; `$folder` is this host's own, and `$root` will be its root. */
-  readonly before?: string;
+  readonly setupScript?: string;
   /** Further namespaces, as unshare(1) has them. */
-  readonly apart?: readonly string[];
+  readonly unshareFlags?: readonly string[];
   /** Lines for sshd_config. */
   readonly config?: readonly string[];
 }
 
 export async function startOverlayHost({
-  before = '',
-  apart = [],
+  setupScript = '',
+  unshareFlags = [],
   config = [],
 }: OverlayOptions = {}): Promise<OverlayHost> {
   const folder = mkdtempSync(join(tmpdir(), 'lvsctl-overlay-'));
@@ -53,11 +53,24 @@ export async function startOverlayHost({
   writeFileSync(join(folder, 'debian_version'), '12.5\n');
   writeFileSync(join(folder, 'os-release'), 'ID=debian\nNAME="Debian GNU/Linux"\nVERSION_ID="12"\n');
   // With whoever runs the tests it ends too, however that was ended; and with its namespaces all that is mounted.
-  const wrap = ['setpriv', '--pdeathsig', 'KILL', 'unshare', '-m', ...apart, 'sh', '-c', MOUNTS, 'sh', folder, before];
+  const wrap = [
+    'setpriv',
+    '--pdeathsig',
+    'KILL',
+    'unshare',
+    '-m',
+    ...unshareFlags,
+    'sh',
+    '-c',
+    MOUNT_SCRIPT,
+    'sh',
+    folder,
+    setupScript,
+  ];
   const sshd = await startSshd({ wrap, config });
   return {
     sshd,
-    changed: () => new Map(within(join(folder, 'upper'), '')),
+    listChanges: () => new Map(listLayerEntries(join(folder, 'upper'), '')),
     stop: async () => {
       await sshd.stop();
       rmSync(folder, { recursive: true, force: true });
@@ -65,16 +78,16 @@ export async function startOverlayHost({
   };
 }
 
-function within(root: string, path: string): [string, string][] {
+function listLayerEntries(root: string, path: string): [string, string][] {
   return readdirSync(join(root, path)).flatMap((name): [string, string][] => {
     const at = `${path}/${name}`;
     const { mode, uid, gid, nlink } = lstatSync(join(root, at));
-    const owned = `${(mode & 0o7777).toString(8)} ${uid}:${gid}`;
+    const modeAndOwner = `${(mode & 0o7777).toString(8)} ${uid}:${gid}`;
     const kind = mode & 0o170000;
-    if (kind === 0o040000) return [[`${at}/`, owned], ...within(root, at)];
+    if (kind === 0o040000) return [[`${at}/`, modeAndOwner], ...listLayerEntries(root, at)];
     if (kind === 0o120000) return [[at, `→ ${readlinkSync(join(root, at))}`]];
     // How the layer says that something below it is gone.
     if (kind === 0o020000) return [[at, 'gone']];
-    return [[at, `${owned} ${nlink > 1 ? 'linked ' : ''}${readFileSync(join(root, at), 'latin1')}`]];
+    return [[at, `${modeAndOwner} ${nlink > 1 ? 'linked ' : ''}${readFileSync(join(root, at), 'latin1')}`]];
   });
 }

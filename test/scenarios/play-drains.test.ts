@@ -8,17 +8,17 @@ import { buildNative } from '../../bin/build-native.ts';
 import { acquireLock } from '../../src/controller/cluster/lock.ts';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import { webTopology } from '../agent/stored-config-fixture.ts';
-import { startBuilt } from './lvsctl-process.ts';
+import { startBuiltLvsctl } from './lvsctl-process.ts';
 import { ROOT } from './lvsctl-runner.ts';
-import { Director, filesFor } from './ssh-director.ts';
+import { SshDirector, writeClusterFiles } from './ssh-director.ts';
 
 /** The port of the exchange is fixed, and another run of this test may be on this machine. */
 const host = randomInt(1, 250);
-const both = [new Director('lb1'), new Director('lb2')] as const;
+const both = [new SshDirector('lb1'), new SshDirector('lb2')] as const;
 const [lb1] = both;
 let files: readonly string[];
 
-const lvsctl = (...args: string[]) => startBuilt([...args, ...files]).ended;
+const lvsctl = (...args: string[]) => startBuiltLvsctl([...args, ...files]).ended;
 const emergency = (vars: string) => lvsctl('play', join(ROOT, 'playbooks/emergency-stop.yaml'), '-e', vars);
 
 async function drains(): Promise<string[]> {
@@ -42,7 +42,7 @@ describe.runIf(userInfo().uid === 0)('at directors that serve', () => {
       .replace('eth1: 10.77.1.12', `eth1: 127.23.${host}.12`);
     await Promise.all(both.map((director) => director.start(topology)));
     await Promise.all(both.map((director) => director.listen()));
-    files = filesFor(lb1.agent.folder, topology, both);
+    files = writeClusterFiles(lb1.agent.folder, topology, both);
   });
   afterAll(() => Promise.all(both.map((director) => director.end())));
   beforeEach(async () => {
@@ -54,8 +54,8 @@ describe.runIf(userInfo().uid === 0)('at directors that serve', () => {
     await lvsctl('drain', 'web2', '--force', '--reason', 'spam', '--service', 'mail');
     expect(await emergency('stop=true')).toMatchObject({ exitCode: 0 });
     expect(await drains()).toEqual(['web1 all: disk', 'web2 http: emergency stop', 'web2 mail: spam']);
-    const back = await emergency('stop=false');
-    expect(back).toMatchObject({
+    const resumed = await emergency('stop=false');
+    expect(resumed).toMatchObject({
       exitCode: 0,
       stdout: expect.stringMatching(/\[web1\] => stays drained by \S+: disk/),
     });
@@ -64,8 +64,8 @@ describe.runIf(userInfo().uid === 0)('at directors that serve', () => {
 
   it('the end of an emergency stop leaves out who was taken out of a service meanwhile', async () => {
     await emergency('stop=true');
-    const order = { realservers: ['web2'], services: ['mail'], owner: 'ops', reason: 'spam' };
-    for (const { agent } of both) await agent.request('POST', '/v1/drain', order);
+    const body = { realservers: ['web2'], services: ['mail'], owner: 'ops', reason: 'spam' };
+    for (const { agent } of both) await agent.request('POST', '/v1/drain', body);
     expect((await emergency('stop=false')).stdout).toContain('[web2] => stays drained by ops: spam');
     expect(await drains()).toEqual(['web2 mail: spam']);
   });
@@ -85,10 +85,10 @@ describe.runIf(userInfo().uid === 0)('at directors that serve', () => {
 
   it('an emergency stop does not wait for a director that is away', async () => {
     const [, topology = '', , inventory = ''] = files;
-    const away = join(lb1.agent.folder, 'away.yaml');
-    writeFileSync(away, readFileSync(inventory, 'utf8').replace(`port: ${both[1].ssh.port}`, 'port: 1'));
-    const words = ['play', join(ROOT, 'playbooks/emergency-stop.yaml'), '-t', topology, '-i', away];
-    expect(await startBuilt(words).ended).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('lb2') });
+    const brokenInventory = join(lb1.agent.folder, 'away.yaml');
+    writeFileSync(brokenInventory, readFileSync(inventory, 'utf8').replace(`port: ${both[1].ssh.port}`, 'port: 1'));
+    const args = ['play', join(ROOT, 'playbooks/emergency-stop.yaml'), '-t', topology, '-i', brokenInventory];
+    expect(await startBuiltLvsctl(args).ended).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('lb2') });
     expect(await drains()).toEqual(['web1 all: emergency stop', 'web2 all: emergency stop']);
   });
 
@@ -100,23 +100,23 @@ describe.runIf(userInfo().uid === 0)('at directors that serve', () => {
 
   it('a playbook takes no more from clients than an apply would', async () => {
     const [, topology = '', ...inventory] = files;
-    const less = join(lb1.agent.folder, 'less.yaml');
-    writeFileSync(less, readFileSync(topology, 'utf8').replace(/^ {2}mail:.*/m, ''));
+    const reducedTopology = join(lb1.agent.folder, 'less.yaml');
+    writeFileSync(reducedTopology, readFileSync(topology, 'utf8').replace(/^ {2}mail:.*/m, ''));
     const file = join(lb1.agent.folder, 'director.yaml');
     writeFileSync(file, '- { hosts: directors, tasks: [director: ] }\n');
-    const { exitCode, stderr } = await startBuilt(['play', file, '-t', less, ...inventory]).ended;
+    const { exitCode, stderr } = await startBuiltLvsctl(['play', file, '-t', reducedTopology, ...inventory]).ended;
     expect(stderr).toMatch(/service mail\. if that is meant: allow_removals=1/);
     expect(exitCode).toBe(3);
   });
 
   it('--json is JSON alone also when all goes well', async () => {
     const commands = ['status', 'metrics', 'lock status', 'lock release', 'drain web1 --force', 'undrain web1'];
-    for (const words of commands) {
-      const { stdout, stderr } = await lvsctl(...words.split(' '), '--json');
-      expect(() => JSON.parse(stdout), `${words}: ${stdout}${stderr}`).not.toThrow();
+    for (const args of commands) {
+      const { stdout, stderr } = await lvsctl(...args.split(' '), '--json');
+      expect(() => JSON.parse(stdout), `${args}: ${stdout}${stderr}`).not.toThrow();
     }
-    for (const words of [['events'], ['play', join(ROOT, 'playbooks/emergency-stop.yaml')]]) {
-      const { stdout } = await lvsctl(...words, '--json');
+    for (const args of [['events'], ['play', join(ROOT, 'playbooks/emergency-stop.yaml')]]) {
+      const { stdout } = await lvsctl(...args, '--json');
       expect(() => stdout.split('\n').map((line) => JSON.parse(line)), stdout).not.toThrow();
     }
   });

@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { lvsctlIn } from './lvsctl-runner.ts';
+import { createLvsctlRunner } from './lvsctl-runner.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-here-'));
 afterAll(() => rmSync(folder, { recursive: true }));
-const lvsctl = lvsctlIn(folder);
+const lvsctl = createLvsctlRunner(folder);
 
 it.runIf(userInfo().uid === 0)('needs no SSH where it is said, and knows whom the last run has failed on', async () => {
   writeFileSync(join(folder, 'hosts.yaml'), 'all: { vars: { ansible_connection: local }, hosts: { a: , b: , c: } }\n');
@@ -38,8 +38,8 @@ it.runIf(userInfo().uid === 0)('takes realservers from an inventory, and no tag 
     join(folder, 'tagged.yml'),
     '- { hosts: realservers, tasks: [{ command: "test -e {{ playbook_dir }}/own.ini", tags: reboot }] }\n',
   );
-  const ran = await lvsctl('play', 'tagged.yml', '-i', 'own.ini', '--tags', 'reboot,untagged');
-  expect(ran.exitCode, ran.stderr).toBe(0);
+  const result = await lvsctl('play', 'tagged.yml', '-i', 'own.ini', '--tags', 'reboot,untagged');
+  expect(result.exitCode, result.stderr).toBe(0);
   const misspelt = await lvsctl('play', 'tagged.yml', '-i', 'own.ini', '--skip-tags', 'rebot');
   expect(misspelt.stderr).toContain("no task has the tag 'rebot'; did you mean 'reboot'?");
   expect(misspelt.exitCode).toBe(5);
@@ -52,9 +52,9 @@ it.each([
   ],
   ['tasks: [command: id], handlers: [meta: noop]', /:1:\d+: handlers: .* not supported as handlers/],
   ['tasks: [{ command: id, run_once: "{{ once }}" }]', /in the value of a keyword: 'once' is not defined/],
-])('ends with 5 for %s', async (text, said) => {
+])('ends with 5 for %s', async (text, message) => {
   writeFileSync(join(folder, 'odd.yml'), `- { hosts: all, ${text} }\n`);
   const { exitCode, stderr } = await lvsctl('play', 'odd.yml', '-i', 'a,b');
-  expect(stderr).toMatch(said);
+  expect(stderr).toMatch(message);
   expect(exitCode).toBe(5);
 });

@@ -10,7 +10,7 @@ import { type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.t
 import { ROOT } from './lvsctl-runner.ts';
 import { Terminal } from './terminal.ts';
 
-const PATIENCE = { timeout: 60_000 };
+const POLL_OPTIONS = { timeout: 60_000 };
 
 let sshd: Sshd;
 const terminal = new Terminal();
@@ -23,10 +23,10 @@ beforeAll(async () => {
 afterAll(() => Promise.all([sshd?.stop(), terminal.close()]));
 
 const file = (name: string): string => join(terminal.folder, name);
-const shows = (pattern: RegExp) => expect.poll(() => terminal.screen(), PATIENCE).toMatch(pattern);
+const expectScreen = (pattern: RegExp) => expect.poll(() => terminal.screen(), POLL_OPTIONS).toMatch(pattern);
 
 /** @returns the command that runs them on web1 and web2 */
-function playOf(tasks: string): string {
+function preparePlay(tasks: string): string {
   const common = `-o UserKnownHostsFile=${sshd.folder}/known_hosts -o StrictHostKeyChecking=yes`;
   const login = `ansible_host: 127.0.0.1, ansible_port: ${sshd.port}, ansible_user: ${userInfo().username}, ansible_private_key_file: ${sshd.folder}/id`;
   const host = (name: string) => `    ${name}: { ${login}, ansible_ssh_common_args: '${common}' }\n`;
@@ -38,36 +38,36 @@ function playOf(tasks: string): string {
 it('each host that is at work has a line with its task, which is gone when the recap is there; ^C works', async () => {
   const wait = `until [ -e ${file('go')} ]; do sleep 0.1; done`;
   const tasks = `    - { name: Say so, shell: echo so }\n    - { name: Wait for it, shell: '${wait}' }\n`;
-  const play = playOf(tasks);
+  const play = preparePlay(tasks);
 
   await terminal.run(play);
-  await shows(
+  await expectScreen(
     /TASK \[Wait for it\] \*+\n {2}web[12] {2}▶ busy {2}\d+s {2}Wait for it\n {2}web[12] {2}▶ busy {2}\d+s {2}Wait for it$/,
   );
   await terminal.press('C-c');
-  await shows(/stopping after the current tasks/);
+  await expectScreen(/stopping after the current tasks/);
   writeFileSync(file('go'), '');
-  await shows(/ended with 130\nready>$/);
+  await expectScreen(/ended with 130\nready>$/);
   expect(await terminal.screen()).toContain('stopping after the current tasks');
   expect(await terminal.screen()).not.toContain('busy');
 
   await terminal.run(play);
-  await shows(/PLAY RECAP[\s\S]*ended with 0\nready>$/);
+  await expectScreen(/PLAY RECAP[\s\S]*ended with 0\nready>$/);
   expect(await terminal.screen()).not.toContain('busy');
 });
 
 it('a slow host keeps its line when another has failed, and top is told how each has ended', async () => {
   const work = `test {{ inventory_hostname }} = web2 && until [ -e ${file('on')} ]; do sleep 0.1; done`;
-  await terminal.run(playOf(`    - { name: Work, shell: '${work}' }\n`));
+  await terminal.run(preparePlay(`    - { name: Work, shell: '${work}' }\n`));
   try {
-    await shows(/fatal: \[web1\].*\n {2}web2 {2}▶ busy +\d+s {2}Work$/);
+    await expectScreen(/fatal: \[web1\].*\n {2}web2 {2}▶ busy +\d+s {2}Work$/);
   } finally {
     writeFileSync(file('on'), '');
   }
-  await shows(/ended with [1-9]\nready>$/);
+  await expectScreen(/ended with [1-9]\nready>$/);
   vi.stubEnv('XDG_STATE_HOME', terminal.folder);
-  const ends = getLatestHostActivity(readRuns()[0]?.events ?? []).map(
+  const results = getLatestHostActivity(readRuns()[0]?.events ?? []).map(
     ({ host, finish, what }) => `${host} ${finish} ${what}`,
   );
-  expect(ends.toSorted()).toEqual([expect.stringMatching(/^web1 bad Work: /), 'web2 changed ok=1 changed=1']);
+  expect(results.toSorted()).toEqual([expect.stringMatching(/^web1 bad Work: /), 'web2 changed ok=1 changed=1']);
 });

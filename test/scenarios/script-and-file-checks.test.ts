@@ -8,12 +8,12 @@ import { AgentFixture } from '../agent/agent-fixture.ts';
 import { storedConfig } from '../agent/stored-config-fixture.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'checks-'));
-const at = (name: string): string => join(folder, name);
+const inFolder = (name: string): string => join(folder, name);
 let agent: AgentFixture;
 beforeAll(() => buildNative(), 60_000);
 beforeEach(() => {
   agent = new AgentFixture();
-  for (const name of ['127.0.0.21', '127.0.0.22']) writeFileSync(at(name), '0');
+  for (const name of ['127.0.0.21', '127.0.0.22']) writeFileSync(inFolder(name), '0');
   chmodSync(folder, 0o755);
 });
 afterEach(() => agent.end());
@@ -33,7 +33,7 @@ services:
 `;
 }
 
-async function serving(checks: string): Promise<void> {
+async function startServing(checks: string): Promise<void> {
   await agent.start();
   expect(await agent.request('PUT', '/v1/config', storedConfig(topology(checks)))).toMatchObject({ status: 200 });
 }
@@ -44,23 +44,23 @@ const SCRIPT = `{ script: [/bin/sh, -c, 'exit "$(cat ${folder}/$LVS_ADDRESS)"'],
 /** To run anything as another user needs root. */
 describe.runIf(process.getuid?.() === 0)('a script', () => {
   it('takes each realserver out and in, and sets its weight, by its exit code', async () => {
-    await serving(SCRIPT);
+    await startServing(SCRIPT);
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=10 127.0.0.22:80=10');
-    writeFileSync(at('127.0.0.21'), '5');
+    writeFileSync(inFolder('127.0.0.21'), '5');
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=3 127.0.0.22:80=10');
     expect((await agent.state()).checks).toMatchObject([{ verdict: 'up', weight: 3 }, { verdict: 'up' }]);
     expect(agent.lines.some((line) => line.includes('web1 gets weight 3 for http'))).toBe(true);
-    writeFileSync(at('127.0.0.22'), '1');
+    writeFileSync(inFolder('127.0.0.22'), '1');
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=3 127.0.0.22:80=0');
-    writeFileSync(at('127.0.0.22'), '255');
+    writeFileSync(inFolder('127.0.0.22'), '255');
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=3 127.0.0.22:80=253');
-    writeFileSync(at('127.0.0.21'), '0');
+    writeFileSync(inFolder('127.0.0.21'), '0');
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=10 127.0.0.22:80=253');
   });
 
   it('has its weight kept over a restart of the agent, and gives way to a drain', async () => {
-    await serving(SCRIPT);
-    writeFileSync(at('127.0.0.21'), '5');
+    await startServing(SCRIPT);
+    writeFileSync(inFolder('127.0.0.21'), '5');
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=3 127.0.0.22:80=10');
     await agent.stop();
     const before = agent.ipvs.changes.length;
@@ -73,7 +73,7 @@ describe.runIf(process.getuid?.() === 0)('a script', () => {
   });
 
   it('that cannot be started, or does not end in time, is a failure and no weight', async () => {
-    await serving('{ script: [/no/such/check], sets_weight: true, user: nobody }');
+    await startServing('{ script: [/no/such/check], sets_weight: true, user: nobody }');
     await eventually(async () => (await agent.state()).checks.map(({ verdict }) => verdict)).toEqual(['down', 'down']);
     expect((await agent.state()).checks[0]).toMatchObject({
       lastError: expect.stringMatching(/ended with 127: lvs-run: /),
@@ -89,11 +89,11 @@ describe.runIf(process.getuid?.() === 0)('a script', () => {
 
 describe('several checks of one realserver', () => {
   it('must all pass', async () => {
-    const up = at('up');
+    const up = inFolder('up');
     writeFileSync(up, '');
     const realserver = await agent.realserver(1);
     await agent.realserver(2);
-    await serving(`{ file: ${up} }, { tcp: ${realserver.port}, connect: { address: 127.0.0.21 } }`);
+    await startServing(`{ file: ${up} }, { tcp: ${realserver.port}, connect: { address: 127.0.0.21 } }`);
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=10 127.0.0.22:80=10');
     rmSync(up);
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=0');

@@ -20,7 +20,7 @@ const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { time
 const ALL = '127.0.0.21:80=1 127.0.0.22:80=2 127.0.0.23:80=3';
 
 /** Three realservers of weights 1, 2 and 3. */
-async function serving(service: string, weights = ALL): Promise<Realserver[]> {
+async function startServing(service: string, weights = ALL): Promise<Realserver[]> {
   const servers = [await agent.realserver(1), await agent.realserver(2), await agent.realserver(3)];
   await agent.start();
   await put(servers, service, 1);
@@ -34,14 +34,14 @@ async function put(servers: readonly Realserver[], service: string, generation: 
 }
 
 const policy = async () => (await agent.state()).policies![0]!;
-const told = (words: string) => agent.lines.filter((line) => line.includes(words)).length;
-const OFF = '    fail_open: { share: 100% }\n';
-const QUORUM = `${OFF}    quorum: { weight: 4, hysteresis: 1 }\n`;
+const countLogLines = (text: string) => agent.lines.filter((line) => line.includes(text)).length;
+const NO_FAIL_OPEN = '    fail_open: { share: 100% }\n';
+const QUORUM = `${NO_FAIL_OPEN}    quorum: { weight: 4, hysteresis: 1 }\n`;
 const SORRY = `${QUORUM}    sorry: { address: 10.77.1.200, port: 9, mode: nat`;
 
 describe('a quorum', () => {
   it('is lost below its weight less the hysteresis, and regained from its weight and the hysteresis on', async () => {
-    const servers = await serving(QUORUM);
+    const servers = await startServing(QUORUM);
     servers[1]!.behaviour = 'fail'; // 4 of 6: as it was
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0 127.0.0.23:80=3');
     expect(await policy()).toMatchObject({ quorum: { state: 'up', alive: 4, needed: 4 } });
@@ -55,12 +55,12 @@ describe('a quorum', () => {
     expect((await policy()).quorum).toMatchObject({ state: 'down', alive: 4 });
     servers[1]!.behaviour = 'serve';
     await eventually(async () => (await policy()).quorum.state).toBe('up');
-    expect([told('has lost its quorum'), told('has its quorum again')]).toEqual([1, 1]);
+    expect([countLogLines('has lost its quorum'), countLogLines('has its quorum again')]).toEqual([1, 1]);
     expect(await agent.text('/v1/metrics')).toContain('lvs_service_quorum{service="http"} 1');
   });
 
   it('is lost by a drain, too', async () => {
-    await serving(QUORUM);
+    await startServing(QUORUM);
     await agent.request('POST', '/v1/drain', { realservers: ['web3', 'web2'], owner: 'x' });
     await eventually(async () => (await policy()).quorum).toMatchObject({ state: 'down', alive: 1 });
     expect(await agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0 127.0.0.23:80=0');
@@ -71,14 +71,14 @@ describe('a sorry server', () => {
   it('is not counted among the realservers that live', async () => {
     const { port } = await agent.realserver(4);
     const sorry = `    sorry: { address: 10.77.1.200, port: 9, mode: nat, checks: [{ tcp: ${port}, connect: { address: 127.0.0.24 } }] }`;
-    const servers = await serving(sorry);
+    const servers = await startServing(sorry);
     await eventually(async () => (await policy()).sorry).toBe('ready');
     for (const server of servers.slice(1)) server.behaviour = 'fail';
     await eventually(async () => (await agent.state()).alarms).toContain('only 1 of 3 realservers of http live');
   });
 
   it('has the place of the realservers while the quorum is lost', async () => {
-    const servers = await serving(`${SORRY} }`);
+    const servers = await startServing(`${SORRY} }`);
     expect(await policy()).toMatchObject({ sorry: 'ready' });
     servers[2]!.behaviour = 'fail';
     servers[1]!.behaviour = 'fail';
@@ -91,7 +91,7 @@ describe('a sorry server', () => {
   });
 
   it('with quiesce has them beside it at weight 0, and never deletes one', async () => {
-    const servers = await serving(`${SORRY}, quiesce: true }`);
+    const servers = await startServing(`${SORRY}, quiesce: true }`);
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 5 });
     const from = agent.ipvs.changes.length;
     for (const server of servers.slice(1)) server.behaviour = 'fail';
@@ -103,7 +103,7 @@ describe('a sorry server', () => {
   });
 
   it('without quiesce lets connections end before a realserver goes', async () => {
-    const servers = await serving(`${SORRY} }`);
+    const servers = await startServing(`${SORRY} }`);
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 5 });
     for (const server of servers.slice(1)) server.behaviour = 'fail';
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=0 10.77.1.200:9=1');
@@ -114,7 +114,7 @@ describe('a sorry server', () => {
   it('that is dead takes nobody’s place', async () => {
     const sorry = await agent.realserver(79);
     sorry.behaviour = 'fail';
-    const servers = await serving(
+    const servers = await startServing(
       `${SORRY}, checks: [{ http: /, connect: { address: 127.0.0.99, port: ${sorry.port} } }] }`,
     );
     await eventually(async () => (await policy()).sorry).toBe('down');
@@ -126,7 +126,7 @@ describe('a sorry server', () => {
   });
 
   it('serves on through a restart of the agent, which changes nothing', async () => {
-    const servers = await serving(`${SORRY}, quiesce: true }`);
+    const servers = await startServing(`${SORRY}, quiesce: true }`);
     servers[2]!.behaviour = 'fail';
     servers[1]!.behaviour = 'fail';
     await eventually(async () => (await policy()).sorry).toBe('serves');
@@ -142,7 +142,7 @@ describe('a sorry server', () => {
 
 describe('fail-open', () => {
   it('keeps the last set when all fail at once, tells it, and ends when they recover', async () => {
-    const servers = await serving('');
+    const servers = await startServing('');
     for (const server of servers) server.behaviour = 'fail';
     await eventually(async () => (await policy()).failOpen?.realservers.length).toBe(3);
     await eventually(() => agent.weights()).toBe(ALL);
@@ -152,11 +152,11 @@ describe('fail-open', () => {
     for (const server of servers) server.behaviour = 'serve';
     await eventually(async () => (await policy()).failOpen).toBeNull();
     expect(await agent.weights()).toBe(ALL);
-    expect([told('http fails open:'), told('http no longer fails open')]).toEqual([1, 1]);
+    expect([countLogLines('http fails open:'), countLogLines('http no longer fails open')]).toEqual([1, 1]);
   });
 
   it('takes out whoever still fails once the others have been back for a while', async () => {
-    const servers = await serving('');
+    const servers = await startServing('');
     for (const server of servers) server.behaviour = 'fail';
     await eventually(async () => (await policy()).failOpen?.realservers.length).toBe(3);
     for (const server of servers.slice(1)) server.behaviour = 'serve';
@@ -164,7 +164,7 @@ describe('fail-open', () => {
   });
 
   it('gives a drained realserver nothing', async () => {
-    const servers = await serving('');
+    const servers = await startServing('');
     await agent.request('POST', '/v1/drain', { realservers: ['web3'], owner: 'x' });
     for (const server of servers) server.behaviour = 'fail';
     await eventually(async () => (await policy()).failOpen?.realservers.length).toBe(2);
@@ -172,17 +172,17 @@ describe('fail-open', () => {
   });
 
   it('leaves the place to a sorry server, unless it is asked for', async () => {
-    const servers = await serving('    sorry: local\n');
+    const servers = await startServing('    sorry: local\n');
     for (const server of servers) server.behaviour = 'fail';
     await eventually(() => agent.weights()).toBe('127.0.0.1:80=1');
   });
 });
 
 describe('slow start', () => {
-  const SLOW = `${OFF}    slow_start: 3s\n`;
+  const SLOW = `${NO_FAIL_OPEN}    slow_start: 3s\n`;
 
   it('raises the weight of a realserver that comes back, by edits alone', async () => {
-    const servers = await serving(SLOW);
+    const servers = await startServing(SLOW);
     servers[2]!.behaviour = 'fail';
     await eventually(() => agent.weights()).toContain('127.0.0.23:80=0');
     const from = agent.ipvs.changes.length;
@@ -198,7 +198,7 @@ describe('slow start', () => {
   });
 
   it('follows an undrain', async () => {
-    await serving(SLOW);
+    await startServing(SLOW);
     await agent.request('POST', '/v1/drain', { realservers: ['web3'], owner: 'x' });
     expect(await agent.weights()).toContain('127.0.0.23:80=0');
     await agent.request('POST', '/v1/undrain', { realservers: ['web3'] });
@@ -207,7 +207,7 @@ describe('slow start', () => {
   });
 
   it('goes on through a restart, and takes no weight back', async () => {
-    await serving(`${OFF}    slow_start: 1h\n`, '127.0.0.21:80=1 127.0.0.22:80=1 127.0.0.23:80=1');
+    await startServing(`${NO_FAIL_OPEN}    slow_start: 1h\n`, '127.0.0.21:80=1 127.0.0.22:80=1 127.0.0.23:80=1');
     const id = (await agent.ipvs.read())[0]!.service.id;
     const found = (await agent.ipvs.read())[0]!.destinations[2]!.destination;
     await agent.stop();
@@ -224,9 +224,9 @@ describe('slow start', () => {
 
 describe('a table that cannot be read when the agent starts', () => {
   it('is not an empty one: nobody who serves is taken out, and the checks begin when it is known', async () => {
-    const servers = await serving(OFF);
+    const servers = await startServing(NO_FAIL_OPEN);
     await agent.stop();
-    const [changes, asked] = [agent.ipvs.changes.length, servers[0]!.requests];
+    const [changes, requests] = [agent.ipvs.changes.length, servers[0]!.requests];
     const error = new KernelError({ operation: 'read IPVS table', target: '', errno: 105 });
     const read = vi.spyOn(agent.ipvs, 'read').mockRejectedValue(error);
     await agent.start();
@@ -235,7 +235,7 @@ describe('a table that cannot be read when the agent starts', () => {
     await eventually(
       async () => (await agent.state()).checks.filter(({ latencyMs }) => latencyMs !== null).length,
     ).toBe(3);
-    expect(servers[0]!.requests).toBeGreaterThan(asked);
+    expect(servers[0]!.requests).toBeGreaterThan(requests);
     expect([agent.ipvs.changes.slice(changes), (await agent.state()).ipvs.error]).toEqual([[], null]);
   });
 });
@@ -250,7 +250,7 @@ it.each([
     53,
     '0',
   ],
-])('UDP leaves a realserver that has failed: %s', async (_title, service, key, port, forgets) => {
+])('UDP leaves a realserver that has failed: %s', async (_title, service, key, port, expectedExpiry) => {
   const expiry = 'net.ipv4.vs.expire_nodest_conn';
   agent.sysctls.values.set(expiry, '0');
   const servers = [await agent.realserver(1), await agent.realserver(2)];
@@ -260,14 +260,14 @@ it.each([
   const weights = () => agent.weights(key);
   await eventually(weights).toBe(`127.0.0.21:${port}=1 127.0.0.22:${port}=2`);
   const apply = agent.ipvs.apply.bind(agent.ipvs);
-  const during: (string | undefined)[] = [];
+  const expiryDuringApply: (string | undefined)[] = [];
   vi.spyOn(agent.ipvs, 'apply').mockImplementation((changes) => {
-    during.push(agent.sysctls.read(expiry));
+    expiryDuringApply.push(agent.sysctls.read(expiry));
     return apply(changes);
   });
   servers[0]!.behaviour = 'fail';
   await eventually(weights).toBe(`127.0.0.22:${port}=2`);
-  expect(during).toEqual([forgets]);
+  expect(expiryDuringApply).toEqual([expectedExpiry]);
   expect(agent.sysctls.read(expiry)).toBe('0');
 });
 
@@ -277,12 +277,12 @@ it.each([
 ])('reused source ports are turned away from a drained realserver %s', async (_title, service) => {
   const expiry = 'net.ipv4.vs.expire_nodest_conn';
   agent.sysctls.values.set(expiry, '0');
-  await serving(service);
-  const remembers = (inactive: number) => agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { inactive });
-  remembers(3);
+  await startServing(service);
+  const setInactive = (inactive: number) => agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { inactive });
+  setInactive(3);
   await agent.request('POST', '/v1/drain', { realservers: ['web1'], owner: 'ops' });
   expect(agent.sysctls.read(expiry)).toBe('1');
-  remembers(0);
+  setInactive(0);
   await eventually(() => agent.sysctls.read(expiry)).toBe('0');
 });
 
@@ -291,7 +291,7 @@ describe('the setting that a drain has borrowed', () => {
   let servers: Realserver[];
   beforeEach(async () => {
     agent.sysctls.values.set(expiry, '0');
-    servers = await serving('');
+    servers = await startServing('');
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { inactive: 3 });
     await agent.request('POST', '/v1/drain', { realservers: ['web1'], owner: 'ops' });
   });
@@ -317,25 +317,25 @@ describe('the setting that a drain has borrowed', () => {
 it('a failed realserver turns reused ports away at weight 0, and keeps its connections when it is removed', async () => {
   const expiry = 'net.ipv4.vs.expire_nodest_conn';
   agent.sysctls.values.set(expiry, '0');
-  const servers = await serving(OFF);
+  const servers = await startServing(NO_FAIL_OPEN);
   agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 3 });
   servers[0]!.behaviour = 'fail';
   await eventually(() => agent.sysctls.read(expiry)).toBe('1');
   const apply = agent.ipvs.apply.bind(agent.ipvs);
-  const during: (string | undefined)[] = [];
+  const expiryDuringApply: (string | undefined)[] = [];
   vi.spyOn(agent.ipvs, 'apply').mockImplementation((changes) => {
-    during.push(agent.sysctls.read(expiry));
+    expiryDuringApply.push(agent.sysctls.read(expiry));
     return apply(changes);
   });
-  await put(servers, `${OFF}    on_fail: { action: remove }\n`, 2);
+  await put(servers, `${NO_FAIL_OPEN}    on_fail: { action: remove }\n`, 2);
   await eventually(() => agent.weights()).toBe('127.0.0.22:80=2 127.0.0.23:80=3');
-  expect(during).toEqual(['0']);
+  expect(expiryDuringApply).toEqual(['0']);
 });
 
 describe('a changed check', () => {
   it('does not bring back a realserver that on_fail has removed', async () => {
-    const removing = `${OFF}    on_fail: { action: remove }\n`;
-    const servers = await serving(removing);
+    const removing = `${NO_FAIL_OPEN}    on_fail: { action: remove }\n`;
+    const servers = await startServing(removing);
     servers[0]!.behaviour = 'fail';
     const without = '127.0.0.22:80=2 127.0.0.23:80=3';
     await eventually(() => agent.weights()).toBe(without);

@@ -8,9 +8,9 @@ import { SystemdCluster } from './systemd-cluster.ts';
 let cluster: SystemdCluster;
 
 async function play(name: string, path: string, ...args: string[]): Promise<string> {
-  const ran = await cluster.lvsctl('play', resolve(ROOT, `playbooks/${name}.yaml`), '-t', path, ...args).ended;
-  expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0);
-  return ran.stdout;
+  const result = await cluster.lvsctl('play', resolve(ROOT, `playbooks/${name}.yaml`), '-t', path, ...args).ended;
+  expect(result.exitCode, result.stdout + result.stderr).toBe(0);
+  return result.stdout;
 }
 
 async function expectApplied(path: string): Promise<void> {
@@ -25,14 +25,14 @@ describe.runIf(userInfo().uid === 0)('the playbook', () => {
   afterAll(() => cluster.stop());
 
   it('site.yaml does all that apply does, and nothing a second time', async () => {
-    const path = cluster.nextEdition();
+    const path = cluster.writeNextTopology();
     await play('site', path);
     await expectApplied(path);
     expect(await play('site', path)).not.toMatch(/changed=[1-9]/);
   });
 
   it('realserver.yaml, director.yaml and add-realserver.yaml do their parts of it', async () => {
-    const path = cluster.nextEdition();
+    const path = cluster.writeNextTopology();
     await play('realserver', path, '--limit', 'web1');
     await play('director', path);
     await play('add-realserver', path, '-e', 'realservers=web2');

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TLSSocket } from 'node:tls';
 
-export interface Taken {
+export interface ReceivedMail {
   readonly helo: string;
   readonly secure: boolean;
   /** user:password, as it was given. */
@@ -30,7 +30,7 @@ export interface Certificate {
 }
 
 /** Self-signed, for 127.0.0.1. */
-export function selfSigned(): Certificate {
+export function createSelfSignedCertificate(): Certificate {
   const folder = mkdtempSync(join(tmpdir(), 'certificate-'));
   try {
     const kind = ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-days', '2'];
@@ -44,11 +44,11 @@ export function selfSigned(): Certificate {
 }
 
 export class SmtpServer {
-  readonly taken: Taken[] = [];
+  readonly received: ReceivedMail[] = [];
   /** `quote`: refuses a login, and says with what. `silent`: answers nothing after its greeting. */
   behaviour: 'take' | 'busy' | 'quote' | 'silent' = 'take';
   /** Receivers that it does not know. */
-  readonly unknown = new Set<string>();
+  readonly unknownRecipients = new Set<string>();
   port = 0;
   connections = 0;
   readonly #options: SmtpOptions;
@@ -59,9 +59,9 @@ export class SmtpServer {
     this.#options = options;
     this.#server = createServer((socket) => {
       this.connections++;
-      this.#keep(socket);
+      this.#track(socket);
       const { tls, implicit } = options;
-      new Session(this, implicit && tls ? this.secured(socket) : socket, implicit ?? false).greet();
+      new Session(this, implicit && tls ? this.wrapInTls(socket) : socket, implicit ?? false).greet();
     });
   }
 
@@ -83,13 +83,13 @@ export class SmtpServer {
     return this.#options.tls !== undefined;
   }
 
-  secured(socket: Socket): Socket {
+  wrapInTls(socket: Socket): Socket {
     const secure = new TLSSocket(socket, { isServer: true, ...this.#options.tls });
-    this.#keep(secure);
+    this.#track(secure);
     return secure;
   }
 
-  #keep(socket: Socket): void {
+  #track(socket: Socket): void {
     this.#sockets.add(socket);
     socket.on('error', () => {});
     socket.on('close', () => this.#sockets.delete(socket));
@@ -101,7 +101,7 @@ class Session {
   readonly #server: SmtpServer;
   #socket: Socket;
   #secure: boolean;
-  #rest = '';
+  #partialLine = '';
   #data: string[] | null = null;
   #helo = '';
   #login: string | null = null;
@@ -116,64 +116,64 @@ class Session {
   }
 
   greet(): void {
-    this.#say('220 test ESMTP');
+    this.#reply('220 test ESMTP');
   }
 
   #listen(): void {
     this.#socket.on('data', (bytes: Buffer) => {
-      const lines = (this.#rest + bytes.toString('utf8')).split('\r\n');
-      this.#rest = lines.pop() ?? '';
-      for (const line of lines) this.#line(line);
+      const lines = (this.#partialLine + bytes.toString('utf8')).split('\r\n');
+      this.#partialLine = lines.pop() ?? '';
+      for (const line of lines) this.#handleLine(line);
     });
   }
 
-  #say(...lines: string[]): void {
+  #reply(...lines: string[]): void {
     const [last = '', ...before] = lines.toReversed();
     const code = last.slice(0, 3);
     const text = [...before.toReversed().map((line) => `${code}-${line.slice(4)}`), last].join('\r\n');
     this.#socket.write(`${text}\r\n`);
   }
 
-  #line(line: string): void {
+  #handleLine(line: string): void {
     const { behaviour } = this.#server;
     if (behaviour === 'silent') return;
     if (this.#data !== null) {
-      this.#dataLine(line, this.#data);
+      this.#handleDataLine(line, this.#data);
       return;
     }
     const verb = line.slice(0, 4).toUpperCase();
-    if (verb === 'EHLO') this.#hello(line.slice(5));
+    if (verb === 'EHLO') this.#handleEhlo(line.slice(5));
     else if (line.toUpperCase() === 'STARTTLS' && this.#server.offersTls) this.#upgrade();
     else if (verb === 'AUTH') this.#authenticate(line);
-    else if (verb === 'MAIL') this.#mail(line);
-    else if (verb === 'RCPT') this.#receiver(line.replace(/^.*<(.*)>.*$/, '$1'));
+    else if (verb === 'MAIL') this.#handleMailFrom(line);
+    else if (verb === 'RCPT') this.#handleRcptTo(line.replace(/^.*<(.*)>.*$/, '$1'));
     else if (verb === 'DATA') {
       this.#data = [];
-      this.#say('354 go on');
+      this.#reply('354 go on');
     } else if (verb === 'QUIT') {
-      this.#say('221 bye');
+      this.#reply('221 bye');
       this.#socket.end();
-    } else this.#say('500 what?');
+    } else this.#reply('500 what?');
   }
 
-  #hello(name: string): void {
+  #handleEhlo(name: string): void {
     this.#helo = name;
     const offers = this.#server.offersTls && !this.#secure ? ['250 STARTTLS'] : ['250 AUTH PLAIN'];
-    this.#say('250 test', ...offers, '250 SIZE 1000000');
+    this.#reply('250 test', ...offers, '250 SIZE 1000000');
   }
 
   #upgrade(): void {
-    this.#say('220 go on');
+    this.#reply('220 go on');
     this.#socket.removeAllListeners('data');
-    this.#socket = this.#server.secured(this.#socket);
+    this.#socket = this.#server.wrapInTls(this.#socket);
     this.#secure = true;
-    this.#rest = '';
+    this.#partialLine = '';
     this.#listen();
   }
 
   #authenticate(line: string): void {
     if (this.#server.behaviour === 'quote') {
-      this.#say(`535 cannot make anything of ${line}`);
+      this.#reply(`535 cannot make anything of ${line}`);
       return;
     }
     this.#login = Buffer.from(line.replace(/^AUTH PLAIN /, ''), 'base64')
@@ -181,29 +181,29 @@ class Session {
       .split('\0')
       .slice(1)
       .join(':');
-    this.#say('235 welcome');
+    this.#reply('235 welcome');
   }
 
-  #mail(line: string): void {
+  #handleMailFrom(line: string): void {
     this.#from = line.replace(/^.*<(.*)>.*$/, '$1');
     this.#to = [];
-    this.#say(this.#server.behaviour === 'busy' ? '451 try again later' : '250 ok');
+    this.#reply(this.#server.behaviour === 'busy' ? '451 try again later' : '250 ok');
   }
 
-  #receiver(address: string): void {
-    const isKnown = !this.#server.unknown.has(address);
+  #handleRcptTo(address: string): void {
+    const isKnown = !this.#server.unknownRecipients.has(address);
     if (isKnown) this.#to.push(address);
-    this.#say(isKnown ? '250 ok' : '550 nobody of that name');
+    this.#reply(isKnown ? '250 ok' : '550 nobody of that name');
   }
 
-  #dataLine(line: string, data: string[]): void {
+  #handleDataLine(line: string, data: string[]): void {
     if (line !== '.') {
       data.push(line.replace(/^\.\./, '.'));
       return;
     }
     const [helo, secure, login, from, to] = [this.#helo, this.#secure, this.#login, this.#from, this.#to];
-    this.#server.taken.push({ helo, secure, login, from, to, data: data.join('\n') });
+    this.#server.received.push({ helo, secure, login, from, to, data: data.join('\n') });
     this.#data = null;
-    this.#say('250 taken');
+    this.#reply('250 taken');
   }
 }

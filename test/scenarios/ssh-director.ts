@@ -9,7 +9,7 @@ import { type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.t
 const ROOT = resolve(import.meta.dirname, '../..');
 
 /** An agent, and the way to it. */
-export class Director {
+export class SshDirector {
   readonly name: string;
   readonly agent = new AgentFixture();
   #sshd: Sshd | undefined;
@@ -59,7 +59,7 @@ export class Director {
 }
 
 /** Writes topology and inventory. @returns the options that name them */
-export function filesFor(folder: string, topology: string, directors: readonly Director[]): string[] {
+export function writeClusterFiles(folder: string, topology: string, directors: readonly SshDirector[]): string[] {
   const hosts = directors.map(({ name, ssh: { port, folder: keys } }) => {
     const common = `-o UserKnownHostsFile=${keys}/known_hosts -o StrictHostKeyChecking=yes`;
     const login = `ansible_host: 127.0.0.1, ansible_port: ${port}, ansible_user: root, ansible_private_key_file: ${keys}/id`;

@@ -4,35 +4,35 @@ import { createServer, connect as dial, type Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Sshd } from '../controller/transport/ssh/sshd-fixture.ts';
 
-export interface Way {
+export interface SshProxy {
   /** A line of an inventory's `hosts`. */
-  entry(name: string): string;
+  inventoryLine(name: string): string;
   /** Breaks every connection off that there is. */
   cut(): void;
   end(): void;
 }
 
 /** For both lvsctl and Ansible. */
-export function entryOf(
+export function formatInventoryHost(
   name: string,
   { port, folder }: Pick<Sshd, 'port' | 'folder'>,
-  known = join(folder, 'known_hosts'),
+  knownHostsFile = join(folder, 'known_hosts'),
 ): string {
   const login = `ansible_host: 127.0.0.1, ansible_port: ${port}, ansible_user: root, ansible_private_key_file: ${folder}/id`;
-  return `${name}: { ${login}, ansible_ssh_common_args: '-o UserKnownHostsFile=${known}' }`;
+  return `${name}: { ${login}, ansible_ssh_common_args: '-o UserKnownHostsFile=${knownHostsFile}' }`;
 }
 
-export async function wayTo({ port: to, folder, hostKey }: Sshd): Promise<Way> {
+export async function startSshProxy({ port: to, folder, hostKey }: Sshd): Promise<SshProxy> {
   const sockets = new Set<Socket>();
-  const keep = (socket: Socket): Socket => {
+  const track = (socket: Socket): Socket => {
     sockets.add(socket);
     return socket.on('error', () => socket.destroy()).on('close', () => sockets.delete(socket));
   };
-  const server = createServer((near) => {
-    const far = keep(dial(to, '127.0.0.1'));
-    keep(near).on('close', () => far.destroy());
-    far.on('close', () => near.destroy());
-    near.pipe(far).pipe(near);
+  const server = createServer((client) => {
+    const upstream = track(dial(to, '127.0.0.1'));
+    track(client).on('close', () => upstream.destroy());
+    upstream.on('close', () => client.destroy());
+    client.pipe(upstream).pipe(client);
   });
   const port = await new Promise<number>((done) => {
     server.listen(0, '127.0.0.1', () => {
@@ -40,13 +40,13 @@ export async function wayTo({ port: to, folder, hostKey }: Sshd): Promise<Way> {
       done(typeof address === 'object' && address !== null ? address.port : 0);
     });
   });
-  const known = join(folder, 'known_way');
-  writeFileSync(known, `[127.0.0.1]:${port} ${hostKey}\n`);
+  const knownHostsFile = join(folder, 'known_way');
+  writeFileSync(knownHostsFile, `[127.0.0.1]:${port} ${hostKey}\n`);
   const cut = (): void => {
     for (const socket of sockets) socket.destroy();
   };
   return {
-    entry: (name) => entryOf(name, { port, folder }, known),
+    inventoryLine: (name) => formatInventoryHost(name, { port, folder }, knownHostsFile),
     cut,
     end() {
       server.close();

@@ -28,7 +28,7 @@ asked ALL=(ALL) ALL
 let sshd: Sshd;
 let folder: string;
 
-function accounts(): void {
+function createAccounts(): void {
   const hash = execFileSync('openssl', ['passwd', '-6', '-stdin'], { input: PASSWORD, encoding: 'utf8' }).trim();
   const home = (user: string): string => join(folder, user);
   const passwd = USERS.map((user, index) => `${user}:x:${4200 + index}:4200::${home(user)}:/bin/bash`);
@@ -54,7 +54,7 @@ describe.runIf(userInfo().uid === 0)('sudo', () => {
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'lvsctl-sudo-'));
     chmodSync(folder, 0o755);
-    accounts();
+    createAccounts();
     const mounts = ['passwd', 'shadow', 'sudoers'].map((file) => `mount --bind ${folder}/${file} /etc/${file}`);
     // There is no doas.conf to mount another one over. The layer hides what is mounted below /etc, and sudo looks its host up.
     copyFileSync('/etc/hosts', join(folder, 'etc/hosts'));
@@ -68,14 +68,14 @@ describe.runIf(userInfo().uid === 0)('sudo', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  const hostOf = (user: string, becomePassword: string | null = null): HostConnection => ({
+  const asUser = (user: string, becomePassword: string | null = null): HostConnection => ({
     ...sshd.host,
     user,
     become: 'sudo',
     becomePassword,
   });
 
-  async function rootId(host: HostConnection): Promise<string | undefined> {
+  async function getEffectiveUser(host: HostConnection): Promise<string | undefined> {
     const connection = await createConnect()(host);
     try {
       const { steps } = await connection.runScript([{ name: 'who', text: 'id -un; printf complaint >&2' }]);
@@ -90,37 +90,37 @@ describe.runIf(userInfo().uid === 0)('sudo', () => {
     }
   }
 
-  async function refusal(host: HostConnection): Promise<ConnectionFailure> {
-    const error = await rootId(host).catch((reason: unknown) => reason);
+  async function expectRefusal(host: HostConnection): Promise<ConnectionFailure> {
+    const error = await getEffectiveUser(host).catch((reason: unknown) => reason);
     expect(error).toBeInstanceOf(ConnectionFailure);
     return error as ConnectionFailure;
   }
 
   it('becomes root without a password', async () => {
-    expect(await rootId(hostOf('free'))).toBe('root');
+    expect(await getEffectiveUser(asUser('free'))).toBe('root');
   });
 
   it('is not confused by what a login shell prints first', async () => {
-    expect(await rootId(hostOf('noisy'))).toBe('root');
+    expect(await getEffectiveUser(asUser('noisy'))).toBe('root');
   });
 
   it('gives the password when it is asked, and only then', async () => {
-    expect(await rootId(hostOf('asked', PASSWORD))).toBe('root');
-    expect(await rootId(hostOf('free', PASSWORD))).toBe('root');
+    expect(await getEffectiveUser(asUser('asked', PASSWORD))).toBe('root');
+    expect(await getEffectiveUser(asUser('free', PASSWORD))).toBe('root');
   });
 
   it('says that a password is wanted, wrong, or of no use', async () => {
-    const wanted = await refusal(hostOf('asked'));
-    expect(wanted.message).toMatch(/^h1 \(.*\): sudo asks for a password$/);
-    expect(wanted.code).toBe(7);
-    expect(wanted.hints[0]).toContain('NOPASSWD');
-    expect((await refusal(hostOf('asked', 'wrong'))).message).toMatch(/sudo refused the password$/);
-    expect((await refusal(hostOf('forbidden', PASSWORD))).message).toMatch(/may not become root by sudo$/);
-    expect((await refusal(hostOf('tty'))).message).toMatch(/wants a terminal/);
+    const missing = await expectRefusal(asUser('asked'));
+    expect(missing.message).toMatch(/^h1 \(.*\): sudo asks for a password$/);
+    expect(missing.code).toBe(7);
+    expect(missing.hints[0]).toContain('NOPASSWD');
+    expect((await expectRefusal(asUser('asked', 'wrong'))).message).toMatch(/sudo refused the password$/);
+    expect((await expectRefusal(asUser('forbidden', PASSWORD))).message).toMatch(/may not become root by sudo$/);
+    expect((await expectRefusal(asUser('tty'))).message).toMatch(/wants a terminal/);
   });
 
   it('uploads as root', async () => {
-    const connection = await createConnect()(hostOf('asked', PASSWORD));
+    const connection = await createConnect()(asUser('asked', PASSWORD));
     const path = join(folder, 'by-root');
     await connection.upload(path, Buffer.from('x'), { size: 1 });
     expect(execFileSync('stat', ['-c', '%u %a', path], { encoding: 'utf8' })).toBe('0 600\n');
@@ -128,27 +128,32 @@ describe.runIf(userInfo().uid === 0)('sudo', () => {
   });
 
   it('becomes root by doas, and says why not', async () => {
-    expect(await rootId({ ...hostOf('free'), become: 'doas' })).toBe('root');
-    const asked = await refusal({ ...hostOf('asked'), become: 'doas' });
-    expect(asked.message).toMatch(/doas asks for a password$/);
-    expect(asked.hints[0]).toContain('nopass');
-    expect((await refusal({ ...hostOf('forbidden'), become: 'doas' })).message).toMatch(/may not become root by doas$/);
+    expect(await getEffectiveUser({ ...asUser('free'), become: 'doas' })).toBe('root');
+    const missing = await expectRefusal({ ...asUser('asked'), become: 'doas' });
+    expect(missing.message).toMatch(/doas asks for a password$/);
+    expect(missing.hints[0]).toContain('nopass');
+    expect((await expectRefusal({ ...asUser('forbidden'), become: 'doas' })).message).toMatch(
+      /may not become root by doas$/,
+    );
   });
 
-  const byDoas = (user: string, password = PASSWORD): HostConnection => ({ ...hostOf(user, password), become: 'doas' });
+  const asDoasUser = (user: string, password = PASSWORD): HostConnection => ({
+    ...asUser(user, password),
+    become: 'doas',
+  });
 
   it('gives doas the password, and says when it is wrong or of no use', async () => {
-    expect(await rootId(byDoas('asked'))).toBe('root');
-    expect(await rootId(byDoas('free'))).toBe('root');
-    const wrong = await refusal(byDoas('asked', 'wrong'));
+    expect(await getEffectiveUser(asDoasUser('asked'))).toBe('root');
+    expect(await getEffectiveUser(asDoasUser('free'))).toBe('root');
+    const wrong = await expectRefusal(asDoasUser('asked', 'wrong'));
     expect(wrong.message).toMatch(/doas refused the password$/);
     expect(wrong.code).toBe(7);
-    expect((await refusal(byDoas('forbidden'))).message).toMatch(/may not become root by doas$/);
-    expect((await refusal(byDoas('bare'))).message).toMatch(/doas is not installed$/);
+    expect((await expectRefusal(asDoasUser('forbidden'))).message).toMatch(/may not become root by doas$/);
+    expect((await expectRefusal(asDoasUser('bare'))).message).toMatch(/doas is not installed$/);
   });
 
   it('keeps the terminal of doas away from data and programs, and the password out of ps', async () => {
-    const connection = await createConnect()(byDoas('asked'));
+    const connection = await createConnect()(asDoasUser('asked'));
     onTestFinished(() => connection.close());
     const [path, data] = [join(folder, 'by-doas'), randomBytes(1_000_000)];
     await connection.upload(path, data, { size: data.length });
@@ -165,6 +170,6 @@ describe.runIf(userInfo().uid === 0)('sudo', () => {
   });
 
   it('says that doas is not installed', async () => {
-    expect((await refusal({ ...hostOf('bare'), become: 'doas' })).message).toMatch(/doas is not installed$/);
+    expect((await expectRefusal({ ...asUser('bare'), become: 'doas' })).message).toMatch(/doas is not installed$/);
   });
 });

@@ -48,7 +48,7 @@ async function withConnection<T>(host: HostConnection, work: (connection: Connec
   }
 }
 
-async function failureOf(work: Promise<unknown>): Promise<ConnectionFailure> {
+async function expectFailure(work: Promise<unknown>): Promise<ConnectionFailure> {
   const error = await work.then(
     () => undefined,
     (reason: unknown) => reason,
@@ -57,8 +57,11 @@ async function failureOf(work: Promise<unknown>): Promise<ConnectionFailure> {
   return error as ConnectionFailure;
 }
 
-const failureTo = (changes: Partial<HostConnection>, connectTimeoutMs = 10_000): Promise<ConnectionFailure> =>
-  failureOf(
+const expectConnectFailure = (
+  changes: Partial<HostConnection>,
+  connectTimeoutMs = 10_000,
+): Promise<ConnectionFailure> =>
+  expectFailure(
     createConnect()(hostWith(changes), { connectTimeoutMs }).then(async (connection) => {
       await connection.close();
     }),
@@ -71,7 +74,7 @@ const knownHosts = (text: string): Partial<HostConnection> => {
 };
 
 /** A TCP server that does with each connection what it is told; ends with the test. */
-async function serverThat(serve: (socket: Socket) => void): Promise<{ port: number; close: () => void }> {
+async function startTcpServer(serve: (socket: Socket) => void): Promise<{ port: number; close: () => void }> {
   const sockets = new Set<Socket>();
   const server: Server = createServer((socket) => {
     sockets.add(socket);
@@ -160,7 +163,7 @@ describe('scripts', () => {
 
   it('names the step in which the shell ended', async () => {
     await withConnection(sshd.host, async (connection) => {
-      const failure = await failureOf(
+      const failure = await expectFailure(
         connection.runScript([
           { name: 'fine', text: ':' },
           { name: 'the last', text: 'echo goodbye >&2; exit 9' },
@@ -174,18 +177,18 @@ describe('scripts', () => {
 
   it('tells a syntax error of a step by the words of the shell', async () => {
     await withConnection(sshd.host, async (connection) => {
-      const failure = await failureOf(connection.runScript([{ name: 'broken', text: 'if' }]));
+      const failure = await expectFailure(connection.runScript([{ name: 'broken', text: 'if' }]));
       expect(failure.message).toMatch(/syntax error/i);
     });
   });
 
   it('ends by its timeout and by its signal', async () => {
     const slow = [{ name: 'slow', text: 'sleep 60' }];
-    const late = await withConnection(sshd.host, (c) => failureOf(c.runScript(slow, { timeoutMs: 300 })));
-    expect(late.message).toMatch(/no answer within 0\.3 s/);
+    const timedOut = await withConnection(sshd.host, (c) => expectFailure(c.runScript(slow, { timeoutMs: 300 })));
+    expect(timedOut.message).toMatch(/no answer within 0\.3 s/);
     const abort = new AbortController();
     const aborted = await withConnection(sshd.host, (connection) => {
-      const run = failureOf(connection.runScript(slow, { signal: abort.signal }));
+      const run = expectFailure(connection.runScript(slow, { signal: abort.signal }));
       abort.abort();
       return run;
     });
@@ -212,7 +215,7 @@ describe('host keys', () => {
   });
 
   it('refuses an unknown host, names its fingerprint and sends nothing', async () => {
-    const failure = await failureTo(knownHosts('# nothing\n'));
+    const failure = await expectConnectFailure(knownHosts('# nothing\n'));
     const shown = execFileSync('ssh-keygen', ['-lf', join(sshd.folder, 'host.pub')], { encoding: 'utf8' }).split(
       ' ',
     )[1];
@@ -223,18 +226,18 @@ describe('host keys', () => {
   it('refuses a changed key, and says where the old one stands and how to remove it', async () => {
     keygen(join(folder, 'other'), 'ed25519');
     const other = readFileSync(join(folder, 'other.pub'), 'utf8').split(' ').slice(0, 2).join(' ');
-    const spoilt = knownHosts(`# a comment\n[127.0.0.1]:${sshd.port} ${other}\n`);
-    const failure = await failureTo(spoilt);
-    expect(failure.message).toContain(`another one stands in ${spoilt.knownHostsFiles?.[0]}:2`);
-    expect(failure.hints[1]).toBe(`ssh-keygen -R '[127.0.0.1]:${sshd.port}' -f ${spoilt.knownHostsFiles?.[0]}`);
+    const outdated = knownHosts(`# a comment\n[127.0.0.1]:${sshd.port} ${other}\n`);
+    const failure = await expectConnectFailure(outdated);
+    expect(failure.message).toContain(`another one stands in ${outdated.knownHostsFiles?.[0]}:2`);
+    expect(failure.hints[1]).toBe(`ssh-keygen -R '[127.0.0.1]:${sshd.port}' -f ${outdated.knownHostsFiles?.[0]}`);
     expect(failure.code).toBe(7);
-    expect((await failureTo({ ...spoilt, hostKeyPolicy: 'accept-new' })).code).toBe(7);
+    expect((await expectConnectFailure({ ...outdated, hostKeyPolicy: 'accept-new' })).code).toBe(7);
   });
 
   it('refuses a revoked key although it is listed, whatever the policy', async () => {
     const text = `* ${sshd.hostKey}\n@revoked * ${sshd.hostKey}\n@cert-authority * ${sshd.hostKey}\n`;
-    expect((await failureTo(knownHosts(text))).message).toMatch(/is revoked in .*:2$/);
-    expect((await failureTo({ ...knownHosts(text), hostKeyPolicy: 'accept-new' })).code).toBe(7);
+    expect((await expectConnectFailure(knownHosts(text))).message).toMatch(/is revoked in .*:2$/);
+    expect((await expectConnectFailure({ ...knownHosts(text), hostKeyPolicy: 'accept-new' })).code).toBe(7);
   });
 
   it('learns a new key by accept-new, once, and is strict with it afterwards', async () => {
@@ -261,7 +264,7 @@ describe('host keys', () => {
 describe('the login', () => {
   it('is refused with what was tried', async () => {
     keygen(join(folder, 'stranger'), 'ed25519');
-    const failure = await failureTo({ identities: [join(folder, 'stranger')] });
+    const failure = await expectConnectFailure({ identities: [join(folder, 'stranger')] });
     expect(failure.message).toMatch(/the login as \S+ was refused \(tried key .*stranger\)$/);
     expect([failure.phase, failure.code]).toEqual(['auth', 7]);
   });
@@ -273,19 +276,21 @@ describe('the login', () => {
       join(sshd.folder, 'id.pub'),
       readFileSync(join(sshd.folder, 'id.pub'), 'utf8') + readFileSync(`${file}.pub`, 'utf8'),
     );
-    const failure = await failureTo({ identities: [file] });
+    const failure = await expectConnectFailure({ identities: [file] });
     expect(failure.message).toContain(`the key file ${file} needs a passphrase`);
     const connect = createConnect({ askPassphrase: async () => 'open sesame' });
     await (await connect(hostWith({ identities: [file] }))).close();
   });
 
   it('says when there is nothing to log in with, and when a key is none', async () => {
-    expect((await failureTo({ identities: [join(folder, 'missing')] })).message).toContain(
+    expect((await expectConnectFailure({ identities: [join(folder, 'missing')] })).message).toContain(
       'there is nothing to log in with',
     );
     const junk = join(folder, 'junk');
     writeFileSync(junk, 'this is no key');
-    expect((await failureTo({ identities: [junk] })).message).toContain('is no private key that can be used');
+    expect((await expectConnectFailure({ identities: [junk] })).message).toContain(
+      'is no private key that can be used',
+    );
   });
 
   it('uses an agent, and with IdentitiesOnly only the keys that are named', async () => {
@@ -299,7 +304,7 @@ describe('the login', () => {
       const withAgent = { agentSocket: env.SSH_AUTH_SOCK, identities: [] };
       await withConnection(hostWith(withAgent), async () => {});
       const named = { ...withAgent, identitiesOnly: true };
-      expect((await failureTo({ ...named, identities: [join(folder, 'extra')] })).code).toBe(7);
+      expect((await expectConnectFailure({ ...named, identities: [join(folder, 'extra')] })).code).toBe(7);
     } finally {
       process.kill(pid);
     }
@@ -312,17 +317,19 @@ describe('the way there', () => {
     await withConnection(hostWith({ proxyCommand }), async (connection) => {
       expect((await connection.runScript([{ name: 'x', text: 'echo here' }])).steps[0]?.stdout).toBe('here\n');
     });
-    const failure = await failureTo({ proxyCommand: 'echo sorry, no way >&2; exit 1' });
+    const failure = await expectConnectFailure({ proxyCommand: 'echo sorry, no way >&2; exit 1' });
     expect(failure.message).toContain('its ProxyCommand finds no way: sorry, no way');
     expect(failure.code).toBe(4);
-    expect((await failureTo({ proxyCommand: '/no/such/program' })).message).toMatch(/not found|No such file/i);
+    expect((await expectConnectFailure({ proxyCommand: '/no/such/program' })).message).toMatch(
+      /not found|No such file/i,
+    );
   });
 
   it('leaves no ProxyCommand behind, even one that ignores the end of its input', async () => {
     const mark = join(folder, 'proxy.pid');
     const proxyCommand = `sh -c 'echo $$ >${mark}; sleep 300'`;
     const abort = new AbortController();
-    const failure = failureOf(createConnect()(hostWith({ proxyCommand }), { signal: abort.signal }));
+    const failure = expectFailure(createConnect()(hostWith({ proxyCommand }), { signal: abort.signal }));
     const pid = (): number => Number(existsSync(mark) && readFileSync(mark, 'utf8'));
     await expect.poll(pid).toBeGreaterThan(0);
     abort.abort();
@@ -334,7 +341,7 @@ describe('the way there', () => {
     const mark = join(folder, 'socat.pid');
     const proxyCommand = `sh -c 'echo $$ >${mark}; exec socat - TCP:127.0.0.1:${sshd.port}'`;
     await withConnection(hostWith({ proxyCommand }), async (connection) => {
-      const work = failureOf(
+      const work = expectFailure(
         connection.runScript(
           [
             { name: 'first', text: ':' },
@@ -345,7 +352,7 @@ describe('the way there', () => {
       );
       const failure = await work;
       expect(failure).toMatchObject({ phase: 'lost', code: 2, hints: [expect.stringContaining('network')] });
-      expect((await failureOf(connection.upload('/nowhere', Buffer.from('x'), { size: 1 }))).code).toBe(2);
+      expect((await expectFailure(connection.upload('/nowhere', Buffer.from('x'), { size: 1 }))).code).toBe(2);
     });
   });
 
@@ -359,10 +366,10 @@ describe('the way there', () => {
       const { steps } = await connections[0]!.runScript([{ name: 'who', text: 'echo $SSH_CONNECTION' }]);
       expect(steps[0]?.stdout).toContain(` ${inner.port}`);
       await Promise.all(connections.map((connection) => connection.close()));
-      const doubted = { ...target, jumps: [{ ...jump, knownHostsFiles: [] }] };
-      const failure = await failureOf(connect(doubted));
+      const untrusted = { ...target, jumps: [{ ...jump, knownHostsFiles: [] }] };
+      const failure = await expectFailure(connect(untrusted));
       expect([failure.host, failure.phase]).toEqual(['bastion', 'hostkey']);
-      const closed = await failureOf(connect({ ...target, port: await freePort() }));
+      const closed = await expectFailure(connect({ ...target, port: await freePort() }));
       expect(closed.message).toContain('the jump host bastion cannot reach it');
       expect(closed.code).toBe(4);
     } finally {
@@ -372,22 +379,22 @@ describe('the way there', () => {
 });
 
 it('says that the login was refused when there are too many keys', async () => {
-  const impatient = await startSshd({ config: ['MaxAuthTries 2'] });
-  onTestFinished(() => impatient.stop());
+  const limited = await startSshd({ config: ['MaxAuthTries 2'] });
+  onTestFinished(() => limited.stop());
   const identities = ['k1', 'k2', 'k3', 'k4'].map((name) => join(folder, name));
   for (const file of identities) keygen(file, 'ed25519');
-  const failure = await failureOf(createConnect()({ ...impatient.host, identities }));
+  const failure = await expectFailure(createConnect()({ ...limited.host, identities }));
   expect([failure.phase, failure.code, failure.message]).toEqual(['auth', 7, expect.stringContaining('was refused')]);
 });
 
 describe('servers that do not behave', () => {
   it('tells a closed port, a name that does not exist and a host that hangs', async () => {
-    expect((await failureTo({ port: await freePort() })).message).toContain('connection refused');
-    const unknown = await failureTo({ address: 'no-such-host.invalid' });
+    expect((await expectConnectFailure({ port: await freePort() })).message).toContain('connection refused');
+    const unknown = await expectConnectFailure({ address: 'no-such-host.invalid' });
     expect([unknown.code, unknown.message]).toEqual([4, expect.stringContaining('its name cannot be resolved')]);
-    const silent = await serverThat(() => {});
+    const silent = await startTcpServer(() => {});
     try {
-      const failure = await failureTo({ port: silent.port }, 300);
+      const failure = await expectConnectFailure({ port: silent.port }, 300);
       expect([failure.code, failure.message]).toEqual([4, expect.stringContaining('no answer within 0.3 s')]);
     } finally {
       silent.close();
@@ -401,9 +408,9 @@ describe('servers that do not behave', () => {
     ['SSH 1', 'SSH-1.5-old\r\n'],
     ['a good banner, then nonsense', Buffer.concat([Buffer.from('SSH-2.0-x\r\n'), Buffer.alloc(4096, 0xff)])],
   ])('is not led astray by %s', async (_what, bytes) => {
-    const server = await serverThat((socket) => socket.end(bytes));
+    const server = await startTcpServer((socket) => socket.end(bytes));
     try {
-      const failure = await failureTo({ port: server.port }, 3000);
+      const failure = await expectConnectFailure({ port: server.port }, 3000);
       expect(failure.code).toBe(4);
       expect(failure.message.length).toBeLessThan(300);
       expect(failure.message).not.toMatch(/\n/);
@@ -413,9 +420,9 @@ describe('servers that do not behave', () => {
   });
 
   /** Stands between us and sshd, and cuts. */
-  async function cutter(): Promise<{ port: number; cut: () => void; close: () => void }> {
+  async function startCuttableRelay(): Promise<{ port: number; cut: () => void; close: () => void }> {
     const links: Socket[] = [];
-    const relay = await serverThat((socket) => {
+    const relay = await startTcpServer((socket) => {
       const onward = dial(sshd.port, '127.0.0.1');
       onward.on('error', () => {});
       links.push(socket, onward);
@@ -428,23 +435,23 @@ describe('servers that do not behave', () => {
   }
 
   it('leaves nothing of an upload that is cut in the middle', async () => {
-    const relay = await cutter();
+    const relay = await startCuttableRelay();
     const path = join(folder, 'cut');
     try {
       const connection = await createConnect()(hostWith({ port: relay.port }));
       const size = 64 * 1024 * 1024;
-      let met = false;
-      const failure = await failureOf(
+      let fileExisted = false;
+      const failure = await expectFailure(
         connection.upload(path, Buffer.alloc(size), {
           size,
           onProgress: (sent) => {
             if (sent < 4 * 1024 * 1024) return;
-            met ||= existsSync(path);
+            fileExisted ||= existsSync(path);
             relay.cut();
           },
         }),
       );
-      expect([failure.phase, met]).toEqual(['lost', true]);
+      expect([failure.phase, fileExisted]).toEqual(['lost', true]);
       await expect.poll(() => existsSync(path), { timeout: 10_000 }).toBe(false);
       await connection.close();
     } finally {
@@ -453,25 +460,25 @@ describe('servers that do not behave', () => {
   });
 
   it('begins no further step on a host whose connection is gone', async () => {
-    const relay = await cutter();
-    const made = (name: string): string => join(folder, `steps-${name}`);
+    const relay = await startCuttableRelay();
+    const markerPath = (name: string): string => join(folder, `steps-${name}`);
     try {
       const connection = await createConnect()(hostWith({ port: relay.port }));
-      const run = failureOf(
+      const run = expectFailure(
         connection.runScript([
           {
             name: 'runs',
-            text: `echo $$ >${made('pid.new')}; mv ${made('pid.new')} ${made('pid')}; sleep 0.5; : >${made('first')}`,
+            text: `echo $$ >${markerPath('pid.new')}; mv ${markerPath('pid.new')} ${markerPath('pid')}; sleep 0.5; : >${markerPath('first')}`,
           },
-          { name: 'never', text: `: >${made('second')}` },
+          { name: 'never', text: `: >${markerPath('second')}` },
         ]),
       );
-      await expect.poll(() => existsSync(made('pid'))).toBe(true);
-      const pid = readFileSync(made('pid'), 'utf8').trim();
+      await expect.poll(() => existsSync(markerPath('pid'))).toBe(true);
+      const pid = readFileSync(markerPath('pid'), 'utf8').trim();
       relay.cut();
       await run;
       await expect.poll(() => existsSync(`/proc/${pid}`), { timeout: 10_000 }).toBe(false);
-      expect([existsSync(made('first')), existsSync(made('second'))]).toEqual([true, false]);
+      expect([existsSync(markerPath('first')), existsSync(markerPath('second'))]).toEqual([true, false]);
       await connection.close();
     } finally {
       relay.close();
@@ -479,10 +486,10 @@ describe('servers that do not behave', () => {
   });
 
   it('tells a connection that is cut in the middle of a script, at once', async () => {
-    const relay = await cutter();
+    const relay = await startCuttableRelay();
     try {
       const connection = await createConnect()(hostWith({ port: relay.port }));
-      const run = failureOf(
+      const run = expectFailure(
         connection.runScript(
           [
             { name: 'before', text: 'echo before' },
@@ -495,7 +502,7 @@ describe('servers that do not behave', () => {
       );
       const failure = await run;
       expect([failure.code, failure.phase]).toEqual([2, 'lost']);
-      expect((await failureOf(connection.open(['true']))).phase).toBe('lost');
+      expect((await expectFailure(connection.open(['true']))).phase).toBe('lost');
       await connection.close();
     } finally {
       relay.close();
@@ -507,12 +514,12 @@ describe('files and streams', () => {
   it('uploads with the mode asked for and tells progress', async () => {
     const bytes = Buffer.from(Array.from({ length: 300_000 }, (_, index) => index % 256));
     const path = join(folder, 'uploaded');
-    const told: number[] = [];
+    const progress: number[] = [];
     await withConnection(sshd.host, (connection) =>
-      connection.upload(path, bytes, { size: bytes.length, mode: 0o755, onProgress: (sent) => told.push(sent) }),
+      connection.upload(path, bytes, { size: bytes.length, mode: 0o755, onProgress: (sent) => progress.push(sent) }),
     );
     expect(readFileSync(path).equals(bytes)).toBe(true);
-    expect(told.at(-1)).toBe(bytes.length);
+    expect(progress.at(-1)).toBe(bytes.length);
   });
 
   it.runIf(isRoot)('leaves nothing of an upload to a full disk, and names host and path', async () => {
@@ -521,7 +528,7 @@ describe('files and streams', () => {
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'none', small]);
     onTestFinished(() => void execFileSync('umount', [small]));
     const failure = await withConnection(sshd.host, (connection) =>
-      failureOf(connection.upload(join(small, 'release'), Buffer.alloc(1024 * 1024), { size: 1024 * 1024 })),
+      expectFailure(connection.upload(join(small, 'release'), Buffer.alloc(1024 * 1024), { size: 1024 * 1024 })),
     );
     expect(failure.message).toMatch(/^h1 .*small\/release could not be uploaded: .*No space left on device$/);
     expect(readdirSync(small)).toEqual([]);
@@ -529,19 +536,21 @@ describe('files and streams', () => {
 
   it('removes an upload that came too short, and never writes over a file', async () => {
     const short = join(folder, 'short');
-    const failure = await withConnection(sshd.host, (c) => failureOf(c.upload(short, Buffer.from('abc'), { size: 4 })));
+    const failure = await withConnection(sshd.host, (c) =>
+      expectFailure(c.upload(short, Buffer.from('abc'), { size: 4 })),
+    );
     expect(failure.message).toContain('3 of 4 bytes came');
     expect(existsSync(short)).toBe(false);
     const kept = join(folder, 'kept');
     writeFileSync(kept, 'old');
-    await withConnection(sshd.host, (c) => failureOf(c.upload(kept, Buffer.from('new'), { size: 3 })));
+    await withConnection(sshd.host, (c) => expectFailure(c.upload(kept, Buffer.from('new'), { size: 3 })));
     expect(readFileSync(kept, 'utf8')).toBe('old');
   });
 
   it('tells why the source of an upload failed, and leaves nothing', async () => {
     const path = join(folder, 'from-nowhere');
     const failure = await withConnection(sshd.host, (c) =>
-      failureOf(c.upload(path, createReadStream(join(folder, 'no such file')), { size: 10 })),
+      expectFailure(c.upload(path, createReadStream(join(folder, 'no such file')), { size: 10 })),
     );
     expect(failure.message).toMatch(/from-nowhere could not be uploaded: ENOENT/);
     await expect.poll(() => existsSync(path)).toBe(false);
@@ -553,7 +562,7 @@ describe('files and streams', () => {
       echo.end('there and back');
       expect(await text(echo)).toBe('there and back');
       const failing = await connection.open(['sh', '-c', 'echo partly; echo because >&2; exit 4']);
-      const failure = await failureOf(text(failing));
+      const failure = await expectFailure(text(failing));
       expect(failure.message).toMatch(/ended with 4: because$/);
     });
   });

@@ -4,47 +4,47 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import type { Connection } from '../../src/controller/transport/ssh/connection.ts';
-import { type Running, startBuilt } from './lvsctl-process.ts';
+import { type LvsctlProcess, startBuiltLvsctl } from './lvsctl-process.ts';
 import type { OverlayHost } from './overlay-host.ts';
-import { type Way, wayTo } from './ssh-proxy.ts';
+import { type SshProxy, startSshProxy } from './ssh-proxy.ts';
 import { startSystemdHost } from './systemd-host.ts';
 
 const ADDRESSES = { lb1: '10.77.1.11', lb2: '10.77.1.12', web1: '10.77.1.21', web2: '10.77.1.22' } as const;
 
-export type Name = keyof typeof ADDRESSES;
+export type HostName = keyof typeof ADDRESSES;
 
 interface Host {
   readonly name: string;
   readonly overlay: OverlayHost;
-  readonly way: Way;
+  readonly proxy: SshProxy;
 }
 
 export class SystemdCluster {
   readonly #folder = mkdtempSync(join(tmpdir(), 'lvsctl-cluster-'));
   readonly #hosts: readonly Host[];
-  #edition = 0;
+  #revision = 0;
 
   private constructor(hosts: readonly Host[]) {
     this.#hosts = hosts;
     writeFileSync(
       join(this.#folder, 'hosts.yaml'),
-      `all:\n  hosts:\n${hosts.map(({ name, way }) => `    ${way.entry(name)}\n`).join('')}`,
+      `all:\n  hosts:\n${hosts.map(({ name, proxy }) => `    ${proxy.inventoryLine(name)}\n`).join('')}`,
     );
   }
 
   static async start(): Promise<SystemdCluster> {
     const hosts = Object.entries(ADDRESSES).map(async ([name, address]): Promise<Host> => {
       const overlay = await startSystemdHost(address);
-      return { name, overlay, way: await wayTo(overlay.sshd) };
+      return { name, overlay, proxy: await startSshProxy(overlay.sshd) };
     });
     return new SystemdCluster(await Promise.all(hosts));
   }
 
   /** A topology by which every host has something to change. @returns its path */
-  nextEdition(): string {
-    this.#edition += 1;
-    const path = join(this.#folder, `edition-${this.#edition}.yaml`);
-    const sysctl = `sysctl: { net.core.somaxconn: ${4096 + this.#edition} }`;
+  writeNextTopology(): string {
+    this.#revision += 1;
+    const path = join(this.#folder, `edition-${this.#revision}.yaml`);
+    const sysctl = `sysctl: { net.core.somaxconn: ${4096 + this.#revision} }`;
     writeFileSync(
       path,
       `cluster: a
@@ -56,30 +56,30 @@ realservers:
   web1: { rip: ${ADDRESSES.web1}, ${sysctl} }
   web2: { rip: ${ADDRESSES.web2}, ${sysctl} }
 vrrp:
-  web: { vrid: 91, advert_interval: ${100 + 10 * (this.#edition % 10)}ms, vips: [10.77.1.107], prefer: [lb1, lb2] }
+  web: { vrid: 91, advert_interval: ${100 + 10 * (this.#revision % 10)}ms, vips: [10.77.1.107], prefer: [lb1, lb2] }
 `,
     );
     return path;
   }
 
-  lvsctl(...args: readonly string[]): Running {
-    return startBuilt(args, { XDG_STATE_HOME: this.#folder });
+  lvsctl(...args: readonly string[]): LvsctlProcess {
+    return startBuiltLvsctl(args, { XDG_STATE_HOME: this.#folder });
   }
 
   /** Breaks every SSH connection off. */
-  cut(): void {
-    for (const { way } of this.#hosts) way.cut();
+  cutConnections(): void {
+    for (const { proxy } of this.#hosts) proxy.cut();
   }
 
   /** Past what {@link cut} cuts. */
-  async connect(name: Name): Promise<Connection> {
+  async connect(name: HostName): Promise<Connection> {
     const host = this.#hosts.find((candidate) => candidate.name === name);
     if (host === undefined) throw new Error(`there is no ${name}`);
     return createConnect()(host.overlay.sshd.host);
   }
 
   /** @returns what it printed */
-  async sh(name: Name, text: string): Promise<string> {
+  async sh(name: HostName, text: string): Promise<string> {
     const connection = await this.connect(name);
     try {
       const { steps, failed } = await connection.runScript([{ name: 'test', text }]);
@@ -91,7 +91,7 @@ vrrp:
   }
 
   async stop(): Promise<void> {
-    for (const { way } of this.#hosts) way.end();
+    for (const { proxy } of this.#hosts) proxy.end();
     await Promise.all(this.#hosts.map(({ overlay }) => overlay.stop()));
     rmSync(this.#folder, { recursive: true, force: true });
   }

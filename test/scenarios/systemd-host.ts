@@ -8,10 +8,10 @@ import { type OverlayHost, startOverlayHost } from './overlay-host.ts';
 const SYSTEMCTL = resolve(import.meta.dirname, 'systemctl');
 
 /** sshd listens on this machine's loopback; whoever comes in is in the host's own network. */
-const ENTER = 'ForceCommand exec nsenter --net=/run/network /bin/sh -c "$SSH_ORIGINAL_COMMAND"';
+const FORCE_COMMAND = 'ForceCommand exec nsenter --net=/run/network /bin/sh -c "$SSH_ORIGINAL_COMMAND"';
 
 /** unshare(1) finds its own network below /proc, which must be that of its processes; the last line is a guard against any other. */
-const before = (address: string): string => `mount -t proc proc /proc
+const buildSetupScript = (address: string): string => `mount -t proc proc /proc
 mount --bind /proc "$root/proc"
 mount -t tmpfs -o mode=755 none "$root/run"
 mkdir -p "$root/run/sshd" "$root/run/systemd/system" "$root/run/systemd/units"
@@ -28,6 +28,10 @@ nsenter --net="$root/run/network" ip link show eth1 >/dev/null`;
 
 /** @param address - of its eth1, in a /24 */
 export function startSystemdHost(address: string): Promise<OverlayHost> {
-  const config = [ENTER, 'Subsystem sftp /usr/lib/openssh/sftp-server'];
-  return startOverlayHost({ before: before(address), apart: ['--pid', '--fork', '--kill-child'], config });
+  const config = [FORCE_COMMAND, 'Subsystem sftp /usr/lib/openssh/sftp-server'];
+  return startOverlayHost({
+    setupScript: buildSetupScript(address),
+    unshareFlags: ['--pid', '--fork', '--kill-child'],
+    config,
+  });
 }

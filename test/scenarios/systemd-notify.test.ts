@@ -10,10 +10,10 @@ const rawio = loadRawio();
 const [AF_UNIX, SOCK_DGRAM] = [1, 2];
 
 /** Everything told to a socket at `path` by `work`; sent datagrams lie there at once. */
-function heard(path: string, work: () => void): string[] {
+function captureDatagrams(path: string, send: () => void): string[] {
   const fd = rawio.socket(AF_UNIX, SOCK_DGRAM, 0);
   expect(rawio.bind(fd, encodeUnixSockaddr(path))).toBe(0);
-  work();
+  send();
   const into = new Uint8Array(200);
   const lines: string[] = [];
   for (let length = 0; length >= 0; ) {
@@ -30,7 +30,7 @@ it.each(['path', 'abstract'])('tells systemd at a socket that is a %s name', asy
     const path = kind === 'path' ? join(folder, 'sock') : `@lvsctl-notify-${process.pid}`;
     const manager = openServiceManager(rawio, { NOTIFY_SOCKET: path, WATCHDOG_USEC: '10000000' });
     expect(manager.watchdogIntervalMs).toBe(5000);
-    const lines = heard(path, () => {
+    const lines = captureDatagrams(path, () => {
       manager.ready();
       manager.watchdog();
       manager.status('2 MASTER,\n1 BACKUP');
@@ -43,8 +43,8 @@ it.each(['path', 'abstract'])('tells systemd at a socket that is a %s name', asy
 });
 
 it('tells nobody where systemd did not start us, or does not listen', () => {
-  const alone = openServiceManager(rawio, {});
-  alone.ready();
-  expect(alone.watchdogIntervalMs).toBeNull();
+  const withoutSystemd = openServiceManager(rawio, {});
+  withoutSystemd.ready();
+  expect(withoutSystemd.watchdogIntervalMs).toBeNull();
   openServiceManager(rawio, { NOTIFY_SOCKET: '/nonexistent/sock' }).ready();
 });

@@ -10,7 +10,7 @@ export interface TerminalSize {
   readonly rows: number;
 }
 
-const ENDED_MS = 10_000;
+const EXIT_TIMEOUT_MS = 10_000;
 
 export class Terminal {
   readonly folder = mkdtempSync(join(tmpdir(), 'lvsctl-terminal-'));
@@ -45,7 +45,7 @@ export class Terminal {
   }
 
   /** The same with its colours, as SGR codes. */
-  async painted(): Promise<string> {
+  async screenWithColors(): Promise<string> {
     return this.#tmux('capture-pane', '-p', '-e');
   }
 
@@ -54,21 +54,23 @@ export class Terminal {
   }
 
   /** Whether a program has the whole screen, and whether the cursor can be seen. */
-  async modes(): Promise<{ readonly isTaken: boolean; readonly hasCursor: boolean }> {
-    const [taken, cursor] = (await this.#tmux('display-message', '-p', '#{alternate_on} #{cursor_flag}')).split(' ');
-    return { isTaken: taken === '1', hasCursor: cursor?.trim() === '1' };
+  async modes(): Promise<{ readonly isAlternateScreen: boolean; readonly hasCursor: boolean }> {
+    const [alternate, cursor] = (await this.#tmux('display-message', '-p', '#{alternate_on} #{cursor_flag}')).split(
+      ' ',
+    );
+    return { isAlternateScreen: alternate === '1', hasCursor: cursor?.trim() === '1' };
   }
 
   /** Its process id. */
-  async shell(): Promise<number> {
+  async shellPid(): Promise<number> {
     return Number(await this.#tmux('display-message', '-p', '#{pane_pid}'));
   }
 
   /** What runs in it may write down what it remembers when it ends: only then is the folder nobody's. */
   async close(): Promise<void> {
-    const shell = await this.shell().catch(() => null);
+    const shell = await this.shellPid().catch(() => null);
     await this.#tmux('kill-server').catch(() => undefined);
-    for (const until = Date.now() + ENDED_MS; shell !== null && Date.now() < until; await pause(50))
+    for (const until = Date.now() + EXIT_TIMEOUT_MS; shell !== null && Date.now() < until; await pause(50))
       if ((await execa('ps', ['-o', 'pid=', '-s', String(shell)], { reject: false })).stdout === '') break;
     rmSync(this.folder, { recursive: true, force: true });
   }

@@ -45,7 +45,7 @@ export const TOUR: Tour = [
 ];
 
 /** A playbook that changes nothing, for the view of runs. @returns its path */
-export function idlePlaybook(folder: string): string {
+export function writeIdlePlaybook(folder: string): string {
   const path = join(folder, 'idle.yaml');
   writeFileSync(path, '- hosts: lb1\n  gather_facts: false\n  tasks:\n    - debug: { msg: hello }\n');
   return path;

@@ -8,17 +8,17 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { instanceReport } from '../agent/instance-report-fixture.ts';
 import { webTopology } from '../agent/stored-config-fixture.ts';
 import { ROOT } from './lvsctl-runner.ts';
-import { Director, filesFor } from './ssh-director.ts';
+import { SshDirector, writeClusterFiles } from './ssh-director.ts';
 import { Terminal } from './terminal.ts';
-import { IDLE_RUN, idlePlaybook, TOUR, type Tour } from './top-tour.ts';
+import { IDLE_RUN, TOUR, type Tour, writeIdlePlaybook } from './top-tour.ts';
 
 const SERVING = '127.0.0.21:80=1 127.0.0.22:80=2';
 const DRAINED = '127.0.0.21:80=0 127.0.0.22:80=2';
 const SIZE = { columns: 110, rows: 30 };
-const PATIENCE = { timeout: 100_000 };
+const POLL_OPTIONS = { timeout: 100_000 };
 const host = randomInt(1, 250);
 
-const [lb1, lb2] = [new Director('lb1'), new Director('lb2')];
+const [lb1, lb2] = [new SshDirector('lb1'), new SshDirector('lb2')];
 const both = [lb1, lb2] as const;
 let files = '';
 let terminal: Terminal;
@@ -32,7 +32,7 @@ beforeAll(async () => {
     .replace('eth1: 10.77.1.12', `eth1: 127.9.${host}.12`);
   await Promise.all(both.map((director) => director.start(topology)));
   await Promise.all(both.map((director) => director.listen()));
-  files = filesFor(lb1.agent.folder, topology, both).join(' ');
+  files = writeClusterFiles(lb1.agent.folder, topology, both).join(' ');
   reporting = setInterval(report, 500);
 });
 
@@ -57,22 +57,22 @@ beforeEach(async () => {
 });
 afterEach(() => terminal.close());
 
-const shows = (pattern: RegExp) => expect.poll(() => terminal.screen(), PATIENCE).toMatch(pattern);
+const expectScreen = (pattern: RegExp) => expect.poll(() => terminal.screen(), POLL_OPTIONS).toMatch(pattern);
 
 async function start(...options: string[]): Promise<void> {
   await terminal.run(`${resolve(ROOT, 'bin/lvsctl')} top ${files} ${options.join(' ')}; echo ended with $?`);
-  await shows(/lb1 . live {2}lb2 . live/);
+  await expectScreen(/lb1 . live {2}lb2 . live/);
 }
 
-async function childrenOf(pid: number): Promise<number[]> {
+async function listChildPids(pid: number): Promise<number[]> {
   const { stdout } = await execa('ps', ['-o', 'pid=', '--ppid', String(pid)]);
   return stdout.trim().split(/\s+/).map(Number);
 }
 
 /** The shell has the terminal as it was. */
-async function isRestored(code: number): Promise<void> {
-  await shows(new RegExp(`ended with ${code}\nready>$`));
-  expect(await terminal.modes()).toEqual({ isTaken: false, hasCursor: true });
+async function expectTerminalRestored(code: number): Promise<void> {
+  await expectScreen(new RegExp(`ended with ${code}\nready>$`));
+  expect(await terminal.modes()).toEqual({ isAlternateScreen: false, hasCursor: true });
   expect(await terminal.screen()).not.toMatch(/^ +at /m);
 }
 
@@ -87,79 +87,80 @@ const VIEWS: Tour = [
 
 describe.runIf(userInfo().uid === 0)('lvsctl top', { timeout: 400_000 }, () => {
   it('has every view and key', async () => {
-    const play = ['play', idlePlaybook(terminal.folder), ...files.split(' ')];
+    const play = ['play', writeIdlePlaybook(terminal.folder), ...files.split(' ')];
     await execa(resolve(ROOT, 'bin/lvsctl'), play, { env: { XDG_STATE_HOME: terminal.folder }, stdin: 'ignore' });
     await start();
-    for (const [keys, seen] of [...TOUR, ...VIEWS]) {
+    for (const [keys, expected] of [...TOUR, ...VIEWS]) {
       await terminal.press(...keys);
-      await shows(seen);
+      await expectScreen(expected);
     }
     await terminal.press('q');
-    await isRestored(0);
+    await expectTerminalRestored(0);
   });
 
   it('drains and gives back, asking first with Cancel chosen; with --readonly it does neither', async () => {
     await start();
     await terminal.press('j', 'D');
-    await shows(/Drain web1\?[\s\S]*http: weight 2 of 3 stays, 1 needed: enough[\s\S]*\[▶ Cancel\]/);
+    await expectScreen(/Drain web1\?[\s\S]*http: weight 2 of 3 stays, 1 needed: enough[\s\S]*\[▶ Cancel\]/);
     await terminal.press('Enter', 'j');
-    await shows(/^3\/3 /m);
+    await expectScreen(/^3\/3 /m);
     expect(await lb1.agent.weights()).toBe(SERVING);
     await terminal.press('k', 'D', 'Right', 'Enter');
-    await shows(/web1 +drained/);
-    for (const { agent } of both) await expect.poll(() => agent.weights(), PATIENCE).toBe(DRAINED);
-    await shows(/^drain web1: /m);
+    await expectScreen(/web1 +drained/);
+    for (const { agent } of both) await expect.poll(() => agent.weights(), POLL_OPTIONS).toBe(DRAINED);
+    await expectScreen(/^drain web1: /m);
     await terminal.press('j', 'W', '0', 'Enter', 'Right', 'Enter');
-    await shows(/^drain web2 --service http: nothing is drained/m);
+    await expectScreen(/^drain web2 --service http: nothing is drained/m);
     await terminal.press('k');
     await terminal.press('U', 'Right', 'Enter');
-    for (const { agent } of both) await expect.poll(() => agent.weights(), PATIENCE).toBe(SERVING);
+    for (const { agent } of both) await expect.poll(() => agent.weights(), POLL_OPTIONS).toBe(SERVING);
     await terminal.press('W', '7', 'Enter', 'Right', 'Enter');
-    for (const { agent } of both) await expect.poll(() => agent.weights(), PATIENCE).toBe(SERVING.replace('1 ', '7 '));
+    for (const { agent } of both)
+      await expect.poll(() => agent.weights(), POLL_OPTIONS).toBe(SERVING.replace('1 ', '7 '));
     await terminal.press('U', 'Right', 'Enter');
-    await shows(/^undrain web1: /m);
+    await expectScreen(/^undrain web1: /m);
     await terminal.press('q');
-    await isRestored(0);
+    await expectTerminalRestored(0);
     await start('--readonly', '--ascii', '--no-color');
     await terminal.press('1', 'j', 'D');
-    await shows(/nothing can be done here with --readonly/);
+    await expectScreen(/nothing can be done here with --readonly/);
     expect(await terminal.screen()).toMatch(/^[\n -~]*$/);
-    expect(await terminal.painted()).not.toContain('\x1b[3');
+    expect(await terminal.screenWithColors()).not.toContain('\x1b[3');
   });
 
   it('leaves no wrong cell behind after 20 changes of its size, 1×1 among them', async () => {
     await start();
     await terminal.press('p');
-    await shows(/PAUSED/);
+    await expectScreen(/PAUSED/);
     const before = await terminal.screen();
     for (let turn = 0; turn < 20; turn++)
       await terminal.resize(
         turn === 7 ? { columns: 1, rows: 1 } : { columns: 61 + 37 * (turn % 7), rows: 15 + 9 * (turn % 10) },
       );
-    await shows(/PAUSED/);
+    await expectScreen(/PAUSED/);
     await terminal.resize({ columns: 50, rows: 12 });
-    await shows(/^60x15 needed, this is 50x12$/);
+    await expectScreen(/^60x15 needed, this is 50x12$/);
     await terminal.resize(SIZE);
-    await expect.poll(() => terminal.screen(), PATIENCE).toBe(before);
+    await expect.poll(() => terminal.screen(), POLL_OPTIONS).toBe(before);
   });
 
   it('gives the terminal back on ^C, SIGTERM and a crash, and takes it again after ^Z', async () => {
     await start();
     await terminal.press('C-c');
-    await isRestored(130);
+    await expectTerminalRestored(130);
     await terminal.run('clear');
     await start();
-    for (const pid of await childrenOf(await terminal.shell())) process.kill(pid, 'SIGTERM');
-    await isRestored(0);
+    for (const pid of await listChildPids(await terminal.shellPid())) process.kill(pid, 'SIGTERM');
+    await expectTerminalRestored(0);
     await terminal.run('clear');
     await start();
     await terminal.press('C-z');
-    await shows(/Stopped/);
-    expect(await terminal.modes()).toEqual({ isTaken: false, hasCursor: true });
+    await expectScreen(/Stopped/);
+    expect(await terminal.modes()).toEqual({ isAlternateScreen: false, hasCursor: true });
     await terminal.run('fg');
-    await shows(/lb1 . live/);
+    await expectScreen(/lb1 . live/);
     await terminal.press('q');
-    await shows(/ready>$/);
+    await expectScreen(/ready>$/);
     const [crash, now] = ['crash.mjs', 'now'].map((name) => join(terminal.folder, name)) as [string, string];
     const text = `import { existsSync } from 'node:fs';
 setInterval(() => { if (existsSync('${now}')) throw new Error('a fault of ours'); }, 100).unref();`;
@@ -167,7 +168,7 @@ setInterval(() => { if (existsSync('${now}')) throw new Error('a fault of ours')
     await terminal.run(`clear; export NODE_OPTIONS='--import ${crash}'`);
     await start();
     writeFileSync(now, '');
-    await isRestored(1);
+    await expectTerminalRestored(1);
     expect(await terminal.screen()).toContain('a fault of ours');
   });
 
@@ -178,57 +179,57 @@ setInterval(() => { if (existsSync('${now}')) throw new Error('a fault of ours')
     writeFileSync(helper, '#!/bin/sh\nread -r line\nhead -c 3000 /dev/urandom\n');
     chmodSync(helper, 0o755);
     await lb2.agent.restart();
-    await shows(/lb2 ✗ data \d+s old/);
-    await shows(/lb2 \? BACKUP\?/);
+    await expectScreen(/lb2 ✗ data \d+s old/);
+    await expectScreen(/lb2 \? BACKUP\?/);
     expect(await terminal.modes()).toMatchObject({ isTaken: true });
     renameSync(`${helper}.good`, helper);
-    await shows(/lb1 . live {2}lb2 . live/);
+    await expectScreen(/lb1 . live {2}lb2 . live/);
   });
 
   it('has one SSH connection a director, and another when that hangs and dies', async () => {
     await start();
     await terminal.press('5');
-    await shows(/lb2: 0 \(none\)/);
-    const sessions = await childrenOf(Number(readFileSync(join(lb2.ssh.folder, 'pid'), 'utf8')));
+    await expectScreen(/lb2: 0 \(none\)/);
+    const sessions = await listChildPids(Number(readFileSync(join(lb2.ssh.folder, 'pid'), 'utf8')));
     expect(sessions).toHaveLength(1);
-    const all = [...sessions, ...(await Promise.all(sessions.map(childrenOf))).flat()];
+    const all = [...sessions, ...(await Promise.all(sessions.map(listChildPids))).flat()];
     await execa('kill', ['-STOP', ...all.map(String)], { reject: false });
     try {
-      await shows(/lb1 . live {2}lb2 ✗ data \d+s old/);
+      await expectScreen(/lb1 . live {2}lb2 ✗ data \d+s old/);
     } finally {
       await execa('kill', ['-KILL', ...all.map(String)], { reject: false });
     }
-    await shows(/lb1 . live {2}lb2 . live/);
+    await expectScreen(/lb1 . live {2}lb2 . live/);
     await terminal.press('q');
-    await isRestored(0);
+    await expectTerminalRestored(0);
   });
 
   it('remembers view and filter, speaks to screen readers, and refuses what is no terminal in a sentence', async () => {
     await start();
     await terminal.press('4', '/', 'l', 'b', '1', 'Enter');
-    await shows(/^1\/1 {2}\/lb1/m);
+    await expectScreen(/^1\/1 {2}\/lb1/m);
     await terminal.press('q');
-    await isRestored(0);
+    await expectTerminalRestored(0);
     await terminal.run('clear');
     await start();
-    await shows(/VRRP instances[\s\S]*^1\/1 {2}\/lb1/m);
+    await expectScreen(/VRRP instances[\s\S]*^1\/1 {2}\/lb1/m);
     await terminal.press('q');
-    await isRestored(0);
+    await expectTerminalRestored(0);
     await terminal.run(`clear; ${resolve(ROOT, 'bin/lvsctl')} top ${files} --screen-reader`);
-    await shows(/Director: lb1/);
+    await expectScreen(/Director: lb1/);
     expect(await terminal.modes()).toMatchObject({ isTaken: false });
     await terminal.press('q');
-    await shows(/ready>$/);
+    await expectScreen(/ready>$/);
     await terminal.run(
       `clear; ${resolve(ROOT, 'bin/lvsctl')} top ${files} | head -1; echo ended with \${PIPESTATUS[0]}`,
     );
-    await shows(/lvsctl top needs a terminal[\s\S]*ended with 5/);
+    await expectScreen(/lvsctl top needs a terminal[\s\S]*ended with 5/);
   });
 
   it('is told in lines by status --watch, which ends when nobody reads it any more', async () => {
     await terminal.run(
       `clear; ${resolve(ROOT, 'bin/lvsctl')} status --watch ${files} | head -2; echo ended with \${PIPESTATUS[0]}`,
     );
-    await shows(/^[\d-]+ [\d:]+ UTC\nInstance +VRID .*\nended with 0\nready>$/m);
+    await expectScreen(/^[\d-]+ [\d:]+ UTC\nInstance +VRID .*\nended with 0\nready>$/m);
   });
 });

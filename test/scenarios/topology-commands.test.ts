@@ -3,12 +3,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { lvsctlIn, ROOT } from './lvsctl-runner.ts';
+import { createLvsctlRunner, ROOT } from './lvsctl-runner.ts';
 
 const FOLDER = mkdtempSync(join(tmpdir(), 'lvsctl-'));
 afterAll(() => rmSync(FOLDER, { recursive: true }));
 
-const lvsctl = lvsctlIn(FOLDER);
+const lvsctl = createLvsctlRunner(FOLDER);
 
 const BAD = join(FOLDER, 'bad.yaml');
 writeFileSync(BAD, 'cluster: a\ndirectors: { lb1: { dip: { eth1: 10.0.0.1 } } }\nvrpp: {}\nfirewall: "\u001b[31mx"\n');

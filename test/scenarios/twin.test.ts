@@ -26,7 +26,7 @@ afterEach(async () => {
 });
 
 /** One that notes each step of its life: `PID loaded VERSION`, `PID turn VERSION`, `PID told`. */
-function program(version: string, before = ''): void {
+function writeProgram(version: string, before = ''): void {
   const path = join(folder, 'program');
   const log = join(folder, 'log');
   const steps = [
@@ -50,12 +50,12 @@ function start(): ChildProcess {
   return child;
 }
 
-interface Line {
+interface LogLine {
   readonly pid: number;
   readonly what: string;
 }
 
-function lines(): Line[] {
+function readLog(): LogLine[] {
   try {
     const text = readFileSync(join(folder, 'log'), 'utf8');
     return text.split('\n').flatMap((line) => {
@@ -67,89 +67,92 @@ function lines(): Line[] {
   }
 }
 
-async function until(holds: (seen: readonly Line[]) => boolean, withinMs = 10_000): Promise<readonly Line[]> {
+async function waitForLog(
+  predicate: (log: readonly LogLine[]) => boolean,
+  withinMs = 10_000,
+): Promise<readonly LogLine[]> {
   const endMs = performance.now() + withinMs;
   for (;;) {
-    const seen = lines();
-    if (holds(seen)) return seen;
-    if (performance.now() > endMs) throw new Error(`not within ${withinMs} ms: ${JSON.stringify(seen)}`);
+    const log = readLog();
+    if (predicate(log)) return log;
+    if (performance.now() > endMs) throw new Error(`not within ${withinMs} ms: ${JSON.stringify(log)}`);
     await sleep(5);
   }
 }
 
-const count = (seen: readonly Line[], what: string) => seen.filter((line) => line.what === what).length;
-const workers = (seen: readonly Line[]) => seen.filter(({ what }) => what.startsWith('turn')).map(({ pid }) => pid);
+const count = (log: readonly LogLine[], what: string) => log.filter((line) => line.what === what).length;
+const workers = (log: readonly LogLine[]) => log.filter(({ what }) => what.startsWith('turn')).map(({ pid }) => pid);
 
 describe('twin', () => {
   it('has one work and one wait; when the first dies, the second works', async () => {
-    program('1');
+    writeProgram('1');
     start();
-    const before = await until((seen) => count(seen, 'loaded 1') === 2 && count(seen, 'turn 1') === 1);
+    const before = await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'turn 1') === 1);
     const [first = 0] = workers(before);
     const spare = before.find(({ pid, what }) => what === 'loaded 1' && pid !== first)?.pid;
     process.kill(first, 'SIGKILL');
-    const after = await until((seen) => count(seen, 'turn 1') === 2);
+    const after = await waitForLog((log) => count(log, 'turn 1') === 2);
     expect(workers(after)).toEqual([first, spare]);
     // and a third waits
-    await until((seen) => count(seen, 'loaded 1') === 3);
+    await waitForLog((log) => count(log, 'loaded 1') === 3);
   });
 
   it('loads another one when the one that waits dies', async () => {
-    program('1');
+    writeProgram('1');
     start();
-    const before = await until((seen) => count(seen, 'loaded 1') === 2 && count(seen, 'turn 1') === 1);
+    const before = await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'turn 1') === 1);
     const [first = 0] = workers(before);
     process.kill(before.find(({ pid, what }) => what === 'loaded 1' && pid !== first)?.pid ?? 0, 'SIGKILL');
-    const after = await until((seen) => count(seen, 'loaded 1') === 3);
+    const after = await waitForLog((log) => count(log, 'loaded 1') === 3);
     expect(workers(after)).toEqual([first]);
   });
 
   it('renews: the old one works until the new one is loaded, and is told to end', async () => {
-    program('1');
+    writeProgram('1');
     const twin = start();
-    await until((seen) => count(seen, 'loaded 1') === 2 && count(seen, 'turn 1') === 1);
-    program('2');
+    await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'turn 1') === 1);
+    writeProgram('2');
     twin.kill('SIGHUP');
-    const seen = await until((now) => count(now, 'turn 2') === 1);
-    const order = seen.map(({ what }) => what).filter((what) => /loaded 2|told|turn 2/.test(what));
+    const log = await waitForLog((now) => count(now, 'turn 2') === 1);
+    const order = log.map(({ what }) => what).filter((what) => /loaded 2|told|turn 2/.test(what));
     expect(order.slice(0, 3)).toEqual(['loaded 2', 'told', 'turn 2']);
-    await until((now) => count(now, 'loaded 2') === 2);
+    await waitForLog((now) => count(now, 'loaded 2') === 2);
   });
 
   it('keeps the old one when the new one cannot be loaded, and does not start it without a pause', async () => {
-    program('1');
+    writeProgram('1');
     const twin = start();
-    const [first] = workers(await until((seen) => count(seen, 'loaded 1') === 2 && count(seen, 'turn 1') === 1));
+    const [first] = workers(await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'turn 1') === 1));
     const tries = join(folder, 'tries');
-    program('2', `echo x >>${tries}; exit 3`);
+    writeProgram('2', `echo x >>${tries}; exit 3`);
     twin.kill('SIGHUP');
     const endMs = performance.now() + 1_500;
     while (performance.now() < endMs) await sleep(20);
-    expect(workers(lines())).toEqual([first]);
+    expect(workers(readLog())).toEqual([first]);
     // doubled from 100 ms on: at 0.1, 0.3, 0.7 and 1.5 s
     expect(readFileSync(tries, 'utf8').split('\n').length - 1).toBeLessThanOrEqual(5);
-    expect(count(lines(), 'told')).toBe(0);
-    program('3');
-    await until((seen) => count(seen, 'loaded 3') === 1);
+    expect(count(readLog(), 'told')).toBe(0);
+    writeProgram('3');
+    await waitForLog((log) => count(log, 'loaded 3') === 1);
   });
 
   it('passes SIGTERM on to the one that works, once, and ends with its exit code', async () => {
-    program('1');
+    writeProgram('1');
     const twin = start();
-    await until((seen) => count(seen, 'loaded 1') === 2 && count(seen, 'turn 1') === 1);
+    await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'turn 1') === 1);
     const ended = new Promise((done) => twin.on('exit', done));
     twin.kill('SIGTERM');
     expect(await ended).toBe(7);
-    expect(count(lines(), 'told')).toBe(1);
-    for (const { pid } of lines()) expect(() => process.kill(pid, 0)).toThrow('ESRCH');
+    expect(count(readLog(), 'told')).toBe(1);
+    for (const { pid } of readLog()) expect(() => process.kill(pid, 0)).toThrow('ESRCH');
   });
 
   it('leaves nobody behind when it is killed itself', async () => {
-    program('1');
+    writeProgram('1');
     const twin = start();
-    const seen = await until((now) => count(now, 'loaded 1') === 2 && count(now, 'turn 1') === 1);
+    const log = await waitForLog((now) => count(now, 'loaded 1') === 2 && count(now, 'turn 1') === 1);
     twin.kill('SIGKILL');
-    for (const { pid } of seen)
+    for (const { pid } of log)
       await expect
         .poll(() => {
           try {

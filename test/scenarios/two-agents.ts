@@ -14,15 +14,15 @@ export interface TwoAgents {
 }
 
 /** The port is fixed, and another run of these tests may be on this machine. */
-export const HOST = randomInt(1, 250);
+export const SUBNET_OCTET = randomInt(1, 250);
 
 /** @param network of 127.0.0.0/8, another for each test file: they may run at the same time */
 export async function startTwoAgents(network: number): Promise<TwoAgents> {
   const [lb1, lb2] = [new AgentFixture(), new AgentFixture()];
   const servers = [await lb1.realserver(1), await lb1.realserver(2)];
   const topology = webTopology({ ports: servers.map(({ port }) => port) })
-    .replace('eth1: 10.77.1.11', `eth1: 127.${network}.${HOST}.11`)
-    .replace('eth1: 10.77.1.12', `eth1: 127.${network}.${HOST}.12`);
+    .replace('eth1: 10.77.1.11', `eth1: 127.${network}.${SUBNET_OCTET}.11`)
+    .replace('eth1: 10.77.1.12', `eth1: 127.${network}.${SUBNET_OCTET}.12`);
   for (const agent of [lb1, lb2]) {
     writeFileSync(join(agent.folder, 'exchange.key'), keyText(KEY), { mode: 0o600 });
     await agent.startVrrp();

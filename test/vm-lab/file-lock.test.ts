@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { inTurn } from '../../vm-lab/file-lock.ts';
+import { withFileLock } from '../../vm-lab/file-lock.ts';
 
 let folder = '';
 beforeAll(async () => {
@@ -14,23 +14,23 @@ afterAll(() => rm(folder, { recursive: true }));
 describe('inTurn', () => {
   test('lets nobody in while another is at work', async () => {
     let inside = 0;
-    let most = 0;
+    let maxInside = 0;
     const work = () =>
-      inTurn(join(folder, 'a'), async () => {
+      withFileLock(join(folder, 'a'), async () => {
         inside += 1;
-        most = Math.max(most, inside);
+        maxInside = Math.max(maxInside, inside);
         await new Promise((resolve) => setImmediate(resolve));
         inside -= 1;
         return 'done';
       });
     await expect(Promise.all([work(), work(), work()])).resolves.toEqual(['done', 'done', 'done']);
-    expect(most).toBe(1);
+    expect(maxInside).toBe(1);
   });
 
   test('lets the next one in after a failure, and tells the failure', async () => {
-    const failing = inTurn(join(folder, 'b'), () => Promise.reject(new Error('no space')));
+    const failing = withFileLock(join(folder, 'b'), () => Promise.reject(new Error('no space')));
     await expect(failing).rejects.toThrow('no space');
-    await expect(inTurn(join(folder, 'b'), async () => 1)).resolves.toBe(1);
+    await expect(withFileLock(join(folder, 'b'), async () => 1)).resolves.toBe(1);
   });
 
   test('lets the next one in when the holder is killed', async () => {
@@ -40,10 +40,10 @@ describe('inTurn', () => {
     const holder = execFile(process.execPath, ['--input-type=module', '-e', script, module, join(folder, 'c')]);
     await new Promise((resolve) => holder.stdout?.once('data', resolve));
     holder.kill('SIGKILL');
-    await expect(inTurn(join(folder, 'c'), async () => 2)).resolves.toBe(2);
+    await expect(withFileLock(join(folder, 'c'), async () => 2)).resolves.toBe(2);
   });
 
   test('says which file cannot be locked', async () => {
-    await expect(inTurn(join(folder, 'missing/d'), async () => 3)).rejects.toThrow(/missing\/d cannot be locked/);
+    await expect(withFileLock(join(folder, 'missing/d'), async () => 3)).rejects.toThrow(/missing\/d cannot be locked/);
   });
 });

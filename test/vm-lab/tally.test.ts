@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { close, count, countLate, emptyTally, type Outcome } from '../../vm-lab/load/tally.ts';
+import { addLateOutcome, addOutcome, closeTally, createTally, type Outcome } from '../../vm-lab/load/tally.ts';
 
 const success = (endedMs: number, server = 'web1'): Outcome => ({ startedMs: endedMs - 2, endedMs, server });
 const failure = (endedMs: number, cause: string): Outcome => ({ startedMs: endedMs - 250, endedMs, cause });
 
 const run = (startedMs: number, outcomes: readonly Outcome[], endedMs: number) =>
-  close(outcomes.reduce(count, emptyTally(startedMs)), endedMs);
+  closeTally(outcomes.reduce(addOutcome, createTally(startedMs)), endedMs);
 
 it('counts requests by realserver and failures by cause', () => {
   const tally = run(
@@ -32,6 +32,6 @@ it.each([
 });
 
 it('takes no gap from an answer that comes after the run, when no other request is begun any more', () => {
-  const tally = countLate(run(0, [success(10), success(20)], 30), success(900));
+  const tally = addLateOutcome(run(0, [success(10), success(20)], 30), success(900));
   expect(tally).toMatchObject({ sent: 3, succeeded: 3, endedMs: 900, longestGap: { ms: 10 } });
 });

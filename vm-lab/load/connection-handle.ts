@@ -1,5 +1,5 @@
 /** What is held open, and how it is asked whether it still works. */
-import type { Cause } from './target.ts';
+import type { FailureCause } from './target.ts';
 
 export interface HeldConnection {
   readonly kind: 'connection' | 'download';
@@ -8,12 +8,12 @@ export interface HeldConnection {
   readonly server?: string;
   /** Answers so far, or bytes. */
   readonly received: number;
-  readonly cut?: { readonly cause: Cause; readonly atMs: number };
+  readonly cut?: { readonly cause: FailureCause; readonly atMs: number };
 }
 
-export interface Grip {
-  now(): HeldConnection;
+export interface ConnectionHandle {
+  getState(): HeldConnection;
   /** Asks once more, or waits for the next bytes; the outcome is in `now`. */
-  prove(): Promise<void>;
-  drop(): void;
+  verify(): Promise<void>;
+  close(): void;
 }

@@ -1,9 +1,9 @@
 /** A download that lasts: only its bytes are counted. */
 import type { Socket } from 'node:net';
 import { nowMs } from './clock.ts';
-import type { Grip, HeldConnection } from './connection-handle.ts';
-import { requestText } from './http.ts';
-import { type Cause, causeOf, dial, type Target } from './target.ts';
+import type { ConnectionHandle, HeldConnection } from './connection-handle.ts';
+import { formatRequest } from './http.ts';
+import { dial, type FailureCause, getFailureCause, type Target } from './target.ts';
 
 export interface DownloadPlan {
   readonly target: Target;
@@ -14,54 +14,54 @@ export interface DownloadPlan {
   readonly bytesASecond?: number;
 }
 
-export class Download implements Grip {
-  readonly #told: (held: HeldConnection) => void;
+export class Download implements ConnectionHandle {
+  readonly #onCut: (held: HeldConnection) => void;
   readonly #socket: Socket;
   readonly #bytesASecond: number;
   #held: HeldConnection = { kind: 'download', openedMs: nowMs(), received: 0 };
   #head = '';
   /** Bytes of the whole file, once the head has come. */
   #size: number | undefined;
-  #flowed: (() => void) | undefined;
+  #onProgress: (() => void) | undefined;
 
   /** @param told gets the download when it has been cut. */
   constructor(
     { target, downloadPath, patienceMs, bytesASecond = Number.POSITIVE_INFINITY }: DownloadPlan,
-    told: (held: HeldConnection) => void,
+    onCut: (held: HeldConnection) => void,
   ) {
-    this.#told = told;
+    this.#onCut = onCut;
     this.#bytesASecond = bytesASecond;
-    this.#socket = dial(target, () => this.#socket.write(requestText(target.address, downloadPath, 'keep-alive')));
-    this.#socket.setTimeout(patienceMs, () => this.#cut('stalled'));
-    this.#socket.on('error', (error) => this.#cut(causeOf(error)));
-    this.#socket.on('close', () => this.#cut('closed'));
+    this.#socket = dial(target, () => this.#socket.write(formatRequest(target.address, downloadPath, 'keep-alive')));
+    this.#socket.setTimeout(patienceMs, () => this.#markCut('stalled'));
+    this.#socket.on('error', (error) => this.#markCut(getFailureCause(error)));
+    this.#socket.on('close', () => this.#markCut('closed'));
     this.#socket.on('data', (chunk) => this.#read(chunk));
   }
 
-  now(): HeldConnection {
+  getState(): HeldConnection {
     return this.#held;
   }
 
-  prove(): Promise<void> {
-    if (this.#held.cut !== undefined || this.#isWhole()) return Promise.resolve();
+  verify(): Promise<void> {
+    if (this.#held.cut !== undefined || this.#isComplete()) return Promise.resolve();
     const { promise, resolve } = Promise.withResolvers<void>();
-    this.#flowed = resolve;
+    this.#onProgress = resolve;
     return promise;
   }
 
-  drop(): void {
+  close(): void {
     this.#socket.removeAllListeners('close').destroy();
   }
 
   #read(chunk: string | Buffer): void {
     const size = this.#size === undefined ? this.#readHead(chunk.toString('latin1')) : chunk.length;
     this.#held = { ...this.#held, received: this.#held.received + size };
-    if (this.#isWhole()) this.drop();
-    else this.#slowDown();
-    this.#flowed?.();
+    if (this.#isComplete()) this.close();
+    else this.#throttle();
+    this.#onProgress?.();
   }
 
-  #slowDown(): void {
+  #throttle(): void {
     const { openedMs, received } = this.#held;
     const aheadMs = (received / this.#bytesASecond) * 1000 - (nowMs() - openedMs);
     if (aheadMs < 1) return;
@@ -77,19 +77,19 @@ export class Download implements Grip {
     const server = /^x-host: *(\S+)\r?$/im.exec(this.#head)?.[1];
     if (server !== undefined) this.#held = { ...this.#held, server };
     this.#size = Number(/^content-length: *(\d+)\r?$/im.exec(this.#head)?.[1] ?? 0);
-    if (!this.#head.startsWith('HTTP/1.1 200 ')) this.#cut(this.#head.slice(9, 12));
+    if (!this.#head.startsWith('HTTP/1.1 200 ')) this.#markCut(this.#head.slice(9, 12));
     return this.#head.length - end - 4;
   }
 
-  #isWhole(): boolean {
+  #isComplete(): boolean {
     return this.#size !== undefined && this.#held.received >= this.#size;
   }
 
-  #cut(cause: Cause): void {
-    if (this.#held.cut !== undefined || this.#isWhole()) return;
+  #markCut(cause: FailureCause): void {
+    if (this.#held.cut !== undefined || this.#isComplete()) return;
     this.#held = { ...this.#held, cut: { cause, atMs: nowMs() } };
-    this.drop();
-    this.#told(this.#held);
-    this.#flowed?.();
+    this.close();
+    this.#onCut(this.#held);
+    this.#onProgress?.();
   }
 }

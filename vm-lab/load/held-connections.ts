@@ -4,7 +4,7 @@
  */
 
 import { nowMs } from './clock.ts';
-import type { Grip, HeldConnection } from './connection-handle.ts';
+import type { ConnectionHandle, HeldConnection } from './connection-handle.ts';
 import { Download, type DownloadPlan } from './download.ts';
 import { KeepAlive, type KeepAlivePlan } from './keep-alive.ts';
 import { pause } from './pause.ts';
@@ -27,32 +27,42 @@ export interface HeldReport {
 }
 
 /** Runs until the plan or `stop` ends it, then makes every connection prove that it works; `told` gets each cut at once. */
-export async function runHeld(plan: HeldPlan, stop: AbortSignal, told: (line: object) => void): Promise<HeldReport> {
+export async function runHeldConnections(
+  plan: HeldPlan,
+  stop: AbortSignal,
+  emit: (line: object) => void,
+): Promise<HeldReport> {
   const startedMs = nowMs();
-  const grips: Grip[] = [];
-  const cut = (held: HeldConnection) => told({ kind: 'cut', held });
-  const makers = [
-    ...Array.from({ length: plan.connections }, () => () => new KeepAlive(plan, cut)),
-    ...Array.from({ length: plan.downloads }, () => () => new Download(plan, cut)),
+  const handles: ConnectionHandle[] = [];
+  const onCut = (held: HeldConnection) => emit({ kind: 'cut', held });
+  const openers = [
+    ...Array.from({ length: plan.connections }, () => () => new KeepAlive(plan, onCut)),
+    ...Array.from({ length: plan.downloads }, () => () => new Download(plan, onCut)),
   ];
-  const ticker = setInterval(() => told({ kind: 'tick', ...summary(startedMs, grips) }), 500);
-  for (const make of makers) {
+  const ticker = setInterval(() => emit({ kind: 'tick', ...buildReport(startedMs, handles) }), 500);
+  for (const open of openers) {
     if (stop.aborted) break;
-    grips.push(make());
+    handles.push(open());
     await pause(plan.spacingMs, stop);
   }
-  told({ kind: 'open', connections: plan.connections, downloads: plan.downloads });
+  emit({ kind: 'open', connections: plan.connections, downloads: plan.downloads });
   await pause(plan.durationMs - (nowMs() - startedMs), stop);
   clearInterval(ticker);
-  await Promise.all(grips.map((grip) => grip.prove()));
-  const report = summary(startedMs, grips);
-  for (const grip of grips) grip.drop();
+  await Promise.all(handles.map((handle) => handle.verify()));
+  const report = buildReport(startedMs, handles);
+  for (const handle of handles) handle.close();
   return report;
 }
 
-function summary(startedMs: number, grips: readonly Grip[]): HeldReport {
-  const held = grips.map((grip) => grip.now());
-  const cuts = (kind: HeldConnection['kind']) =>
+function buildReport(startedMs: number, handles: readonly ConnectionHandle[]): HeldReport {
+  const held = handles.map((handle) => handle.getState());
+  const countCuts = (kind: HeldConnection['kind']) =>
     held.filter((connection) => connection.kind === kind && connection.cut !== undefined).length;
-  return { startedMs, endedMs: nowMs(), held, cutConnections: cuts('connection'), cutDownloads: cuts('download') };
+  return {
+    startedMs,
+    endedMs: nowMs(),
+    held,
+    cutConnections: countCuts('connection'),
+    cutDownloads: countCuts('download'),
+  };
 }

@@ -1,9 +1,9 @@
 /** A connection that is held open and asks now and then. */
 import type { Socket } from 'node:net';
 import { nowMs } from './clock.ts';
-import type { Grip, HeldConnection } from './connection-handle.ts';
-import { readAnswer, requestText } from './http.ts';
-import { type Cause, causeOf, dial, type Target } from './target.ts';
+import type { ConnectionHandle, HeldConnection } from './connection-handle.ts';
+import { formatRequest, parseResponse } from './http.ts';
+import { dial, type FailureCause, getFailureCause, type Target } from './target.ts';
 
 export interface KeepAlivePlan {
   readonly target: Target;
@@ -13,78 +13,78 @@ export interface KeepAlivePlan {
   readonly patienceMs: number;
 }
 
-export class KeepAlive implements Grip {
+export class KeepAlive implements ConnectionHandle {
   readonly #plan: KeepAlivePlan;
-  readonly #told: (held: HeldConnection) => void;
+  readonly #onCut: (held: HeldConnection) => void;
   readonly #socket: Socket;
   #held: HeldConnection = { kind: 'connection', openedMs: nowMs(), received: 0 };
   #bytes = '';
-  #patience: NodeJS.Timeout | undefined;
-  #next: NodeJS.Timeout | undefined;
-  #proven: (() => void) | undefined;
+  #responseTimer: NodeJS.Timeout | undefined;
+  #requestTimer: NodeJS.Timeout | undefined;
+  #onVerified: (() => void) | undefined;
 
   /** @param told gets the connection when it has been cut. */
-  constructor(plan: KeepAlivePlan, told: (held: HeldConnection) => void) {
+  constructor(plan: KeepAlivePlan, onCut: (held: HeldConnection) => void) {
     this.#plan = plan;
-    this.#told = told;
-    this.#socket = dial(plan.target, () => this.#ask());
-    this.#expect();
+    this.#onCut = onCut;
+    this.#socket = dial(plan.target, () => this.#sendRequest());
+    this.#startResponseTimer();
     this.#socket.setEncoding('latin1');
-    this.#socket.on('error', (error) => this.#cut(causeOf(error)));
-    this.#socket.on('close', () => this.#cut('closed'));
+    this.#socket.on('error', (error) => this.#markCut(getFailureCause(error)));
+    this.#socket.on('close', () => this.#markCut('closed'));
     this.#socket.on('data', (text) => this.#read(String(text)));
   }
 
-  now(): HeldConnection {
+  getState(): HeldConnection {
     return this.#held;
   }
 
-  prove(): Promise<void> {
+  verify(): Promise<void> {
     if (this.#held.cut !== undefined) return Promise.resolve();
     const { promise, resolve } = Promise.withResolvers<void>();
-    this.#proven = resolve;
-    this.#ask();
+    this.#onVerified = resolve;
+    this.#sendRequest();
     return promise;
   }
 
-  drop(): void {
-    clearTimeout(this.#patience);
-    clearTimeout(this.#next);
+  close(): void {
+    clearTimeout(this.#responseTimer);
+    clearTimeout(this.#requestTimer);
     this.#socket.removeAllListeners('close').destroy();
   }
 
-  #ask(): void {
-    clearTimeout(this.#next);
-    this.#expect();
-    this.#socket.write(requestText(this.#plan.target.address, this.#plan.target.path, 'keep-alive'));
+  #sendRequest(): void {
+    clearTimeout(this.#requestTimer);
+    this.#startResponseTimer();
+    this.#socket.write(formatRequest(this.#plan.target.address, this.#plan.target.path, 'keep-alive'));
   }
 
-  #expect(): void {
-    clearTimeout(this.#patience);
-    this.#patience = setTimeout(() => this.#cut('timeout'), this.#plan.patienceMs);
+  #startResponseTimer(): void {
+    clearTimeout(this.#responseTimer);
+    this.#responseTimer = setTimeout(() => this.#markCut('timeout'), this.#plan.patienceMs);
   }
 
   #read(text: string): void {
     this.#bytes += text;
     try {
-      const answer = readAnswer(this.#bytes);
-      if (answer === undefined) return;
-      this.#bytes = this.#bytes.slice(answer.length);
-      this.#held = { ...this.#held, server: answer.body.trim(), received: this.#held.received + 1 };
+      const response = parseResponse(this.#bytes);
+      if (response === undefined) return;
+      this.#bytes = this.#bytes.slice(response.length);
+      this.#held = { ...this.#held, server: response.body.trim(), received: this.#held.received + 1 };
     } catch (error) {
-      this.#cut(error instanceof Error ? error.message : String(error));
+      this.#markCut(error instanceof Error ? error.message : String(error));
       return;
     }
-    clearTimeout(this.#patience);
-    this.#proven?.();
-    if (this.#plan.everyMs > 0) this.#next = setTimeout(() => this.#ask(), this.#plan.everyMs);
+    clearTimeout(this.#responseTimer);
+    this.#onVerified?.();
+    if (this.#plan.everyMs > 0) this.#requestTimer = setTimeout(() => this.#sendRequest(), this.#plan.everyMs);
   }
 
-  #cut(cause: Cause): void {
+  #markCut(cause: FailureCause): void {
     if (this.#held.cut !== undefined) return;
     this.#held = { ...this.#held, cut: { cause, atMs: nowMs() } };
-    this.drop();
-    this.#told(this.#held);
-    this.#proven?.();
+    this.close();
+    this.#onCut(this.#held);
+    this.#onVerified?.();
   }
 }

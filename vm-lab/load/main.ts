@@ -3,7 +3,7 @@
  * JSON lines on stdout, the last one the report. Ends when the plan does, when its stdin does, or on SIGTERM; and by
  * itself when something hangs.
  */
-import { type HeldPlan, runHeld } from './held-connections.ts';
+import { type HeldPlan, runHeldConnections } from './held-connections.ts';
 import { type RequestsPlan, runRequests } from './requests.ts';
 import { runVisits, type VisitsPlan } from './visits.ts';
 
@@ -19,15 +19,15 @@ process.on('SIGTERM', end).on('SIGINT', end);
 process.stdin.on('end', end).on('error', end).resume();
 setTimeout(() => process.exit(3), plan.durationMs + 60_000).unref();
 
-const told = (line: object) => process.stdout.write(`${JSON.stringify(line)}\n`);
+const emit = (line: object) => process.stdout.write(`${JSON.stringify(line)}\n`);
 process.stdout.on('error', () => process.exit(3));
 
 function run(): Promise<object> {
   switch (plan.kind) {
     case 'requests':
-      return runRequests(plan, stop.signal, told);
+      return runRequests(plan, stop.signal, emit);
     case 'held':
-      return runHeld(plan, stop.signal, told);
+      return runHeldConnections(plan, stop.signal, emit);
     case 'visits':
       return runVisits(plan, stop.signal);
   }

@@ -6,7 +6,7 @@ import type { Gap } from './tally.ts';
  * first after it, so never too short, and too long by two intervals at most. Nothing failed: 0.
  * @param failedMs when the unanswered ones were due, in any order; all were due a whole number of intervals apart.
  */
-export function longestOutage(failedMs: readonly number[], intervalMs: number): Gap {
+export function findLongestOutage(failedMs: readonly number[], intervalMs: number): Gap {
   let longest: Gap = { fromMs: 0, toMs: 0, ms: 0 };
   let first: number | undefined;
   let last: number | undefined;

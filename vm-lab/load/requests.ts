@@ -4,11 +4,11 @@
  */
 import type { Socket } from 'node:net';
 import { nowMs } from './clock.ts';
-import { readAnswer, requestText } from './http.ts';
-import { longestOutage } from './outage.ts';
+import { formatRequest, parseResponse } from './http.ts';
+import { findLongestOutage } from './outage.ts';
 import { pause } from './pause.ts';
-import { close, count, countLate, emptyTally, type Gap, type Outcome, type Tally } from './tally.ts';
-import { causeOf, dial, type Target } from './target.ts';
+import { addLateOutcome, addOutcome, closeTally, createTally, type Gap, type Outcome, type Tally } from './tally.ts';
+import { dial, getFailureCause, type Target } from './target.ts';
 
 export interface RequestsPlan {
   readonly target: Target;
@@ -38,44 +38,45 @@ export interface RequestsReport extends Tally {
 export async function runRequests(
   plan: RequestsPlan,
   stop: AbortSignal,
-  told: (line: object) => void,
+  emit: (line: object) => void,
 ): Promise<RequestsReport> {
   const startedMs = nowMs();
   const open = new Set<Promise<void>>();
-  let tally = emptyTally(startedMs);
+  let tally = createTally(startedMs);
   let latestBeginMs = 0;
   let isOver = false;
   const failedMs: number[] = [];
-  const figures = () => ({ latestBeginMs, longestOutage: longestOutage(failedMs, plan.intervalMs) });
-  const ticker = setInterval(() => told({ kind: 'tick', ...tally, ...figures() }), 100);
-  const begin = async (dueMs: number): Promise<void> => {
+  const getStats = () => ({ latestBeginMs, longestOutage: findLongestOutage(failedMs, plan.intervalMs) });
+  const ticker = setInterval(() => emit({ kind: 'tick', ...tally, ...getStats() }), 100);
+  const startRequest = async (dueMs: number): Promise<void> => {
     latestBeginMs = Math.max(latestBeginMs, nowMs() - dueMs);
-    const outcome = await request(plan, dueMs);
-    tally = isOver ? countLate(tally, outcome) : count(tally, outcome);
+    const outcome = await sendRequest(plan, dueMs);
+    tally = isOver ? addLateOutcome(tally, outcome) : addOutcome(tally, outcome);
     if (outcome.cause === undefined) return;
     failedMs.push(dueMs);
-    told({ kind: 'failure', ...outcome });
+    emit({ kind: 'failure', ...outcome });
   };
-  const more = (sent: number) => sent < plan.count && sent * plan.intervalMs < plan.durationMs && !stop.aborted;
-  for (let sent = 0; more(sent); sent += 1) {
+  const shouldContinue = (sent: number) =>
+    sent < plan.count && sent * plan.intervalMs < plan.durationMs && !stop.aborted;
+  for (let sent = 0; shouldContinue(sent); sent += 1) {
     const dueMs = startedMs + sent * plan.intervalMs;
     await pause(dueMs - nowMs(), stop);
     if (stop.aborted) break;
-    const running = begin(dueMs).finally(() => open.delete(running));
+    const running = startRequest(dueMs).finally(() => open.delete(running));
     open.add(running);
   }
-  tally = close(tally, nowMs());
+  tally = closeTally(tally, nowMs());
   isOver = true;
   await Promise.all(open);
   clearInterval(ticker);
-  return { ...tally, ...figures() };
+  return { ...tally, ...getStats() };
 }
 
-function request(plan: RequestsPlan, startedMs: number): Promise<Outcome> {
+function sendRequest(plan: RequestsPlan, startedMs: number): Promise<Outcome> {
   const { target } = plan;
   return new Promise((resolve) => {
     let bytes = '';
-    const socket: Socket = dial(target, () => socket.write(requestText(target.address, target.path, 'close')));
+    const socket: Socket = dial(target, () => socket.write(formatRequest(target.address, target.path, 'close')));
     const settle = (rest: Pick<Outcome, 'server' | 'cause'>) => {
       clearTimeout(timer);
       socket.destroy();
@@ -84,23 +85,23 @@ function request(plan: RequestsPlan, startedMs: number): Promise<Outcome> {
     const timer = setTimeout(() => settle({ cause: 'timeout' }), plan.timeoutMs - (nowMs() - startedMs));
     socket.setEncoding('latin1');
     socket.on('error', (error) => {
-      const cause = causeOf(error);
+      const cause = getFailureCause(error);
       settle(plan.expects === 'refusal' && cause === 'refused' ? { server: cause } : { cause });
     });
     socket.on('close', () => settle({ cause: 'closed' }));
     socket.on('data', (chunk) => {
       bytes += chunk;
-      const outcome = outcomeOf(bytes);
+      const outcome = parseOutcome(bytes);
       if (outcome !== undefined) settle(outcome);
     });
   });
 }
 
-function outcomeOf(bytes: string): Pick<Outcome, 'server' | 'cause'> | undefined {
+function parseOutcome(bytes: string): Pick<Outcome, 'server' | 'cause'> | undefined {
   try {
-    const answer = readAnswer(bytes);
-    if (answer === undefined) return undefined;
-    return answer.status === 200 ? { server: answer.body.trim() } : { cause: `status ${answer.status}` };
+    const response = parseResponse(bytes);
+    if (response === undefined) return undefined;
+    return response.status === 200 ? { server: response.body.trim() } : { cause: `status ${response.status}` };
   } catch (error) {
     return { cause: error instanceof Error ? error.message : String(error) };
   }

@@ -2,7 +2,7 @@
  * Counting requests. Times are milliseconds since 1970 with fractions, so that whoever broke something can compare them
  * with its own clock.
  */
-import type { Cause } from './target.ts';
+import type { FailureCause } from './target.ts';
 
 export interface Outcome {
   /** When the request was due, which is also when it began unless this machine was late. */
@@ -10,7 +10,7 @@ export interface Outcome {
   readonly endedMs: number;
   /** The page's first line: which realserver answered. */
   readonly server?: string;
-  readonly cause?: Cause;
+  readonly cause?: FailureCause;
 }
 
 export interface ServerTally {
@@ -43,7 +43,7 @@ export interface Tally {
   readonly lastSuccessMs: number;
 }
 
-export function emptyTally(startedMs: number): Tally {
+export function createTally(startedMs: number): Tally {
   return {
     startedMs,
     endedMs: startedMs,
@@ -58,12 +58,12 @@ export function emptyTally(startedMs: number): Tally {
 }
 
 /** Takes one outcome in; they come in the order of their ends. */
-export function count(tally: Tally, outcome: Outcome): Tally {
+export function addOutcome(tally: Tally, outcome: Outcome): Tally {
   const { server, cause, endedMs } = outcome;
   const sent = tally.sent + 1;
   if (server === undefined) {
-    const words = cause ?? 'unknown';
-    const causes = { ...tally.causes, [words]: (tally.causes[words] ?? 0) + 1 };
+    const key = cause ?? 'unknown';
+    const causes = { ...tally.causes, [key]: (tally.causes[key] ?? 0) + 1 };
     return { ...tally, sent, endedMs, causes, failed: tally.failed + 1 };
   }
   const before = tally.servers[server];
@@ -74,21 +74,21 @@ export function count(tally: Tally, outcome: Outcome): Tally {
     endedMs,
     succeeded: tally.succeeded + 1,
     servers: { ...tally.servers, [server]: after },
-    longestGap: longer(tally.longestGap, tally.lastSuccessMs, endedMs),
+    longestGap: pickLongerGap(tally.longestGap, tally.lastSuccessMs, endedMs),
     lastSuccessMs: endedMs,
   };
 }
 
 /** Takes in one that ended after the run was closed: with no others around it, it tells nothing of gaps. */
-export function countLate(tally: Tally, outcome: Outcome): Tally {
-  return { ...count(tally, outcome), longestGap: tally.longestGap };
+export function addLateOutcome(tally: Tally, outcome: Outcome): Tally {
+  return { ...addOutcome(tally, outcome), longestGap: tally.longestGap };
 }
 
 /** Ends the run: the time since the last success is a gap too. */
-export function close(tally: Tally, endedMs: number): Tally {
-  return { ...tally, endedMs, longestGap: longer(tally.longestGap, tally.lastSuccessMs, endedMs) };
+export function closeTally(tally: Tally, endedMs: number): Tally {
+  return { ...tally, endedMs, longestGap: pickLongerGap(tally.longestGap, tally.lastSuccessMs, endedMs) };
 }
 
-function longer(gap: Gap, fromMs: number, toMs: number): Gap {
+function pickLongerGap(gap: Gap, fromMs: number, toMs: number): Gap {
   return toMs - fromMs > gap.ms ? { fromMs, toMs, ms: toMs - fromMs } : gap;
 }

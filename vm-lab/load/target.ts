@@ -13,21 +13,21 @@ export interface Target {
   readonly ports?: { readonly first: number; readonly count: number };
 }
 
-let dialled = 0;
+let connectionCount = 0;
 
 /** Opens a connection; `ready` is called when it may be written to. No delay: a request is one small packet. */
 export function dial(target: Target, ready: () => void): Socket {
-  const to = {
+  const options = {
     host: target.address,
     port: target.port,
     noDelay: true,
     ...(target.from === undefined ? {} : { localAddress: target.from }),
-    ...(target.ports === undefined ? {} : { localPort: target.ports.first + (dialled++ % target.ports.count) }),
+    ...(target.ports === undefined ? {} : { localPort: target.ports.first + (connectionCount++ % target.ports.count) }),
   };
-  return target.tls ? connectTls({ ...to, rejectUnauthorized: false }, ready) : connect(to, ready);
+  return target.tls ? connectTls({ ...options, rejectUnauthorized: false }, ready) : connect(options, ready);
 }
 
-export type Cause =
+export type FailureCause =
   | 'timeout'
   | 'refused'
   | 'reset'
@@ -37,7 +37,7 @@ export type Cause =
   | `status ${number}`
   | (string & {});
 
-const CAUSES: Readonly<Record<string, Cause>> = {
+const CAUSES: Readonly<Record<string, FailureCause>> = {
   ECONNREFUSED: 'refused',
   ECONNRESET: 'reset',
   EPIPE: 'reset',
@@ -46,7 +46,7 @@ const CAUSES: Readonly<Record<string, Cause>> = {
   ETIMEDOUT: 'timeout',
 };
 
-export function causeOf(error: Error): Cause {
+export function getFailureCause(error: Error): FailureCause {
   const code = 'code' in error ? String(error.code) : '';
   return CAUSES[code] ?? (code || error.message);
 }

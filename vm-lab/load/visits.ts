@@ -4,8 +4,8 @@
  */
 import { createSocket, type Socket as DatagramSocket } from 'node:dgram';
 import type { Socket } from 'node:net';
-import { readAnswer, requestText } from './http.ts';
-import { type Cause, causeOf, dial } from './target.ts';
+import { formatRequest, parseResponse } from './http.ts';
+import { dial, type FailureCause, getFailureCause } from './target.ts';
 
 export interface VisitGroup {
   readonly name: string;
@@ -32,23 +32,23 @@ export interface Visit {
   readonly to: string;
   /** Who answered; absent when nobody did. */
   readonly server?: string;
-  readonly cause?: Cause;
+  readonly cause?: FailureCause;
 }
 
 export interface VisitsReport {
   readonly visits: Readonly<Record<string, readonly Visit[]>>;
 }
 
-interface Way {
+interface Route {
   readonly from: string;
   readonly to: string;
   readonly port: number;
 }
 
 interface Visitor {
-  visit(way: Way): Promise<Visit>;
+  visit(route: Route): Promise<Visit>;
   /** Closes what it holds. */
-  leave(): void;
+  close(): void;
 }
 
 /** Runs until every group is done, or `stop`. */
@@ -58,29 +58,31 @@ export async function runVisits(plan: VisitsPlan, stop: AbortSignal): Promise<Vi
 }
 
 async function visitAll(group: VisitGroup, timeoutMs: number, stop: AbortSignal): Promise<Visit[]> {
-  const visitor = group.protocol === 'tcp' ? connecting(group.isHeld, timeoutMs) : sending(timeoutMs);
+  const visitor = group.protocol === 'tcp' ? createTcpVisitor(group.isHeld, timeoutMs) : createUdpVisitor(timeoutMs);
   const visits: Visit[] = [];
   for (let index = 0; index < group.count && !stop.aborted; index += 1) {
-    visits.push(await visitor.visit({ from: turn(group.from, index), to: turn(group.to, index), port: group.port }));
-    if (!group.isHeld) visitor.leave();
+    visits.push(
+      await visitor.visit({ from: pickAddress(group.from, index), to: pickAddress(group.to, index), port: group.port }),
+    );
+    if (!group.isHeld) visitor.close();
   }
-  visitor.leave();
+  visitor.close();
   return visits;
 }
 
-function turn(addresses: readonly string[], index: number): string {
+function pickAddress(addresses: readonly string[], index: number): string {
   return addresses[index % addresses.length] ?? '';
 }
 
-function connecting(isHeld: boolean, timeoutMs: number): Visitor {
+function createTcpVisitor(isHeld: boolean, timeoutMs: number): Visitor {
   const open: Socket[] = [];
-  const request = ({ from, to, port }: Way): Promise<Visit> =>
+  const request = ({ from, to, port }: Route): Promise<Visit> =>
     new Promise((resolve) => {
       let bytes = '';
       let fromPort = 0;
       const socket = dial({ address: to, port, from, tls: false, path: '/' }, () => {
         fromPort = socket.localPort ?? 0;
-        socket.write(requestText(to, '/', isHeld ? 'keep-alive' : 'close'));
+        socket.write(formatRequest(to, '/', isHeld ? 'keep-alive' : 'close'));
       });
       open.push(socket);
       const settle = (rest: Pick<Visit, 'server' | 'cause'>) => {
@@ -89,13 +91,13 @@ function connecting(isHeld: boolean, timeoutMs: number): Visitor {
       };
       const timer = setTimeout(() => settle({ cause: 'timeout' }), timeoutMs);
       socket.setEncoding('latin1');
-      socket.on('error', (error) => settle({ cause: causeOf(error) }));
+      socket.on('error', (error) => settle({ cause: getFailureCause(error) }));
       socket.on('close', () => settle({ cause: 'closed' }));
       socket.on('data', (chunk) => {
         bytes += chunk;
         try {
-          const answer = readAnswer(bytes);
-          if (answer !== undefined) settle({ server: answer.body.trim() });
+          const response = parseResponse(bytes);
+          if (response !== undefined) settle({ server: response.body.trim() });
         } catch (error) {
           settle({ cause: error instanceof Error ? error.message : String(error) });
         }
@@ -103,14 +105,14 @@ function connecting(isHeld: boolean, timeoutMs: number): Visitor {
     });
   return {
     visit: request,
-    leave: () => {
+    close: () => {
       for (const socket of open.splice(0)) socket.destroy();
     },
   };
 }
 
 /** Out of one port until it leaves. The servers answer with their name, whatever is asked. */
-function sending(timeoutMs: number): Visitor {
+function createUdpVisitor(timeoutMs: number): Visitor {
   let socket: DatagramSocket | undefined;
   return {
     async visit({ from, to, port }) {
@@ -125,11 +127,11 @@ function sending(timeoutMs: number): Visitor {
         const timer = setTimeout(() => settle({ cause: 'timeout' }), timeoutMs);
         bound.on('message', (bytes) => settle({ server: bytes.toString('latin1').trim() }));
         bound.send('?', port, to, (error) => {
-          if (error) settle({ cause: causeOf(error) });
+          if (error) settle({ cause: getFailureCause(error) });
         });
       });
     },
-    leave: () => {
+    close: () => {
       socket?.close();
       socket = undefined;
     },

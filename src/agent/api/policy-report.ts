@@ -15,12 +15,12 @@ export function buildPolicyState(
   nowMs: number,
   toEpochMs: (monotonicMs: number) => number,
 ): PolicyState {
-  const { quorum, quorumSinceMs, living, failOpen } = health;
+  const { quorum, quorumSinceMs, healthyWeight, failOpen } = health;
   const { weight: needed, hysteresis } = service.quorum;
   const { open } = failOpen;
   return {
     name: service.name,
-    quorum: { state: quorum, since: toEpochMs(quorumSinceMs), ...living, needed, hysteresis },
+    quorum: { state: quorum, since: toEpochMs(quorumSinceMs), ...healthyWeight, needed, hysteresis },
     sorry: service.sorry === null ? null : getSorryState(health, sorry),
     failOpen: open === null ? null : { since: toEpochMs(open.sinceMs), realservers: [...open.held] },
     rising: listSlowStarts(service, health, nowMs, toEpochMs),

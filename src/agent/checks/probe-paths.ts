@@ -104,7 +104,7 @@ export class ProbePaths implements PathReservations {
   }
 
   async reserve(spec: ProbeSpec): Promise<PathReservation | SkippedProbe> {
-    if (this.#isHandedOver(spec)) return { unasked: 'this director has handed over the VIP' };
+    if (this.#isHandedOver(spec)) return { skipReason: 'this director has handed over the VIP' };
     const { path } = spec;
     const markedPath = path === undefined ? undefined : this.#markedPaths.get(formatPathKey(path));
     const director = this.#stored?.config.directors.find(({ name }) => name === this.#stored?.self);
@@ -238,7 +238,7 @@ export class ProbePaths implements PathReservations {
     this.#failures.set(key, { count, reason });
     if (count === FAILURE_REPORT_THRESHOLD)
       this.#log('error', 'check.vip_path_failed', `cannot run a \`via: vip\` check: ${reason}`);
-    return { unasked: reason };
+    return { skipReason: reason };
   }
 
   #recordSuccess(spec: ProbeSpec): void {

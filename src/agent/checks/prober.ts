@@ -205,7 +205,7 @@ export class Prober {
   }
 
   #finish(key: string, active: ActiveProbe, result: ProbeResult | SkippedProbe, startedMs: number): void {
-    if ('unasked' in result) {
+    if ('skipReason' in result) {
       const pauseMs = Math.min(SKIPPED_RETRY_MS, active.spec.timing.intervalMs);
       active.state = { ...active.state, nextMs: this.#options.clock.now() + pauseMs };
       this.#schedule.set(key, active.state.nextMs);

@@ -49,13 +49,13 @@ export interface HealthierPeerQuery {
  */
 export function findHealthierPeer(peers: readonly Peer[], query: HealthierPeerQuery, nowMs: number): string | null {
   const healthier = peers.find(({ director, lastMessage }) => {
-    if (lastMessage === null || lastMessage.blind === null || !query.directors.has(director)) return false;
+    if (lastMessage === null || lastMessage.degradedVips === null || !query.directors.has(director)) return false;
     const isSame = lastMessage.generation === query.generation && lastMessage.hash === query.hash;
-    const { blind } = lastMessage;
+    const { degradedVips } = lastMessage;
     return (
       isSame &&
       nowMs - lastMessage.atMs <= MAX_MESSAGE_AGE_MS &&
-      !query.addresses.some((address) => blind.includes(address))
+      !query.addresses.some((address) => degradedVips.includes(address))
     );
   });
   return healthier?.director ?? null;

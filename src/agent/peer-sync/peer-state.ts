@@ -23,7 +23,7 @@ export interface LocalState {
   /** The first VIP of each instance for which this director is MASTER. */
   readonly masters: readonly string[];
   /** The first VIP of each instance whose realservers have poor reachability from this director. */
-  readonly blind: readonly string[];
+  readonly degradedVips: readonly string[];
 }
 
 /** A message with a timestamp further from the local clock is rejected as a possible replay. */

@@ -215,7 +215,7 @@ export class PeerSync {
       hash: this.#stored?.hash ?? '',
       digest: this.#getDigest(),
       masters: this.#options.masters(),
-      blind: this.#options.degradedVips(),
+      degradedVips: this.#options.degradedVips(),
     };
   }
 

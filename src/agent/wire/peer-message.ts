@@ -51,7 +51,7 @@ export interface PeerSyncMessage {
    * The first address of each virtual router whose realservers the sender cannot reach well, or null if the sender does
    * not report this.
    */
-  readonly blind: readonly string[] | null;
+  readonly degradedVips: readonly string[] | null;
   readonly entries: readonly PeerOverrideEntry[];
 }
 
@@ -73,9 +73,9 @@ export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
   const { cluster, director, hash, digest, masters } = message;
   for (const text of [cluster, director, hash, digest, ...masters]) writeText(writer, text);
   for (const entry of message.entries) writer.bytes(encodeEntry(entry));
-  if (message.blind !== null) {
+  if (message.degradedVips !== null) {
     const part = new Writer(64);
-    for (const address of message.blind) writeText(part, address);
+    for (const address of message.degradedVips) writeText(part, address);
     const bytes = part.done();
     writer.u8(PART_DEGRADED).u16(bytes.length).bytes(bytes);
   }
@@ -127,7 +127,7 @@ export function decodePeerMessage(bytes: Uint8Array): PeerSyncMessage {
     ...texts,
     masters: Array.from({ length: masters }, () => readText(reader)),
     entries: Array.from({ length: entries }, () => readEntry(reader)),
-    blind: readDegradedPart(reader),
+    degradedVips: readDegradedPart(reader),
   };
 }
 

@@ -56,7 +56,7 @@ export class LiveDirector {
   }
 
   /** Changes the update interval, which restarts the stream. */
-  pace(everyMs: number): void {
+  setUpdateInterval(everyMs: number): void {
     if (everyMs === this.#everyMs) return;
     this.#everyMs = everyMs;
     this.#streaming.abort();

@@ -69,7 +69,7 @@ async function destroy(options: DestroyOptions): Promise<number> {
     const outcomes = failures.map(({ kind }): Outcome => kind);
     return toExitCode([...outcomes, ...(await executeDestroy(snapshot, plans, { lockWaitMs, only }, output))]);
   } finally {
-    await closeHostConnections(snapshot.readings);
+    await closeHostConnections(snapshot.hostSnapshots);
   }
 }
 
@@ -106,18 +106,20 @@ interface DestroyPlan {
 
 /** @param isSelected - null selects all hosts */
 function buildDestroyPlan(snapshot: RefreshableSnapshot, isSelected: LoadedCluster['isSelected'] | null): DestroyPlan {
-  const { config, readings } = snapshot;
-  const selected = readings.filter(({ target }) => isSelected?.(target.wanted.host) ?? true);
+  const { config, hostSnapshots } = snapshot;
+  const selected = hostSnapshots.filter(({ target }) => isSelected?.(target.wanted.host) ?? true);
   const plans = selected.map((reading) => planHostDestroy(reading, snapshot));
   // All directors must be readable, because only they know whether the selected hosts are still in use.
-  const required = readings.filter((reading) => selected.includes(reading) || reading.target.wanted.director !== null);
+  const required = hostSnapshots.filter(
+    (reading) => selected.includes(reading) || reading.target.wanted.director !== null,
+  );
   const failures = required.flatMap((reading) => ('failure' in reading ? [reading.failure] : []));
   if (isSelected === null) return { plans, failures, needs: [], only: null };
   const leaving = listHostsWithChanges(plans);
   return {
     plans,
     failures,
-    needs: findInUseReasons(config, collectAgentStates(readings), leaving),
+    needs: findInUseReasons(config, collectAgentStates(hostSnapshots), leaving),
     only: plans.map(({ host }) => host),
   };
 }

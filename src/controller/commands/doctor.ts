@@ -74,7 +74,7 @@ async function run(options: DoctorOptions): Promise<number> {
     printFindings(findings, config.cluster, output);
     return toExitCode([findings.some(({ severity }) => severity === 'problem') ? 'differences' : 'done']);
   } finally {
-    await closeHostConnections(snapshot.readings);
+    await closeHostConnections(snapshot.hostSnapshots);
   }
 }
 

@@ -9,7 +9,7 @@ import { findHealthProblem as findFailingCheck } from '../cluster/maintenance/re
  * @param fromMs - the time of the first poll of each director, on that director's clock; older check results are
  * ignored
  */
-export function findHealthProblem(
+export function findHostHealthProblem(
   config: Config,
   views: readonly DirectorView[],
   host: string,

@@ -18,7 +18,7 @@ export interface PlaybookWorkOptions {
   readonly hosts: readonly PlayHost[];
   readonly here?: PlayHost | null;
   readonly extraVars: Variables;
-  readonly options: Pick<PlayOptions, 'connect' | 'localFile' | 'environment' | 'ask' | 'verbosity'>;
+  readonly options: Pick<PlayOptions, 'connect' | 'localFile' | 'environment' | 'promptOperator' | 'verbosity'>;
 }
 
 export function createPlaybookWork(

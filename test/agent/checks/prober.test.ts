@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { ProbeResult } from '../../../src/agent/checks/health/check-state.ts';
 import { buildProbePlan } from '../../../src/agent/checks/health/probe-plan.ts';
 import { Prober } from '../../../src/agent/checks/prober.ts';
-import { storedConfig } from '../../bench/director/topology.ts';
+import { buildStoredConfig } from '../../bench/director/topology.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 
 class CountingClock extends FakeClock {
@@ -30,7 +30,7 @@ function startProber(count: number, check = '{ tcp: 80 }', random = () => 0.5) {
     onHealthChange: () => {},
     onWeightChange: () => {},
   });
-  const stored = storedConfig({ services: 1, realservers: count, check, distinct: true });
+  const stored = buildStoredConfig({ services: 1, realservers: count, check, distinct: true });
   const plan = buildProbePlan(stored.config, 'lb1');
   prober.configure(plan);
   return {
@@ -104,7 +104,7 @@ describe('the prober', () => {
   it('does not delay other probes behind UDP probes that expect no reply', () => {
     const { clock, prober, plan, started } = startProber(2_500, '{ udp: hello }');
     const others = buildProbePlan(
-      storedConfig({ services: 1, realservers: 300, check: '{ tcp: 80 }', distinct: true }).config,
+      buildStoredConfig({ services: 1, realservers: 300, check: '{ tcp: 80 }', distinct: true }).config,
       'lb1',
     );
     clock.advance(600);
@@ -121,7 +121,7 @@ describe('the prober', () => {
     await pass();
     clock.advance(10_000);
     expect(started()).toBe(10);
-    const stored = storedConfig({ services: 1, realservers: 5, check: '{ tcp: 81 }', distinct: true });
+    const stored = buildStoredConfig({ services: 1, realservers: 5, check: '{ tcp: 81 }', distinct: true });
     prober.configure(buildProbePlan(stored.config, 'lb1'));
     clock.advance(1_000);
     expect(started()).toBe(15);

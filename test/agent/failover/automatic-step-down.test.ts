@@ -92,8 +92,8 @@ class Director {
 
   broadcast(change: Partial<PeerMessage> = {}): void {
     const rest = { hash: 'hash-1', digest: '', generation: 1, startedAt: 1, counter: 1, sentAt: 1, masters: [] };
-    const blind = this.isOld ? null : this.stepDown.degradedVips;
-    this.#other().#lastMessage = { ...rest, blind, atMs: this.#clock.now(), ...change };
+    const degradedVips = this.isOld ? null : this.stepDown.degradedVips;
+    this.#other().#lastMessage = { ...rest, degradedVips, atMs: this.#clock.now(), ...change };
   }
 
   #peer(director: string): Peer {
@@ -144,7 +144,7 @@ describe('a director whose checks fail', () => {
     expect(countStepDowns(() => {}, { generation: 2 })).toBe(0);
     expect(countStepDowns(() => {}, { hash: 'another' })).toBe(0);
     expect(countStepDowns(() => {}, { atMs: 0 })).toBe(0);
-    expect(countStepDowns(() => {}, { blind: [VIP] })).toBe(0);
+    expect(countStepDowns(() => {}, { degradedVips: [VIP] })).toBe(0);
     expect(countStepDowns(({ lb1 }) => void Object.assign(lb1, { state: 'BACKUP' }))).toBe(0);
   });
 

@@ -50,7 +50,7 @@ export class Director {
   readonly store: OverrideStore;
   readonly lines: string[] = [];
   masters: string[] = [];
-  blind: string[] = [];
+  degradedVips: string[] = [];
   readonly #folder: string;
   readonly #wall: () => number;
 
@@ -68,7 +68,7 @@ export class Director {
       keyPath: join(folder, 'exchange.key'),
       overrideSet: () => this.store.overrideSet,
       masters: () => this.masters,
-      degradedVips: () => this.blind,
+      degradedVips: () => this.degradedVips,
       mergeOverrides: (remote) => {
         if (this.store.merge(remote).hasChanged) this.peerSync.broadcast();
       },

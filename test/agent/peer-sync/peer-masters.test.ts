@@ -10,7 +10,7 @@ const VIPS = ['10.77.1.100', '10.77.1.101'];
 /** Builds a peer that claimed `masters` at `atMs`. If `atMs` is null, the peer has never sent a message. */
 function peer(director: string, atMs: number | null, masters: readonly string[] = []): Peer {
   const address = parseAddress(ADDRESSES[director] ?? '10.77.1.13')!;
-  const rest = { hash: '', digest: '', generation: 1, startedAt: 1, counter: 1, sentAt: 1, blind: null };
+  const rest = { hash: '', digest: '', generation: 1, startedAt: 1, counter: 1, sentAt: 1, degradedVips: null };
   return { director, address, lastRejection: null, lastMessage: atMs === null ? null : { ...rest, atMs, masters } };
 }
 

@@ -31,7 +31,7 @@ const message: PeerSyncMessage = {
   hash: 'f0',
   digest: 'd1',
   masters: ['10.0.0.1'],
-  blind: null,
+  degradedVips: null,
   entries: [drain, { ...drain, service: 'http', weight: null, reason: null, until: 512 }],
 };
 /** The expected bytes, derived from the layout in peer-message.ts without using the encoder. */
@@ -53,13 +53,13 @@ describe('a peer sync message', () => {
 
   it('carries the routers with degraded reachability, also after unknown parts', () => {
     const degradedPart = `01 000a 0008 31302e302e302e31`;
-    const blind = ['10.0.0.1'];
-    expect(hex(encodePeerMessage({ ...message, blind }))).toBe(hex(fromHex(WRITTEN + degradedPart)));
+    const degradedVips = ['10.0.0.1'];
+    expect(hex(encodePeerMessage({ ...message, degradedVips }))).toBe(hex(fromHex(WRITTEN + degradedPart)));
     expect(decodePeerMessage(fromHex(`${WRITTEN} 07 0002 ffff ${degradedPart} 09 0001 00`))).toEqual({
       ...message,
-      blind,
+      degradedVips,
     });
-    expect(decodePeerMessage(encodePeerMessage({ ...message, blind: [] })).blind).toEqual([]);
+    expect(decodePeerMessage(encodePeerMessage({ ...message, degradedVips: [] })).degradedVips).toEqual([]);
     expect(() => decodePeerMessage(fromHex(`${WRITTEN} 01 0003 0008 31`))).toThrow(MalformedError);
   });
 
@@ -100,7 +100,7 @@ describe('a peer sync message', () => {
     hash: text,
     digest: text,
     masters: fc.array(text, { maxLength: 3 }),
-    blind: fc.option(fc.array(text, { maxLength: 3 })),
+    degradedVips: fc.option(fc.array(text, { maxLength: 3 })),
     entries: fc.array(entry, { maxLength: 4 }),
   });
 

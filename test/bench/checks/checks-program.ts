@@ -7,10 +7,18 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { end, filesIn, start, startSupervisor, startVrrp, until, usageOf } from '../director/processes.ts';
-import { LatenessWatch } from '../director/timer-lag.ts';
-import { DIP, storedConfig } from '../director/topology.ts';
-import { keepalivedText } from './keepalived.ts';
+import {
+  getDirectorFiles,
+  readTreeUsage,
+  startProcess,
+  startSupervisor,
+  startVrrp,
+  stopProcess,
+  waitUntil,
+} from '../director/processes.ts';
+import { TimerLagMonitor } from '../director/timer-lag.ts';
+import { buildStoredConfig, DIP } from '../director/topology.ts';
+import { renderKeepalivedConfig } from './keepalived.ts';
 import { type CheckRound, KINDS, type Kind, PEERS, type Peer } from './results.ts';
 
 const [rounds = 1, checks = 1, seconds = 1] = process.argv.slice(2).map(Number);
@@ -21,7 +29,7 @@ const WARMUP_MS = 10_000;
 const folder = mkdtempSync('/tmp/bench-');
 const realservers = Math.ceil(checks / SERVICES);
 
-const NGINX = `worker_processes 1;
+const NGINX_CONFIG = `worker_processes 1;
 pid ${folder}/nginx.pid;
 error_log /dev/null crit;
 events { worker_connections 4096; }
@@ -35,7 +43,7 @@ http {
 }
 `;
 
-function page(path: string): Promise<string> {
+function fetchPage(path: string): Promise<string> {
   return new Promise((resolve, reject) => {
     get({ host: '127.0.0.1', path, agent: false }, (response) => {
       let text = '';
@@ -48,33 +56,37 @@ function page(path: string): Promise<string> {
 }
 
 /** Connections that nginx has accepted, this one not counted. */
-async function accepted(): Promise<number> {
-  return Number(/^\s*(\d+) \d+ \d+/m.exec(await page('/count'))?.[1] ?? Number.NaN) - 1;
+async function countAccepted(): Promise<number> {
+  return Number(/^\s*(\d+) \d+ \d+/m.exec(await fetchPage('/count'))?.[1] ?? Number.NaN) - 1;
 }
 
 function startPeer(peer: Peer, kind: Kind) {
   if (peer === 'lvs-agent') return startSupervisor(folder);
   const conf = join(folder, 'keepalived.conf');
-  writeFileSync(conf, keepalivedText(kind, SERVICES, realservers), { mode: 0o600 });
+  writeFileSync(conf, renderKeepalivedConfig(kind, SERVICES, realservers), { mode: 0o600 });
   const pids = ['-p', join(folder, 'keepalived.pid'), '-c', join(folder, 'checkers.pid')];
-  return start(['keepalived', '--dont-fork', '--check', '-f', conf, ...pids]);
+  return startProcess(['keepalived', '--dont-fork', '--check', '-f', conf, ...pids]);
 }
 
 /** Our VRRP process runs beside both peers; of keepalived's rounds its lateness is the control. */
-async function round(peer: Peer, kind: Kind): Promise<CheckRound> {
+async function runRound(peer: Peer, kind: Kind): Promise<CheckRound> {
   execFileSync('ipvsadm', ['-C']);
   const check = kind === 'tcp' ? '{ tcp: 80 }' : '{ http: /index.html, port: 80, status: 200 }';
-  const stored = storedConfig({ services: SERVICES, realservers, check, distinct: true });
-  const { config, vrrpSocket } = filesIn(folder);
+  const stored = buildStoredConfig({ services: SERVICES, realservers, check, distinct: true });
+  const { config, vrrpSocket } = getDirectorFiles(folder);
   writeFileSync(config, JSON.stringify(stored));
   const vrrp = startVrrp(folder);
   const child = startPeer(peer, kind);
   try {
     await sleep(WARMUP_MS);
-    const watch = new LatenessWatch(vrrpSocket);
-    const [countBefore, before, from] = [await accepted(), usageOf(child.pid ?? 0), performance.now()];
+    const watch = new TimerLagMonitor(vrrpSocket);
+    const [countBefore, before, from] = [await countAccepted(), readTreeUsage(child.pid ?? 0), performance.now()];
     await sleep(seconds * 1000);
-    const [after, elapsedMs, countAfter] = [usageOf(child.pid ?? 0), performance.now() - from, await accepted()];
+    const [after, elapsedMs, countAfter] = [
+      readTreeUsage(child.pid ?? 0),
+      performance.now() - from,
+      await countAccepted(),
+    ];
     const late = await watch.end();
     return {
       peer,
@@ -87,19 +99,19 @@ async function round(peer: Peer, kind: Kind): Promise<CheckRound> {
       memoryMb: after.memoryMb,
     };
   } finally {
-    await end(child);
-    await end(vrrp);
+    await stopProcess(child);
+    await stopProcess(vrrp);
   }
 }
 
 execFileSync('modprobe', ['-a', 'ip_vs', 'ip_vs_wlc', 'dummy']);
-for (const words of ['link add dummy0 type dummy', 'link set dummy0 up', `addr add ${DIP}/24 dev dummy0`])
-  execFileSync('ip', words.split(' '));
-writeFileSync(join(folder, 'nginx.conf'), NGINX);
-const nginx = start(['nginx', '-c', join(folder, 'nginx.conf'), '-g', 'daemon off;']);
-await until('nginx serves', () => accepted().then(Number.isFinite, () => false), 30_000);
+for (const ipCommand of ['link add dummy0 type dummy', 'link set dummy0 up', `addr add ${DIP}/24 dev dummy0`])
+  execFileSync('ip', ipCommand.split(' '));
+writeFileSync(join(folder, 'nginx.conf'), NGINX_CONFIG);
+const nginx = startProcess(['nginx', '-c', join(folder, 'nginx.conf'), '-g', 'daemon off;']);
+await waitUntil('nginx serves', () => countAccepted().then(Number.isFinite, () => false), 30_000);
 const all: CheckRound[] = [];
 for (let number = 0; number < rounds; number++)
-  for (const kind of KINDS) for (const peer of PEERS) all.push(await round(peer, kind));
-await end(nginx);
+  for (const kind of KINDS) for (const peer of PEERS) all.push(await runRound(peer, kind));
+await stopProcess(nginx);
 console.log(`RESULT ${JSON.stringify(all)}`);

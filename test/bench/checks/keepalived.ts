@@ -1,20 +1,22 @@
 /** The keepalived.conf that asks what the topology asks: the same realservers, as often, by the same kind of check. */
-import { portOf, ripOf } from '../director/topology.ts';
+import { getRip, getServicePort } from '../director/topology.ts';
 import type { Kind } from './results.ts';
 
-export function keepalivedText(kind: Kind, services: number, realservers: number): string {
+export function renderKeepalivedConfig(kind: Kind, services: number, realservers: number): string {
   const lines = (count: number, line: (index: number) => string) =>
     Array.from({ length: count }, (_, index) => line(index));
   return [
     'global_defs { router_id bench }',
     ...lines(services, (service) =>
       [
-        `virtual_server 10.77.1.100 ${portOf(service)} {`,
+        `virtual_server 10.77.1.100 ${getServicePort(service)} {`,
         '  delay_loop 1',
         '  lb_algo wlc',
         '  lb_kind DR',
         '  protocol TCP',
-        ...lines(realservers, (index) => realServer(kind, ripOf(service * realservers + index), portOf(service))),
+        ...lines(realservers, (index) =>
+          renderRealServer(kind, getRip(service * realservers + index), getServicePort(service)),
+        ),
         '}',
       ].join('\n'),
     ),
@@ -22,7 +24,7 @@ export function keepalivedText(kind: Kind, services: number, realservers: number
   ].join('\n');
 }
 
-function realServer(kind: Kind, rip: string, port: number): string {
+function renderRealServer(kind: Kind, rip: string, port: number): string {
   const timers = 'connect_timeout 2\n      retry 2\n      delay_before_retry 1\n      warmup 1';
   const check =
     kind === 'tcp'

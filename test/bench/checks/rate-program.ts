@@ -14,9 +14,9 @@ import { systemClock } from '../../../src/agent/kernel/clock.ts';
 import { openProbeSockets } from '../../../src/agent/kernel/probe-sockets.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { createTcpConnector } from '../../../src/agent/kernel/tcp-connector.ts';
-import { end, filesIn, start, startVrrp } from '../director/processes.ts';
-import { LatenessWatch } from '../director/timer-lag.ts';
-import { DIP, storedConfig } from '../director/topology.ts';
+import { getDirectorFiles, startProcess, startVrrp, stopProcess } from '../director/processes.ts';
+import { TimerLagMonitor } from '../director/timer-lag.ts';
+import { buildStoredConfig, DIP } from '../director/topology.ts';
 import type { RateRound } from './results.ts';
 
 const [wanted = 1, seconds = 1] = process.argv.slice(2).map(Number);
@@ -30,7 +30,7 @@ const otherCores = availableParallelism() > 1 ? ['taskset', '--cpu-list', `1-${a
 const SERVER = `require('node:net').createServer({ pauseOnConnect: true }, (s) => s.on('error', () => {}).destroy())
   .listen({ port: 80, host: '0.0.0.0', backlog: 4096 })`;
 
-for (const words of [
+for (const ipCommand of [
   'link set lo up',
   // not every kernel has dummy interfaces
   'link add dummy0 type veth peer name dummy1',
@@ -38,26 +38,31 @@ for (const words of [
   'link set dummy1 up',
   `addr add ${DIP}/24 dev dummy0`,
 ])
-  execFileSync('ip', words.split(' '));
+  execFileSync('ip', ipCommand.split(' '));
 writeFileSync('/proc/sys/net/core/somaxconn', '4096');
 if (ownCore.length > 0) execFileSync('taskset', ['--all-tasks', '--pid', '--cpu-list', '0', String(process.pid)]);
 
 const check = '{ tcp: 80 }';
-const stored = storedConfig({ services: SERVICES, realservers: Math.ceil(wanted / SERVICES), check, distinct: true });
-const { config, vrrpSocket } = filesIn(folder);
+const stored = buildStoredConfig({
+  services: SERVICES,
+  realservers: Math.ceil(wanted / SERVICES),
+  check,
+  distinct: true,
+});
+const { config, vrrpSocket } = getDirectorFiles(folder);
 writeFileSync(config, JSON.stringify({ ...stored, config: { ...stored.config, services: [] } }));
-const server = start([...otherCores, process.execPath, '-e', SERVER]);
+const server = startProcess([...otherCores, process.execPath, '-e', SERVER]);
 const vrrp = startVrrp(folder, ownCore);
 await sleep(WARMUP_MS);
 
-const quiet = new LatenessWatch(vrrpSocket);
+const quiet = new TimerLagMonitor(vrrpSocket);
 await sleep(seconds * 1000);
 const lateQuiet = await quiet.end();
 
 let checks = 0;
 let failed = 0;
 const rawio = loadRawio();
-const probeOf = createProbeFactory({
+const createRealProbe = createProbeFactory({
   sockets: openProbeSockets(rawio),
   streams: createTcpConnector(rawio),
   runScript: () => Promise.resolve({ exitCode: null, problem: 'no scripts here' }),
@@ -66,7 +71,7 @@ const prober = new Prober({
   clock: systemClock,
   random: Math.random,
   createProbe: (spec) => {
-    const probe = probeOf(spec);
+    const probe = createRealProbe(spec);
     return async (signal) => {
       const result = await probe(signal);
       checks += 1;
@@ -80,7 +85,7 @@ const prober = new Prober({
 });
 prober.configure(buildProbePlan(stored.config, stored.self));
 await sleep(WARMUP_MS);
-const watch = new LatenessWatch(vrrpSocket);
+const watch = new TimerLagMonitor(vrrpSocket);
 const [checksBefore, failedBefore, before, from] = [checks, failed, process.cpuUsage(), performance.now()];
 await sleep(seconds * 1000);
 const { user, system } = process.cpuUsage(before);
@@ -94,7 +99,7 @@ const round: RateRound = {
   late: await watch.end(),
 };
 prober.stop();
-await end(vrrp);
-await end(server);
+await stopProcess(vrrp);
+await stopProcess(server);
 rmSync(folder, { recursive: true, force: true });
 console.log(`RESULT ${JSON.stringify(round)}`);

@@ -1,5 +1,5 @@
 /** What is measured of checks. */
-import type { Lateness } from '../director/timer-lag.ts';
+import type { TimerLag } from '../director/timer-lag.ts';
 
 export const KINDS = ['tcp', 'http'] as const;
 export type Kind = (typeof KINDS)[number];
@@ -16,7 +16,7 @@ export interface CheckRound {
   /** Of all of the peer's processes, with what the kernel does in their name. */
   readonly cpuMs: number;
   readonly memoryMb: number;
-  readonly late: Lateness | null;
+  readonly late: TimerLag | null;
 }
 
 /** Very many checks of our prober on one core, with the VRRP process on the same. */
@@ -26,6 +26,6 @@ export interface RateRound {
   readonly failed: number;
   readonly elapsedMs: number;
   readonly cpuMs: number;
-  readonly lateQuiet: Lateness;
-  readonly late: Lateness;
+  readonly lateQuiet: TimerLag;
+  readonly late: TimerLag;
 }

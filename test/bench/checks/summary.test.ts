@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { keepalivedText } from './keepalived.ts';
+import { renderKeepalivedConfig } from './keepalived.ts';
 import type { CheckRound, RateRound } from './results.ts';
-import { goalsOf, ratioOf, rowsOf } from './summary.ts';
-import { tableText } from './table.ts';
+import { buildRows, computeRatio, evaluateGoals } from './summary.ts';
+import { formatTable } from './table.ts';
 
 const late = (worstMs: number, medianMs = 0.5) => ({ samples: 100, medianMs, worstMs });
 
@@ -20,10 +20,10 @@ const RATE: RateRound = {
   lateQuiet: late(2),
   late: late(3),
 };
-const met = (change: Partial<RateRound>) => goalsOf({ ...RATE, ...change }).map((goal) => goal.met);
+const met = (change: Partial<RateRound>) => evaluateGoals({ ...RATE, ...change }).map((goal) => goal.met);
 
 describe('rounds of the benchmark of checks', () => {
-  const rows = rowsOf([
+  const rows = buildRows([
     round({ cpuMs: 400, late: late(7) }),
     round({ cpuMs: 600 }),
     round(),
@@ -50,15 +50,15 @@ describe('rounds of the benchmark of checks', () => {
   });
 
   it('have ratios where both were measured', () => {
-    expect(ratioOf(rows, 'tcp', (row) => row.microsecondsACheck)).toBe(2);
-    expect(ratioOf(rows, 'http', (row) => row.memoryMb)).toBeNaN();
-    expect(tableText(rows)).toContain(
+    expect(computeRatio(rows, 'tcp', (row) => row.microsecondsACheck)).toBe(2);
+    expect(computeRatio(rows, 'http', (row) => row.memoryMb)).toBeNaN();
+    expect(formatTable(rows)).toContain(
       'tcp: lvs-agent takes 2.0 × keepalived’s processor time a check, 4.0 × its memory',
     );
   });
 
   it('hold many checks on one core against the goal, and the VRRP loop against itself', () => {
-    expect(goalsOf(null)).toEqual([]);
+    expect(evaluateGoals(null)).toEqual([]);
     expect(met({})).toEqual([true, true]);
     expect(met({ checks: 98_000 })).toEqual([false, true]);
     expect(met({ failed: 1 })).toEqual([false, true]);
@@ -69,7 +69,7 @@ describe('rounds of the benchmark of checks', () => {
 
 describe('the keepalived.conf of the benchmark', () => {
   it('has every realserver once, each with its check', () => {
-    const text = keepalivedText('http', 2, 3);
+    const text = renderKeepalivedConfig('http', 2, 3);
     expect(text.match(/real_server 127\.1\.0\.\d \d+/g)).toEqual([
       'real_server 127.1.0.0 1000',
       'real_server 127.1.0.1 1000',
@@ -79,6 +79,6 @@ describe('the keepalived.conf of the benchmark', () => {
       'real_server 127.1.0.5 1001',
     ]);
     expect(text.match(/HTTP_GET/g)).toHaveLength(6);
-    expect(keepalivedText('tcp', 1, 1)).toContain('TCP_CHECK');
+    expect(renderKeepalivedConfig('tcp', 1, 1)).toContain('TCP_CHECK');
   });
 });

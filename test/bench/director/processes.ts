@@ -10,44 +10,44 @@ const DIST = resolve(import.meta.dirname, '../../../dist');
 const TICK_MS = 10;
 
 /** The paths of both processes in a folder of their own. */
-export interface Files {
+export interface DirectorFiles {
   readonly config: string;
   readonly vrrpSocket: string;
 }
 
-export function filesIn(folder: string): Files {
+export function getDirectorFiles(folder: string): DirectorFiles {
   return { config: join(folder, 'config.json'), vrrpSocket: join(folder, 'vrrp.sock') };
 }
 
 /** The supervisor. @param folder - holds its config.json */
 export function startSupervisor(folder: string): ChildProcess {
-  const { config, vrrpSocket } = filesIn(folder);
+  const { config, vrrpSocket } = getDirectorFiles(folder);
   const paths = ['--config', config, '--socket', join(folder, 'control.sock'), '--vrrp-socket', vrrpSocket];
-  return start([process.execPath, join(DIST, 'agent.mjs'), ...paths, '--handover', join(folder, 'handover')]);
+  return startProcess([process.execPath, join(DIST, 'agent.mjs'), ...paths, '--handover', join(folder, 'handover')]);
 }
 
 /** With the memory limits and the scheduling of its unit. @param before - words before its own: `taskset -c 0` */
-export function startVrrp(folder: string, before: readonly string[] = []): ChildProcess {
-  const { config, vrrpSocket } = filesIn(folder);
+export function startVrrp(folder: string, prefix: readonly string[] = []): ChildProcess {
+  const { config, vrrpSocket } = getDirectorFiles(folder);
   const paths = ['--config', config, '--socket', vrrpSocket, '--handover', join(folder, 'handover')];
-  const kept = ['--protections', join(folder, 'hmac.json'), '--clocks', join(folder, 'clocks.json')];
-  const program = [process.execPath, ...VRRP_NODE_OPTIONS, join(DIST, 'vrrp.mjs'), ...paths, ...kept];
-  return start([...before, 'chrt', '--rr', '50', ...program]);
+  const stateFiles = ['--protections', join(folder, 'hmac.json'), '--clocks', join(folder, 'clocks.json')];
+  const program = [process.execPath, ...VRRP_NODE_OPTIONS, join(DIST, 'vrrp.mjs'), ...paths, ...stateFiles];
+  return startProcess([...prefix, 'chrt', '--rr', '50', ...program]);
 }
 
 /** What it prints goes to the console, which is shown when there are no figures. */
-export function start(command: readonly string[]): ChildProcess {
+export function startProcess(command: readonly string[]): ChildProcess {
   const [file = '', ...args] = command;
   return spawn(file, args, { stdio: ['ignore', 'inherit', 'inherit'] });
 }
 
 /** Asks it to end, and waits until it has; one that does not within 10 s is killed. */
-export async function end(child: ChildProcess): Promise<void> {
+export async function stopProcess(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
-  const ended = new Promise<void>((resolve) => child.once('exit', () => resolve()));
+  const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()));
   child.kill('SIGTERM');
   const timer = setTimeout(() => child.kill('SIGKILL'), 10_000);
-  await ended;
+  await exited;
   clearTimeout(timer);
 }
 
@@ -58,34 +58,34 @@ export interface Usage {
 }
 
 /** Processor time of all programs that this process has started and that have ended, with theirs. */
-export function childrenCpuMs(): number {
-  const stat = statOf(process.pid);
+export function readChildrenCpuMs(): number {
+  const stat = readProcStat(process.pid);
   return (Number(stat[13] ?? 0) + Number(stat[14] ?? 0)) * TICK_MS;
 }
 
 /** Of a process and of all that it has started. */
-export function usageOf(pid: number): Usage {
-  const all = familyOf(pid).map(usageOfOne);
+export function readTreeUsage(pid: number): Usage {
+  const all = findProcessTree(pid).map(readProcessUsage);
   return {
     cpuMs: all.reduce((sum, { cpuMs }) => sum + cpuMs, 0),
     memoryMb: all.reduce((sum, { memoryMb }) => sum + memoryMb, 0),
   };
 }
 
-function familyOf(pid: number): number[] {
+function findProcessTree(pid: number): number[] {
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
-  const parents = new Map(pids.map((name) => [Number(name), parentOf(name)]));
+  const parents = new Map(pids.map((name) => [Number(name), readParentPid(name)]));
   const found = [pid];
   for (const item of found) for (const [child, parent] of parents) if (parent === item) found.push(child);
   return found;
 }
 
-function parentOf(pid: string): number {
-  return Number(statOf(Number(pid))[1] ?? 0);
+function readParentPid(pid: string): number {
+  return Number(readProcStat(Number(pid))[1] ?? 0);
 }
 
 /** proc_pid_stat(5) from the third field on: names may have blanks. Empty when it is gone. */
-function statOf(pid: number): string[] {
+function readProcStat(pid: number): string[] {
   try {
     const text = readFileSync(`/proc/${pid}/stat`, 'utf8');
     return text.slice(text.lastIndexOf(')') + 2).split(' ');
@@ -94,8 +94,8 @@ function statOf(pid: number): string[] {
   }
 }
 
-function usageOfOne(pid: number): Usage {
-  const stat = statOf(pid);
+function readProcessUsage(pid: number): Usage {
+  const stat = readProcStat(pid);
   let resident = 0;
   try {
     resident = Number(/^Pss:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1] ?? 0);
@@ -106,10 +106,14 @@ function usageOfOne(pid: number): Usage {
 }
 
 /** @throws Error after `withinMs` */
-export async function until(what: string, holds: () => boolean | Promise<boolean>, withinMs: number): Promise<void> {
-  const endMs = performance.now() + withinMs;
-  while (!(await holds())) {
-    if (performance.now() > endMs) throw new Error(`not within ${withinMs} ms: ${what}`);
+export async function waitUntil(
+  description: string,
+  condition: () => boolean | Promise<boolean>,
+  timeoutMs: number,
+): Promise<void> {
+  const endMs = performance.now() + timeoutMs;
+  while (!(await condition())) {
+    if (performance.now() > endMs) throw new Error(`not within ${timeoutMs} ms: ${description}`);
     await sleep(50);
   }
 }

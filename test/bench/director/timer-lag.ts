@@ -7,9 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { FromVrrp } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import { median } from '../statistics.ts';
 
-const LOOK_MS = 50;
+const POLL_INTERVAL_MS = 50;
 
-export interface Lateness {
+export interface TimerLag {
   readonly samples: number;
   readonly medianMs: number;
   readonly worstMs: number;
@@ -18,7 +18,7 @@ export interface Lateness {
 type Report = Extract<FromVrrp, { type: 'report' }>;
 
 /** What it says of itself now. Rejects when it does not listen, or says nothing in 5 s. */
-export function vrrpReport(socketPath: string): Promise<Report> {
+export function fetchVrrpReport(socketPath: string): Promise<Report> {
   return new Promise((resolve, reject) => {
     const socket = connect(socketPath).setEncoding('utf8').setTimeout(5_000);
     let text = '';
@@ -34,43 +34,43 @@ export function vrrpReport(socketPath: string): Promise<Report> {
   });
 }
 
-export class LatenessWatch {
+export class TimerLagMonitor {
   readonly #path: string;
-  #last: number[] = [];
-  #isOver = false;
+  #samples: number[] = [];
+  #isStopped = false;
   #worstBefore = Number.NaN;
   #worst = 0;
-  readonly #ended: Promise<void>;
+  readonly #polling: Promise<void>;
 
   /** Looks until {@link end}. */
   constructor(socketPath: string) {
     this.#path = socketPath;
-    this.#ended = this.#look();
+    this.#polling = this.#poll();
   }
 
-  async end(): Promise<Lateness> {
-    this.#isOver = true;
-    await this.#ended;
-    return latenessOf(this.#last, this.#worstBefore, this.#worst);
+  async end(): Promise<TimerLag> {
+    this.#isStopped = true;
+    await this.#polling;
+    return summarizeTimerLag(this.#samples, this.#worstBefore, this.#worst);
   }
 
-  async #look(): Promise<void> {
-    while (!this.#isOver) {
-      const { last, worst } = (await vrrpReport(this.#path)).latenessMs;
+  async #poll(): Promise<void> {
+    while (!this.#isStopped) {
+      const { last, worst } = (await fetchVrrpReport(this.#path)).latenessMs;
       if (Number.isNaN(this.#worstBefore)) this.#worstBefore = worst;
       this.#worst = worst;
-      this.#last.push(last);
-      await sleep(LOOK_MS);
+      this.#samples.push(last);
+      await sleep(POLL_INTERVAL_MS);
     }
   }
 }
 
 /** A look may miss a deadline, the worst since the start of the process misses none: it counts when it has grown. */
-export function latenessOf(last: readonly number[], worstBeforeMs: number, worstMs: number): Lateness {
-  const seen = Math.max(...last);
+export function summarizeTimerLag(last: readonly number[], worstBeforeMs: number, worstMs: number): TimerLag {
+  const worstSample = Math.max(...last);
   return {
     samples: last.length,
     medianMs: median(last),
-    worstMs: worstMs > worstBeforeMs ? Math.max(worstMs, seen) : seen,
+    worstMs: worstMs > worstBeforeMs ? Math.max(worstMs, worstSample) : worstSample,
   };
 }

@@ -2,7 +2,7 @@
 import type { StoredConfig } from '../../../src/agent/config/config-schema.ts';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
 
-export interface Size {
+export interface TopologySize {
   readonly services: number;
   /** Of each service. */
   readonly realservers: number;
@@ -17,13 +17,13 @@ export interface Size {
 export const DIP = '10.77.1.11';
 
 /** @throws Error with the topology's problems */
-export function storedConfig(size: Size): StoredConfig {
-  const loaded = loadTopology(topologyText(size), '/topology.yaml');
+export function buildStoredConfig(size: TopologySize): StoredConfig {
+  const loaded = loadTopology(renderTopology(size), '/topology.yaml');
   if ('problems' in loaded) throw new Error(JSON.stringify(loaded.problems, null, 1));
   return { generation: 1, hash: 'bench', self: 'lb1', config: loaded.config };
 }
 
-export function topologyText({ services, realservers, check, distinct, interval = '1s' }: Size): string {
+export function renderTopology({ services, realservers, check, distinct, interval = '1s' }: TopologySize): string {
   const count = distinct ? services * realservers : realservers;
   const lines = (total: number, line: (index: number) => string) =>
     Array.from({ length: total }, (_, index) => line(index));
@@ -36,7 +36,7 @@ export function topologyText({ services, realservers, check, distinct, interval 
     `  lb1: { dip: { dummy0: ${DIP} } }`,
     '  lb2: { dip: { dummy0: 10.77.1.12 } }',
     'realservers:',
-    ...lines(count, (index) => `  rs${index}: { rip: ${ripOf(index)} }`),
+    ...lines(count, (index) => `  rs${index}: { rip: ${getRip(index)} }`),
     'vrrp:',
     '  public: { vrid: 51, interface: dummy0, vips: [10.77.1.100], prefer: [lb1, lb2], advert_interval: 100ms }',
     `check_defaults: { interval: ${interval}, timeout: 2s, retries: 2, retry_delay: 1s, warmup: ${interval} }`,
@@ -44,17 +44,17 @@ export function topologyText({ services, realservers, check, distinct, interval 
     ...lines(
       services,
       (index) =>
-        `  s${index}: { listen: '10.77.1.100:${portOf(index)}', mode: dr, scheduler: wlc, start: up, realservers: [${members(index)}], checks: ${checks} }`,
+        `  s${index}: { listen: '10.77.1.100:${getServicePort(index)}', mode: dr, scheduler: wlc, start: up, realservers: [${members(index)}], checks: ${checks} }`,
     ),
     '',
   ].join('\n');
 }
 
 /** Addresses of loopback: whatever listens there answers for all. */
-export function ripOf(index: number): string {
+export function getRip(index: number): string {
   return `127.1.${index >> 8}.${index & 255}`;
 }
 
-export function portOf(service: number): number {
+export function getServicePort(service: number): number {
   return 1_000 + service;
 }

@@ -7,17 +7,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { SEARCH_PATH } from '../../../vm-lab/host-packages.ts';
 import type { Lab } from '../../../vm-lab/lab.ts';
-import { insideLab } from '../../../vm-lab/namespace.ts';
-import { portOf } from '../../../vm-lab/network.ts';
+import { buildLabPrefix } from '../../../vm-lab/namespace.ts';
+import { getBridgePort } from '../../../vm-lab/network.ts';
 import type { Director } from './plan.ts';
 
 /** The other instances of a sync group have spoken by then, too. */
-const AFTER_MS = 10;
-const HEARD_WITHIN_S = 10;
+const DELAY_AFTER_ADVERT_MS = 10;
+const CAPTURE_TIMEOUT_S = 10;
 
 /** packet(7). Not tcpdump: it insists on changing its groups, which the lab's user namespace does not allow. */
-const LISTEN = `my ($AF_PACKET, $SOCK_RAW, $ETH_P_ALL, $ETH_P_IP, $VRRP) = (17, 3, 3, 0x0800, 112);
-alarm ${HEARD_WITHIN_S};
+const CAPTURE_SCRIPT = `my ($AF_PACKET, $SOCK_RAW, $ETH_P_ALL, $ETH_P_IP, $VRRP) = (17, 3, 3, 0x0800, 112);
+alarm ${CAPTURE_TIMEOUT_S};
 open(my $index, '<', "/sys/class/net/$ARGV[0]/ifindex") or die $!;
 socket(my $socket, $AF_PACKET, $SOCK_RAW, 0) or die $!;
 bind($socket, pack('S n i x12', $AF_PACKET, $ETH_P_ALL, scalar <$index>)) or die $!;
@@ -28,11 +28,11 @@ while (sysread($socket, my $frame, 24)) {
 die $!`;
 
 /** Resolves shortly after the MASTER's next advertisement on the front network. @throws execa's error when it sends none. */
-export async function afterAdvertisement({ namespace }: Lab, master: Director): Promise<void> {
-  const [file = '', ...entering] = insideLab(namespace);
-  const command = ['ip', 'netns', 'exec', 'fabric', 'perl', '-e', LISTEN, portOf(master, 'front')];
-  const listening = execa(file, [...entering, ...command], { env: { PATH: SEARCH_PATH } });
+export async function waitForAdvertisement({ namespace }: Lab, master: Director): Promise<void> {
+  const [file = '', ...prefix] = buildLabPrefix(namespace);
+  const command = ['ip', 'netns', 'exec', 'fabric', 'perl', '-e', CAPTURE_SCRIPT, getBridgePort(master, 'front')];
+  const capture = execa(file, [...prefix, ...command], { env: { PATH: SEARCH_PATH } });
   // Its word, not its end: closing a packet socket takes the kernel tens of milliseconds.
-  await Promise.race([once(listening.stdout, 'data'), listening]);
-  await sleep(AFTER_MS);
+  await Promise.race([once(capture.stdout, 'data'), capture]);
+  await sleep(DELAY_AFTER_ADVERT_MS);
 }

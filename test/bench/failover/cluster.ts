@@ -3,13 +3,13 @@
  * two realservers, one service; in NAT a second instance for the realservers' gateway, in one group with the first. Timers,
  * priorities, checks, announcements and connection sync are equal; nobody is pre-empted.
  */
-import { addressOf, interfaceOf } from '../../../vm-lab/layout.ts';
-import { type Director, masterDownMs, PRIORITIES, type Setting } from './plan.ts';
+import { getAddress, getInterfaceName } from '../../../vm-lab/layout.ts';
+import { computeMasterDownMs, type Director, PRIORITIES, type Setting } from './plan.ts';
 
 export const VIP = '10.77.1.100';
-export const URL_OF_SERVICE = `http://${VIP}/`;
+export const SERVICE_URL = `http://${VIP}/`;
 /** No service has this port: the director that holds the VIP refuses it. */
-export const URL_OF_NOBODY = `http://${VIP}:81/`;
+export const CLOSED_PORT_URL = `http://${VIP}:81/`;
 /** The realservers' gateway in NAT. */
 export const GATEWAY = '10.77.2.1';
 
@@ -21,16 +21,16 @@ const GARP = { count: 5, againAfterSeconds: 5, refreshSeconds: 60 };
 const SYNC = { id: 51, maxlen: 64 };
 
 /** Where the realservers are reached; in NAT behind the directors, whose connection sync runs there too. */
-function inside({ mode }: Setting): 'front' | 'back' {
+function getRealserverNetwork({ mode }: Setting): 'front' | 'back' {
   return mode === 'nat' ? 'back' : 'front';
 }
 
-export function topologyText(setting: Setting): string {
+export function renderTopology(setting: Setting): string {
   const { mode, advertMs } = setting;
-  const net = inside(setting);
+  const net = getRealserverNetwork(setting);
   const dips = [...new Set(['front', net] as const)];
   const dip = (director: Director) =>
-    dips.map((item) => `${interfaceOf(item)}: ${addressOf(director, item)}`).join(', ');
+    dips.map((item) => `${getInterfaceName(item)}: ${getAddress(director, item)}`).join(', ');
   const gateway = mode === 'nat' ? `, gateway: ${GATEWAY}` : '';
   const advert = `advert_interval: ${advertMs}ms`;
   return [
@@ -38,7 +38,7 @@ export function topologyText(setting: Setting): string {
     'directors:',
     ...DIRECTORS.map((director) => `  ${director}: { dip: { ${dip(director)} } }`),
     'realservers:',
-    ...REALSERVERS.map((name) => `  ${name}: { rip: ${addressOf(name, net)}${gateway} }`),
+    ...REALSERVERS.map((name) => `  ${name}: { rip: ${getAddress(name, net)}${gateway} }`),
     'vrrp:',
     `  outside: { vrid: 51, vips: [${VIP}], prefer: [lb1, lb2], ${advert} }`,
     ...(mode === 'nat'
@@ -55,7 +55,7 @@ export function topologyText(setting: Setting): string {
   ].join('\n');
 }
 
-export interface KeepalivedWish {
+export interface KeepalivedOptions {
   /** @default that of `prefer` */
   readonly priority?: number;
   /** Takes over from a lower priority. @default false */
@@ -63,15 +63,23 @@ export interface KeepalivedWish {
 }
 
 /** Without an instance the sync daemon's both roles run on both directors, as with lvs-agent. */
-export function keepalivedText(setting: Setting, director: Director, wish: KeepalivedWish = {}): string {
+export function renderKeepalivedConfig(setting: Setting, director: Director, options: KeepalivedOptions = {}): string {
   const { mode } = setting;
-  const net = inside(setting);
+  const net = getRealserverNetwork(setting);
   const kind = { dr: 'DR', nat: 'NAT', tun: 'TUN' }[mode];
   const instances = [
-    keepalivedInstance({ ...wish, name: 'outside', vrid: 51, network: 'front', vip: VIP, setting, director }),
+    renderVrrpInstance({ ...options, name: 'outside', vrid: 51, network: 'front', vip: VIP, setting, director }),
     ...(mode === 'nat'
       ? [
-          keepalivedInstance({ ...wish, name: 'inside', vrid: 52, network: 'back', vip: GATEWAY, setting, director }),
+          renderVrrpInstance({
+            ...options,
+            name: 'inside',
+            vrid: 52,
+            network: 'back',
+            vip: GATEWAY,
+            setting,
+            director,
+          }),
           'vrrp_sync_group both { group { outside inside } }',
         ]
       : []),
@@ -79,7 +87,7 @@ export function keepalivedText(setting: Setting, director: Director, wish: Keepa
   return `global_defs {
   router_id ${director}
   vrrp_version 3
-  lvs_sync_daemon ${interfaceOf(net)} id ${SYNC.id} maxlen ${SYNC.maxlen}
+  lvs_sync_daemon ${getInterfaceName(net)} id ${SYNC.id} maxlen ${SYNC.maxlen}
 }
 ${instances.map((text) => text.trimEnd()).join('\n')}
 virtual_server ${VIP} 80 {
@@ -87,11 +95,11 @@ virtual_server ${VIP} 80 {
   lb_algo rr
   lb_kind ${kind}
   protocol TCP
-${REALSERVERS.map((name) => realServer(addressOf(name, net))).join('')}}
+${REALSERVERS.map((name) => renderRealServer(getAddress(name, net))).join('')}}
 `;
 }
 
-interface InstanceWish extends KeepalivedWish {
+interface InstanceOptions extends KeepalivedOptions {
   readonly name: string;
   readonly vrid: number;
   readonly network: 'front' | 'back';
@@ -100,27 +108,27 @@ interface InstanceWish extends KeepalivedWish {
   readonly director: Director;
 }
 
-function keepalivedInstance(wish: InstanceWish): string {
-  const { name, vrid, network, vip, setting, director, preempts = false } = wish;
+function renderVrrpInstance(options: InstanceOptions): string {
+  const { name, vrid, network, vip, setting, director, preempts = false } = options;
   const peer = DIRECTORS.find((candidate) => candidate !== director) ?? director;
   return `vrrp_instance ${name} {
   state BACKUP
-  interface ${interfaceOf(network)}
+  interface ${getInterfaceName(network)}
   virtual_router_id ${vrid}
-  priority ${wish.priority ?? PRIORITIES[director]}
+  priority ${options.priority ?? PRIORITIES[director]}
   advert_int ${setting.advertMs / 1000}
   ${preempts ? '# preempts' : 'nopreempt'}
   garp_master_repeat ${GARP.count}
   garp_master_delay ${GARP.againAfterSeconds}
   garp_master_refresh ${GARP.refreshSeconds}
-  unicast_src_ip ${addressOf(director, network)}
-  unicast_peer { ${addressOf(peer, network)} }
-  virtual_ipaddress { ${vip}/32 dev ${interfaceOf(network)} }
+  unicast_src_ip ${getAddress(director, network)}
+  unicast_peer { ${getAddress(peer, network)} }
+  virtual_ipaddress { ${vip}/32 dev ${getInterfaceName(network)} }
 }
 `;
 }
 
-function realServer(rip: string): string {
+function renderRealServer(rip: string): string {
   return `  real_server ${rip} 80 {
     weight 1
     inhibit_on_failure
@@ -138,6 +146,6 @@ function realServer(rip: string): string {
 }
 
 /** How long a MASTER is away that stands still or is cut off: the other has surely taken over, and served for a while. */
-export function awayMs({ advertMs }: Setting): number {
-  return masterDownMs(advertMs) + 2000;
+export function getFaultDurationMs({ advertMs }: Setting): number {
+  return computeMasterDownMs(advertMs) + 2000;
 }

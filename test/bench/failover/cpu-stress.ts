@@ -1,19 +1,19 @@
 /** Three busy loops on the MASTER: the BACKUP must not take over because of them. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { script } from '../../../vm-lab/exec.ts';
+import { runScript } from '../../../vm-lab/exec.ts';
 import { startRequests } from '../../../vm-lab/traffic.ts';
-import { URL_OF_SERVICE, VIP } from './cluster.ts';
-import { settled } from './directors.ts';
-import type { Peer, Stage } from './peer.ts';
+import { SERVICE_URL, VIP } from './cluster.ts';
+import { waitForStableCluster } from './directors.ts';
+import type { Peer, Testbed } from './peer.ts';
 import type { PeerName } from './plan.ts';
-import { watchHolders } from './vip-monitor.ts';
+import { startVipMonitor } from './vip-monitor.ts';
 
 const LOOPS = ['bench-busy-1', 'bench-busy-2', 'bench-busy-3'];
 /** At 1 s advertisements nobody would notice. */
 export const BUSY_ADVERT_MS = 100;
 const REQUESTS_A_SECOND = 20;
 
-export interface Busy {
+export interface CpuStressResult {
   readonly peer: PeerName;
   readonly advertMs: number;
   readonly seconds: number;
@@ -23,20 +23,20 @@ export interface Busy {
   readonly sent: number;
 }
 
-export async function busy(stage: Stage, peer: Peer, seconds: number): Promise<Busy> {
-  const { lab, setting } = stage;
-  const master = await settled(stage, peer);
-  const watch = await watchHolders(lab, VIP, master);
-  const requests = startRequests(lab, URL_OF_SERVICE, {
+export async function runCpuStress(testbed: Testbed, peer: Peer, seconds: number): Promise<CpuStressResult> {
+  const { lab, setting } = testbed;
+  const master = await waitForStableCluster(testbed, peer);
+  const watch = await startVipMonitor(lab, VIP, master);
+  const requests = startRequests(lab, SERVICE_URL, {
     freshSource: true,
     timeoutMs: 900,
     intervalMs: 1000 / REQUESTS_A_SECOND,
   });
   try {
     const loop = (name: string) => `systemd-run --quiet --collect --unit=${name} sh -c 'while :; do :; done'`;
-    await script(lab, master, LOOPS.map(loop).join('\n'));
+    await runScript(lab, master, LOOPS.map(loop).join('\n'));
     await sleep(seconds * 1000);
-    await script(lab, master, `systemctl stop ${LOOPS.join(' ')}`);
+    await runScript(lab, master, `systemctl stop ${LOOPS.join(' ')}`);
   } finally {
     watch.stop();
   }

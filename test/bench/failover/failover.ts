@@ -6,32 +6,37 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { cpus, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
-import { goalText } from '../goal.ts';
-import { type Figures, measureMode } from './measure.ts';
+import { formatGoal } from '../goal.ts';
+import { type FailoverResults, measureMode } from './measure.ts';
 import { parseOptions, USAGE } from './options.ts';
-import { type BenchPlan, FAULT_TEXTS } from './plan.ts';
-import { busyGoal, goalsOf, rowsOf } from './summary.ts';
-import { busyText, tableText } from './table.ts';
+import { type BenchPlan, FAULT_DESCRIPTIONS } from './plan.ts';
+import { buildRows, evaluateCpuStressGoals, evaluateGoals } from './summary.ts';
+import { formatCpuStress, formatTable } from './table.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 
 export async function benchFailover(args: readonly string[]): Promise<void> {
-  const plan = optionsOrExit(args);
+  const plan = parseOptionsOrExit(args);
   await execa('node', ['bin/build.ts'], { cwd: ROOT, stdio: ['ignore', process.stderr, process.stderr] });
-  const figures: Figures = { rounds: [], busy: [], isOver: endOf(plan), note: (text) => console.error(text) };
+  const results: FailoverResults = {
+    rounds: [],
+    busy: [],
+    isOver: createStopCondition(plan),
+    note: (text) => console.error(text),
+  };
   const folder = await mkdtemp(join(tmpdir(), 'lvsctl-bench-'));
   try {
-    for (const mode of plan.modes) if (!figures.isOver()) await measureMode(plan, mode, folder, figures);
+    for (const mode of plan.modes) if (!results.isOver()) await measureMode(plan, mode, folder, results);
   } catch (error) {
     // what was measured until then is still worth its place
     console.error(error instanceof Error ? error.message : error);
     process.exitCode = 1;
   }
   await rm(folder, { recursive: true, force: true });
-  print(plan, figures);
+  print(plan, results);
 }
 
-function optionsOrExit(args: readonly string[]): BenchPlan {
+function parseOptionsOrExit(args: readonly string[]): BenchPlan {
   try {
     return parseOptions(args);
   } catch (error) {
@@ -41,28 +46,28 @@ function optionsOrExit(args: readonly string[]): BenchPlan {
 }
 
 /** ^C lets the round that runs come to its end, so that figures are printed and the lab is taken down. */
-function endOf({ withinMs }: BenchPlan): () => boolean {
+function createStopCondition({ withinMs }: BenchPlan): () => boolean {
   const untilMs = performance.now() + withinMs;
-  let isAsked = false;
+  let isInterrupted = false;
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
     process.on(signal, () => {
-      isAsked = true;
+      isInterrupted = true;
       console.error('ending after this round');
     });
-  return () => isAsked || performance.now() > untilMs;
+  return () => isInterrupted || performance.now() > untilMs;
 }
 
-function print(plan: BenchPlan, { rounds, busy }: Figures): void {
-  const rows = rowsOf(rounds);
-  const goals = [...goalsOf(rows), ...busyGoal(busy)];
+function print(plan: BenchPlan, { rounds, busy }: FailoverResults): void {
+  const rows = buildRows(rounds);
+  const goals = [...evaluateGoals(rows), ...evaluateCpuStressGoals(busy)];
   if (plan.json) {
     const machine = { processors: cpus().length, model: cpus()[0]?.model ?? '' };
     console.log(JSON.stringify({ at: new Date().toISOString(), machine, plan, rows, busy, goals, rounds }));
     return;
   }
   const faults = new Set(rows.map(({ fault }) => fault));
-  console.log(`\n${[...faults].map((fault) => `${fault}: ${FAULT_TEXTS[fault]}`).join('\n')}\n`);
-  console.log(tableText(rows));
-  for (const item of busy) console.log(busyText(item));
-  console.log(`\n${goals.map(goalText).join('\n')}`);
+  console.log(`\n${[...faults].map((fault) => `${fault}: ${FAULT_DESCRIPTIONS[fault]}`).join('\n')}\n`);
+  console.log(formatTable(rows));
+  for (const item of busy) console.log(formatCpuStress(item));
+  console.log(`\n${goals.map(formatGoal).join('\n')}`);
 }

@@ -3,47 +3,51 @@
  * priority. Its planned hand-over is what is nearest to ours: the BACKUP gets a priority above the MASTER's, may preempt, and
  * is told to reload, so it takes over before the MASTER lets go.
  */
-import { run, script } from '../../../vm-lab/exec.ts';
-import { type KeepalivedWish, keepalivedText } from './cluster.ts';
-import { clearIpvs, nobodyHolds, untilHeldBy } from './directors.ts';
-import type { Peer, Stage } from './peer.ts';
+import { run, runScript } from '../../../vm-lab/exec.ts';
+import { type KeepalivedOptions, renderKeepalivedConfig } from './cluster.ts';
+import { clearIpvs, waitForVipOn, waitForVipRelease } from './directors.ts';
+import type { Peer, Testbed } from './peer.ts';
 import { type Director, PRIORITIES } from './plan.ts';
 
 const CONF = '/etc/keepalived/keepalived.conf';
-const ABOVE_ALL = Math.max(...Object.values(PRIORITIES)) + 40;
+const HAND_OVER_PRIORITY = Math.max(...Object.values(PRIORITIES)) + 40;
 
 /** Says whether it had another one before. */
-async function configure({ lab, setting }: Stage, director: Director, wish: KeepalivedWish = {}): Promise<boolean> {
+async function configure(
+  { lab, setting }: Testbed,
+  director: Director,
+  options: KeepalivedOptions = {},
+): Promise<boolean> {
   const write = `umask 077; cat >${CONF}.new; cmp -s ${CONF}.new ${CONF} && echo same; mv ${CONF}.new ${CONF}`;
-  return (await run(lab, director, ['sh', '-c', write], keepalivedText(setting, director, wish))) !== 'same';
+  return (await run(lab, director, ['sh', '-c', write], renderKeepalivedConfig(setting, director, options))) !== 'same';
 }
 
 export const keepalived: Peer = {
   name: 'keepalived',
-  async install(stage) {
-    for (const director of ['lb1', 'lb2'] as const) await configure(stage, director);
-    await script(stage.lab, 'lb1', 'systemctl enable --quiet --now keepalived');
-    await untilHeldBy(stage.lab, 'lb1');
-    await script(stage.lab, 'lb2', 'systemctl enable --quiet --now keepalived');
+  async install(testbed) {
+    for (const director of ['lb1', 'lb2'] as const) await configure(testbed, director);
+    await runScript(testbed.lab, 'lb1', 'systemctl enable --quiet --now keepalived');
+    await waitForVipOn(testbed.lab, 'lb1');
+    await runScript(testbed.lab, 'lb2', 'systemctl enable --quiet --now keepalived');
   },
   async remove({ lab }) {
     for (const director of ['lb2', 'lb1'] as const) {
-      await script(lab, director, 'systemctl disable --quiet --now keepalived');
+      await runScript(lab, director, 'systemctl disable --quiet --now keepalived');
       await clearIpvs(lab, director);
     }
-    await nobodyHolds(lab);
+    await waitForVipRelease(lab);
   },
   stateScript: 'systemctl is-active keepalived',
   isReady: (output) => output.trim() === 'active',
   stop: async ({ lab }, director) => {
-    await script(lab, director, 'systemctl stop keepalived');
+    await runScript(lab, director, 'systemctl stop keepalived');
   },
-  restore: async (stage, director) => {
-    const verb = (await configure(stage, director)) ? 'reload-or-restart' : 'start';
-    await script(stage.lab, director, `systemctl ${verb} keepalived`);
+  restore: async (testbed, director) => {
+    const verb = (await configure(testbed, director)) ? 'reload-or-restart' : 'start';
+    await runScript(testbed.lab, director, `systemctl ${verb} keepalived`);
   },
-  handOver: async (stage, _from, to) => {
-    await configure(stage, to, { priority: ABOVE_ALL, preempts: true });
-    await script(stage.lab, to, 'systemctl reload keepalived');
+  handOver: async (testbed, _from, to) => {
+    await configure(testbed, to, { priority: HAND_OVER_PRIORITY, preempts: true });
+    await runScript(testbed.lab, to, 'systemctl reload keepalived');
   },
 };

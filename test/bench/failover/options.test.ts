@@ -33,8 +33,8 @@ describe('the options of the failover benchmark', () => {
     [['--runs', '0'], '--runs: expected a whole number from 1, not 0'],
     [['--rate', '5,x'], '--rate: expected a whole number from 1, not x'],
     [['--advert', '100'], 'a time is like 50ms or 3s, not "100"'],
-  ])('%j is refused in a sentence', (args, words) => {
-    expect(() => parseOptions(args)).toThrow(words);
+  ])('%j is refused in a sentence', (args, message) => {
+    expect(() => parseOptions(args)).toThrow(message);
   });
 
   it('refuse what is no option', () => {

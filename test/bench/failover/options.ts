@@ -23,31 +23,31 @@ export function parseOptions(args: readonly string[]): BenchPlan {
   };
   const { values } = parseArgs({ args: [...args], options: { ...options, full: flag, json: flag }, strict: true });
   const base = values.full ? FULL : QUICK;
-  const only = listOf(values.only, [...FAULTS, 'busy'], '--only');
+  const only = parseList(values.only, [...FAULTS, 'busy'], '--only');
   const busySeconds = values.busy === undefined ? base.busySeconds : parseDurationMs(values.busy) / 1000;
   return {
-    peers: listOf(values.peer, PEERS, '--peer') ?? base.peers,
-    modes: listOf(values.mode, MODES, '--mode') ?? base.modes,
+    peers: parseList(values.peer, PEERS, '--peer') ?? base.peers,
+    modes: parseList(values.mode, MODES, '--mode') ?? base.modes,
     advertsMs: values.advert?.split(',').map(parseDurationMs) ?? base.advertsMs,
-    rates: values.rate?.split(',').map((item) => countOf(item, '--rate')) ?? base.rates,
+    rates: values.rate?.split(',').map((item) => parseCount(item, '--rate')) ?? base.rates,
     faults: only === undefined ? base.faults : FAULTS.filter((fault) => only.includes(fault)),
-    runs: values.runs === undefined ? base.runs : countOf(values.runs, '--runs'),
+    runs: values.runs === undefined ? base.runs : parseCount(values.runs, '--runs'),
     busySeconds: only === undefined || only.includes('busy') ? busySeconds : 0,
     withinMs: values.within === undefined ? base.withinMs : parseDurationMs(values.within),
     json: values.json ?? false,
   };
 }
 
-function listOf<Word extends string>(value: string | undefined, words: readonly Word[], option: string) {
+function parseList<Choice extends string>(value: string | undefined, choices: readonly Choice[], option: string) {
   if (value === undefined) return undefined;
   return value.split(',').map((text) => {
-    const found = words.find((word) => word === text);
-    if (found === undefined) throw new Error(`${option}: expected some of ${words.join(', ')}, not ${text}`);
+    const found = choices.find((choice) => choice === text);
+    if (found === undefined) throw new Error(`${option}: expected some of ${choices.join(', ')}, not ${text}`);
     return found;
   });
 }
 
-function countOf(text: string, option: string): number {
+function parseCount(text: string, option: string): number {
   const count = Number(text);
   if (!(Number.isInteger(count) && count > 0))
     throw new Error(`${option}: expected a whole number from 1, not ${text}`);

@@ -11,7 +11,7 @@ export const FAULTS = ['none', 'crash', 'stall', 'cut', 'clean-stop', 'hand-over
 export type FaultName = (typeof FAULTS)[number];
 
 /** What each fault is, for the reader of the table. */
-export const FAULT_TEXTS: Readonly<Record<FaultName, string>> = {
+export const FAULT_DESCRIPTIONS: Readonly<Record<FaultName, string>> = {
   none: 'nothing happens: the noise of this machine',
   crash: 'the MASTER loses its power right after an advertisement: the worst moment',
   stall: 'the MASTER stands still for master_down + 2 s, then goes on',
@@ -73,6 +73,6 @@ export const PRIORITIES = { lb1: 110, lb2: 100 } as const;
 export type Director = keyof typeof PRIORITIES;
 
 /** The longest of the two directors (RFC 9568 section 6.1). */
-export function masterDownMs(advertMs: number): number {
+export function computeMasterDownMs(advertMs: number): number {
   return 3 * advertMs + ((256 - Math.min(...Object.values(PRIORITIES))) / 256) * advertMs;
 }

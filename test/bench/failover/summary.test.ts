@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { Measured } from './load.ts';
+import type { LoadMeasurement } from './load.ts';
 import type { Round } from './round.ts';
-import { busyGoal, goalsOf, rowsOf } from './summary.ts';
+import { buildRows, evaluateCpuStressGoals, evaluateGoals } from './summary.ts';
 
-const MEASURED: Measured = {
+const MEASURED: LoadMeasurement = {
   gapMs: 300,
   sent: 1000,
   failed: 30,
@@ -15,8 +15,8 @@ const MEASURED: Measured = {
   downloadsLost: 0,
 };
 
-function round(change: Partial<Round>, measured: Partial<Measured> = {}): Round {
-  const about = {
+function round(change: Partial<Round>, measured: Partial<LoadMeasurement> = {}): Round {
+  const parameters = {
     mode: 'dr',
     advertMs: 100,
     peer: 'lvsctl',
@@ -25,7 +25,7 @@ function round(change: Partial<Round>, measured: Partial<Measured> = {}): Round 
     moves: 1,
     repeated: 0,
   } as const;
-  return { ...about, measured: { ...MEASURED, ...measured }, ...change };
+  return { ...parameters, measured: { ...MEASURED, ...measured }, ...change };
 }
 
 function unmeasured(): Round {
@@ -40,7 +40,7 @@ describe('rows', () => {
       round({ moves: 3, repeated: 2 }, { gapMs: 400, connectionsLost: 2 }),
       unmeasured(),
     ];
-    expect(rowsOf(rounds)).toEqual([
+    expect(buildRows(rounds)).toEqual([
       {
         peer: 'lvsctl',
         mode: 'dr',
@@ -73,12 +73,12 @@ describe('rows', () => {
       { rate: 5 },
       { fault: 'cut' },
     ] as const;
-    expect(rowsOf(changes.map((change) => round(change)))).toHaveLength(changes.length);
+    expect(buildRows(changes.map((change) => round(change)))).toHaveLength(changes.length);
   });
 });
 
 describe('goals', () => {
-  const met = (...rounds: readonly Round[]) => goalsOf(rowsOf(rounds)).map((goal) => goal.met);
+  const met = (...rounds: readonly Round[]) => evaluateGoals(buildRows(rounds)).map((goal) => goal.met);
 
   it('a crash costs no more than with keepalived in the same setting, and than master_down + 50 ms', () => {
     const theirs = (gapMs: number) => round({ peer: 'keepalived' }, { gapMs });
@@ -110,6 +110,6 @@ describe('goals', () => {
       { ...run, transitions: 2 },
       { ...run, peer: 'keepalived', transitions: 5 },
     ] as const;
-    expect(busyGoal(runs).map((goal) => goal.met)).toEqual([true, false]);
+    expect(evaluateCpuStressGoals(runs).map((goal) => goal.met)).toEqual([true, false]);
   });
 });

@@ -2,8 +2,8 @@
 
 import type { Goal } from '../goal.ts';
 import { median } from '../statistics.ts';
-import type { Busy } from './cpu-stress.ts';
-import { type FaultName, type Mode, masterDownMs, type PeerName } from './plan.ts';
+import type { CpuStressResult } from './cpu-stress.ts';
+import { computeMasterDownMs, type FaultName, type Mode, type PeerName } from './plan.ts';
 import type { Round } from './round.ts';
 
 export interface Row {
@@ -31,7 +31,7 @@ export interface Row {
 }
 
 /** One row for each combination that was run, in the order of the first rounds. */
-export function rowsOf(rounds: readonly Round[]): Row[] {
+export function buildRows(rounds: readonly Round[]): Row[] {
   const groups = Map.groupBy(rounds, ({ mode, advertMs, rate, fault, peer }) =>
     [mode, advertMs, rate, fault, peer].join(' '),
   );
@@ -39,8 +39,8 @@ export function rowsOf(rounds: readonly Round[]): Row[] {
     const [first] = group;
     if (first === undefined) return [];
     const measured = group.flatMap((round) => round.measured ?? []);
-    const sum = (of: (item: (typeof measured)[number]) => number) =>
-      measured.reduce((total, item) => total + of(item), 0);
+    const sum = (pick: (item: (typeof measured)[number]) => number) =>
+      measured.reduce((total, item) => total + pick(item), 0);
     return [
       {
         peer: first.peer,
@@ -71,54 +71,54 @@ const RESOLUTION_MS = 10;
 const TOLERANCE_MS = 50;
 const PLANNED_GAP_MS = 50;
 
-export function goalsOf(rows: readonly Row[]): Goal[] {
-  return rows.filter(({ peer, runs }) => peer === 'lvsctl' && runs > 0).flatMap((ours) => goalsOfRow(ours, rows));
+export function evaluateGoals(rows: readonly Row[]): Goal[] {
+  return rows.filter(({ peer, runs }) => peer === 'lvsctl' && runs > 0).flatMap((ours) => evaluateRowGoals(ours, rows));
 }
 
-function goalsOfRow(ours: Row, rows: readonly Row[]): Goal[] {
-  const where = `${ours.fault}, ${ours.mode}, ${ours.advertMs} ms, ${ours.rate} new connections a second`;
+function evaluateRowGoals(ours: Row, rows: readonly Row[]): Goal[] {
+  const label = `${ours.fault}, ${ours.mode}, ${ours.advertMs} ms, ${ours.rate} new connections a second`;
   if (ours.fault === 'crash')
-    return crashGoals(
+    return evaluateCrashGoals(
       ours,
-      where,
-      rows.find((row) => isSame(row, ours)),
+      label,
+      rows.find((row) => isCounterpart(row, ours)),
     );
   const isPlanned = ours.fault === 'hand-over' || ours.fault === 'hand-over-off';
-  return isPlanned && ours.mode !== 'nat' ? plannedGoals(ours, where) : [];
+  return isPlanned && ours.mode !== 'nat' ? evaluateHandOverGoals(ours, label) : [];
 }
 
-function isSame(row: Row, ours: Row): boolean {
+function isCounterpart(row: Row, ours: Row): boolean {
   const { peer, mode, advertMs, rate, fault, runs } = row;
   const isOther = peer !== ours.peer && runs > 0;
   return isOther && mode === ours.mode && advertMs === ours.advertMs && rate === ours.rate && fault === ours.fault;
 }
 
-function crashGoals(ours: Row, where: string, theirs: Row | undefined): Goal[] {
-  const limit = masterDownMs(ours.advertMs) + TOLERANCE_MS;
+function evaluateCrashGoals(ours: Row, label: string, theirs: Row | undefined): Goal[] {
+  const limit = computeMasterDownMs(ours.advertMs) + TOLERANCE_MS;
   const own = {
-    text: `${where}: median gap ${ours.medianGapMs.toFixed(0)} ms ≤ master_down + ${TOLERANCE_MS} ms (${limit.toFixed(0)})`,
+    text: `${label}: median gap ${ours.medianGapMs.toFixed(0)} ms ≤ master_down + ${TOLERANCE_MS} ms (${limit.toFixed(0)})`,
     met: ours.medianGapMs <= limit,
   };
   if (theirs === undefined) return [own];
   const ratio = (ours.medianGapMs / theirs.medianGapMs).toFixed(2);
-  const figures = `${ours.medianGapMs.toFixed(0)} ms ≤ keepalived’s ${theirs.medianGapMs.toFixed(0)} ms, ${ratio} ×`;
+  const comparison = `${ours.medianGapMs.toFixed(0)} ms ≤ keepalived’s ${theirs.medianGapMs.toFixed(0)} ms, ${ratio} ×`;
   const met = ours.medianGapMs <= theirs.medianGapMs + RESOLUTION_MS;
-  return [{ text: `${where}: median gap ${figures} (within ${RESOLUTION_MS} ms)`, met }, own];
+  return [{ text: `${label}: median gap ${comparison} (within ${RESOLUTION_MS} ms)`, met }, own];
 }
 
-function plannedGoals(ours: Row, where: string): Goal[] {
+function evaluateHandOverGoals(ours: Row, label: string): Goal[] {
   const { worstGapMs, connectionsLost, downloadsLost, failed } = ours;
   const lost = connectionsLost + downloadsLost;
   return [
     {
-      text: `${where}: worst gap ${worstGapMs.toFixed(0)} ms ≤ ${PLANNED_GAP_MS} ms`,
+      text: `${label}: worst gap ${worstGapMs.toFixed(0)} ms ≤ ${PLANNED_GAP_MS} ms`,
       met: worstGapMs <= PLANNED_GAP_MS,
     },
-    { text: `${where}: ${lost} connections lost, ${failed} requests failed: none`, met: lost + failed === 0 },
+    { text: `${label}: ${lost} connections lost, ${failed} requests failed: none`, met: lost + failed === 0 },
   ];
 }
 
-export function busyGoal(runs: readonly Busy[]): Goal[] {
+export function evaluateCpuStressGoals(runs: readonly CpuStressResult[]): Goal[] {
   return runs.flatMap(({ peer, seconds, transitions }) => {
     const text = `three busy loops for ${seconds} s: ${transitions} false failovers, none`;
     return peer === 'lvsctl' ? [{ text, met: transitions === 0 }] : [];

@@ -1,16 +1,16 @@
 /** Rows, rounds and goals as text. */
-import type { Busy } from './cpu-stress.ts';
+import type { CpuStressResult } from './cpu-stress.ts';
 import type { Round } from './round.ts';
 import type { Row } from './summary.ts';
 
-const HEADS = ['mode', 'advert', 'new/s', 'fault', 'peer', 'runs', 'gap: median', 'worst', 'requests failed'];
-const MORE_HEADS = ['keep-alives lost', 'downloads lost', 'VIP moves', 'late ≤', 'begun again'];
+const HEADERS = ['mode', 'advert', 'new/s', 'fault', 'peer', 'runs', 'gap: median', 'worst', 'requests failed'];
+const MORE_HEADERS = ['keep-alives lost', 'downloads lost', 'VIP moves', 'late ≤', 'begun again'];
 
-export function tableText(rows: readonly Row[]): string {
-  return aligned([[...HEADS, ...MORE_HEADS], ...rows.map(cells)]);
+export function formatTable(rows: readonly Row[]): string {
+  return alignColumns([[...HEADERS, ...MORE_HEADERS], ...rows.map(formatCells)]);
 }
 
-function cells(row: Row): string[] {
+function formatCells(row: Row): string[] {
   const ms = (value: number) => (Number.isFinite(value) ? `${value.toFixed(0)} ms` : '–');
   return [
     row.mode,
@@ -30,7 +30,7 @@ function cells(row: Row): string[] {
   ];
 }
 
-export function aligned(lines: readonly (readonly string[])[]): string {
+export function alignColumns(lines: readonly (readonly string[])[]): string {
   const widths = lines.reduce<number[]>(
     (all, line) => line.map((cell, index) => Math.max(cell.length, all[index] ?? 0)),
     [],
@@ -45,12 +45,12 @@ export function aligned(lines: readonly (readonly string[])[]): string {
     .join('\n');
 }
 
-export function busyText({ peer, advertMs, seconds, transitions, failed, sent }: Busy): string {
-  const what = `three busy loops on the MASTER for ${seconds} s at ${advertMs} ms, ${peer}`;
-  return `${what}: ${transitions} transitions, ${failed} of ${sent} requests failed`;
+export function formatCpuStress({ peer, advertMs, seconds, transitions, failed, sent }: CpuStressResult): string {
+  const label = `three busy loops on the MASTER for ${seconds} s at ${advertMs} ms, ${peer}`;
+  return `${label}: ${transitions} transitions, ${failed} of ${sent} requests failed`;
 }
 
-export function roundText({ measured, error, rate, fault }: Round): string {
+export function formatRound({ measured, error, rate, fault }: Round): string {
   if (measured === undefined) return `${fault} at ${rate}/s: not measured: ${error}`;
   const { gapMs, failed, causes, connectionsLost, connections, downloadsLost, downloads } = measured;
   const lost = `${connectionsLost} of ${connections} and ${downloadsLost} of ${downloads} lost`;

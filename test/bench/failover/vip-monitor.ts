@@ -2,36 +2,38 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { argvFor } from '../../../vm-lab/exec.ts';
+import { buildHostCommand } from '../../../vm-lab/exec.ts';
 import type { Lab } from '../../../vm-lab/lab.ts';
 import { nowMs } from '../../../vm-lab/load/clock.ts';
 import { parseAddressChange } from './address-change.ts';
 import type { Director } from './plan.ts';
 
-export interface Change {
+export interface VipChange {
   readonly director: Director;
   readonly holds: boolean;
   readonly atMs: number;
 }
 
-export interface HolderWatch {
-  readonly changes: readonly Change[];
+export interface VipMonitor {
+  readonly changes: readonly VipChange[];
   /** Waits until the director has the VIP. @throws Error when it has not in time. */
-  taken(director: Director, timeoutMs: number): Promise<Change>;
+  waitForTakeover(director: Director, timeoutMs: number): Promise<VipChange>;
   stop(): void;
 }
 
 /** @param master who holds it now. */
-export async function watchHolders(lab: Lab, vip: string, master: Director): Promise<HolderWatch> {
-  const changes: Change[] = [];
-  const watched = await Promise.all(
+export async function startVipMonitor(lab: Lab, vip: string, master: Director): Promise<VipMonitor> {
+  const changes: VipChange[] = [];
+  const monitors = await Promise.all(
     (['lb1', 'lb2'] as const).map((director) =>
-      listen(lab, director, vip, director === master, (holds) => changes.push({ director, holds, atMs: nowMs() })),
+      monitorDirector(lab, director, vip, director === master, (holds) =>
+        changes.push({ director, holds, atMs: nowMs() }),
+      ),
     ),
   );
   return {
     changes,
-    async taken(director, timeoutMs) {
+    async waitForTakeover(director, timeoutMs) {
       for (const deadline = nowMs() + timeoutMs; ; await sleep(5)) {
         const change = changes.find((candidate) => candidate.director === director && candidate.holds);
         if (change !== undefined) return change;
@@ -39,21 +41,21 @@ export async function watchHolders(lab: Lab, vip: string, master: Director): Pro
       }
     },
     stop: () => {
-      for (const child of watched) child.kill('SIGKILL');
+      for (const child of monitors) child.kill('SIGKILL');
     },
   };
 }
 
 /** Resolves when the director listens. A machine that loses its power ends it silently. */
-function listen(
+function monitorDirector(
   lab: Lab,
   director: Director,
   vip: string,
   holdsNow: boolean,
-  told: (holds: boolean) => void,
+  onChange: (holds: boolean) => void,
 ): Promise<ChildProcess> {
   const command = ['sh', '-c', 'echo listening; exec ip -o -4 monitor address'];
-  const [file = '', ...args] = argvFor(lab, director, command);
+  const [file = '', ...args] = buildHostCommand(lab, director, command);
   const child = spawn(file, args, { stdio: ['ignore', 'pipe', 'ignore'] });
   let holds = holdsNow;
   return new Promise((resolve, reject) => {
@@ -64,7 +66,7 @@ function listen(
       const now = parseAddressChange(line, vip);
       if (now === undefined || now === holds) return;
       holds = now;
-      told(now);
+      onChange(now);
     });
   });
 }

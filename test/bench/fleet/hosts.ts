@@ -3,41 +3,43 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { OverlayHost } from '../../scenarios/overlay-host.ts';
-import { entryOf } from '../../scenarios/ssh-proxy.ts';
+import { formatInventoryHost } from '../../scenarios/ssh-proxy.ts';
 import { startSystemdHost } from '../../scenarios/systemd-host.ts';
 
 /** Starting one takes two dozen programs. */
-const AT_ONCE = 4;
+const START_CONCURRENCY = 4;
 
 export class Fleet {
   readonly folder = mkdtempSync(join(tmpdir(), 'lvsctl-fleet-'));
   readonly #hosts: OverlayHost[] = [];
 
   async start(count: number): Promise<void> {
-    const numbers = Array.from({ length: count }, (_one, index) => index + 1).values();
-    const starting = Array.from({ length: AT_ONCE }, async () => {
-      for (const number of numbers) this.#hosts[number - 1] = await startSystemdHost(addressOf(number));
+    const numbers = Array.from({ length: count }, (_item, index) => index + 1).values();
+    const starting = Array.from({ length: START_CONCURRENCY }, async () => {
+      for (const number of numbers) this.#hosts[number - 1] = await startSystemdHost(getHostAddress(number));
     });
     const [failed] = (await Promise.allSettled(starting)).filter(({ status }) => status === 'rejected');
     if (failed?.status === 'rejected') throw failed.reason;
   }
 
   /** The first `count` hosts. @returns its path */
-  inventory(count: number): string {
+  writeInventory(count: number): string {
     const path = join(this.folder, `hosts-${count}.yaml`);
-    const lines = this.#hosts.slice(0, count).map(({ sshd }, index) => `    ${entryOf(`web${index + 1}`, sshd)}\n`);
+    const lines = this.#hosts
+      .slice(0, count)
+      .map(({ sshd }, index) => `    ${formatInventoryHost(`web${index + 1}`, sshd)}\n`);
     // The director is not there, and says so at once to the run that wants its lock.
     writeFileSync(path, `all:\n  hosts:\n${lines.join('')}    lb1: { ansible_host: 127.0.0.1, ansible_port: 1 }\n`);
     return path;
   }
 
   /** The same as realservers of one service. @returns its path */
-  topology(count: number, edition: number): string {
+  writeTopology(count: number, edition: number): string {
     const path = join(this.folder, `topology-${count}.yaml`);
     const sysctl = `sysctl: { net.core.somaxconn: ${4096 + edition} }`;
     const realservers = this.#hosts
       .slice(0, count)
-      .map((_host, index) => `  web${index + 1}: { rip: ${addressOf(index + 1)}, ${sysctl} }\n`);
+      .map((_host, index) => `  web${index + 1}: { rip: ${getHostAddress(index + 1)}, ${sysctl} }\n`);
     writeFileSync(
       path,
       `cluster: fleet
@@ -56,6 +58,6 @@ services: { http: { listen: "10.77.1.253:80", mode: dr, checks: [{ tcp: 80 }] } 
   }
 }
 
-function addressOf(number: number): string {
+function getHostAddress(number: number): string {
   return `10.77.1.${number}`;
 }

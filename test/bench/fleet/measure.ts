@@ -1,7 +1,7 @@
 /** One run of a program: how long it took, and what it took of this machine meanwhile. */
 import { readFileSync } from 'node:fs';
 import { execa } from 'execa';
-import { childrenCpuMs, usageOf } from '../director/processes.ts';
+import { readChildrenCpuMs, readTreeUsage } from '../director/processes.ts';
 
 export interface Cost {
   readonly seconds: number;
@@ -12,36 +12,36 @@ export interface Cost {
 }
 
 /** Looking at a family of processes takes longer than at one, which remembers its peak itself. */
-const LOOKS = {
-  alone: { everyMs: 50, memoryMb: peakOf },
-  family: { everyMs: 500, memoryMb: (pid: number) => usageOf(pid).memoryMb },
+const MEMORY_SAMPLERS = {
+  alone: { everyMs: 50, memoryMb: readPeakMemoryMb },
+  family: { everyMs: 500, memoryMb: (pid: number) => readTreeUsage(pid).memoryMb },
 };
 
 /** @throws Error with what it said when it does not end with 0 */
-export async function costOf(
+export async function measureCost(
   command: readonly string[],
-  kind: keyof typeof LOOKS,
+  kind: keyof typeof MEMORY_SAMPLERS,
   env: Readonly<Record<string, string>> = {},
 ): Promise<Cost> {
-  const { everyMs, memoryMb: look } = LOOKS[kind];
+  const { everyMs, memoryMb: sampleMemory } = MEMORY_SAMPLERS[kind];
   const [file = '', ...args] = command;
-  const [begunMs, cpuMs] = [performance.now(), childrenCpuMs()];
+  const [startedMs, cpuMs] = [performance.now(), readChildrenCpuMs()];
   const child = execa(file, args, { stdin: 'ignore', all: true, env });
   let memoryMb = 0;
   const timer = setInterval(() => {
-    memoryMb = Math.max(memoryMb, look(child.pid ?? 0));
+    memoryMb = Math.max(memoryMb, sampleMemory(child.pid ?? 0));
   }, everyMs);
   try {
     await child;
-    const seconds = (performance.now() - begunMs) / 1000;
-    return { seconds, cpuSeconds: (childrenCpuMs() - cpuMs) / 1000, memoryMb };
+    const seconds = (performance.now() - startedMs) / 1000;
+    return { seconds, cpuSeconds: (readChildrenCpuMs() - cpuMs) / 1000, memoryMb };
   } finally {
     clearInterval(timer);
   }
 }
 
 /** proc_pid_status(5); 0 when it is gone. */
-function peakOf(pid: number): number {
+function readPeakMemoryMb(pid: number): number {
   try {
     return Number(/^VmHWM:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1024;
   } catch {

@@ -12,10 +12,17 @@ import { TableReconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
 import { openIpvs } from '../../../src/agent/kernel/netlink-ipvs.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
-import { end, filesIn, startSupervisor, startVrrp, until, usageOf } from '../director/processes.ts';
-import { LatenessWatch } from '../director/timer-lag.ts';
-import { DIP, storedConfig } from '../director/topology.ts';
-import type { BigService, IpvsRound, Served, Taken } from './results.ts';
+import {
+  getDirectorFiles,
+  readTreeUsage,
+  startSupervisor,
+  startVrrp,
+  stopProcess,
+  waitUntil,
+} from '../director/processes.ts';
+import { TimerLagMonitor } from '../director/timer-lag.ts';
+import { buildStoredConfig, DIP } from '../director/topology.ts';
+import type { AgentResults, BigService, IpvsRound, Timing } from './results.ts';
 
 const [rounds = 1, services = 1, realservers = 1, big = 1, seconds = 1] = process.argv.slice(2).map(Number);
 /** Comparisons with nothing to change in a round: one alone is shorter than the kernel's tick. */
@@ -24,7 +31,7 @@ const COMPARISONS = 5;
 const folder = mkdtempSync('/tmp/bench-');
 const ipvs = openIpvs(loadRawio());
 
-async function taken<Value>(work: () => Value | Promise<Value>): Promise<readonly [Taken, Value]> {
+async function measureTime<Value>(work: () => Value | Promise<Value>): Promise<readonly [Timing, Value]> {
   const before = process.cpuUsage();
   const started = performance.now();
   const value = await work();
@@ -33,17 +40,17 @@ async function taken<Value>(work: () => Value | Promise<Value>): Promise<readonl
   return [{ wallMs, cpuMs: (user + system) / 1000 }, value];
 }
 
-const saved = (): string[] => execFileSync('ipvsadm', ['-Sn'], { encoding: 'utf8', maxBuffer: 1e8 }).split('\n');
+const saveTable = (): string[] => execFileSync('ipvsadm', ['-Sn'], { encoding: 'utf8', maxBuffer: 1e8 }).split('\n');
 
 /** ipvsadm -R, which runs in this process's place: its wall time is all that it costs. */
-function restored(table: readonly string[]): number {
+function timeRestore(table: readonly string[]): number {
   const started = performance.now();
   const { status } = spawnSync('ipvsadm', ['-R'], { input: table.join('\n'), stdio: ['pipe', 'ignore', 'inherit'] });
   if (status !== 0) throw new Error(`ipvsadm -R ended with ${status}`);
   return performance.now() - started;
 }
 
-function wanted({ config }: StoredConfig): DesiredService[] {
+function buildDesiredServices({ config }: StoredConfig): DesiredService[] {
   return buildDesiredTable(config, {
     getHealth: () => ({ verdict: 'up', forMs: 0, weight: null }),
     overrides: [],
@@ -52,7 +59,7 @@ function wanted({ config }: StoredConfig): DesiredService[] {
 }
 
 /** As the agent has it, remembering on a disk of its own what is ours. */
-function keeperOf(name: string): TableReconciler {
+function createReconciler(name: string): TableReconciler {
   return new TableReconciler({
     ipvs,
     journal: new Journal(() => {}, Date.now),
@@ -65,50 +72,53 @@ function keeperOf(name: string): TableReconciler {
   });
 }
 
-async function reconciled(keeper: TableReconciler, desired: readonly DesiredService[]): Promise<Taken> {
-  const [took, { errors }] = await taken(() => keeper.reconcile(desired, 'the benchmark'));
+async function timeReconcile(reconciler: TableReconciler, desired: readonly DesiredService[]): Promise<Timing> {
+  const [timing, { errors }] = await measureTime(() => reconciler.reconcile(desired, 'the benchmark'));
   if (errors.length > 0) throw new Error(errors[0]);
-  return took;
+  return timing;
 }
 
-async function round(desired: readonly DesiredService[], number: number): Promise<IpvsRound> {
+async function runRound(desired: readonly DesiredService[], number: number): Promise<IpvsRound> {
   await ipvs.flush();
-  const changes = desired.flatMap(({ service, destinations }) => [
+  const changes = desired.flatMap(({ service, destinations: countDestinations }) => [
     { op: 'new-service', service } as const,
-    ...destinations.map((destination) => ({ op: 'new-destination', id: service.id, destination }) as const),
+    ...countDestinations.map((destination) => ({ op: 'new-destination', id: service.id, destination }) as const),
   ]);
-  const [program, results] = await taken(() => ipvs.apply(changes));
+  const [program, results] = await measureTime(() => ipvs.apply(changes));
   const refused = results.find((error) => error !== undefined);
   if (refused !== undefined) throw refused;
   await ipvs.flush();
-  const keeper = keeperOf(`keeper-${number}`);
-  const reconcile = await reconciled(keeper, desired);
-  const unchanged: Taken[] = [];
-  for (let count = 0; count < COMPARISONS; count++) unchanged.push(await reconciled(keeper, desired));
-  const ours = saved();
+  const reconciler = createReconciler(`keeper-${number}`);
+  const reconcile = await timeReconcile(reconciler, desired);
+  const unchanged: Timing[] = [];
+  for (let count = 0; count < COMPARISONS; count++) unchanged.push(await timeReconcile(reconciler, desired));
+  const ours = saveTable();
   await ipvs.flush();
-  const restoreMs = restored(ours);
-  const isEqual = saved().toSorted().join('\n') === ours.toSorted().join('\n');
+  const restoreMs = timeRestore(ours);
+  const isEqual = saveTable().toSorted().join('\n') === ours.toSorted().join('\n');
   return { program, reconcile, unchanged, restoreMs, isEqual, lines: ours.filter((line) => line !== '').length };
 }
 
-async function bigService(): Promise<BigService> {
-  const stored = storedConfig({ services: 1, realservers: big, check: null, distinct: true });
-  const desired = wanted(stored);
+async function measureBigService(): Promise<BigService> {
+  const stored = buildStoredConfig({ services: 1, realservers: big, check: null, distinct: true });
+  const desired = buildDesiredServices(stored);
   await ipvs.flush();
-  const keeper = keeperOf('big');
-  const program = await reconciled(keeper, desired);
-  const [read, entries] = await taken(() => ipvs.read());
-  const unchanged = await reconciled(keeper, desired);
+  const reconciler = createReconciler('big');
+  const program = await timeReconcile(reconciler, desired);
+  const [read, entries] = await measureTime(() => ipvs.read());
+  const unchanged = await timeReconcile(reconciler, desired);
   const [service] = desired;
   const changed =
     service?.destinations.map((destination, index) =>
       index === big - 1 ? { ...destination, weight: 7 } : destination,
     ) ?? [];
-  const oneWeight = await reconciled(keeper, service === undefined ? [] : [{ ...service, destinations: changed }]);
-  const ours = saved();
+  const oneWeight = await timeReconcile(
+    reconciler,
+    service === undefined ? [] : [{ ...service, destinations: changed }],
+  );
+  const ours = saveTable();
   await ipvs.flush();
-  const restoreMs = restored(ours);
+  const restoreMs = timeRestore(ours);
   const weights = entries[0]?.destinations.length ?? 0;
   const hasWeight = ours.filter((line) => line.endsWith('-w 7')).length === 1;
   return {
@@ -123,80 +133,83 @@ async function bigService(): Promise<BigService> {
 }
 
 /** By the kernel's own list, which costs least: what looks is on the same processor as what is measured. */
-function destinations(): number {
+function countDestinations(): number {
   return readFileSync('/proc/net/ip_vs', 'latin1').match(/^ {2}-> (?!Remote)/gm)?.length ?? 0;
 }
 
 /** Both processes as they run on a director: first without a service, then with all, which something else then takes away. */
-async function served(): Promise<Served> {
+async function measureAgent(): Promise<AgentResults> {
   await ipvs.flush();
-  const whole = services * realservers;
-  const { config, vrrpSocket } = filesIn(folder);
+  const total = services * realservers;
+  const { config, vrrpSocket } = getDirectorFiles(folder);
   const write = (count: number) =>
-    writeFileSync(config, JSON.stringify(storedConfig({ services: count, realservers, check: null, distinct: false })));
+    writeFileSync(
+      config,
+      JSON.stringify(buildStoredConfig({ services: count, realservers, check: null, distinct: false })),
+    );
   write(services);
   const vrrp = startVrrp(folder);
   try {
-    await until('the VRRP process listens', () => existsSync(vrrpSocket), 60_000);
+    await waitUntil('the VRRP process listens', () => existsSync(vrrpSocket), 60_000);
     // MASTER by then: without a supervisor it waits 10 s for the first verdicts
     await sleep(13_000);
-    const quiet = new LatenessWatch(vrrpSocket);
+    const quiet = new TimerLagMonitor(vrrpSocket);
     await sleep(seconds * 1000);
     const lateQuiet = await quiet.end();
-    const watch = new LatenessWatch(vrrpSocket);
+    const watch = new TimerLagMonitor(vrrpSocket);
     const supervisor = startSupervisor(folder);
     try {
       const started = performance.now();
-      await until('the table is there', () => destinations() === whole, 60_000);
+      await waitUntil('the table is there', () => countDestinations() === total, 60_000);
       const startMs = performance.now() - started;
       const lateProgramming = await watch.end();
       // what V8 has not compiled yet is not what a director runs
       await sleep(8_000);
-      const steady = new LatenessWatch(vrrpSocket);
-      const before = usageOf(supervisor.pid ?? 0);
+      const steady = new TimerLagMonitor(vrrpSocket);
+      const before = readTreeUsage(supervisor.pid ?? 0);
       const from = performance.now();
       await sleep(seconds * 1000);
-      const after = usageOf(supervisor.pid ?? 0);
+      const after = readTreeUsage(supervisor.pid ?? 0);
       const elapsedMs = performance.now() - from;
       const lateSteady = await steady.end();
-      const mending = new LatenessWatch(vrrpSocket);
+      const repairing = new TimerLagMonitor(vrrpSocket);
       await ipvs.flush();
       const flushed = performance.now();
-      await until('the table is back', () => destinations() === whole, 60_000);
-      const mendMs = performance.now() - flushed;
-      const lateMending = await mending.end();
+      await waitUntil('the table is back', () => countDestinations() === total, 60_000);
+      const repairMs = performance.now() - flushed;
+      const lateRepairing = await repairing.end();
       const cpuMsASecond = ((after.cpuMs - before.cpuMs) / elapsedMs) * 1000;
       return {
         startMs,
-        mendMs,
+        repairMs,
         cpuMsASecond,
         memoryMb: after.memoryMb,
         lateQuiet,
         lateProgramming,
         lateSteady,
-        lateMending,
+        lateRepairing,
       };
     } finally {
-      await end(supervisor);
+      await stopProcess(supervisor);
     }
   } finally {
-    await end(vrrp);
+    await stopProcess(vrrp);
   }
 }
 
-const say = (text: string): void => console.log(`SAYS ${text}`);
+const printProgress = (text: string): void => console.log(`SAYS ${text}`);
 execFileSync('modprobe', ['-a', 'ip_vs', 'ip_vs_wlc', 'dummy']);
-for (const words of ['link add dummy0 type dummy', 'link set dummy0 up', `addr add ${DIP}/24 dev dummy0`])
-  execFileSync('ip', words.split(' '));
-say('booted');
-const desired = wanted(storedConfig({ services, realservers, check: null, distinct: false }));
+for (const ipCommand of ['link add dummy0 type dummy', 'link set dummy0 up', `addr add ${DIP}/24 dev dummy0`])
+  execFileSync('ip', ipCommand.split(' '));
+printProgress('booted');
+const desired = buildDesiredServices(buildStoredConfig({ services, realservers, check: null, distinct: false }));
 const all: IpvsRound[] = [];
 for (let number = 0; number < rounds; number++) {
-  all.push(await round(desired, number));
-  say(`round ${number + 1}`);
+  all.push(await runRound(desired, number));
+  printProgress(`round ${number + 1}`);
 }
-const bigOne = big > 0 ? await bigService() : null;
-say('big service');
-const both = seconds > 0 ? await served() : null;
+const bigResult = big > 0 ? await measureBigService() : null;
+printProgress('big service');
+const agentResults = seconds > 0 ? await measureAgent() : null;
 ipvs.close();
-console.log(`RESULT ${JSON.stringify({ rounds: all, big: bigOne, served: both })}`);
+console.log(`RESULT ${JSON.stringify({ rounds: all, big: bigResult, served: agentResults })}`);

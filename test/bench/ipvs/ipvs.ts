@@ -5,13 +5,13 @@
 import { resolve } from 'node:path';
 import { execa } from 'execa';
 import { ensureHostPackages } from '../../../vm-lab/host-packages.ts';
-import { UNTOLD } from '../../../vm-lab/progress.ts';
+import { SILENT_PROGRESS } from '../../../vm-lab/progress.ts';
 import { runInUml } from '../../lab/uml/boot.ts';
-import { goalText } from '../goal.ts';
-import { optionsOrExit } from '../options.ts';
-import type { IpvsFigures } from './results.ts';
-import { goalsOf, summaryOf } from './summary.ts';
-import { tablesText } from './table.ts';
+import { formatGoal } from '../goal.ts';
+import { parseOptionsOrExit } from '../options.ts';
+import type { IpvsResults } from './results.ts';
+import { evaluateGoals, summarizeRounds } from './summary.ts';
+import { formatTables } from './table.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 const DEFAULTS = { rounds: 5, services: 1000, realservers: 10, big: 5000, seconds: 15, minutes: 10 };
@@ -23,17 +23,17 @@ const USAGE = `npm run bench -- ipvs [--rounds N] [--services N] [--realservers 
   About three minutes on a quiet machine; ends after ${DEFAULTS.minutes} (--minutes).`;
 
 export async function benchIpvs(args: readonly string[]): Promise<void> {
-  const { numbers, json } = optionsOrExit(args, DEFAULTS, USAGE);
+  const { numbers, json } = parseOptionsOrExit(args, DEFAULTS, USAGE);
   const { rounds, services, realservers, big, seconds, minutes } = numbers;
-  await ensureHostPackages(UNTOLD);
+  await ensureHostPackages(SILENT_PROGRESS);
   await execa('node', ['bin/build.ts'], { cwd: ROOT, stdio: ['ignore', process.stderr, process.stderr] });
-  const words = [rounds, services, realservers, big, seconds].map(String);
+  const programArgs = [rounds, services, realservers, big, seconds].map(String);
   const program = resolve(import.meta.dirname, 'ipvs-program.ts');
-  const figures = (await runInUml(program, minutes * 60_000, words)) as IpvsFigures;
-  const goals = goalsOf(figures);
+  const figures = (await runInUml(program, minutes * 60_000, programArgs)) as IpvsResults;
+  const goals = evaluateGoals(figures);
   if (json)
     console.log(
-      JSON.stringify({ at: new Date().toISOString(), numbers, ...summaryOf(figures.rounds), goals, figures }),
+      JSON.stringify({ at: new Date().toISOString(), numbers, ...summarizeRounds(figures.rounds), goals, figures }),
     );
-  else console.log(`${tablesText(figures)}\n\n${goals.map(goalText).join('\n')}`);
+  else console.log(`${formatTables(figures)}\n\n${goals.map(formatGoal).join('\n')}`);
 }

@@ -1,14 +1,14 @@
 /** From rounds to medians, ratios and goals. */
 
 import type { Goal } from '../goal.ts';
-import { figure, median } from '../statistics.ts';
-import type { BigService, IpvsFigures, IpvsRound, Served, Taken } from './results.ts';
+import { formatNumber, median } from '../statistics.ts';
+import type { AgentResults, BigService, IpvsResults, IpvsRound, Timing } from './results.ts';
 
 /** Times as fast as `ipvsadm -R`. */
-const FASTER = 10;
-const UNCHANGED_CPU_MS = 200;
+const MIN_SPEEDUP = 10;
+const MAX_UNCHANGED_CPU_MS = 200;
 /** Of the loop, with adverts every 100 ms: a BACKUP waits for more than three of them. */
-const LATE_MS = 100;
+const MAX_TIMER_LAG_MS = 100;
 
 export interface IpvsSummary {
   readonly lines: number;
@@ -22,49 +22,53 @@ export interface IpvsSummary {
   readonly unchangedCpuMs: number;
 }
 
-export function summaryOf(rounds: readonly IpvsRound[]): IpvsSummary {
-  const of = (value: (round: IpvsRound) => number) => median(rounds.map(value));
-  const unchanged = (value: (taken: Taken) => number) => median(rounds.flatMap((round) => round.unchanged.map(value)));
+export function summarizeRounds(rounds: readonly IpvsRound[]): IpvsSummary {
+  const medianFor = (value: (round: IpvsRound) => number) => median(rounds.map(value));
+  const unchanged = (value: (timing: Timing) => number) =>
+    median(rounds.flatMap((round) => round.unchanged.map(value)));
   return {
     lines: rounds[0]?.lines ?? 0,
-    programMs: of(({ program }) => program.wallMs),
-    reconcileMs: of(({ reconcile }) => reconcile.wallMs),
-    restoreMs: of(({ restoreMs }) => restoreMs),
-    programRatio: of(({ restoreMs, program }) => restoreMs / program.wallMs),
-    reconcileRatio: of(({ restoreMs, reconcile }) => restoreMs / reconcile.wallMs),
+    programMs: medianFor(({ program }) => program.wallMs),
+    reconcileMs: medianFor(({ reconcile }) => reconcile.wallMs),
+    restoreMs: medianFor(({ restoreMs }) => restoreMs),
+    programRatio: medianFor(({ restoreMs, program }) => restoreMs / program.wallMs),
+    reconcileRatio: medianFor(({ restoreMs, reconcile }) => restoreMs / reconcile.wallMs),
     unchangedMs: unchanged(({ wallMs }) => wallMs),
     unchangedCpuMs: unchanged(({ cpuMs }) => cpuMs),
   };
 }
 
-export function goalsOf({ rounds, big, served }: IpvsFigures): Goal[] {
-  const { programRatio, unchangedCpuMs } = summaryOf(rounds);
+export function evaluateGoals({ rounds, big, served }: IpvsResults): Goal[] {
+  const { programRatio, unchangedCpuMs } = summarizeRounds(rounds);
   return [
     {
-      text: `programmed ${figure(programRatio)} × as fast as ipvsadm -R (goal ≥ ${FASTER})`,
-      met: programRatio >= FASTER,
+      text: `programmed ${formatNumber(programRatio)} × as fast as ipvsadm -R (goal ≥ ${MIN_SPEEDUP})`,
+      met: programRatio >= MIN_SPEEDUP,
     },
     {
-      text: `compared with no change in ${figure(unchangedCpuMs)} ms of processor time (goal ≤ ${UNCHANGED_CPU_MS})`,
-      met: unchangedCpuMs <= UNCHANGED_CPU_MS,
+      text: `compared with no change in ${formatNumber(unchangedCpuMs)} ms of processor time (goal ≤ ${MAX_UNCHANGED_CPU_MS})`,
+      met: unchangedCpuMs <= MAX_UNCHANGED_CPU_MS,
     },
     { text: 'ipvsadm makes the same table of the same lines', met: rounds.every(({ isEqual }) => isEqual) },
-    ...(big === null ? [] : bigGoals(big)),
-    ...(served === null ? [] : servedGoals(served)),
+    ...(big === null ? [] : evaluateBigServiceGoals(big)),
+    ...(served === null ? [] : evaluateAgentGoals(served)),
   ];
 }
 
-function bigGoals({ realservers, isRight }: BigService): Goal[] {
+function evaluateBigServiceGoals({ realservers, isRight }: BigService): Goal[] {
   return [{ text: `one service of ${realservers} realservers: programmed, read, one weight changed`, met: isRight }];
 }
 
-function servedGoals({ cpuMsASecond, lateProgramming, lateSteady, lateMending }: Served): Goal[] {
-  const worst = Math.max(lateProgramming.worstMs, lateSteady.worstMs, lateMending.worstMs);
+function evaluateAgentGoals({ cpuMsASecond, lateProgramming, lateSteady, lateRepairing }: AgentResults): Goal[] {
+  const worst = Math.max(lateProgramming.worstMs, lateSteady.worstMs, lateRepairing.worstMs);
   return [
     {
-      text: `the supervisor takes ${figure(cpuMsASecond)} ms of processor time a second (goal ≤ ${UNCHANGED_CPU_MS})`,
-      met: cpuMsASecond <= UNCHANGED_CPU_MS,
+      text: `the supervisor takes ${formatNumber(cpuMsASecond)} ms of processor time a second (goal ≤ ${MAX_UNCHANGED_CPU_MS})`,
+      met: cpuMsASecond <= MAX_UNCHANGED_CPU_MS,
     },
-    { text: `the VRRP loop beside it is never ${LATE_MS} ms late (worst ${figure(worst)} ms)`, met: worst < LATE_MS },
+    {
+      text: `the VRRP loop beside it is never ${MAX_TIMER_LAG_MS} ms late (worst ${formatNumber(worst)} ms)`,
+      met: worst < MAX_TIMER_LAG_MS,
+    },
   ];
 }

@@ -4,13 +4,13 @@
  */
 import { serviceKey } from '../../../src/agent/wire/ipvs.ts';
 import { instanceReport } from '../../agent/instance-report-fixture.ts';
-import { Director } from '../../scenarios/ssh-director.ts';
-import { topologyText } from '../director/topology.ts';
+import { SshDirector } from '../../scenarios/ssh-director.ts';
+import { renderTopology } from '../director/topology.ts';
 
 const [name = 'lb1', ...sizes] = process.argv.slice(2);
 const [services = 1, realservers = 1, busy = 1] = sizes.map(Number);
-const director = new Director(name);
-await director.start(topologyText({ services, realservers, check: null, distinct: false }));
+const director = new SshDirector(name);
+await director.start(renderTopology({ services, realservers, check: null, distinct: false }));
 await director.listen();
 const { agent, ssh } = director;
 console.log(JSON.stringify({ name, port: ssh.port, keys: ssh.folder }));
@@ -21,17 +21,17 @@ setInterval(() => {
   const instances = [instanceReport(isMaster ? { state: 'MASTER' } : { priority: 100, basePriority: 100 })];
   agent.vrrp?.send({ type: 'report', instances, latenessMs: { last: 0, worst: 1 } });
   connections += 7;
-  void touch();
+  void updateCounters();
 }, 500);
 
-async function touch(): Promise<void> {
+async function updateCounters(): Promise<void> {
   const stats = { connections, inPackets: 9 * connections, outPackets: 0, inBytes: 900 * connections, outBytes: 0 };
   // never the same twice, as a kernel's estimates under traffic
   const rate = 10 + (connections % 9);
   const rates = { ...stats, connections: rate, inPackets: 9 * rate, inBytes: 900 * rate };
   for (const [index, { service, destinations }] of (await agent.ipvs.read()).entries())
-    for (const [place, { destination }] of destinations.entries())
-      if ((index * destinations.length + place) % busy === 0)
+    for (const [position, { destination }] of destinations.entries())
+      if ((index * destinations.length + position) % busy === 0)
         agent.ipvs.setCounters(serviceKey(service.id), `${destination.address}:${destination.port}`, {
           active: connections % 100,
           stats,

@@ -5,60 +5,63 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { end, until, usageOf } from '../director/processes.ts';
-import { topologyText } from '../director/topology.ts';
-import { type Goal, goalText } from '../goal.ts';
-import { optionsOrExit } from '../options.ts';
-import { figure, median } from '../statistics.ts';
+import { readTreeUsage, stopProcess, waitUntil } from '../director/processes.ts';
+import { renderTopology } from '../director/topology.ts';
+import { formatGoal, type Goal } from '../goal.ts';
+import { parseOptionsOrExit } from '../options.ts';
+import { formatNumber, median } from '../statistics.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 const DEFAULTS = { services: 1_000, realservers: 10, busy: 10, seconds: 20, keys: 40 } as const;
 const USAGE = `npm run bench -- top [--services ${DEFAULTS.services}] [--realservers ${DEFAULTS.realservers}] [--busy N] [--seconds S] [--keys N] [--json]
 Every Nth realserver has new connections each second (--busy ${DEFAULTS.busy}). Needs root, for sshd.`;
 
-interface Reached {
+interface DirectorEndpoint {
   readonly name: string;
   readonly port: number;
   readonly keys: string;
 }
 
 export async function benchTop(args: readonly string[]): Promise<void> {
-  const { numbers, json } = optionsOrExit(args, DEFAULTS, USAGE);
+  const { numbers, json } = parseOptionsOrExit(args, DEFAULTS, USAGE);
   const { services, realservers, busy, seconds, keys } = numbers;
   const folder = mkdtempSync(join(tmpdir(), 'bench-top-'));
   const directors = ['lb1', 'lb2'].map((name) => startDirector(name, [services, realservers, busy]));
   try {
-    const reached = await Promise.all(directors.map(reachedBy));
-    writeFileSync(join(folder, 'topology.yaml'), topologyText({ services, realservers, check: null, distinct: false }));
-    writeFileSync(join(folder, 'inventory.yaml'), inventoryText(reached, realservers));
+    const endpoints = await Promise.all(directors.map(readEndpoint));
+    writeFileSync(
+      join(folder, 'topology.yaml'),
+      renderTopology({ services, realservers, check: null, distinct: false }),
+    );
+    writeFileSync(join(folder, 'inventory.yaml'), renderInventory(endpoints, realservers));
     // what V8 has not compiled yet is not what a director runs
     await sleep(8_000);
-    const unwatched = await loadOf(directors, seconds);
+    const unwatched = await measureCpuPercent(directors, seconds);
     const top = startTop(folder);
     try {
-      await until('the table is shown', () => top.seen().includes('s1 '), 90_000);
+      await waitUntil('the table is shown', () => top.getOutput().includes('s1 '), 90_000);
       await sleep(8_000);
-      const before = usageOf(top.child.pid ?? 0);
-      const watched = await loadOf(directors, seconds);
-      const { cpuMs, memoryMb } = usageOf(top.child.pid ?? 0);
-      const paintMs = await keyToPaint(top, keys);
+      const before = readTreeUsage(top.child.pid ?? 0);
+      const watched = await measureCpuPercent(directors, seconds);
+      const { cpuMs, memoryMb } = readTreeUsage(top.child.pid ?? 0);
+      const paintMs = await measureKeyLatencies(top, keys);
       const load = (cpuMs - before.cpuMs) / seconds / 10;
-      report(
+      printReport(
         { topPercent: load, memoryMb, paintMs, agentPercent: watched - unwatched, unwatchedPercent: unwatched },
         json,
       );
     } finally {
       top.child.stdin?.write('q');
-      await until('it has quit', () => top.child.exitCode !== null, 5_000).catch(() => undefined);
-      await end(top.child);
+      await waitUntil('it has quit', () => top.child.exitCode !== null, 5_000).catch(() => undefined);
+      await stopProcess(top.child);
     }
   } finally {
-    await Promise.all(directors.map(end));
+    await Promise.all(directors.map(stopProcess));
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
-interface Figures {
+interface TopResults {
   readonly topPercent: number;
   readonly memoryMb: number;
   readonly paintMs: readonly number[];
@@ -67,26 +70,26 @@ interface Figures {
   readonly unwatchedPercent: number;
 }
 
-function report(figures: Figures, json: boolean): void {
-  const { topPercent, memoryMb, paintMs, agentPercent, unwatchedPercent } = figures;
+function printReport(results: TopResults, json: boolean): void {
+  const { topPercent, memoryMb, paintMs, agentPercent, unwatchedPercent } = results;
   if (json) {
-    console.log(JSON.stringify(figures));
+    console.log(JSON.stringify(results));
     return;
   }
   const paint = median(paintMs);
   const goals: Goal[] = [
-    { text: `lvsctl top takes ${figure(topPercent)} % of a core (goal 10)`, met: topPercent <= 10 },
-    { text: `and ${figure(memoryMb)} MB (goal 200)`, met: memoryMb <= 200 },
+    { text: `lvsctl top takes ${formatNumber(topPercent)} % of a core (goal 10)`, met: topPercent <= 10 },
+    { text: `and ${formatNumber(memoryMb)} MB (goal 200)`, met: memoryMb <= 200 },
     {
-      text: `a key is painted after ${figure(paint)} ms, at worst ${figure(Math.max(...paintMs))} (goal 50)`,
+      text: `a key is painted after ${formatNumber(paint)} ms, at worst ${formatNumber(Math.max(...paintMs))} (goal 50)`,
       met: paint <= 50,
     },
     {
-      text: `an agent takes ${figure(agentPercent)} % of a core more while it is watched (goal 2; ${figure(unwatchedPercent)} without)`,
+      text: `an agent takes ${formatNumber(agentPercent)} % of a core more while it is watched (goal 2; ${formatNumber(unwatchedPercent)} without)`,
       met: agentPercent <= 2,
     },
   ];
-  for (const goal of goals) console.log(goalText(goal));
+  for (const goal of goals) console.log(formatGoal(goal));
 }
 
 function startDirector(name: string, sizes: readonly number[]): ChildProcess {
@@ -94,12 +97,13 @@ function startDirector(name: string, sizes: readonly number[]): ChildProcess {
   return spawn(process.execPath, [program, name, ...sizes.map(String)], { stdio: ['ignore', 'pipe', 'inherit'] });
 }
 
-async function reachedBy({ stdout }: ChildProcess): Promise<Reached> {
-  if (stdout !== null) for await (const line of createInterface({ input: stdout })) return JSON.parse(line) as Reached;
+async function readEndpoint({ stdout }: ChildProcess): Promise<DirectorEndpoint> {
+  if (stdout !== null)
+    for await (const line of createInterface({ input: stdout })) return JSON.parse(line) as DirectorEndpoint;
   throw new Error('a director ended before it could be reached');
 }
 
-function inventoryText(directors: readonly Reached[], realservers: number): string {
+function renderInventory(directors: readonly DirectorEndpoint[], realservers: number): string {
   const hosts = directors.map(({ name, port, keys }) => {
     const common = `-o UserKnownHostsFile=${keys}/known_hosts -o StrictHostKeyChecking=yes`;
     return `    ${name}: { ansible_host: 127.0.0.1, ansible_port: ${port}, ansible_user: root, ansible_private_key_file: ${keys}/id, ansible_ssh_common_args: '${common}' }\n`;
@@ -109,17 +113,18 @@ function inventoryText(directors: readonly Reached[], realservers: number): stri
 }
 
 /** Percent of a core, the mean of all. */
-async function loadOf(directors: readonly ChildProcess[], seconds: number): Promise<number> {
-  const used = (): number => directors.reduce((sum, { pid }) => sum + usageOf(pid ?? 0).cpuMs, 0) / directors.length;
+async function measureCpuPercent(directors: readonly ChildProcess[], seconds: number): Promise<number> {
+  const used = (): number =>
+    directors.reduce((sum, { pid }) => sum + readTreeUsage(pid ?? 0).cpuMs, 0) / directors.length;
   const before = used();
-  const begun = performance.now();
+  const startedMs = performance.now();
   await sleep(seconds * 1000);
-  return ((used() - before) / (performance.now() - begun)) * 100;
+  return ((used() - before) / (performance.now() - startedMs)) * 100;
 }
 
 interface Top {
   readonly child: ChildProcess;
-  readonly seen: () => string;
+  readonly getOutput: () => string;
 }
 
 /** In a terminal of 200 columns and 50 rows that script(1) makes. */
@@ -132,20 +137,20 @@ function startTop(folder: string): Top {
   child.stdout?.setEncoding('utf8').on('data', (text: string) => {
     seen = (seen + text).slice(-200_000);
   });
-  return { child, seen: () => seen };
+  return { child, getOutput: () => seen };
 }
 
 /** From the key to the frame in which another row is selected: `n/11000` in the last line. */
-async function keyToPaint({ child, seen }: Top, keys: number): Promise<number[]> {
-  const took: number[] = [];
+async function measureKeyLatencies({ child, getOutput }: Top, keys: number): Promise<number[]> {
+  const latencies: number[] = [];
   for (let count = 0; count < keys; count++) {
     await sleep(150 + (count % 7) * 37);
-    const wanted = `${count + 2}/`;
-    const begun = performance.now();
+    const expected = `${count + 2}/`;
+    const startedMs = performance.now();
     child.stdin?.write('j');
-    while (!seen().slice(-3_000).includes(wanted) && performance.now() - begun < 5_000)
+    while (!getOutput().slice(-3_000).includes(expected) && performance.now() - startedMs < 5_000)
       await new Promise((done) => child.stdout?.once('data', done));
-    took.push(performance.now() - begun);
+    latencies.push(performance.now() - startedMs);
   }
-  return took;
+  return latencies;
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findHealthProblem } from '../../../src/controller/playbook/host-health.ts';
+import { findHostHealthProblem } from '../../../src/controller/playbook/host-health.ts';
 import type { CheckState } from '../../../src/model/status/agent-state.ts';
 import { loadExampleTopology } from '../host/desired/example-topologies.ts';
 import { agentState } from '../host/facts/agent-state-fixture.ts';
@@ -18,7 +18,7 @@ function problemAfter(ms: number, checks: readonly Partial<CheckState>[]): strin
     lastError: null,
   };
   const state = agentState({ at: 100_000 + ms, checks: checks.map((item) => ({ ...check, ...item }) as CheckState) });
-  return findHealthProblem(CONFIG, [{ director: 'lb1', state, silence: null }], 'web1', FROM);
+  return findHostHealthProblem(CONFIG, [{ director: 'lb1', state, silence: null }], 'web1', FROM);
 }
 
 it('treats a realserver as healthy only if its checks passed after the wait began', () => {

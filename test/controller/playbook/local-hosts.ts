@@ -107,7 +107,7 @@ export async function play(text: string, overrides: TestPlayOptions = {}): Promi
       signal: new AbortController().signal,
       stopping: () => false,
       localFile: createLocalFileFinder('/books/play.yml'),
-      ask: async () => null,
+      promptOperator: async () => null,
       ...options,
     },
   );

@@ -27,7 +27,7 @@ function createWork(tasks: string, extraVars: Readonly<Record<string, unknown>> 
     connect,
     localFile: createLocalFileFinder('/upgrade.yaml'),
     environment: {},
-    ask: async () => null,
+    promptOperator: async () => null,
   };
   return createPlaybookWork(
     { playbook: read.playbook, hosts: HOSTS, extraVars, options: { ...playOptions, verbosity: 0 } },

@@ -2,8 +2,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
-import { image } from '../../../vm-lab/image.ts';
-import { UNTOLD } from '../../../vm-lab/progress.ts';
+import { ensureImage } from '../../../vm-lab/image.ts';
+import { SILENT_PROGRESS } from '../../../vm-lab/progress.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 
@@ -12,8 +12,12 @@ const ROOT = resolve(import.meta.dirname, '../../..');
  * @param words - its arguments; a file of this machine is below /host there
  * @returns what it printed on lines that begin with `RESULT `, parsed. @throws Error with the console when there is none.
  */
-export async function runInUml(program: string, timeoutMs: number, words: readonly string[] = []): Promise<unknown> {
-  const disk = await image(UNTOLD);
+export async function runInUml(
+  program: string,
+  timeoutMs: number,
+  programArgs: readonly string[] = [],
+): Promise<unknown> {
+  const disk = await ensureImage(SILENT_PROGRESS);
   const folder = await mkdtemp('/dev/shm/uml-');
   const node = join('/host', ROOT, `node_modules/node-linux-${process.arch}/bin/node`);
   const steps = [
@@ -24,7 +28,7 @@ export async function runInUml(program: string, timeoutMs: number, words: readon
     'mkdir -p /host',
     'mount -t hostfs host /host',
     'ip link set lo up',
-    [node, join('/host', program), ...words].join(' '),
+    [node, join('/host', program), ...programArgs].join(' '),
     'poweroff -ff',
   ];
   const args = [

@@ -43,7 +43,7 @@ interface Exchange {
 }
 
 /** Datagrams in hexadecimal; looks ahead (MSG_PEEK) are left out. */
-function exchanges(trace: string): Exchange[] {
+function parseExchanges(trace: string): Exchange[] {
   const found: Exchange[] = [];
   for (const call of trace.split(/\n(?=\w)/)) {
     if (!/^(sendmsg|sendto|recvmsg)\(/.test(call) || /MSG_PEEK/.test(call)) continue;
@@ -79,8 +79,8 @@ const recorded = COMMANDS.map((command) => {
   spawnSync('/host/usr/bin/strace', [...strace, ...command.split(' ')], {
     env: { ...process.env, LD_LIBRARY_PATH: LIBRARIES },
   });
-  const all = exchanges(readFileSync('/tmp/trace', 'utf8'));
-  const isWhole = command === COMMANDS[0] || command.startsWith('ip ');
-  return { command, exchanges: isWhole ? all : all.filter((exchange) => !isFamilyLookup(exchange)) };
+  const all = parseExchanges(readFileSync('/tmp/trace', 'utf8'));
+  const keepsAll = command === COMMANDS[0] || command.startsWith('ip ');
+  return { command, exchanges: keepsAll ? all : all.filter((exchange) => !isFamilyLookup(exchange)) };
 });
 console.log(`RESULT ${JSON.stringify(recorded)}`);

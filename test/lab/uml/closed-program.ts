@@ -9,13 +9,15 @@ import type { Address } from '../../../src/model/address.ts';
 
 const ip = (text: string): Address => text as Address;
 const VIPS = ['10.9.9.100', '10.9.9.101', '[fd77::100]'] as const;
-const PLACE = { id: 7, group: ip('224.0.0.81'), port: 8848 };
+const SYNC_GROUP = { id: 7, group: ip('224.0.0.81'), port: 8848 };
 
 /** How many connections IPVS knows, by the listener's address as the kernel writes it. */
-function known(): Record<string, number> {
+function countConnections(): Record<string, number> {
   const lines = readFileSync('/proc/net/ip_vs_conn', 'latin1').split('\n');
   const listeners = lines.filter((line) => line.startsWith('TCP')).map((line) => line.split(/\s+/)[3] ?? '');
-  return Object.fromEntries([...Map.groupBy(listeners, (item) => item)].map(([one, all]) => [one, all.length]));
+  return Object.fromEntries(
+    [...Map.groupBy(listeners, (item) => item)].map(([listener, all]) => [listener, all.length]),
+  );
 }
 
 execFileSync('/bin/sh', [
@@ -29,18 +31,18 @@ ipvsadm -A -t [fd77::100]:80 -s rr; ipvsadm -a -t [fd77::100]:80 -r [fd77::1]:80
 ]);
 const ipvs = openIpvs(loadRawio());
 // as a director has it: with so short messages the kernel refuses long ones
-await ipvs.startDaemon({ ...PLACE, interface: 'dummy0', maxlen: 64, ttl: 1, role: 'backup' });
+await ipvs.startDaemon({ ...SYNC_GROUP, interface: 'dummy0', maxlen: 64, ttl: 1, role: 'backup' });
 const server = createServer((_, answer) => answer.end('here'));
 await new Promise<void>((resolve) => server.listen(80, '::', resolve));
-const MANY = 40;
-for (const vip of [...VIPS, ...VIPS, ...Array.from({ length: MANY }, () => VIPS[0])]) {
+const EXTRA_CONNECTIONS = 40;
+for (const vip of [...VIPS, ...VIPS, ...Array.from({ length: EXTRA_CONNECTIONS }, () => VIPS[0])]) {
   const answer = await fetch(`http://${vip}/`, { headers: { connection: 'close' } });
   await answer.text();
 }
-const before = known();
-const place = { ...PLACE, device: 'dummy0', address: ip('10.9.9.1') };
-await systemClosedConnections.expire([ip('10.9.9.100'), ip('fd77::100')], place);
-console.log(`RESULT ${JSON.stringify({ before, after: known() })}`);
+const before = countConnections();
+const syncTarget = { ...SYNC_GROUP, device: 'dummy0', address: ip('10.9.9.1') };
+await systemClosedConnections.expire([ip('10.9.9.100'), ip('fd77::100')], syncTarget);
+console.log(`RESULT ${JSON.stringify({ before, after: countConnections() })}`);
 ipvs.close();
 server.close();
 process.exit(0);

@@ -23,7 +23,7 @@ const tcp = (address: string, port: number): ServiceId => ({
 const result: Record<string, unknown> = {};
 const ipvs = openIpvs(loadRawio());
 
-async function problem(work: () => Promise<unknown>): Promise<string | undefined> {
+async function captureError(work: () => Promise<unknown>): Promise<string | undefined> {
   try {
     await work();
     return undefined;
@@ -32,7 +32,7 @@ async function problem(work: () => Promise<unknown>): Promise<string | undefined
   }
 }
 
-async function kinds(): Promise<void> {
+async function testServiceKinds(): Promise<void> {
   const v6 = tcp('2001:db8::1', 443);
   const mark: ServiceId = { kind: 'mark', mark: 5, family: 4 };
   const mark6: ServiceId = { kind: 'mark', mark: 6, family: 6 };
@@ -125,7 +125,7 @@ async function kinds(): Promise<void> {
   };
 }
 
-async function settings(): Promise<void> {
+async function testSettings(): Promise<void> {
   sh('ip link add dummy0 type dummy; ip link set dummy0 up; ip address add 10.9.9.1/24 dev dummy0');
   await ipvs.setTimeouts({ tcpMs: 600_000, tcpFinMs: null, udpMs: 100_000 });
   const daemon = { interface: 'dummy0', id: 7, maxlen: 64, group: ip('224.0.0.81'), port: 8848, ttl: 1 } as const;
@@ -137,11 +137,11 @@ async function settings(): Promise<void> {
     ipvsadmTimeouts: sh('ipvsadm -L --timeout'),
     daemons: await ipvs.daemons(),
     ipvsadmDaemons: sh('ipvsadm -L --daemon'),
-    again: await problem(() => ipvs.startDaemon({ ...daemon, role: 'master' })),
+    again: await captureError(() => ipvs.startDaemon({ ...daemon, role: 'master' })),
     stops: [
-      await problem(() => ipvs.stopDaemon('master', 7)),
-      await problem(() => ipvs.stopDaemon('backup', 7)),
-      await problem(() => ipvs.stopDaemon('backup', 7)),
+      await captureError(() => ipvs.stopDaemon('master', 7)),
+      await captureError(() => ipvs.stopDaemon('backup', 7)),
+      await captureError(() => ipvs.stopDaemon('backup', 7)),
     ],
     left: await ipvs.daemons(),
   };
@@ -150,7 +150,7 @@ async function settings(): Promise<void> {
 }
 
 /** This kernel has no nf_tables family that could mark, so the rules go by iptables-legacy; another's rule stays as it was. */
-async function firewall(): Promise<void> {
+async function testFirewall(): Promise<void> {
   const rules = [
     { address: ip('10.0.0.1'), protocol: 'tcp', port: 80, mark: 5 },
     { address: ip('10.0.0.1'), protocol: 'udp', port: 0, mark: 0x4c56_0001 },
@@ -177,7 +177,7 @@ async function firewall(): Promise<void> {
 }
 
 /** 1,000 services of 10: as a batch, read without change, and ipvsadm's own way for comparison. */
-async function speed(): Promise<void> {
+async function measureSpeed(): Promise<void> {
   const timed = async <T>(work: () => T | Promise<T>): Promise<[number, T]> => {
     const started = performance.now();
     const value = await work();
@@ -221,9 +221,9 @@ async function speed(): Promise<void> {
 }
 
 sh('modprobe ip_vs && modprobe dummy');
-await kinds();
-await settings();
-await speed();
-await firewall();
+await testServiceKinds();
+await testSettings();
+await measureSpeed();
+await testFirewall();
 ipvs.close();
 console.log(`RESULT ${JSON.stringify(result)}`);

@@ -26,24 +26,24 @@ const client = createSocket('udp4');
 await new Promise<void>((resolve) => client.bind(5009, '10.9.9.1', resolve));
 
 /** Where the kernel has sent it: the realserver of the only entry, as it writes it; undefined: nowhere. */
-async function sent(): Promise<string | undefined> {
+async function sendDatagram(): Promise<string | undefined> {
   await new Promise((resolve) => client.send('x', PORT, VIP, resolve));
   const lines = readFileSync('/proc/net/ip_vs_conn', 'latin1').split('\n');
   return lines.find((line) => line.startsWith('UDP'))?.split(/\s+/)[5];
 }
 
-const first = await sent();
+const first = await sendDatagram();
 const dead: DestinationId = { address: `10.9.9.${first?.endsWith('1') ? 1 : 2}` as Address, port: PORT };
 await ipvs.apply([{ op: 'set-destination', id, destination: buildIpvsDestination(dead.address, PORT, { weight: 0 }) }]);
-const atWeight0 = await sent();
+const atWeight0 = await sendDatagram();
 writeFileSync(EXPIRY, '1');
 await ipvs.apply([{ op: 'delete-destination', id, destination: dead }]);
 writeFileSync(EXPIRY, '0');
 // the kernel forgets in a moment of its own
-let deleted = await sent();
+let deleted = await sendDatagram();
 for (let tries = 0; tries < 50 && deleted === first; tries++) {
   await new Promise((resolve) => setTimeout(resolve, 20));
-  deleted = await sent();
+  deleted = await sendDatagram();
 }
 const leavesWhenDeleted = deleted !== undefined && deleted !== first;
 console.log(`RESULT ${JSON.stringify({ staysAtWeight0: atWeight0 === first, leavesWhenDeleted })}`);

@@ -1,13 +1,13 @@
 import { type ChildProcess, execFileSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { until } from '../vrrp/wait-until.ts';
-import { type MakeSpeaker, ownAddress, type SpeakerConf } from './router.ts';
+import { waitUntil } from '../vrrp/wait-until.ts';
+import { getHostAddress, type RouterConf, type RouterFactory } from './router.ts';
 
 /** The macvlan that FRR wants, with the virtual MAC and the virtual addresses; FRR lets its carrier go while it is no MASTER. */
 const MACVLAN = 'vrrp';
 
-export const frr: MakeSpeaker = (lan, host, conf) => {
+export const createFrrRouter: RouterFactory = (lan, host, conf) => {
   const file = (name: string): string => join(lan.dir, name);
   const mac = `00:00:5e:00:0${conf.family === 4 ? 1 : 2}:33`;
   let vrrpd: ChildProcess | undefined;
@@ -20,21 +20,21 @@ export const frr: MakeSpeaker = (lan, host, conf) => {
   };
   return {
     // IPv6: from the macvlan's own link-local address, made of the virtual MAC
-    source: conf.family === 4 ? ownAddress(host, 4) : 'fe80::200:5eff:fe00:233',
+    source: conf.family === 4 ? getHostAddress(host, 4) : 'fe80::200:5eff:fe00:233',
     start: async () => {
       execFileSync('chown', ['frr', lan.dir]); // it gives up root, and its sockets lie there
       lan.ip(host, `link add ${MACVLAN} link eth1 address ${mac} type macvlan mode bridge`);
       for (const vip of conf.vips) lan.ip(host, `addr add ${vip}/${conf.family === 4 ? 24 : 64} dev ${MACVLAN}`);
       lan.ip(host, `link set ${MACVLAN} up`);
       writeFileSync(file('zebra.conf'), '');
-      writeFileSync(file('vrrpd.conf'), confText(conf));
+      writeFileSync(file('vrrpd.conf'), renderConf(conf));
       start('zebra');
       // a vrrpd that does not find zebra tries again much later only
-      await until('zebra listens', () => existsSync(file('zserv.api')));
+      await waitUntil('zebra listens', () => existsSync(file('zserv.api')));
       vrrpd = start('vrrpd');
-      const takesPart = new RegExp(`Status \\(v${conf.family}\\) +(Backup|Master)`);
-      await until('vrrpd listens', () => existsSync(file('vrrpd.vty')));
-      await until('vrrpd takes part', () => takesPart.test(vtysh('show vrrp')), 15_000, 250);
+      const runningPattern = new RegExp(`Status \\(v${conf.family}\\) +(Backup|Master)`);
+      await waitUntil('vrrpd listens', () => existsSync(file('vrrpd.vty')));
+      await waitUntil('vrrpd takes part', () => runningPattern.test(vtysh('show vrrp')), 15_000, 250);
     },
     setPriority: (priority) => {
       vtysh('configure terminal', 'interface eth1', `vrrp 51 priority ${priority}`);
@@ -49,7 +49,7 @@ export const frr: MakeSpeaker = (lan, host, conf) => {
   };
 };
 
-function confText({ version, family, priority, preempt, intervalMs, vips }: SpeakerConf): string {
+function renderConf({ version, family, priority, preempt, intervalMs, vips }: RouterConf): string {
   const lines = [
     `vrrp 51 version ${version}`,
     `vrrp 51 priority ${priority}`,

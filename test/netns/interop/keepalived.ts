@@ -1,25 +1,25 @@
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { until } from '../vrrp/wait-until.ts';
-import { type MakeSpeaker, ownAddress, type SpeakerConf, sourceOf } from './router.ts';
+import { waitUntil } from '../vrrp/wait-until.ts';
+import { getAdvertSource, getHostAddress, type RouterConf, type RouterFactory } from './router.ts';
 
-export const keepalived: MakeSpeaker = (lan, host, conf) => {
+export const createKeepalivedRouter: RouterFactory = (lan, host, conf) => {
   const file = (name: string): string => join(lan.dir, `${host}-${name}`);
-  const said: string[] = [];
+  const output: string[] = [];
   let child: ChildProcess | undefined;
   return {
-    source: sourceOf(lan, host, conf),
+    source: getAdvertSource(lan, host, conf),
     start: async () => {
       writeFileSync(file('weight'), '0\n');
-      writeFileSync(file('keepalived.conf'), confText(host, conf, file('weight')));
+      writeFileSync(file('keepalived.conf'), renderConf(host, conf, file('weight')));
       const pids = ['-p', file('keepalived.pid'), '-r', file('vrrp.pid')];
       child = lan.spawn(host, ['keepalived', '-n', '-l', '-P', '-f', file('keepalived.conf'), ...pids]);
       for (const stream of [child.stdout, child.stderr])
-        stream?.on('data', (text: Buffer) => said.push(text.toString()));
-      await until(
-        () => `keepalived takes part; it says ${said.join('')}`,
-        () => said.join('').includes('Entering BACKUP STATE'),
+        stream?.on('data', (text: Buffer) => output.push(text.toString()));
+      await waitUntil(
+        () => `keepalived takes part; it says ${output.join('')}`,
+        () => output.join('').includes('Entering BACKUP STATE'),
       );
     },
     // a tracked file's number is added to the priority
@@ -34,11 +34,11 @@ export const keepalived: MakeSpeaker = (lan, host, conf) => {
       parent?.kill('SIGKILL');
       await ended;
     },
-    holds: (address) => lan.has(host, address),
+    holds: (address) => lan.hasAddress(host, address),
   };
 };
 
-function confText(host: string, conf: SpeakerConf, weightFile: string): string {
+function renderConf(host: string, conf: RouterConf, weightFile: string): string {
   const { version, family, transport, priority, preempt, intervalMs, vips, password, peer } = conf;
   const lines = [
     `version ${version}`,
@@ -49,7 +49,7 @@ function confText(host: string, conf: SpeakerConf, weightFile: string): string {
     `advert_int ${intervalMs / 1000}`,
     preempt ? '' : 'nopreempt',
     password === null ? '' : `authentication {\n auth_type PASS\n auth_pass ${password}\n }`,
-    transport === 'unicast' ? `unicast_src_ip ${ownAddress(host, family)}\n unicast_peer {\n ${peer}\n }` : '',
+    transport === 'unicast' ? `unicast_src_ip ${getHostAddress(host, family)}\n unicast_peer {\n ${peer}\n }` : '',
     'track_file {\n weight weight 1\n }',
     `virtual_ipaddress {\n ${vips.map((vip) => `${vip}/${family === 4 ? 32 : 128}`).join('\n ')}\n }`,
   ];

@@ -1,35 +1,35 @@
 import type { Config } from '../../../src/model/config/config.ts';
 import { address, configuration, instance, vip } from '../../agent/vrrp/protocol/config-fixtures.ts';
 import { VrrpAgent } from '../vrrp/agent.ts';
-import { until } from '../vrrp/wait-until.ts';
-import { type MakeSpeaker, ownAddress, type SpeakerConf, sourceOf } from './router.ts';
+import { waitUntil } from '../vrrp/wait-until.ts';
+import { getAdvertSource, getHostAddress, type RouterConf, type RouterFactory } from './router.ts';
 
-export const ours: MakeSpeaker = (lan, host, conf) => {
-  const agent = new VrrpAgent(lan, host, configOf(host, conf));
+export const createLvsRouter: RouterFactory = (lan, host, conf) => {
+  const agent = new VrrpAgent(lan, host, buildConfig(host, conf));
   return {
-    source: sourceOf(lan, host, conf),
+    source: getAdvertSource(lan, host, conf),
     start: async () => {
       await agent.start().connect();
-      await until(
+      await waitUntil(
         () => `${host} takes part; it says ${agent.lines.join('\n')}`,
         () => ['BACKUP', 'MASTER'].includes(agent.instance()?.state ?? ''),
       );
     },
     setPriority: (priority) => {
-      const config = configOf(host, { ...conf, priority });
+      const config = buildConfig(host, { ...conf, priority });
       agent.writeConfig(config);
       agent.send({ type: 'config', config });
     },
-    stop: () => void agent.stopForGood(),
+    stop: () => void agent.stopPermanently(),
     crash: () => agent.signal('SIGKILL'),
-    holds: (text) => lan.has(host, text),
+    holds: (text) => lan.hasAddress(host, text),
   };
 };
 
 /** The foreign router is told as one. */
-function configOf(host: string, conf: SpeakerConf): Config {
+function buildConfig(host: string, conf: RouterConf): Config {
   const { version, family, transport, priority, preempt, intervalMs, vips, password, checksum, peer } = conf;
-  const source = family === 6 && transport === 'multicast' ? null : address(ownAddress(host, family));
+  const source = family === 6 && transport === 'multicast' ? null : address(getHostAddress(host, family));
   return configuration(
     [
       instance({

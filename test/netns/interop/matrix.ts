@@ -18,7 +18,7 @@ export const AXES = {
   ],
 } as const;
 
-export interface Cell {
+export interface InteropCase {
   readonly peer: 'keepalived' | 'FRR';
   readonly version: 2 | 3;
   readonly family: Family;
@@ -29,7 +29,7 @@ export interface Cell {
 }
 
 /** Why a combination is not run; the first that applies is told. */
-const NO_SUCH_THING: readonly (readonly [why: string, applies: (cell: Cell) => boolean])[] = [
+const EXCLUSIONS: readonly (readonly [why: string, applies: (testCase: InteropCase) => boolean])[] = [
   ['version 2 carries IPv4 only (RFC 3768 section 5.3.9)', ({ version, family }) => version === 2 && family === 6],
   ['FRR speaks by multicast only', ({ peer, transport }) => peer === 'FRR' && transport === 'unicast'],
   [
@@ -42,7 +42,7 @@ const NO_SUCH_THING: readonly (readonly [why: string, applies: (cell: Cell) => b
   ],
 ];
 
-const ALL: readonly Cell[] = AXES.scenario.flatMap((scenario) =>
+const ALL_COMBINATIONS: readonly InteropCase[] = AXES.scenario.flatMap((scenario) =>
   AXES.master.flatMap((master) =>
     AXES.peer.flatMap((peer) =>
       AXES.version.flatMap((version) =>
@@ -54,27 +54,31 @@ const ALL: readonly Cell[] = AXES.scenario.flatMap((scenario) =>
   ),
 );
 
-function reasonAgainst(cell: Cell): string | undefined {
-  return NO_SUCH_THING.find(([, applies]) => applies(cell))?.[0];
+function findExclusionReason(testCase: InteropCase): string | undefined {
+  return EXCLUSIONS.find(([, applies]) => applies(testCase))?.[0];
 }
 
-export const CELLS: readonly Cell[] = ALL.filter((cell) => reasonAgainst(cell) === undefined);
+export const INTEROP_CASES: readonly InteropCase[] = ALL_COMBINATIONS.filter(
+  (testCase) => findExclusionReason(testCase) === undefined,
+);
 
 /** The others, with the reason. */
-export const ABSENT: readonly (readonly [cell: Cell, why: string])[] = ALL.flatMap((cell) => {
-  const why = reasonAgainst(cell);
-  return why === undefined ? [] : [[cell, why] as const];
-});
+export const EXCLUDED_CASES: readonly (readonly [cell: InteropCase, why: string])[] = ALL_COMBINATIONS.flatMap(
+  (testCase) => {
+    const reason = findExclusionReason(testCase);
+    return reason === undefined ? [] : [[testCase, reason] as const];
+  },
+);
 
 /** Every scenario from both sides once, in ways of speaking that change from one to the next. @param turn where it begins with them */
-export function sampleOf(turn: number): Cell[] {
+export function sampleCases(seed: number): InteropCase[] {
   const kinds = AXES.scenario.flatMap((scenario) => AXES.master.map((master) => ({ scenario, master })));
   return kinds.flatMap(({ scenario, master }, index) => {
-    const fitting = CELLS.filter((cell) => cell.scenario === scenario && cell.master === master);
-    return fitting[(index + turn) % fitting.length] ?? [];
+    const matching = INTEROP_CASES.filter((testCase) => testCase.scenario === scenario && testCase.master === master);
+    return matching[(index + seed) % matching.length] ?? [];
   });
 }
 
-export function nameOf({ peer, version, family, transport, master, scenario }: Cell): string {
+export function formatCaseName({ peer, version, family, transport, master, scenario }: InteropCase): string {
   return `${scenario}: ${master === 'us' ? `we are MASTER, ${peer} is BACKUP` : `${peer} is MASTER, we are BACKUP`} (version ${version}, IPv${family}, ${transport})`;
 }

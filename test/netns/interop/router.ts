@@ -2,7 +2,7 @@
 import type { Family } from '../../../src/model/address.ts';
 import type { VrrpLan } from '../vrrp/lan.ts';
 
-export interface SpeakerConf {
+export interface RouterConf {
   readonly version: 2 | 3;
   readonly family: Family;
   readonly transport: 'multicast' | 'unicast';
@@ -18,7 +18,7 @@ export interface SpeakerConf {
   readonly peer: string;
 }
 
-export interface Speaker {
+export interface InteropRouter {
   /** Of its advertisements. */
   readonly source: string;
   /** @returns when it is a BACKUP (or more): from then on it hears the other. */
@@ -33,15 +33,15 @@ export interface Speaker {
   holds(address: string): boolean;
 }
 
-export type MakeSpeaker = (lan: VrrpLan, host: string, conf: SpeakerConf) => Speaker;
+export type RouterFactory = (lan: VrrpLan, host: string, conf: RouterConf) => InteropRouter;
 
 /** Unicast speaks from the configured address, IPv6 multicast from the link-local one (RFC 9568 section 5.1.2.1). */
-export function sourceOf(lan: VrrpLan, host: string, { family, transport }: SpeakerConf): string {
+export function getAdvertSource(lan: VrrpLan, host: string, { family, transport }: RouterConf): string {
   if (family === 6 && transport === 'multicast') return lan.linkLocal(host);
-  return ownAddress(host, family);
+  return getHostAddress(host, family);
 }
 
 /** `us` is 10.9.0.1 and fd09::1, `them` 10.9.0.2 and fd09::2. */
-export function ownAddress(host: string, family: Family): string {
+export function getHostAddress(host: string, family: Family): string {
   return `${family === 4 ? '10.9.0.' : 'fd09::'}${host === 'us' ? 1 : 2}`;
 }

@@ -11,7 +11,7 @@ import { openAddresses } from '../../../src/agent/kernel/rtnetlink-addresses.ts'
 import { openFirewall } from '../../../src/agent/kernel/system-firewall.ts';
 import { decodeLocalRoute, encodeLocalRouteDump, RTM_GETROUTE } from '../../../src/agent/wire/rtnetlink-route.ts';
 import type { Address } from '../../../src/model/address.ts';
-import { ip, report, until } from './namespace.ts';
+import { ip, printResult, waitUntil } from './namespace.ts';
 
 const result: Record<string, unknown> = {};
 const rawio = loadRawio();
@@ -39,7 +39,7 @@ addresses.watch({
 const running = (): boolean => addresses.links().some(({ name, running }) => name === 'v0' && running);
 ip('link set v0 up');
 ip('link set v1 up');
-await until('v0 running', running);
+await waitUntil('v0 running', running);
 result['link'] = addresses.links().find(({ name }) => name === 'v0');
 const frames = openFrameSender(rawio);
 result['mac'] = [...(frames.getMac('v0') ?? [])];
@@ -60,9 +60,9 @@ const refreshed = find(vip.address);
 result['kept'] = refreshed !== undefined;
 result['renewedMs'] = (refreshed?.refreshedAtMs ?? 0) - (first?.refreshedAtMs ?? 0);
 result['createdUnchanged'] = refreshed?.createdAtMs === first?.createdAtMs;
-await until('the VIP is gone', () => find(vip.address) === undefined);
+await waitUntil('the VIP is gone', () => find(vip.address) === undefined);
 result['livedAfterLastRefreshMs'] = systemClock.now() - addedAtMs - 3500;
-await until('its end is told', () => events.includes('address deleted 10.1.1.100/32'));
+await waitUntil('its end is told', () => events.includes('address deleted 10.1.1.100/32'));
 
 // IPv6, for ever, removal
 const v6 = {
@@ -73,15 +73,15 @@ const v6 = {
   broadcast: null,
   validSeconds: null,
 };
-const refusal = addresses.add(v6)?.message ?? null;
+const addError = addresses.add(v6)?.message ?? null;
 addresses.awaitUsable([v6]);
 const routes = new NetlinkSocket(rawio, NETLINK_ROUTE).dump(
   { type: RTM_GETROUTE, flags: 0, payload: encodeLocalRouteDump() },
   { operation: 'list', target: '' },
 );
 result['localRoutes'] = decodeDump(routes).map(({ payload }) => decodeLocalRoute(payload));
-result['v6'] = [refusal, find(v6.address)];
-await until('it is told', () => events.includes('address new 2001:db8::100/128'));
+result['v6'] = [addError, find(v6.address)];
+await waitUntil('it is told', () => events.includes('address new 2001:db8::100/128'));
 result['removed'] = [addresses.remove(v6)?.message ?? null, find(v6.address) === undefined];
 result['removedAgain'] = addresses.remove(v6)?.message ?? null;
 
@@ -95,7 +95,7 @@ result['givenUp'] = find('2001:db8::101');
 result['noInterface'] = addresses.add({ ...vip, interface: 'nope' })?.message;
 result['badPrefix'] = addresses.add({ ...vip, prefixLength: 33 })?.message;
 ip('link del v0');
-await until('the end of v0 is told', () => events.includes('link deleted v0 down'));
+await waitUntil('the end of v0 is told', () => events.includes('link deleted v0 down'));
 result['events'] = events;
 
 // This machine's kernel may lack ip_vs: then the error says so; the lab has it for certain.
@@ -129,4 +129,4 @@ result['mended'] = [(await firewall.apply(rules))?.message ?? null, await firewa
 result['emptied'] = [(await firewall.apply([]))?.message ?? null, nft('list', 'tables').trim()];
 frames.close();
 addresses.close();
-report(result);
+printResult(result);

@@ -2,16 +2,16 @@
 import { execFileSync } from 'node:child_process';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { openAddresses } from '../../../src/agent/kernel/rtnetlink-addresses.ts';
-import { ip, report, until } from './namespace.ts';
+import { ip, printResult, waitUntil } from './namespace.ts';
 
 const COUNT = 8000;
 const addresses = openAddresses(loadRawio());
-let [lost, told] = [0, 0];
+let [lost, received] = [0, 0];
 let [lastAddress, mtu] = ['', 0];
 ip('link add v0 type veth peer name v1');
 addresses.watch({
   onLink: () => {
-    told += 1;
+    received += 1;
   },
   onAddress: (address) => {
     lastAddress = address.address;
@@ -25,8 +25,8 @@ addresses.watch({
 const batch = Array.from({ length: COUNT }, (_, index) => `link set v0 mtu ${1300 + (index % 100)}\n`).join('');
 // Synchronous: the loop stands still while the kernel tells.
 execFileSync('ip', ['-batch', '-'], { input: batch });
-await until('the loss is told', () => lost > 0);
+await waitUntil('the loss is told', () => lost > 0);
 ip('address add 192.0.2.1/32 dev v0');
-await until('events go on', () => lastAddress === '192.0.2.1');
+await waitUntil('events go on', () => lastAddress === '192.0.2.1');
 addresses.close();
-report({ lost, hasMissedSome: told < COUNT, mtu });
+printResult({ lost, hasMissedSome: received < COUNT, mtu });

@@ -10,21 +10,21 @@ import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { createTcpConnector } from '../../../src/agent/kernel/tcp-connector.ts';
 import type { CheckConfig } from '../../../src/model/config/virtual-service.ts';
 import { buildCheck, buildSpec } from '../../agent/checks/probes/probe-builders.ts';
-import { ip, openSockets, report } from './namespace.ts';
+import { ip, listOpenSockets, printResult } from './namespace.ts';
 
-const probeOf = createProbeFactory({
+const createProbe = createProbeFactory({
   streams: createTcpConnector(loadRawio()),
   sockets: openProbeSockets(loadRawio()),
   runScript: () => Promise.resolve({ exitCode: null, problem: 'no scripts here' }),
 });
 
 const MARK = 0xfedc_ba98; // beyond 31 bits: marks are unsigned
-const marked = (check: CheckConfig, port = 0, mark = MARK): CheckConfig =>
+const withMark = (check: CheckConfig, port = 0, mark = MARK): CheckConfig =>
   ({ ...check, target: { ...check.target, mark, from: { address: '10.1.1.9', port } } }) as CheckConfig;
 const http = buildCheck({ kind: 'http', path: '/' }, { timeoutMs: 5_000 });
 
-async function ask(check: CheckConfig, port: number, signal = new AbortController().signal, address = '10.1.1.1') {
-  const result = await probeOf(buildSpec(check, port, address))(signal);
+async function probe(check: CheckConfig, port: number, signal = new AbortController().signal, address = '10.1.1.1') {
+  const result = await createProbe(buildSpec(check, port, address))(signal);
   return result.ok ? 'passed' : `${result.isUnsent ? 'unsent: ' : ''}${result.error}`;
 }
 
@@ -40,63 +40,63 @@ execFileSync('nft', ['-f', '-'], {
 }`,
 });
 
-const askers: string[] = [];
+const clients: string[] = [];
 const server = createServer((socket) => {
-  askers.push(`${socket.remoteAddress}:${socket.remotePort}`);
+  clients.push(`${socket.remoteAddress}:${socket.remotePort}`);
   socket.on('error', () => {});
   socket.on('data', () => socket.write('HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok'));
 });
 server.listen(80, '0.0.0.0');
 const silent = createServer((socket) => void socket.on('error', () => {})).listen(81, '0.0.0.0');
 /** Hears a request that no socket holds at once, and answers as much. */
-const BULK = 8_000_000;
-const PATIENT = { timeoutMs: 30_000 };
+const BULK_BYTES = 8_000_000;
+const LONG_TIMEOUT = { timeoutMs: 30_000 };
 const bulk = createServer((socket) => {
   let length = 0;
   socket.on('error', () => {});
   socket.on('data', (part) => {
     length += part.length;
-    if (length > BULK && part.subarray(-4).toString() === '\r\n\r\n')
-      socket.end(`HTTP/1.1 200 OK\r\n\r\n${'x'.repeat(BULK)}`);
+    if (length > BULK_BYTES && part.subarray(-4).toString() === '\r\n\r\n')
+      socket.end(`HTTP/1.1 200 OK\r\n\r\n${'x'.repeat(BULK_BYTES)}`);
   });
 }).listen(83, '0.0.0.0');
 await Promise.all([server, silent, bulk].map((item) => once(item, 'listening')));
 for (const item of [server, silent, bulk]) item.unref();
 
-const before = new Set(openSockets());
+const before = new Set(listOpenSockets());
 
 const result: Record<string, unknown> = {
-  passed: await ask(marked(http), 80),
-  wrongMark: await ask({ ...marked({ ...http, timing: { ...http.timing, timeoutMs: 300 } }, 0, 7) }, 80),
-  tcp: await ask(marked(buildCheck({ kind: 'tcp' })), 80),
-  refused: await ask(marked(http), 82),
-  silent: await ask(marked(buildCheck({ kind: 'http', path: '/' }, { timeoutMs: 300 })), 81),
-  udp: await ask(marked(buildCheck({ kind: 'udp', sendHex: '30', expectHex: null }, { timeoutMs: 5_000 })), 82),
-  ping: await ask(marked(buildCheck({ kind: 'ping' }, { timeoutMs: 5_000 })), 0),
-  port: [await ask(marked(http, 61_000), 80), askers.at(-1)],
+  passed: await probe(withMark(http), 80),
+  wrongMark: await probe({ ...withMark({ ...http, timing: { ...http.timing, timeoutMs: 300 } }, 0, 7) }, 80),
+  tcp: await probe(withMark(buildCheck({ kind: 'tcp' })), 80),
+  refused: await probe(withMark(http), 82),
+  silent: await probe(withMark(buildCheck({ kind: 'http', path: '/' }, { timeoutMs: 300 })), 81),
+  udp: await probe(withMark(buildCheck({ kind: 'udp', sendHex: '30', expectHex: null }, { timeoutMs: 5_000 })), 82),
+  ping: await probe(withMark(buildCheck({ kind: 'ping' }, { timeoutMs: 5_000 })), 0),
+  port: [await probe(withMark(http, 61_000), 80), clients.at(-1)],
   // the same again at once: nothing of the first is left behind
-  again: [await ask(marked(http, 61_000), 80), askers.at(-1)],
+  again: [await probe(withMark(http, 61_000), 80), clients.at(-1)],
   otherListener: await Promise.all([
-    ask(marked(http, 61_001), 80),
-    ask(marked(http, 61_001), 80, undefined, '10.1.1.2'),
+    probe(withMark(http, 61_001), 80),
+    probe(withMark(http, 61_001), 80, undefined, '10.1.1.2'),
   ]),
 };
-const page = createHash('sha256').update('x'.repeat(BULK)).digest('hex');
-const large = { kind: 'http', path: '/', headers: { large: 'x'.repeat(BULK) } } as const;
-result['large'] = await ask(marked(buildCheck({ ...large, sha256: page }, PATIENT)), 83);
+const page = createHash('sha256').update('x'.repeat(BULK_BYTES)).digest('hex');
+const large = { kind: 'http', path: '/', headers: { large: 'x'.repeat(BULK_BYTES) } } as const;
+result['large'] = await probe(withMark(buildCheck({ ...large, sha256: page }, LONG_TIMEOUT)), 83);
 // more than V8 can remember of its tries
-result['pattern'] = await ask(marked(buildCheck({ ...large, body: '^(x|y)*$' }, PATIENT)), 83);
+result['pattern'] = await probe(withMark(buildCheck({ ...large, body: '^(x|y)*$' }, LONG_TIMEOUT)), 83);
 const foreign = { ...http, target: { ...http.target, mark: MARK, from: { address: '10.1.1.99', port: 0 } } };
-result['noSource'] = await ask(foreign as CheckConfig, 80);
-const together = await Promise.all(Array.from({ length: 200 }, () => ask(marked(http), 80)));
+result['noSource'] = await probe(foreign as CheckConfig, 80);
+const together = await Promise.all(Array.from({ length: 200 }, () => probe(withMark(http), 80)));
 result['together'] = together.filter((candidate) => candidate === 'passed').length;
-const [connecting, talking] = [new AbortController(), new AbortController()];
-const stopped = [ask(marked(http), 80, connecting.signal), ask(marked(http), 81, talking.signal)];
+const [connecting, connected] = [new AbortController(), new AbortController()];
+const stopped = [probe(withMark(http), 80, connecting.signal), probe(withMark(http), 81, connected.signal)];
 connecting.abort();
-setTimeout(() => talking.abort(), 100);
+setTimeout(() => connected.abort(), 100);
 result['stopped'] = await Promise.all(stopped);
-const leftOpen = () => openSockets().filter((name) => !before.has(name));
-for (let turn = 0; turn < 500 && leftOpen().length > 0; turn++) await sleep(10); // closed in a later turn of the loop
+const leftOpen = () => listOpenSockets().filter((name) => !before.has(name));
+for (let attempt = 0; attempt < 500 && leftOpen().length > 0; attempt++) await sleep(10); // closed in a later turn of the loop
 result['leftOpen'] = leftOpen().length;
-report(result);
+printResult(result);
 process.exit(0);

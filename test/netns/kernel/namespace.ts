@@ -27,25 +27,25 @@ export async function runInNamespace(program: string, timeoutMs = 30_000): Promi
 }
 
 /** `ip` with its words in one string. */
-export function ip(words: string): void {
-  execFileSync('ip', words.split(' '));
+export function ip(args: string): void {
+  execFileSync('ip', args.split(' '));
 }
 
 /** Asks again until it is true. @throws Error after `withinMs`. */
-export async function until(what: string, isTrue: () => boolean, withinMs = 10_000): Promise<void> {
+export async function waitUntil(description: string, isTrue: () => boolean, withinMs = 10_000): Promise<void> {
   const endMs = performance.now() + withinMs;
   while (!isTrue()) {
-    if (performance.now() > endMs) throw new Error(`not within ${withinMs} ms: ${what}`);
+    if (performance.now() > endMs) throw new Error(`not within ${withinMs} ms: ${description}`);
     await sleep(5);
   }
 }
 
-export function report(result: unknown): void {
+export function printResult(result: unknown): void {
   console.log(`RESULT ${JSON.stringify(result)}`);
 }
 
 /** This process's sockets, as the kernel names them; what the runtime opens for itself (pipes, event descriptors) is not meant. */
-export function openSockets(): string[] {
+export function listOpenSockets(): string[] {
   return readdirSync('/proc/self/fd').flatMap((fd) => {
     try {
       const name = readlinkSync(`/proc/self/fd/${fd}`, 'utf8');

@@ -8,27 +8,27 @@ import { openProbeSockets } from '../../../src/agent/kernel/probe-sockets.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { createTcpConnector } from '../../../src/agent/kernel/tcp-connector.ts';
 import { buildCheck, buildSpec } from '../../agent/checks/probes/probe-builders.ts';
-import { ip, openSockets, report } from './namespace.ts';
+import { ip, listOpenSockets, printResult } from './namespace.ts';
 
-const MANY = 500;
+const CONCURRENT_PROBES = 500;
 
-const probeOf = createProbeFactory({
+const createProbe = createProbeFactory({
   sockets: openProbeSockets(loadRawio()),
   streams: createTcpConnector(loadRawio()),
   runScript: () => Promise.resolve({ exitCode: null, problem: 'no scripts here' }),
 });
 
-interface Wish {
+interface ProbeOptions {
   readonly port?: number;
   readonly from?: { readonly address: string | null; readonly port: number };
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
 }
 
-async function ask(address: string, { port = 80, from, timeoutMs = 5_000, signal }: Wish = {}) {
+async function probe(address: string, { port = 80, from, timeoutMs = 5_000, signal }: ProbeOptions = {}) {
   const check = buildCheck({ kind: 'tcp' }, { timeoutMs });
-  const asking = { ...check, target: { ...check.target, from: from ?? null } } as typeof check;
-  const result = await probeOf(buildSpec(asking, port, address))(signal ?? new AbortController().signal);
+  const checkWithSource = { ...check, target: { ...check.target, from: from ?? null } } as typeof check;
+  const result = await createProbe(buildSpec(checkWithSource, port, address))(signal ?? new AbortController().signal);
   return result.ok ? 'passed' : result.error;
 }
 
@@ -59,10 +59,10 @@ const server = createServer((socket: Socket) => {
   socket.on('error', (error: NodeJS.ErrnoException) => ends.push(error.code ?? ''));
   socket.on('end', () => ends.push('end'));
 });
-await new Promise<void>((resolve) => server.listen({ port: 80, host: '::', backlog: MANY }, resolve));
+await new Promise<void>((resolve) => server.listen({ port: 80, host: '::', backlog: CONCURRENT_PROBES }, resolve));
 
 /** State 06 of proc_net_tcp. */
-const timeWaits = (): number =>
+const countTimeWaits = (): number =>
   readFileSync('/proc/net/tcp', 'utf8')
     .split('\n')
     .filter((line) => / 06 /.test(line)).length;
@@ -71,30 +71,30 @@ const isTrueInTime = async (holds: () => boolean): Promise<boolean> => {
   return holds();
 };
 
-const before = new Set(openSockets());
+const before = new Set(listOpenSockets());
 const result: Record<string, unknown> = {};
-result['accepted'] = [await ask('10.1.1.1'), await ask('fd01::1'), await ask('127.0.0.1')];
-result['closed'] = [await ask('10.1.1.1', { port: 1 }), await ask('fd01::1', { port: 1 })];
+result['accepted'] = [await probe('10.1.1.1'), await probe('fd01::1'), await probe('127.0.0.1')];
+result['closed'] = [await probe('10.1.1.1', { port: 1 }), await probe('fd01::1', { port: 1 })];
 result['from'] = [
-  await ask('10.1.1.2', { from: { address: '127.0.0.77', port: 4777 } }),
-  await ask('10.1.1.3', { from: { address: null, port: 4778 } }),
-  await ask('10.1.1.3', { timeoutMs: 200 }),
+  await probe('10.1.1.2', { from: { address: '127.0.0.77', port: 4777 } }),
+  await probe('10.1.1.3', { from: { address: null, port: 4778 } }),
+  await probe('10.1.1.3', { timeoutMs: 200 }),
 ];
-result['fromNowhere'] = await ask('10.1.1.1', { from: { address: '192.0.2.1', port: 0 } });
-result['noRoute'] = await ask('10.9.1.1');
-result['silent'] = await ask('10.2.2.99', { timeoutMs: 200 });
+result['fromNowhere'] = await probe('10.1.1.1', { from: { address: '192.0.2.1', port: 0 } });
+result['noRoute'] = await probe('10.9.1.1');
+result['silent'] = await probe('10.2.2.99', { timeoutMs: 200 });
 const aborter = new AbortController();
-const stopped = ask('10.2.2.98', { signal: aborter.signal });
+const stopped = probe('10.2.2.98', { signal: aborter.signal });
 aborter.abort();
 result['stopped'] = await stopped;
 accepted = 0;
 ends = [];
-const together = await Promise.all(Array.from({ length: MANY }, () => ask('10.1.1.1')));
+const together = await Promise.all(Array.from({ length: CONCURRENT_PROBES }, () => probe('10.1.1.1')));
 result['together'] = together.filter((candidate) => candidate === 'passed').length;
 await isTrueInTime(() => ends.length >= accepted && accepted > 0);
 result['ends'] = [...new Set(ends)];
-result['timeWaits'] = timeWaits();
+result['timeWaits'] = countTimeWaits();
 server.close();
-await isTrueInTime(() => openSockets().every((name) => before.has(name)));
-result['leftOpen'] = openSockets().filter((name) => !before.has(name));
-report(result);
+await isTrueInTime(() => listOpenSockets().every((name) => before.has(name)));
+result['leftOpen'] = listOpenSockets().filter((name) => !before.has(name));
+printResult(result);

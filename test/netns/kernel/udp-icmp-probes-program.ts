@@ -9,16 +9,16 @@ import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { createTcpConnector } from '../../../src/agent/kernel/tcp-connector.ts';
 import type { CheckConfig } from '../../../src/model/config/virtual-service.ts';
 import { buildCheck, buildSpec } from '../../agent/checks/probes/probe-builders.ts';
-import { ip, openSockets, report } from './namespace.ts';
+import { ip, listOpenSockets, printResult } from './namespace.ts';
 
-const probeOf = createProbeFactory({
+const createProbe = createProbeFactory({
   streams: createTcpConnector(loadRawio()),
   sockets: openProbeSockets(loadRawio()),
   runScript: () => Promise.resolve({ exitCode: null, problem: 'no scripts here' }),
 });
 
-async function ask(check: CheckConfig, address: string, port = 0, signal = new AbortController().signal) {
-  const result = await probeOf(buildSpec(check, port, address))(signal);
+async function probe(check: CheckConfig, address: string, port = 0, signal = new AbortController().signal) {
+  const result = await createProbe(buildSpec(check, port, address))(signal);
   return result.ok ? 'passed' : result.error;
 }
 const ping = (timeoutMs = 5_000): CheckConfig => buildCheck({ kind: 'ping' }, { timeoutMs });
@@ -50,14 +50,14 @@ execFileSync('nft', ['-f', '-'], {
 });
 
 // An echo at 10.1.1.1:7 and fd01::1:7, which tells who asked; and one that answers from another address.
-const askers: string[] = [];
+const clients: string[] = [];
 for (const [type, address] of [
   ['udp4', '10.1.1.1'],
   ['udp6', 'fd01::1'],
 ] as const) {
   const echo = createSocket(type);
   echo.on('message', (bytes, peer) => {
-    askers.push(`${peer.address}:${peer.port}`);
+    clients.push(`${peer.address}:${peer.port}`);
     echo.send(bytes, peer.port, peer.address);
   });
   echo.bind(7, address);
@@ -70,42 +70,42 @@ back.bind(8, '127.0.0.9');
 await Promise.all([once(front, 'listening'), once(back, 'listening')]);
 for (const socket of [front, back]) socket.unref();
 
-const before = new Set(openSockets());
+const before = new Set(listOpenSockets());
 
 const result: Record<string, unknown> = {
-  echo: await ask(udp('3031'), '10.1.1.1', 7),
-  echo6: await ask(udp('3031'), 'fd01::1', 7),
-  wrong: await ask(udp('32'), '10.1.1.1', 7),
-  from: [await ask(from(udp('3031'), '127.0.0.77', 4777), '10.1.1.1', 7), askers.at(-1)],
-  fromPort: [await ask(from(udp('3031'), null, 4778), '10.1.1.1', 7), askers.at(-1)?.replace(/^.*:/, '')],
-  fromShared: await Promise.all([7, 1, 7, 7].map((port) => ask(from(udp('3031'), null, 4779), '10.1.1.1', port))),
-  fromNowhere: await ask(from(udp(), '10.1.1.99'), '10.1.1.1', 7),
-  otherSource: await ask(udp('3031', 300), '10.1.1.1', 8),
-  closed: await ask(udp(), '10.1.1.1', 1),
-  closed6: await ask(udp(), 'fd01::1', 1),
-  prohibited: await ask(udp(), '10.1.1.1', 1001),
-  prohibited6: await ask(udp(), 'fd01::1', 1001),
-  hostUnreachable: await ask(udp(), '10.1.1.1', 1002),
-  silent: await ask(udp(null, 300), '10.1.1.1', 1003),
-  silentExpected: await ask(udp('32', 300), '10.1.1.1', 1003),
-  noRoute: await ask(udp(), '10.9.1.1', 7),
+  echo: await probe(udp('3031'), '10.1.1.1', 7),
+  echo6: await probe(udp('3031'), 'fd01::1', 7),
+  wrong: await probe(udp('32'), '10.1.1.1', 7),
+  from: [await probe(from(udp('3031'), '127.0.0.77', 4777), '10.1.1.1', 7), clients.at(-1)],
+  fromPort: [await probe(from(udp('3031'), null, 4778), '10.1.1.1', 7), clients.at(-1)?.replace(/^.*:/, '')],
+  fromShared: await Promise.all([7, 1, 7, 7].map((port) => probe(from(udp('3031'), null, 4779), '10.1.1.1', port))),
+  fromNowhere: await probe(from(udp(), '10.1.1.99'), '10.1.1.1', 7),
+  otherSource: await probe(udp('3031', 300), '10.1.1.1', 8),
+  closed: await probe(udp(), '10.1.1.1', 1),
+  closed6: await probe(udp(), 'fd01::1', 1),
+  prohibited: await probe(udp(), '10.1.1.1', 1001),
+  prohibited6: await probe(udp(), 'fd01::1', 1001),
+  hostUnreachable: await probe(udp(), '10.1.1.1', 1002),
+  silent: await probe(udp(null, 300), '10.1.1.1', 1003),
+  silentExpected: await probe(udp('32', 300), '10.1.1.1', 1003),
+  noRoute: await probe(udp(), '10.9.1.1', 7),
   // the timeout is shorter than the kernel looks for it
-  nobody: await ask(udp(null, 1_000), '10.2.2.99', 7),
-  ping: await ask(ping(), '127.0.0.1'),
-  ping6: await ask(ping(), 'fd01::1'),
-  pingFrom: await ask(from(ping(), '10.1.1.1'), '127.0.0.1'),
-  pingRefused: await ask(ping(), '127.0.0.66'),
-  pingDropped: await ask(ping(300), '127.0.0.67'),
-  pingNobody: await ask(ping(10_000), '10.2.2.98'),
-  pingNoRoute: await ask(ping(), '10.9.1.1'),
+  nobody: await probe(udp(null, 1_000), '10.2.2.99', 7),
+  ping: await probe(ping(), '127.0.0.1'),
+  ping6: await probe(ping(), 'fd01::1'),
+  pingFrom: await probe(from(ping(), '10.1.1.1'), '127.0.0.1'),
+  pingRefused: await probe(ping(), '127.0.0.66'),
+  pingDropped: await probe(ping(300), '127.0.0.67'),
+  pingNobody: await probe(ping(10_000), '10.2.2.98'),
+  pingNoRoute: await probe(ping(), '10.9.1.1'),
 };
-const together = await Promise.all(Array.from({ length: 200 }, () => ask(ping(), '127.0.0.1')));
+const together = await Promise.all(Array.from({ length: 200 }, () => probe(ping(), '127.0.0.1')));
 result['together'] = together.filter((candidate) => candidate === 'passed').length;
 const aborter = new AbortController();
-const stopped = ask(ping(), '127.0.0.67', 0, aborter.signal);
+const stopped = probe(ping(), '127.0.0.67', 0, aborter.signal);
 aborter.abort();
 result['stopped'] = await stopped;
-const leftOpen = () => openSockets().filter((name) => !before.has(name));
-for (let turn = 0; turn < 500 && leftOpen().length > 0; turn++) await sleep(10); // closed in a later turn of the loop
+const leftOpen = () => listOpenSockets().filter((name) => !before.has(name));
+for (let attempt = 0; attempt < 500 && leftOpen().length > 0; attempt++) await sleep(10); // closed in a later turn of the loop
 result['leftOpen'] = leftOpen();
-report(result);
+printResult(result);

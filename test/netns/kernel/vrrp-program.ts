@@ -12,7 +12,7 @@ import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { openAddresses } from '../../../src/agent/kernel/rtnetlink-addresses.ts';
 import type { VrrpPacket, VrrpSocketOptions } from '../../../src/agent/kernel/vrrp-socket.ts';
 import type { Address } from '../../../src/model/address.ts';
-import { ip, report, until } from './namespace.ts';
+import { ip, printResult, waitUntil } from './namespace.ts';
 
 const address = (text: string): Address => text as Address;
 const isPeer = process.argv[2] === 'peer';
@@ -32,21 +32,21 @@ const payload = (tag: number): Uint8Array => Uint8Array.of(0x31, tag, 100, 0, 0,
 const rawio = loadRawio();
 const addresses = openAddresses(rawio);
 const network = openVrrpNetwork({ rawio, clock: systemClock, addresses });
-const heard: { readonly socket: string; readonly packet: VrrpPacket }[] = [];
+const received: { readonly socket: string; readonly packet: VrrpPacket }[] = [];
 const errors: string[] = [];
 const open = Object.fromEntries(
   Object.entries(sockets).map(([name, options]) => [
     name,
     network.open(options, {
       onPacket: (packet) => {
-        heard.push({ socket: name, packet });
+        received.push({ socket: name, packet });
         if (isPeer) console.log(JSON.stringify({ socket: name, ...packet, payload: [...packet.payload] }));
       },
       onError: (error) => errors.push(error.message),
     }),
   ]),
 );
-const socketOf = (name: string) => {
+const getSocket = (name: string) => {
   const found = open[name];
   if (found === undefined) throw new RangeError(name);
   return found;
@@ -60,10 +60,10 @@ function configure(): void {
 
 async function runPeer(): Promise<void> {
   for (;;) {
-    await until('eth1 comes', () => addresses.links().some(({ name }) => name === 'eth1'), 20_000);
+    await waitUntil('eth1 comes', () => addresses.links().some(({ name }) => name === 'eth1'), 20_000);
     configure();
     console.log('"ready"');
-    await until('eth1 goes', () => !addresses.links().some(({ name }) => name === 'eth1'), 20_000);
+    await waitUntil('eth1 goes', () => !addresses.links().some(({ name }) => name === 'eth1'), 20_000);
     console.log('"gone"');
   }
 }
@@ -72,32 +72,38 @@ async function runMain(): Promise<void> {
   const child = spawn('unshare', ['--net', process.execPath, import.meta.filename, 'peer'], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  const networkOf = (pid: number | string): string => readlinkSync(`/proc/${pid}/ns/net`);
-  await until('the peer has a network of its own', () => networkOf(child.pid ?? '') !== networkOf('self'));
-  const told: unknown[] = [];
-  createInterface({ input: child.stdout }).on('line', (line) => told.push(JSON.parse(line)));
+  const getNamespaceId = (pid: number | string): string => readlinkSync(`/proc/${pid}/ns/net`);
+  await waitUntil(
+    'the peer has a network of its own',
+    () => getNamespaceId(child.pid ?? '') !== getNamespaceId('self'),
+  );
+  const peerMessages: unknown[] = [];
+  createInterface({ input: child.stdout }).on('line', (line) => peerMessages.push(JSON.parse(line)));
   const connect = async (): Promise<void> => {
-    const readies = told.filter((candidate) => candidate === 'ready').length;
+    const readyCount = peerMessages.filter((candidate) => candidate === 'ready').length;
     ip(`link add eth1 address 02:00:00:00:00:01 type veth peer name eth1 netns ${child.pid}`);
     configure();
-    await until('the peer is ready', () => told.filter((candidate) => candidate === 'ready').length > readies);
-    await until('eth1 runs', () => addresses.links().some(({ name, running }) => name === 'eth1' && running));
+    await waitUntil(
+      'the peer is ready',
+      () => peerMessages.filter((candidate) => candidate === 'ready').length > readyCount,
+    );
+    await waitUntil('eth1 runs', () => addresses.links().some(({ name, running }) => name === 'eth1' && running));
   };
   const packets = (): Record<string, unknown>[] =>
-    told.filter((candidate): candidate is Record<string, unknown> => typeof candidate === 'object');
+    peerMessages.filter((candidate): candidate is Record<string, unknown> => typeof candidate === 'object');
   /** Until the peer has it: an IPv6 neighbour may take a moment after the link is there. */
   const send = async (name: string, tag: number, destination: Address): Promise<unknown> => {
     const has = (): boolean =>
       packets().some((candidate) => candidate['socket'] === name && (candidate['payload'] as number[])[1] === tag);
-    await until(`packet ${tag} arrives at ${name}`, () => {
-      if (!has()) socketOf(name).send(payload(tag), destination);
+    await waitUntil(`packet ${tag} arrives at ${name}`, () => {
+      if (!has()) getSocket(name).send(payload(tag), destination);
       return has();
     });
     return packets().find((candidate) => candidate['socket'] === name && (candidate['payload'] as number[])[1] === tag);
   };
 
   const result: Record<string, unknown> = {
-    beforeInterface: socketOf('multicast').send(payload(1), address('224.0.0.18'))?.message,
+    beforeInterface: getSocket('multicast').send(payload(1), address('224.0.0.18'))?.message,
   };
   await connect();
   result['errorsBefore'] = errors.splice(0);
@@ -108,17 +114,17 @@ async function runMain(): Promise<void> {
   result['unicastHeardMulticast'] = packets().some(
     (candidate) => candidate['socket'] === 'unicast' && candidate['destination'] === '224.0.0.18',
   );
-  result['heardMyself'] = heard.length;
+  result['heardMyself'] = received.length;
 
   // Down and up again: the same socket goes on.
   ip('link set eth1 down');
-  result['whileDown'] = socketOf('multicast').send(payload(6), address('224.0.0.18'))?.code;
+  result['whileDown'] = getSocket('multicast').send(payload(6), address('224.0.0.18'))?.code;
   configure();
   result['afterUp'] = await send('multicast', 7, address('224.0.0.18'));
 
   // A new interface by the old name.
   ip('link del eth1');
-  await until('the peer lost it', () => told.includes('gone'));
+  await waitUntil('the peer lost it', () => peerMessages.includes('gone'));
   await connect();
   result['recreated'] = await send('multicast', 8, address('224.0.0.18'));
 
@@ -128,10 +134,10 @@ async function runMain(): Promise<void> {
   const vip = [10, 1, 1, 100];
   const arp = [0, 1, 8, 0, 6, 4, 0, 1, ...mac, ...vip, 0, 0, 0, 0, 0, 0, ...vip];
   const frame = Uint8Array.from([255, 255, 255, 255, 255, 255, ...mac, 8, 6, ...arp]);
-  const peerIp = (words: string): string =>
-    execFileSync('nsenter', ['-t', String(child.pid), '-n', 'ip', ...words.split(' ')], { encoding: 'utf8' });
+  const peerIp = (args: string): string =>
+    execFileSync('nsenter', ['-t', String(child.pid), '-n', 'ip', ...args.split(' ')], { encoding: 'utf8' });
   peerIp('neighbour replace 10.1.1.100 lladdr 02:99:99:99:99:99 dev eth1 nud stale');
-  await until('the neighbour learns the MAC', () => {
+  await waitUntil('the neighbour learns the MAC', () => {
     frames.sendFrame('eth1', frame);
     return peerIp('neighbour show 10.1.1.100').includes('02:00:00:00:00:01');
   });
@@ -141,7 +147,7 @@ async function runMain(): Promise<void> {
   frames.close();
   addresses.close();
   child.kill('SIGKILL');
-  report(result);
+  printResult(result);
 }
 
 await (isPeer ? runPeer() : runMain());

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import type { FromVrrp, InstanceReport, ToVrrp } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import type { Config } from '../../../src/model/config/config.ts';
 import type { VrrpLan } from './lan.ts';
-import { until } from './wait-until.ts';
+import { waitUntil } from './wait-until.ts';
 
 const PROCESS = resolve(import.meta.dirname, '../../../src/vrrp-process.ts');
 const TWIN = resolve(import.meta.dirname, '../../../dist/native', process.arch, 'twin');
@@ -45,12 +45,12 @@ export class VrrpAgent {
   }
 
   /** Alone, or as the unit has it: two, of which one waits. */
-  start(kept: 'alone' | 'in turn' = 'alone', ...more: readonly string[]): this {
+  start(mode: 'alone' | 'in turn' = 'alone', ...extraArgs: readonly string[]): this {
     const at = (end: string): string => join(this.#lan.dir, `${this.#host}.${end}`);
     const files = ['--config', this.#configPath, '--socket', this.#socketPath, '--handover', this.#handoverPath];
     const state = ['--protections', at('hmac'), '--clocks', at('clocks')];
-    const program = [process.execPath, PROCESS, ...files, ...state, ...more];
-    const command = kept === 'alone' ? program : [TWIN, ...program, '--in-turn'];
+    const program = [process.execPath, PROCESS, ...files, ...state, ...extraArgs];
+    const command = mode === 'alone' ? program : [TWIN, ...program, '--in-turn'];
     // as the unit does (CPUSchedulingPolicy=rr): the figures are of the product, not of a busy test machine
     const child = this.#lan.spawn(this.#host, ['chrt', '--rr', '20', ...command]);
     child.stdout?.on('data', (text: Buffer) => this.lines.push(...text.toString().trimEnd().split('\n')));
@@ -63,7 +63,7 @@ export class VrrpAgent {
   async connect(): Promise<this> {
     let isTrying = false;
     this.#report = undefined;
-    await until(`the link of ${this.#host}`, () => {
+    await waitUntil(`the link of ${this.#host}`, () => {
       if (!isTrying)
         this.#tryConnect(() => {
           isTrying = false;
@@ -86,8 +86,8 @@ export class VrrpAgent {
     return this.#report?.latenessMs;
   }
 
-  async reaches(state: InstanceReport['state'], name = 'public', withinMs = 15_000): Promise<InstanceReport> {
-    return until(
+  async waitForState(state: InstanceReport['state'], name = 'public', withinMs = 15_000): Promise<InstanceReport> {
+    return waitUntil(
       () => `${this.#host} reaches ${state}; it says ${JSON.stringify(this.instance(name))}\n${this.lines.join('\n')}`,
       () => {
         const report = this.instance(name);
@@ -98,13 +98,13 @@ export class VrrpAgent {
   }
 
   /** The processes that twin keeps, the one that works first: those that wait have no socket of VRRP. */
-  twins(): readonly number[] {
+  listProcessIds(): readonly number[] {
     const children = this.#lan
       .exec(this.#host, 'pgrep', '-P', String(this.#child?.pid ?? 0))
       .trim()
       .split('\n');
-    const works = (pid: string): boolean => this.#lan.exec(this.#host, 'ss', '-xlpH').includes(`pid=${pid},`);
-    return children.toSorted((a, b) => Number(works(b)) - Number(works(a))).map(Number);
+    const isActive = (pid: string): boolean => this.#lan.exec(this.#host, 'ss', '-xlpH').includes(`pid=${pid},`);
+    return children.toSorted((a, b) => Number(isActive(b)) - Number(isActive(a))).map(Number);
   }
 
   signal(name: NodeJS.Signals): Promise<void> {
@@ -115,7 +115,7 @@ export class VrrpAgent {
   }
 
   /** As systemd does on `stop`: the mark, then SIGTERM. */
-  stopForGood(): Promise<void> {
+  stopPermanently(): Promise<void> {
     writeFileSync(this.#handoverPath, '');
     return this.signal('SIGTERM');
   }
@@ -129,12 +129,12 @@ export class VrrpAgent {
     socket.on('data', (text: string) => {
       const lines = (rest + text).split('\n');
       rest = lines.pop() ?? '';
-      for (const line of lines) this.#take(JSON.parse(line) as FromVrrp);
+      for (const line of lines) this.#handleMessage(JSON.parse(line) as FromVrrp);
     });
     this.#socket = socket;
   }
 
-  #take(message: FromVrrp): void {
+  #handleMessage(message: FromVrrp): void {
     if (message.type === 'report') this.#report = message;
     if (message.type === 'transition') this.transitions.push(message);
     if (message.type === 'relay' && this.answersRelays) this.send({ type: 'relay-ready', instance: message.instance });

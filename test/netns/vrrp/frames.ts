@@ -4,7 +4,7 @@
  */
 import ipaddr from 'ipaddr.js';
 
-export interface SeenAdvert {
+export interface CapturedAdvert {
   readonly atMs: number;
   readonly mac: string;
   readonly source: string;
@@ -23,7 +23,7 @@ export interface SeenAdvert {
 }
 
 /** Someone tells the whole segment that an address is at a MAC. */
-export interface SeenAnnouncement {
+export interface CapturedAnnouncement {
   readonly atMs: number;
   readonly form: 'arp' | 'na';
   readonly address: string;
@@ -41,8 +41,8 @@ interface Packet {
 const VRRP = 112;
 const ICMPV6 = 58;
 
-export function advertIn(frame: Buffer, atMs: number): SeenAdvert | undefined {
-  const packet = packetIn(frame);
+export function parseAdvert(frame: Buffer, atMs: number): CapturedAdvert | undefined {
+  const packet = parsePacket(frame);
   if (packet?.protocol !== VRRP || packet.payload.length < 8) return undefined;
   const { source, destination, ttl, payload } = packet;
   const version = payload.readUInt8(0) >> 4;
@@ -51,20 +51,20 @@ export function advertIn(frame: Buffer, atMs: number): SeenAdvert | undefined {
   const isAuthenticated = version === 2 && payload.readUInt8(4) === 1;
   return {
     atMs,
-    mac: macAt(frame, 6),
-    source: textOf(source),
-    destination: textOf(destination),
+    mac: readMac(frame, 6),
+    source: formatAddress(source),
+    destination: formatAddress(destination),
     ttl,
     version,
     vrid,
     priority,
     intervalMs: version === 2 ? payload.readUInt8(5) * 1000 : (payload.readUInt16BE(4) & 0x0fff) * 10,
     addresses: Array.from({ length: count }, (_, index) =>
-      textOf(payload.subarray(8 + index * source.length, 8 + (index + 1) * source.length)),
+      formatAddress(payload.subarray(8 + index * source.length, 8 + (index + 1) * source.length)),
     ),
     password: isAuthenticated ? payload.toString('latin1', end, end + 8).replace(/\0+$/, '') : null,
-    checksum: checksumOf(packet, messageLength(packet)),
-    signature: signatureIn(packet),
+    checksum: classifyChecksum(packet, messageLength(packet)),
+    signature: parseSignature(packet),
   };
 }
 
@@ -73,7 +73,7 @@ function messageLength({ source, payload }: Packet): number {
 }
 
 /** draft-cassen-vrrp-auth-hmac: family, version, VRID, 0, source; message without checksum; 12 bytes of trailer; 16 zeros. */
-function signatureIn(packet: Packet): SeenAdvert['signature'] {
+function parseSignature(packet: Packet): CapturedAdvert['signature'] {
   const { source, payload } = packet;
   const length = messageLength(packet);
   if (payload.length !== length + 28) return null;
@@ -84,20 +84,20 @@ function signatureIn(packet: Packet): SeenAdvert['signature'] {
   return { keyId: payload.readUInt8(length + 1), covers: covered, mac: Buffer.from(payload.subarray(length + 12)) };
 }
 
-export function announcementIn(frame: Buffer, atMs: number): SeenAnnouncement | undefined {
+export function parseAnnouncement(frame: Buffer, atMs: number): CapturedAnnouncement | undefined {
   if (frame.readUInt16BE(12) === 0x0806) {
     const [sender, target] = [frame.subarray(28, 32), frame.subarray(38, 42)];
     if (!sender.equals(target)) return undefined;
-    return { atMs, form: 'arp', address: textOf(sender), mac: macAt(frame, 22) };
+    return { atMs, form: 'arp', address: formatAddress(sender), mac: readMac(frame, 22) };
   }
-  const packet = packetIn(frame);
+  const packet = parsePacket(frame);
   if (packet?.protocol !== ICMPV6 || packet.payload.readUInt8(0) !== 136) return undefined;
-  if (textOf(packet.destination) !== 'ff02::1' || packet.payload.length < 32) return undefined;
-  return { atMs, form: 'na', address: textOf(packet.payload.subarray(8, 24)), mac: macAt(packet.payload, 26) };
+  if (formatAddress(packet.destination) !== 'ff02::1' || packet.payload.length < 32) return undefined;
+  return { atMs, form: 'na', address: formatAddress(packet.payload.subarray(8, 24)), mac: readMac(packet.payload, 26) };
 }
 
 /** Ethernet pads short packets: the header says how long one is. */
-function packetIn(frame: Buffer): Packet | undefined {
+function parsePacket(frame: Buffer): Packet | undefined {
   const type = frame.readUInt16BE(12);
   const bytes = frame.subarray(14);
   if (type === 0x0800) {
@@ -121,26 +121,26 @@ function packetIn(frame: Buffer): Packet | undefined {
 }
 
 /** Sums to 0xffff with or without what RFC 9568 section 5.2.8 puts before it; over IPv4 a trailer is no part of it. */
-function checksumOf(packet: Packet, length: number): SeenAdvert['checksum'] {
+function classifyChecksum(packet: Packet, length: number): CapturedAdvert['checksum'] {
   const { source, destination } = packet;
   const payload = source.length === 4 ? packet.payload.subarray(0, length) : packet.payload;
   const lengthField = Buffer.from([0, 0, payload.length >> 8, payload.length & 255]);
   const pseudoHeader = Buffer.concat([source, destination, lengthField, Buffer.from([0, 0, 0, VRRP])]);
-  if (onesSum(payload) === 0xffff) return 'plain';
-  return onesSum(Buffer.concat([pseudoHeader, payload])) === 0xffff ? 'pseudo-header' : 'wrong';
+  if (onesComplementSum(payload) === 0xffff) return 'plain';
+  return onesComplementSum(Buffer.concat([pseudoHeader, payload])) === 0xffff ? 'pseudo-header' : 'wrong';
 }
 
-function onesSum(bytes: Buffer): number {
+function onesComplementSum(bytes: Buffer): number {
   let sum = 0;
   for (let at = 0; at + 1 < bytes.length; at += 2) sum += bytes.readUInt16BE(at);
   while (sum > 0xffff) sum = (sum & 0xffff) + (sum >>> 16);
   return sum;
 }
 
-function textOf(bytes: Buffer): string {
+function formatAddress(bytes: Buffer): string {
   return ipaddr.fromByteArray([...bytes]).toString();
 }
 
-function macAt(bytes: Buffer, offset: number): string {
+function readMac(bytes: Buffer, offset: number): string {
   return [...bytes.subarray(offset, offset + 6)].map((byte) => byte.toString(16).padStart(2, '0')).join(':');
 }

@@ -6,12 +6,12 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { VRRP_AND_ANNOUNCEMENTS, Witness } from './packet-capture.ts';
+import { PacketCapture, VRRP_AND_ANNOUNCEMENTS } from './packet-capture.ts';
 
 /** Where the bridges are. */
 const LAN = 'lan';
 
-interface Watched {
+interface CaptureOptions {
   readonly host?: string;
   readonly on?: 'eth1' | 'eth2';
   readonly filter?: string;
@@ -41,12 +41,16 @@ export class VrrpLan {
    * Sees everything that is sent on a host's interface, or by default on the segment of all eth1's.
    * @param filter narrower where a flood would make tcpdump lose packets
    */
-  watch({ host = LAN, on = 'eth1', filter = VRRP_AND_ANNOUNCEMENTS }: Watched = {}): Promise<Witness> {
+  startCapture({
+    host = LAN,
+    on = 'eth1',
+    filter = VRRP_AND_ANNOUNCEMENTS,
+  }: CaptureOptions = {}): Promise<PacketCapture> {
     const device = host === LAN ? `br-${on}` : on;
     // room for a burst of thousands of small frames, which tcpdump writes slower than they come
-    const room = ['-B', '16384', '-s', '1600'];
-    const dump = ['tcpdump', '-n', '-U', '-w', '-', '--immediate-mode', ...room, '-i', device, filter];
-    return Witness.of(this.spawn(host, dump));
+    const bufferArgs = ['-B', '16384', '-s', '1600'];
+    const dump = ['tcpdump', '-n', '-U', '-w', '-', '--immediate-mode', ...bufferArgs, '-i', device, filter];
+    return PacketCapture.attach(this.spawn(host, dump));
   }
 
   /**
@@ -61,7 +65,7 @@ export class VrrpLan {
     this.#batch(
       host,
       interfaces.flatMap(({ name, own }) => [
-        `link add ${name} address ${macOf(name, number)} type veth peer name ${host}${name} netns ${this.namespace(LAN)}`,
+        `link add ${name} address ${buildMac(name, number)} type veth peer name ${host}${name} netns ${this.namespace(LAN)}`,
         ...own.map((address) => `addr add ${address}/${address.includes(':') ? '64' : '24'} dev ${name}`),
         `link set ${name} up`,
       ]),
@@ -78,7 +82,7 @@ export class VrrpLan {
 
   /** `fe80::…` of a host's interface. */
   linkLocal(host: string, name = 'eth1'): string {
-    const [, , , , high, low] = macOf(name, this.#hosts.indexOf(host)).split(':');
+    const [, , , , high, low] = buildMac(name, this.#hosts.indexOf(host)).split(':');
     return `fe80::ff:fe00:${Number(high)}${low}`;
   }
 
@@ -118,13 +122,13 @@ export class VrrpLan {
   }
 
   /** On an interface where others see it. */
-  has(host: string, address: string): boolean {
+  hasAddress(host: string, address: string): boolean {
     const lines = this.ip(host, '-o addr show').split('\n');
     return lines.some((line) => line.includes(` ${address}/`) && !/^\d+: lo /.test(line));
   }
 
   /** Seconds that it stays on the loopback; undefined: it is not there. */
-  silentSeconds(host: string, address: string): number | undefined {
+  getLoopbackLifetime(host: string, address: string): number | undefined {
     const lines = this.ip(host, '-o addr show dev lo').split('\n');
     const [, seconds] = /valid_lft (\d+)sec/.exec(lines.find((line) => line.includes(` ${address}/`)) ?? '') ?? [];
     return seconds === undefined ? undefined : Number(seconds);
@@ -148,6 +152,6 @@ export class VrrpLan {
   }
 }
 
-function macOf(name: string, number: number): string {
+function buildMac(name: string, number: number): string {
   return `02:00:00:00:0${name.at(-1)}:0${number}`;
 }

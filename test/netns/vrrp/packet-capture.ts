@@ -1,40 +1,40 @@
 /** tcpdump on one interface of a segment: what was sent, by nobody's log. */
 import type { ChildProcess } from 'node:child_process';
-import { advertIn, announcementIn, type SeenAdvert, type SeenAnnouncement } from './frames.ts';
-import { until } from './wait-until.ts';
+import { type CapturedAdvert, type CapturedAnnouncement, parseAdvert, parseAnnouncement } from './frames.ts';
+import { waitUntil } from './wait-until.ts';
 
 /** pcap-savefile(5): a header of the file, then one before each frame. */
 const FILE_HEADER = 24;
 const FRAME_HEADER = 16;
 /** Padding and a foreign MAC's worth of it never make one as long. */
-const LONGEST_FRAME = 262_144;
+const MAX_FRAME_BYTES = 262_144;
 
 /** Everything that a {@link Witness} understands. */
 export const VRRP_AND_ANNOUNCEMENTS = 'ip proto 112 or ip6 proto 112 or arp or icmp6';
 
-export class Witness {
-  readonly #adverts: SeenAdvert[] = [];
+export class PacketCapture {
+  readonly #adverts: CapturedAdvert[] = [];
   readonly #frames: Buffer[] = [];
-  readonly #announcements: SeenAnnouncement[] = [];
+  readonly #announcements: CapturedAnnouncement[] = [];
   #rest = Buffer.alloc(0);
   #isFirst = true;
 
   /** @param dump a tcpdump that writes its file to stdout. @returns when it listens */
-  static async of(dump: ChildProcess): Promise<Witness> {
-    const witness = new Witness();
-    let said = '';
+  static async attach(dump: ChildProcess): Promise<PacketCapture> {
+    const capture = new PacketCapture();
+    let stderr = '';
     dump.stderr?.on('data', (text: Buffer) => {
-      said += text.toString();
+      stderr += text.toString();
     });
-    dump.stdout?.on('data', (bytes: Buffer) => witness.#read(bytes));
-    await until(
-      () => `tcpdump listens; it says ${said}`,
-      () => said.includes('listening on'),
+    dump.stdout?.on('data', (bytes: Buffer) => capture.#read(bytes));
+    await waitUntil(
+      () => `tcpdump listens; it says ${stderr}`,
+      () => stderr.includes('listening on'),
     );
-    return witness;
+    return capture;
   }
 
-  get seen(): readonly SeenAdvert[] {
+  get adverts(): readonly CapturedAdvert[] {
     return this.#adverts;
   }
 
@@ -43,19 +43,19 @@ export class Witness {
     return this.#frames;
   }
 
-  get announcements(): readonly SeenAnnouncement[] {
+  get announcements(): readonly CapturedAnnouncement[] {
     return this.#announcements;
   }
 
-  last(source: string, vrid = 51): SeenAdvert | undefined {
+  last(source: string, vrid = 51): CapturedAdvert | undefined {
     return this.#adverts.findLast((advert) => advert.source === source && advert.vrid === vrid);
   }
 
   /** The first advertisement of `source` after `afterMs`. */
-  async next(source: string, afterMs: number, vrid = 51, withinMs?: number): Promise<SeenAdvert> {
-    const find = (): SeenAdvert | undefined =>
+  async next(source: string, afterMs: number, vrid = 51, withinMs?: number): Promise<CapturedAdvert> {
+    const find = (): CapturedAdvert | undefined =>
       this.#adverts.find((advert) => advert.source === source && advert.vrid === vrid && advert.atMs > afterMs);
-    return until(`an advertisement of ${source}`, find, withinMs);
+    return waitUntil(`an advertisement of ${source}`, find, withinMs);
   }
 
   /** The longest silence on a VRID between two moments, whoever speaks. */
@@ -76,22 +76,22 @@ export class Witness {
     let at = 0;
     while (at + FRAME_HEADER <= this.#rest.length) {
       const length = this.#rest.readUInt32LE(at + 8);
-      if (length > LONGEST_FRAME) throw new Error(`tcpdump wrote a frame of ${length} bytes`);
+      if (length > MAX_FRAME_BYTES) throw new Error(`tcpdump wrote a frame of ${length} bytes`);
       if (at + FRAME_HEADER + length > this.#rest.length) break;
       const atMs = this.#rest.readUInt32LE(at) * 1000 + this.#rest.readUInt32LE(at + 4) / 1000;
-      this.#take(this.#rest.subarray(at + FRAME_HEADER, at + FRAME_HEADER + length), atMs);
+      this.#handleFrame(this.#rest.subarray(at + FRAME_HEADER, at + FRAME_HEADER + length), atMs);
       at += FRAME_HEADER + length;
     }
     this.#rest = this.#rest.subarray(at);
   }
 
-  #take(frame: Buffer, atMs: number): void {
-    const advert = advertIn(frame, atMs);
+  #handleFrame(frame: Buffer, atMs: number): void {
+    const advert = parseAdvert(frame, atMs);
     if (advert !== undefined) {
       this.#adverts.push(advert);
       this.#frames.push(Buffer.from(frame));
     }
-    const announcement = announcementIn(frame, atMs);
+    const announcement = parseAnnouncement(frame, atMs);
     if (announcement !== undefined) this.#announcements.push(announcement);
   }
 }

@@ -6,7 +6,7 @@ import { encodePacketSockaddr } from '../../../src/agent/kernel/socket-address.t
 /** AF_PACKET, SOCK_RAW. */
 const [FAMILY, RAW] = [17, 3];
 const [mac = ''] = process.argv.slice(2);
-const own = Buffer.from(mac.replaceAll(':', ''), 'hex');
+const ownMac = Buffer.from(mac.replaceAll(':', ''), 'hex');
 
 const rawio = loadRawio();
 const fd = rawio.socket(FAMILY, RAW, 0);
@@ -20,9 +20,9 @@ console.log('answers whoever asks');
 
 /** Offsets of RFC 826 behind an Ethernet header: sender 22 and 28, target 32 and 38. */
 function answer(request: Buffer): void {
-  const [asker, target] = [request.subarray(22, 28), request.subarray(38, 42)];
+  const [senderMac, target] = [request.subarray(22, 28), request.subarray(38, 42)];
   const start = Buffer.from('08060001080006040002', 'hex');
-  const reply = Buffer.concat([asker, own, start, own, target, asker, request.subarray(28, 32)]);
+  const reply = Buffer.concat([senderMac, ownMac, start, ownMac, target, senderMac, request.subarray(28, 32)]);
   rawio.sendmsg(fd, reply, link, null, 0);
   console.log(`answers for ${target.join('.')}`);
 }

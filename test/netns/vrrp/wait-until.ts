@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Waits until `probe` gives something, asking every few ms. @param everyMs more where asking starts a program */
-export async function until<Value>(
-  what: string | (() => string),
+export async function waitUntil<Value>(
+  description: string | (() => string),
   probe: () => Value | undefined | false,
   withinMs = 15_000,
   everyMs = 5,
@@ -13,7 +13,8 @@ export async function until<Value>(
     const isLast = performance.now() > endMs;
     const value = probe();
     if (value !== undefined && value !== false) return value;
-    if (isLast) throw new Error(`not within ${withinMs} ms: ${typeof what === 'string' ? what : what()}`);
+    if (isLast)
+      throw new Error(`not within ${withinMs} ms: ${typeof description === 'string' ? description : description()}`);
     await sleep(everyMs);
   }
 }

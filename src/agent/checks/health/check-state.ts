@@ -31,7 +31,7 @@ export type ProbeResult =
 
 /** A probe that the director could not run, with the reason. It does not affect the realserver's status. */
 export interface SkippedProbe {
-  readonly unasked: string;
+  readonly skipReason: string;
 }
 
 export interface CheckState {

@@ -40,8 +40,11 @@ export function listServiceChanges(
   return changes;
 }
 
-export function describeQuorum({ quorum }: ServiceConfig, { living }: Pick<ServiceHealth, 'living'>): string {
-  return `the total weight of healthy realservers is ${living.alive}, quorum is ${quorum.weight}`;
+export function describeQuorum(
+  { quorum }: ServiceConfig,
+  { healthyWeight }: Pick<ServiceHealth, 'healthyWeight'>,
+): string {
+  return `the total weight of healthy realservers is ${healthyWeight.alive}, quorum is ${quorum.weight}`;
 }
 
 function describeFailOpenEnd({ failOpen: { up } }: ServiceHealth): string {

@@ -14,7 +14,7 @@ export interface ServiceHealth {
   /** When `quorum` last changed. */
   readonly quorumSinceMs: number;
   /** The total weights of the healthy and the undecided realservers. */
-  readonly living: HealthyWeight;
+  readonly healthyWeight: HealthyWeight;
   readonly failOpen: FailOpenState;
   /** Whether the sorry server is replacing the realservers. */
   readonly isSorryActive: boolean;
@@ -50,7 +50,7 @@ export function createServiceHealth(nowMs: number, adopted: Partial<ServiceHealt
   return {
     quorum: 'unknown',
     quorumSinceMs: nowMs,
-    living: { alive: 0, undecided: 0 },
+    healthyWeight: { alive: 0, undecided: 0 },
     failOpen: INITIAL_FAIL_OPEN_STATE,
     isSorryActive: false,
     servingSince: new Map(),
@@ -72,13 +72,13 @@ export function updateServiceHealth(
   const isHealthy = ({ name, verdict }: ServiceMember): boolean =>
     verdict === 'up' || (verdict === 'unknown' && rules.startsUp) || isKeptByFailOpen({ failOpen }, name);
   const sum = (some: readonly ServiceMember[]): number => some.reduce((total, { weight }) => total + weight, 0);
-  const living = {
+  const healthyWeight = {
     alive: sum(undrained.filter(isHealthy)),
     undecided: sum(
       undrained.filter((member) => !isHealthy(member) && (member.verdict === 'unknown' || member.isPresumed)),
     ),
   };
-  const quorum = updateQuorum(before.quorum, living, rules.quorum);
+  const quorum = updateQuorum(before.quorum, healthyWeight, rules.quorum);
   // An unchecked sorry server is not activated, but one that is already active stays so until its check fails.
   const canServe = sorry === 'up' || (sorry === 'unknown' && before.isSorryActive);
   const isSorryActive = rules.hasSorry && quorum === 'down' && canServe;
@@ -89,7 +89,7 @@ export function updateServiceHealth(
   return {
     quorum,
     quorumSinceMs: quorum === before.quorum ? before.quorumSinceMs : nowMs,
-    living,
+    healthyWeight,
     failOpen,
     isSorryActive,
     servingSince: new Map(serving.map((member) => [member.name, getServingSince(member)])),

@@ -37,11 +37,11 @@ export function createInPathProbe(
 ): InPathProbe {
   return async (signal) => {
     const reservation = await reservations.reserve(spec);
-    if ('unasked' in reservation) return reservation;
+    if ('skipReason' in reservation) return reservation;
     const { mark, from } = reservation;
     const target = { ...spec.check.target, mark, from };
     const result = await createProbe({ ...spec, check: { ...spec.check, target } })(signal);
     const skipReason = await reservation.release(!result.ok && result.isUnsent ? result.error : null);
-    return skipReason === null ? result : { unasked: skipReason };
+    return skipReason === null ? result : { skipReason: skipReason };
   };
 }

@@ -19,8 +19,6 @@ import { buildHostContext, type ClusterContext } from '../plan/plan.ts';
 import type { ReleaseBuilder } from '../release/release.ts';
 import type { RunEvent } from '../run-event.ts';
 
-export type { RunEvent };
-
 /** The mutable state of one host during a run. */
 export interface HostRun {
   readonly target: Target;

@@ -20,11 +20,11 @@ const TIMEOUT_MS = 20_000;
 const RECENT_MS = 600_000;
 
 export async function collectEvidence(config: Config, view: ClusterSnapshot): Promise<ClusterEvidence> {
-  const { readings, shared } = view;
-  const plans = new Map(planHosts(readings, shared).map((plan) => [plan.host, plan]));
+  const { hostSnapshots, shared } = view;
+  const plans = new Map(planHosts(hostSnapshots, shared).map((plan) => [plan.host, plan]));
   const [hosts, names, answers] = await Promise.all([
     Promise.all(
-      readings.flatMap((snapshot) => {
+      hostSnapshots.flatMap((snapshot) => {
         const plan = plans.get(snapshot.target.wanted.host);
         return plan === undefined ? [] : [collectHostEvidence(snapshot, plan, view)];
       }),

@@ -20,8 +20,8 @@ const ZERO_WEIGHT_TIMEOUT_MS = 5_000;
 const POLL_MS = 1_000;
 
 export interface DrainOptions {
-  readonly subjects: readonly DrainTarget[];
-  readonly orders: readonly DrainBody[];
+  readonly targets: readonly DrainTarget[];
+  readonly requests: readonly DrainBody[];
   readonly directors: ReadonlyMap<string, DirectorAgent>;
   /** The user who requested the drain. The agents store it. */
   readonly owner: string;
@@ -58,16 +58,16 @@ export interface DrainResult {
 
 /** Director failures are returned, not thrown. The drain continues on the other directors. */
 export async function drain(options: DrainOptions): Promise<DrainResult> {
-  const { subjects, orders, owner, persistent, doing, time = SYSTEM_POLL_CLOCK } = options;
+  const { targets, requests, owner, persistent, doing, time = SYSTEM_POLL_CLOCK } = options;
   const broadcast = new DirectorBroadcast(options.directors, time);
   const startMs = time.now();
   await broadcast.send(
     '/v1/drain',
-    orders.map((order) => ({ ...order, owner })),
+    requests.map((order) => ({ ...order, owner })),
   );
-  await waitForZeroWeight(broadcast, subjects, time);
+  await waitForZeroWeight(broadcast, targets, time);
   const done: RealserverDrainResult[] = [];
-  for (let pending = subjects; ; await broadcast.poll()) {
+  for (let pending = targets; ; await broadcast.poll()) {
     const elapsedMs = time.now() - startMs;
     const stillPending: DrainTarget[] = [];
     for (const target of pending) {

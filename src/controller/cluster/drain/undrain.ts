@@ -6,7 +6,7 @@ import { type PollClock, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import type { DrainTarget } from './drain-plan.ts';
 
 export interface UndrainOptions {
-  readonly subjects: readonly DrainTarget[];
+  readonly targets: readonly DrainTarget[];
   /**
    * Realservers that do not appear to be drained. They are included because an absent director may still have a drain
    * for them.
@@ -32,19 +32,19 @@ export interface UndrainResult {
 
 /** Director failures are returned, not thrown. */
 export async function undrain({
-  subjects,
+  targets,
   also = [],
   services,
   directors,
   time = SYSTEM_POLL_CLOCK,
 }: UndrainOptions): Promise<UndrainResult> {
   const broadcast = new DirectorBroadcast(directors, time);
-  const realservers = [...subjects, ...also].map(({ realserver }) => realserver);
+  const realservers = [...targets, ...also].map(({ realserver }) => realserver);
   if (realservers.length > 0) await broadcast.send('/v1/undrain', [{ realservers, services }]);
   const getWeight = (realserver: string, service: string): number =>
     Math.max(0, ...broadcast.states().map((state) => countConnections(state, realserver, [service]).weight));
   return {
-    realservers: subjects.map((target) => ({
+    realservers: targets.map((target) => ({
       realserver: target.realserver,
       weights: Object.fromEntries(target.services.map((name) => [name, getWeight(target.realserver, name)])),
     })),

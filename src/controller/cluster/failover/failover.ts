@@ -17,8 +17,6 @@ import { HostError } from '../failure.ts';
 import { type PollClock, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import type { FailoverMove } from './failover-plan.ts';
 
-export { SYSTEM_POLL_CLOCK };
-
 /**
  * Applies only when the old MASTER reports no hand-over in progress. During a hand-over, the MASTER's own deadline
  * applies.

@@ -25,15 +25,15 @@ export interface MaintenanceDrainOptions {
 /** @returns null once no connections remain, otherwise the reason why the drain did not complete */
 export async function drainForMaintenance(
   options: MaintenanceDrainOptions,
-  subjects: readonly DrainTarget[],
+  targets: readonly DrainTarget[],
 ): Promise<string | null> {
   const { config, connections, time, what } = options;
-  if (subjects.length === 0) return null;
-  const waitMs = options.timeoutMs ?? getDrainTimeout(config, subjects);
+  if (targets.length === 0) return null;
+  const waitMs = options.timeoutMs ?? getDrainTimeout(config, targets);
   const deadline = time.now() + waitMs;
   for (;;) {
     const states = await fetchAllStates(connections, time);
-    const own = subjects.flatMap((target) => {
+    const own = targets.flatMap((target) => {
       const { others } = getDrainOwnership(states, target.realserver);
       if (others.length === 0) return target;
       const isDrainedByOthers = (service: string) =>
@@ -42,11 +42,11 @@ export async function drainForMaintenance(
       return services.length === 0 ? [] : { ...target, services, isWhole: false };
     });
     const { realservers, failures } = await drain({
-      subjects,
+      targets,
       directors: connections.agents(),
       owner: options.owner,
       persistent: findPersistentServices(config),
-      orders: buildDrainBodies(states, own, { reason: formatMaintenanceReason(what), forMs: null }),
+      requests: buildDrainBodies(states, own, { reason: formatMaintenanceReason(what), forMs: null }),
       waitMs: Math.max(0, deadline - time.now()),
       doing: options.doing,
       stopping: options.stopping,
@@ -75,15 +75,15 @@ function describeIncompleteDrain({ realserver, outcome, left }: RealserverDrainR
 export async function undrainAfterMaintenance(
   connections: DirectorConnections,
   time: PollClock,
-  subjects: readonly DrainTarget[],
+  targets: readonly DrainTarget[],
 ): Promise<string[]> {
   const states = await fetchAllStates(connections, time);
   const notes: string[] = [];
-  for (const target of subjects) {
+  for (const target of targets) {
     const { ours, others } = getDrainOwnership(states, target.realserver);
     if (others.length > 0) notes.push(`${target.realserver} stays drained because ${others[0]?.owner} also drained it`);
     if (ours !== null && ours.length === 0) continue;
-    const { failures } = await undrain({ subjects: [target], services: ours, directors: connections.agents(), time });
+    const { failures } = await undrain({ targets: [target], services: ours, directors: connections.agents(), time });
     const [failure] = failures;
     if (failure !== undefined) throw new FatalHostError(failure);
   }

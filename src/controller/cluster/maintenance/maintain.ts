@@ -18,7 +18,7 @@ import { findHealthProblem } from './realserver-health.ts';
 export interface MaintenanceOptions {
   readonly config: Config;
   readonly hosts: readonly MaintainedHost[];
-  readonly crew: DirectorConnections;
+  readonly connections: DirectorConnections;
   readonly work: MaintenanceWork;
   readonly owner: string;
   readonly serial: readonly BatchSize[];
@@ -28,7 +28,7 @@ export interface MaintenanceOptions {
    * health checks.
    */
   readonly timeoutMs: number | null;
-  readonly tell: MaintenanceReporter;
+  readonly reporter: MaintenanceReporter;
   /** Returns true once no new work may start. */
   readonly stopping: () => boolean;
   /** Aborts all waiting. */
@@ -41,7 +41,7 @@ export interface MaintenanceReporter {
   doing(host: string, what: string): void;
   done(host: string, what: string, finish: 'good' | 'changed' | 'bad' | 'attention'): void;
   line(text: string): void;
-  said(host: string, line: string): void;
+  onOutput(host: string, line: string): void;
 }
 
 export interface HostMaintenanceResult {
@@ -100,17 +100,17 @@ function excludeFinished(hosts: readonly MaintainedHost[], done: readonly HostMa
 async function findAlreadyFinished({
   hosts,
   work,
-  crew,
+  connections,
   time,
-  tell,
+  reporter,
 }: MaintenanceOptions): Promise<HostMaintenanceResult[]> {
   const finished = await work.finished(hosts.map(({ name }) => name));
   if (finished.size === 0) return [];
   const stillDrained = new Set(
-    findMaintenanceDrains(await fetchAllStates(crew, time)).map(({ realserver }) => realserver),
+    findMaintenanceDrains(await fetchAllStates(connections, time)).map(({ realserver }) => realserver),
   );
   const done = hosts.filter(({ name }) => finished.has(name) && !stillDrained.has(name));
-  for (const { name } of done) tell.done(name, 'already finished by an earlier, interrupted run', 'good');
+  for (const { name } of done) reporter.done(name, 'already finished by an earlier, interrupted run', 'good');
   return done.map(({ name }) => ({ host: name, outcome: 'done', failure: null, seconds: 0 }));
 }
 
@@ -145,7 +145,7 @@ async function runBatch(
   const startMs = run.time.now();
   const stop = await takeOutOfService(run, hosts);
   if (stop !== null) {
-    await undrainAfterMaintenance(run.crew, run.time, listDrainTargets(hosts));
+    await undrainAfterMaintenance(run.connections, run.time, listDrainTargets(hosts));
     return { hosts: [], stop };
   }
   const results = await run.work.perform(
@@ -154,8 +154,8 @@ async function runBatch(
       timeoutMs: run.timeoutMs ?? DEFAULT_WORK_TIMEOUT_MS,
       signal: run.signal,
       time: run.time,
-      doing: run.tell.doing,
-      onOutput: run.tell.said,
+      doing: run.reporter.doing,
+      onOutput: run.reporter.onOutput,
     },
   );
   const after = await Promise.all(hosts.map((host) => returnToService(run, host, results.get(host.name))));
@@ -171,18 +171,18 @@ function createPolicyStop(why: string, hints: readonly string[] = []): StopReaso
 async function waitForNextBatch(run: MaintenanceOptions, waiting: readonly MaintainedHost[], size: number) {
   const deadline = run.time.now() + QUORUM_TIMEOUT_MS;
   for (;;) {
-    const states = await fetchAllStates(run.crew, run.time);
+    const states = await fetchAllStates(run.connections, run.time);
     const next = chooseNextBatch(run.config, states, sortForMaintenance(waiting, states), size);
     if (next.hosts.length > 0 || run.stopping() || run.time.now() > deadline) return next;
-    run.tell.doing(waiting[0]?.name ?? '', `waiting: ${next.objections.join('; ')}`);
+    run.reporter.doing(waiting[0]?.name ?? '', `waiting: ${next.objections.join('; ')}`);
     await run.time.pause(POLL_MS);
   }
 }
 
 /** Drains the hosts and moves their MASTER roles away. Returns null once they carry no traffic. */
 async function takeOutOfService(run: MaintenanceOptions, hosts: readonly MaintainedHost[]): Promise<StopReason | null> {
-  const { config, crew, owner, timeoutMs, tell, stopping, time } = run;
-  const context = { config, connections: crew, doing: tell.doing, stopping, time };
+  const { config, connections, owner, timeoutMs, reporter, stopping, time } = run;
+  const context = { config, connections, doing: reporter.doing, stopping, time };
   const drainProblem = await drainForMaintenance(
     { ...context, owner, timeoutMs, what: run.work.what },
     listDrainTargets(hosts),
@@ -204,7 +204,7 @@ async function returnToService(
   const { name } = host;
   const result = (outcome: HostMaintenanceResult['outcome'], failure: HostFailure | null): HostMaintenanceResult => {
     const summary = failure === null ? 'done' : failure.message.replace(`${name}: `, '');
-    run.tell.done(name, summary, outcome === 'done' ? 'changed' : 'bad');
+    run.reporter.done(name, summary, outcome === 'done' ? 'changed' : 'bad');
     return { host: name, outcome, failure, seconds: 0 };
   };
   if (workResult === undefined || workResult.outcome === 'left')
@@ -213,11 +213,12 @@ async function returnToService(
       kind: 'interrupted',
     });
   if (workResult.outcome === 'failed') return result('failed', workResult.failure);
-  if (workResult.note !== null) run.tell.doing(name, workResult.note);
+  if (workResult.note !== null) run.reporter.doing(name, workResult.note);
   try {
     const why = await waitUntilHealthy(run, host);
     if (why !== null) return result('unhealthy', createHostFailure(name, `not healthy after maintenance: ${why}`));
-    for (const note of await undrainAfterMaintenance(run.crew, run.time, listDrainTargets([host]))) run.tell.line(note);
+    for (const note of await undrainAfterMaintenance(run.connections, run.time, listDrainTargets([host])))
+      run.reporter.line(note);
     return result('done', null);
   } catch (error) {
     return result('failed', toHostFailure(name, error));
@@ -226,11 +227,11 @@ async function returnToService(
 
 /** @returns null once the host is healthy on every director, or the remaining problem after a timeout or abort */
 async function waitUntilHealthy(run: MaintenanceOptions, host: MaintainedHost): Promise<string | null> {
-  const { config, crew, time } = run;
+  const { config, connections, time } = run;
   const deadline = time.now() + (run.timeoutMs ?? DEFAULT_HEALTH_TIMEOUT_MS);
   const backAt = new Map<string, number>();
   for (;;) {
-    const views = await crew.views();
+    const views = await connections.views();
     const problems = views.map((view) => {
       const { director, state, silence } = view;
       if (state === null) return `${director} is not responding: ${silence}`;
@@ -241,7 +242,7 @@ async function waitUntilHealthy(run: MaintenanceOptions, host: MaintainedHost): 
     const why = directorProblem ?? problems.find((candidate) => candidate !== null) ?? null;
     if (why === null) return null;
     if (time.now() > deadline || run.signal.aborted) return why;
-    run.tell.doing(host.name, `waiting until healthy: ${why}`);
+    run.reporter.doing(host.name, `waiting until healthy: ${why}`);
     await time.pause(POLL_MS);
   }
 }

@@ -21,7 +21,7 @@ export interface MigrationRequest {
   /** Hash of the configuration that the agents have after the migration. */
   readonly configHash: string;
   /** Whether a configuration hash is a valid intermediate state of a migration for that director. */
-  readonly isOnTheWay: (director: string, configHash: string) => boolean;
+  readonly isIntermediateConfig: (director: string, configHash: string) => boolean;
 }
 
 /**
@@ -123,12 +123,15 @@ function listRefusals(
   own: DirectorMigrationState | undefined,
   strategy: MigrationStrategy,
 ): string[] {
-  const { director, back, partial, sides, unread, isOnTheWay } = request;
+  const { director, back, partial, sides, unread, isIntermediateConfig } = request;
   if (own === undefined) return [];
   const others = sides.filter((state) => state.director !== director);
   const stale = others.filter(
     (state) =>
-      !back && state.speaks === 'agent' && state.configHash !== null && !isOnTheWay(state.director, state.configHash),
+      !back &&
+      state.speaks === 'agent' &&
+      state.configHash !== null &&
+      !isIntermediateConfig(state.director, state.configHash),
   );
   return [
     ...(back && !own.wasKeepalived && own.speaks !== 'keepalived'

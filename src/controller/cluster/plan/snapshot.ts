@@ -17,7 +17,7 @@ import { type ClusterContext, chooseGeneration } from './plan.ts';
 export interface ClusterSnapshot {
   /** The configuration that the snapshot was built for. */
   readonly config: Config;
-  readonly readings: readonly HostSnapshot[];
+  readonly hostSnapshots: readonly HostSnapshot[];
   readonly shared: ClusterContext;
 }
 
@@ -79,7 +79,7 @@ export function buildClusterSnapshot(
       (name) => listInstanceDirectors(topology, name).filter((director) => keepalived.includes(director)),
     ),
   };
-  return { config: topology, readings, shared };
+  return { config: topology, hostSnapshots: readings, shared };
 }
 
 function listInstanceDirectors({ instances }: Config, name: string): string[] {

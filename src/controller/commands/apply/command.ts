@@ -80,13 +80,13 @@ async function apply(cliOptions: ApplyOptions): Promise<number> {
   if (options.listHosts) return listHosts(cluster, output);
   const snapshot = await readCluster(cluster, { service: options.service, nowSeconds: saved?.nowSeconds });
   try {
-    const plans = planHosts(snapshot.readings, snapshot.shared);
+    const plans = planHosts(snapshot.hostSnapshots, snapshot.shared);
     if (saved !== null) requireCurrentPlan(saved, plans, snapshot.shared.configHash);
-    const contents = await collectFileChanges(snapshot.readings, plans, options);
+    const contents = await collectFileChanges(snapshot.hostSnapshots, plans, options);
     const isDone = plans.every(({ changes }) => changes.length === 0);
     // A run that crashed after its last change leaves a stale lock. This run takes no lock, so it must remove the stale
     // one here.
-    if (isDone && !options.check) await removeStaleLocks(snapshot.readings);
+    if (isDone && !options.check) await removeStaleLocks(snapshot.hostSnapshots);
     if (options.check || isDone || isApplyBlocked(plans, options.partial === true))
       return printPlanOnly(cluster.config.cluster, plans, contents, output, options);
     output.styledNote(formatPlan(plans, output.messageStyle, output.verbosity > 0, contents));
@@ -103,7 +103,7 @@ async function apply(cliOptions: ApplyOptions): Promise<number> {
       output,
     );
   } finally {
-    await closeHostConnections(snapshot.readings);
+    await closeHostConnections(snapshot.hostSnapshots);
   }
 }
 

@@ -1,12 +1,13 @@
 /** Runs work on hosts while holding the cluster lock, with progress output, run history and Ctrl-C handling. */
 
 import type { Config } from '../../../model/config/config.ts';
-import type { HostRun, Run, RunEvent } from '../../cluster/apply/run.ts';
+import type { HostRun, Run } from '../../cluster/apply/run.ts';
 import { type HostSnapshot, rereadHosts } from '../../cluster/hosts.ts';
 import { acquireLock } from '../../cluster/lock.ts';
 import type { ClusterContext } from '../../cluster/plan/plan.ts';
 import type { ClusterSnapshot } from '../../cluster/plan/snapshot.ts';
 import { createRedactor } from '../../cluster/redact.ts';
+import type { RunEvent } from '../../cluster/run-event.ts';
 import { openRunHistory, type RunHistoryWriter } from '../../cluster/run-history.ts';
 import type { Output } from '../../output/output.ts';
 import { createProgress, type LiveProgressFactory } from '../../output/progress.ts';
@@ -20,10 +21,10 @@ export interface LockedRunOptions extends ExcludedDirectors {
   /** The purpose of the run, shown to other runs that wait for the lock. */
   readonly why: string;
   readonly config: Config;
-  readonly readings: readonly HostSnapshot[];
+  readonly hostSnapshots: readonly HostSnapshot[];
   readonly shared: ClusterContext;
   /** Recomputes the desired state from the facts read under the lock. If omitted, the desired state is unchanged. */
-  readonly rebuild?: (readings: readonly HostSnapshot[]) => ClusterSnapshot;
+  readonly rebuild?: (hostSnapshots: readonly HostSnapshot[]) => ClusterSnapshot;
   /** Repeats safety checks on the facts read under the lock. Throws to cancel the work. */
   readonly recheck?: (now: ClusterSnapshot) => void;
   /** Directors that the run skips. */
@@ -44,9 +45,9 @@ export async function runUnderLock<Result>(
   output: Output,
   work: (run: Run) => Promise<Result>,
 ): Promise<Result> {
-  const { why, config, readings, shared, absent, connect, lockWaitMs } = options;
-  const rebuild = options.rebuild ?? ((now) => ({ config, readings: now, shared }));
-  const present = readings.flatMap((reading) => ('connection' in reading ? [reading] : []));
+  const { why, config, hostSnapshots, shared, absent, connect, lockWaitMs } = options;
+  const rebuild = options.rebuild ?? ((now) => ({ config, hostSnapshots: now, shared }));
+  const present = hostSnapshots.flatMap((reading) => ('connection' in reading ? [reading] : []));
   const directors = present.filter(({ target }) => target.wanted.director !== null).map(({ connection }) => connection);
   const progress = createProgress(output, { live: options.live });
   const interrupt =
@@ -70,19 +71,19 @@ export async function runUnderLock<Result>(
     progress.end();
     throw toLockFailure(error, interrupt.first);
   });
-  const hosts = readings.map(({ target }) => target.wanted.host);
+  const hosts = hostSnapshots.map(({ target }) => target.wanted.host);
   const journal = openRunHistory({ cluster: config.cluster, why, who: holder.who, hosts });
   const mask = createRedactor(config);
   let ended = 'done';
   try {
-    recordUnreadableHosts(readings, journal);
+    recordUnreadableHosts(hostSnapshots, journal);
     const { x64, arm64 } = shared.releases;
     const [release] = [x64, arm64].flatMap((item) => ('hash' in item ? [item.hash] : []));
-    const now = rebuild(await rereadHosts(readings, release ?? null));
+    const now = rebuild(await rereadHosts(hostSnapshots, release ?? null));
     options.recheck?.(now);
     return await work({
       shared: now.shared,
-      hosts: now.readings.flatMap((reading) =>
+      hosts: now.hostSnapshots.flatMap((reading) =>
         'facts' in reading && !absent.includes(reading.target.wanted.host) ? [createHostRun(reading)] : [],
       ),
       absent,
@@ -108,8 +109,8 @@ export async function runUnderLock<Result>(
 }
 
 /** Records hosts that could not be read as failed, so that `--limit @failed` selects them. */
-function recordUnreadableHosts(readings: readonly HostSnapshot[], journal: RunHistoryWriter): void {
-  for (const reading of readings) {
+function recordUnreadableHosts(hostSnapshots: readonly HostSnapshot[], journal: RunHistoryWriter): void {
+  for (const reading of hostSnapshots) {
     if (!('failure' in reading)) continue;
     const { host, message, hints } = reading.failure;
     journal.write({ type: 'failed', host, message, hints });

@@ -7,8 +7,8 @@ import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 
 /** Lists the removals if they exceed what an ordinary change removes. Otherwise returns an empty list. */
-export function findLargeRemovals({ config, readings }: ClusterSnapshot): readonly string[] {
-  const { what, isLarge } = findRemovals(config, collectAgentStates(readings));
+export function findLargeRemovals({ config, hostSnapshots }: ClusterSnapshot): readonly string[] {
+  const { what, isLarge } = findRemovals(config, collectAgentStates(hostSnapshots));
   return isLarge ? what : [];
 }
 
@@ -36,8 +36,8 @@ export function requireRemovalsAllowed(
 }
 
 /** @throws Failure (policy) if removing these hosts from the running cluster would affect clients */
-export function requireHostsUnused({ config, readings }: ClusterSnapshot, hosts: readonly string[]): void {
-  const needs = findInUseReasons(config, collectAgentStates(readings), hosts);
+export function requireHostsUnused({ config, hostSnapshots }: ClusterSnapshot, hosts: readonly string[]): void {
+  const needs = findInUseReasons(config, collectAgentStates(hostSnapshots), hosts);
   if (needs.length === 0) return;
   const hints = [...new Set(needs.map(({ hint }) => hint))];
   throw new Failure(EXIT.policy, `nothing was removed: ${needs.map(({ why }) => why).join('; ')}`, hints);

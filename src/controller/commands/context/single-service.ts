@@ -38,12 +38,12 @@ export async function readForService(
   const rebuild = (readings: readonly HostSnapshot[]): ClusterSnapshot => {
     requireUnchangedConfig(initialReadings, readings);
     const view = buildClusterSnapshot(config, findKeepalivedDirectors(config, readings), readings, environment);
-    return { ...view, readings: view.readings.map(keepCurrentSysctls) };
+    return { ...view, hostSnapshots: view.hostSnapshots.map(keepCurrentSysctls) };
   };
   const affected = initialReadings.filter(({ target }) => hosts.has(target.wanted.host));
   const { x64 } = environment.releases;
   const release = 'hash' in x64 ? x64.hash : null;
-  return { ...rebuild(await rereadHosts(rebuild(affected).readings, release)), rebuild };
+  return { ...rebuild(await rereadHosts(rebuild(affected).hostSnapshots, release)), rebuild };
 }
 
 /**

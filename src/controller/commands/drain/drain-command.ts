@@ -168,12 +168,12 @@ async function executeDrain(
   interrupt.signal.addEventListener('abort', () => abortController.abort());
   try {
     const result = await drain({
-      subjects,
+      targets: subjects,
       waitMs,
       directors: agents,
       owner: getOperatorId(),
       persistent: findPersistentServices(config),
-      orders,
+      requests: orders,
       doing: isLive(output) ? progress.doing : throttleProgress(progress.doing),
       stopping: interrupt.stopping,
     });

@@ -53,7 +53,7 @@ async function run(names: readonly string[], options: UndrainCommandOptions): Pr
       const { drained, idle, whole } = classifyUndrainTargets(states, subjects);
       if (whole.length > 0) throw createFullyDrainedFailure(whole.map(({ realserver }) => realserver));
       const also = absent.length > 0 ? idle : [];
-      const result = await undrain({ subjects: drained, also, services, directors: agents });
+      const result = await undrain({ targets: drained, also, services, directors: agents });
       const failures = [...absent, ...result.failures];
       for (const realserver of result.realservers) printUndrainResult(output, realserver);
       for (const { realserver } of idle)

@@ -3,14 +3,14 @@
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { Command, Option } from 'commander';
-import { argvFor } from '../../../../vm-lab/exec.ts';
+import { buildHostCommand } from '../../../../vm-lab/exec.ts';
 import { openLab } from '../../../../vm-lab/lab.ts';
 import { LabError } from '../../../../vm-lab/lab-error.ts';
-import { type Place, placeOf } from '../../../../vm-lab/lab-paths.ts';
+import { getLabPaths, type LabPaths } from '../../../../vm-lab/lab-paths.ts';
 import { readRecord } from '../../../../vm-lab/lab-record.ts';
-import { addressOf, HOSTS, hostOf, PROFILES, type Profile } from '../../../../vm-lab/layout.ts';
-import { down, up } from '../../../../vm-lab/lifecycle.ts';
-import { type HostStatus, type LabStatus, labStatus } from '../../../../vm-lab/status.ts';
+import { getAddress, HOSTS, PROFILES, type Profile, parseHost } from '../../../../vm-lab/layout.ts';
+import { startLab, stopLab } from '../../../../vm-lab/lifecycle.ts';
+import { type HostStatus, type LabStatus, readLabStatus } from '../../../../vm-lab/status.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { createProgress } from '../../output/progress.ts';
@@ -60,24 +60,24 @@ async function labUp({ name, profile }: LabNameOption & { profile: Profile }, co
   const output = createOutput(command.optsWithGlobals());
   const progress = createProgress(output);
   const steps = {
-    doing: (subject: string, what: string) => progress.doing(subject, what),
+    update: (subject: string, what: string) => progress.doing(subject, what),
     done: (subject: string, what: string) => progress.done(subject, what, 'good'),
   };
-  const place = placeOf(name);
+  const place = getLabPaths(name);
   // Use `on`, not `once`: execa raises a signal again if it has no listener left.
   process.on('SIGINT', () => abortLabUp(place)).on('SIGTERM', () => abortLabUp(place));
   try {
-    await up(place, { profile, steps });
+    await startLab(place, { profile, progress: steps });
   } finally {
     progress.end();
   }
-  printStatusTable(output, await labStatus(await openLab(name)));
+  printStatusTable(output, await readLabStatus(await openLab(name)));
 }
 
 /** Handles Ctrl-C during boot: removes a partly created lab, but keeps a lab that was already up. */
-function abortLabUp(place: Place): void {
+function abortLabUp(place: LabPaths): void {
   const undo = async () => {
-    if ((await readRecord(place)) === undefined) await down(place);
+    if ((await readRecord(place)) === undefined) await stopLab(place);
     process.exit(EXIT.interrupted);
   };
   undo().catch(() => process.exit(EXIT.unexpected));
@@ -85,14 +85,14 @@ function abortLabUp(place: Place): void {
 
 async function labDown({ name }: LabNameOption, command: Command): Promise<void> {
   const output = createOutput(command.optsWithGlobals());
-  const place = placeOf(name);
-  const existed = await down(place);
+  const place = getLabPaths(name);
+  const existed = await stopLab(place);
   output.document({ name: place.name, existed });
   output.note(existed ? `removed the lab ${place.name}` : `the lab ${place.name} does not exist`);
 }
 
 async function printLabStatus({ name }: LabNameOption, command: Command): Promise<void> {
-  printStatusTable(createOutput(command.optsWithGlobals()), await labStatus(await openLab(name)));
+  printStatusTable(createOutput(command.optsWithGlobals()), await readLabStatus(await openLab(name)));
 }
 
 function printStatusTable(output: Output, status: LabStatus): void {
@@ -118,8 +118,10 @@ function formatFaults({ cut, impaired }: HostStatus): string {
 
 async function labShell(name: string, options: LabNameOption): Promise<void> {
   const lab = await openLab(options.name);
-  const host = hostOf(name);
-  await runInForeground(host === 'client' ? argvFor(lab, host, ['bash']) : ['ssh', '-F', lab.place.sshConfig, host]);
+  const host = parseHost(name);
+  await runInForeground(
+    host === 'client' ? buildHostCommand(lab, host, ['bash']) : ['ssh', '-F', lab.paths.sshConfig, host],
+  );
 }
 
 async function labExec(name: string, command: string[], options: LabNameOption): Promise<void> {
@@ -127,15 +129,17 @@ async function labExec(name: string, command: string[], options: LabNameOption):
   const [line = ''] = command;
   // If stdin and stdout are terminals, allocate a remote one too, so that Ctrl-C and full-screen programs work.
   const terminal = process.stdin.isTTY && process.stdout.isTTY ? ['-t'] : [];
-  await runInForeground(argvFor(lab, hostOf(name), command.length === 1 ? ['sh', '-c', line] : command, terminal));
+  await runInForeground(
+    buildHostCommand(lab, parseHost(name), command.length === 1 ? ['sh', '-c', line] : command, terminal),
+  );
 }
 
 async function labProxy(name: string, port: string, options: LabNameOption): Promise<void> {
   const lab = await openLab(options.name);
-  const host = hostOf(name);
+  const host = parseHost(name);
   if (!/^\d{1,5}$/.test(port))
     throw new LabError(`invalid port ${JSON.stringify(port)}: expected a number`, { code: EXIT.badInput });
-  await runInForeground([lab.place.proxy, addressOf(host, 'mgmt'), port]);
+  await runInForeground([lab.paths.proxy, getAddress(host, 'mgmt'), port]);
 }
 
 /** Runs a program with our stdin, stdout and stderr, and adopts its exit code (128 + n if signal n killed it). */

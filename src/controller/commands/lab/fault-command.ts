@@ -1,10 +1,10 @@
 /** `lvsctl lab fault`: injects a fault into the lab, or clears it. */
 
 import { Command } from 'commander';
-import { cut, delay, heal, loss, powerOff, powerOn, reboot, stall } from '../../../../vm-lab/faults.ts';
+import { addDelay, addPacketLoss, cutLink, heal, powerOff, powerOn, reboot, stall } from '../../../../vm-lab/faults.ts';
 import { type Lab, openLab } from '../../../../vm-lab/lab.ts';
 import { LabError } from '../../../../vm-lab/lab-error.ts';
-import { hostOf, machineOf, networkOf } from '../../../../vm-lab/layout.ts';
+import { parseHost, parseMachine, parseNetwork } from '../../../../vm-lab/layout.ts';
 import { parseDurationMs, parsePercent } from '../../../../vm-lab/parse-units.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { createOutput } from '../../output/output.ts';
@@ -22,52 +22,57 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     usage: 'H',
     summary: 'cut the power; the disk is kept',
     words: [1, 1],
-    inject: (lab, host = '') => powerOff(lab, machineOf(host)),
+    inject: (lab, host = '') => powerOff(lab, parseMachine(host)),
   },
   'power-on': {
     usage: 'H',
     summary: 'boot the machine and wait until it is ready',
     words: [1, 1],
-    inject: (lab, host = '') => powerOn(lab, machineOf(host)),
+    inject: (lab, host = '') => powerOn(lab, parseMachine(host)),
   },
   reboot: {
     usage: 'H',
     summary: 'reboot cleanly and wait until the machine is ready',
     words: [1, 1],
-    inject: (lab, host = '') => reboot(lab, machineOf(host)),
+    inject: (lab, host = '') => reboot(lab, parseMachine(host)),
   },
   cut: {
     usage: 'H NET',
     summary: 'disconnect the host from the network',
     words: [2, 2],
-    inject: (lab, host = '', network = '') => cut(lab, hostOf(host), networkOf(network)),
+    inject: (lab, host = '', network = '') => cutLink(lab, parseHost(host), parseNetwork(network)),
   },
   heal: {
     usage: '[H [NET]]',
     summary: 'clear cuts, delays, losses and stalls: on one link, one host, or all hosts',
     words: [0, 2],
     inject: (lab, host, network) =>
-      heal(lab, host === undefined ? undefined : hostOf(host), network === undefined ? undefined : networkOf(network)),
+      heal(
+        lab,
+        host === undefined ? undefined : parseHost(host),
+        network === undefined ? undefined : parseNetwork(network),
+      ),
   },
   delay: {
     usage: 'H NET 50ms',
     summary: 'delay every packet in both directions',
     words: [3, 3],
     inject: (lab, host = '', network = '', time = '') =>
-      delay(lab, hostOf(host), networkOf(network), parseDurationMs(time)),
+      addDelay(lab, parseHost(host), parseNetwork(network), parseDurationMs(time)),
   },
   loss: {
     usage: 'H NET 10%',
     summary: 'drop a share of the packets in both directions',
     words: [3, 3],
     inject: (lab, host = '', network = '', part = '') =>
-      loss(lab, hostOf(host), networkOf(network), parsePercent(part)),
+      addPacketLoss(lab, parseHost(host), parseNetwork(network), parsePercent(part)),
   },
   stall: {
     usage: 'H 3s',
     summary: 'pause the machine for this long, and wait until it resumes',
     words: [2, 2],
-    inject: (lab, host = '', time = '') => stall(lab, machineOf(host), parseDurationMs(time), createInterruptSignal()),
+    inject: (lab, host = '', time = '') =>
+      stall(lab, parseMachine(host), parseDurationMs(time), createInterruptSignal()),
   },
 };
 

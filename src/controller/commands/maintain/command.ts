@@ -4,7 +4,6 @@ import { Command } from 'commander';
 import { parseDuration } from '../../../model/config/duration.ts';
 import { UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
 import { findMaintenanceDrains } from '../../cluster/drain/ownership.ts';
-import { SYSTEM_POLL_CLOCK } from '../../cluster/failover/failover.ts';
 import { type BatchSize, parseSerial } from '../../cluster/maintenance/batch-size.ts';
 import {
   type MaintainedHost,
@@ -14,6 +13,7 @@ import {
 } from '../../cluster/maintenance/batches.ts';
 import { fetchAllStates, SshDirectorConnections } from '../../cluster/maintenance/director-connections.ts';
 import { type MaintenanceReporter, maintain } from '../../cluster/maintenance/maintain.ts';
+import { SYSTEM_POLL_CLOCK } from '../../cluster/poll-clock.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
@@ -150,14 +150,14 @@ async function run(names: readonly string[], options: MaintainOptions): Promise<
     const end = await maintain({
       config: cluster.config,
       hosts,
-      crew: directorConnections,
+      connections: directorConnections,
       work,
       owner: getOperatorId(),
       time: SYSTEM_POLL_CLOCK,
       serial: settings.serial,
       maxFail: settings.maxFail,
       timeoutMs: settings.timeoutMs,
-      tell: createReporter(output, progress),
+      reporter: createReporter(output, progress),
       stopping: interrupt.stopping,
       signal: interrupt.signal,
     });
@@ -200,7 +200,7 @@ function createReporter(output: Output, progress: ReturnType<typeof createProgre
     doing: isLive(output) ? progress.doing : throttleProgress(progress.doing),
     done: progress.done,
     line: progress.line,
-    said: (host, line) => {
+    onOutput: (host, line) => {
       if (output.verbosity > 0) progress.line(`${host}| ${line}`);
     },
   };

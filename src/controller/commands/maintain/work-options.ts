@@ -56,7 +56,7 @@ export async function createWork(
     connect,
     localFile: createLocalFileFinder(file),
     environment: process.env,
-    ask: createPromptHandler(output),
+    promptOperator: createPromptHandler(output),
   };
   return createPlaybookWork(
     {

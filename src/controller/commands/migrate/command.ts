@@ -78,18 +78,23 @@ async function migrate(director: string, options: MigrateOptions): Promise<numbe
       `known directors: ${names.join(', ')}`,
     ]);
   const before = await readCluster(cluster);
-  const keepalived = findKeepalivedDirectors(cluster.config, before.readings);
+  const keepalived = findKeepalivedDirectors(cluster.config, before.hostSnapshots);
   // Build the desired state for after the migration: the director runs keepalived then only with --back.
   const after = keepalived.filter((name) => name !== director);
   const { shared } = before;
   const nowSeconds = Math.floor(Date.now() / 1000);
-  const snapshot = buildClusterSnapshot(cluster.config, options.back ? [...after, director] : after, before.readings, {
-    digest: sha256Hex,
-    releases: shared.releases,
-    nowSeconds,
-  });
+  const snapshot = buildClusterSnapshot(
+    cluster.config,
+    options.back ? [...after, director] : after,
+    before.hostSnapshots,
+    {
+      digest: sha256Hex,
+      releases: shared.releases,
+      nowSeconds,
+    },
+  );
   try {
-    const failed = snapshot.readings.find(({ target }) => target.wanted.host === director);
+    const failed = snapshot.hostSnapshots.find(({ target }) => target.wanted.host === director);
     if (failed !== undefined && 'failure' in failed) return reportUnreadableDirector(failed, output);
     const plan = await checkMigration(cluster, snapshot, director, options);
     printMigrationPlan(cluster.config.cluster, plan, output, options.check ?? false);
@@ -101,7 +106,7 @@ async function migrate(director: string, options: MigrateOptions): Promise<numbe
     printMigrationResult(cluster.config.cluster, plan, ended, output);
     return toExitCode([getRunOutcome(ended)]);
   } finally {
-    await closeHostConnections(snapshot.readings);
+    await closeHostConnections(snapshot.hostSnapshots);
   }
 }
 
@@ -112,12 +117,12 @@ function reportUnreadableDirector({ failure }: Extract<HostSnapshot, { failure: 
 
 async function checkMigration(
   { config }: LoadedCluster,
-  { readings, shared }: ClusterSnapshot,
+  { hostSnapshots, shared }: ClusterSnapshot,
   director: string,
   { back = false, partial = false }: MigrateOptions,
 ): Promise<CheckedMigration> {
-  const present = readings.flatMap((reading) => ('facts' in reading ? [reading] : []));
-  const unread = readings.flatMap((reading) => ('failure' in reading ? [reading.target.wanted.host] : []));
+  const present = hostSnapshots.flatMap((reading) => ('facts' in reading ? [reading] : []));
+  const unread = hostSnapshots.flatMap((reading) => ('failure' in reading ? [reading.target.wanted.host] : []));
   const sides = present.map(({ target, facts }) => getMigrationState(config, target.wanted.host, facts));
   const migration = planMigration({
     config,
@@ -127,19 +132,19 @@ async function checkMigration(
     sides,
     unread,
     configHash: shared.configHash,
-    isOnTheWay: (name, hash) =>
+    isIntermediateConfig: (name, hash) =>
       listMixedConfigs(config, name).some((candidate) => matchesConfigHash(candidate, name, hash)),
   });
   if (migration.done) return { migration, sides, problems: [], warnings: [], unread };
   const problems = [...migration.refusals];
   const warnings = [...migration.warnings];
-  if (!back) problems.push(...checkPreconditions(readings, shared, director));
+  if (!back) problems.push(...checkPreconditions(hostSnapshots, shared, director));
   for (const reading of present) {
     const host = reading.target.wanted.host;
     if (!(back ? host === director && hasPeerWithAgent(sides, director) : isKeepalivedRunning(reading.facts))) continue;
-    const { speech, services, remarks } = await compareKeepalivedConfig(config, reading);
+    const { vrrpProblems, services, remarks } = await compareKeepalivedConfig(config, reading);
     const prefixHost = (all: readonly string[]): string[] => all.map((message) => `${host}: ${message}`);
-    problems.push(...prefixHost(speech), ...(back ? [] : prefixHost(services)));
+    problems.push(...prefixHost(vrrpProblems), ...(back ? [] : prefixHost(services)));
     warnings.push(...(back ? prefixHost(services) : []), ...prefixHost(remarks));
   }
   return { migration, sides, problems, warnings, unread };
@@ -165,7 +170,7 @@ function matchesConfigHash(config: LoadedCluster['config'], director: string, ha
 
 /** Checks the same preconditions as apply, but ignores the running keepalived. */
 function checkPreconditions(
-  readings: ClusterSnapshot['readings'],
+  readings: ClusterSnapshot['hostSnapshots'],
   shared: ClusterSnapshot['shared'],
   director: string,
 ): string[] {
@@ -193,7 +198,7 @@ async function compareKeepalivedConfig(
   const text = facts.files[facts.config];
   if (text === undefined) {
     const speech = [`cannot read the keepalived configuration ${facts.config}: it is not in /etc/keepalived`];
-    return { speech, services: [], remarks: [] };
+    return { vrrpProblems: speech, services: [], remarks: [] };
   }
   return checkKeepalivedCompatibility(
     config,

@@ -57,10 +57,10 @@ async function plan(options: PlanOptions): Promise<number> {
   if (options.listHosts) return listHosts(cluster, output);
   const nowSeconds = Math.floor(Date.now() / 1000);
   const snapshot = await readCluster(cluster, { service: options.service, nowSeconds });
-  const { readings, shared } = snapshot;
+  const { hostSnapshots, shared } = snapshot;
   try {
-    const plans = planHosts(readings, shared);
-    const contents = await collectFileChanges(readings, plans, options);
+    const plans = planHosts(hostSnapshots, shared);
+    const contents = await collectFileChanges(hostSnapshots, plans, options);
     output.document(buildPlanDocument(cluster.config.cluster, plans, contents));
     output.text(formatPlan(plans, output.style, output.verbosity > 0, contents));
     printPlanProblems(plans, output);
@@ -76,7 +76,7 @@ async function plan(options: PlanOptions): Promise<number> {
       output.error(`${options.out} was not written: fix the errors above before saving the plan`);
     return toExitCode(outcomes);
   } finally {
-    await closeHostConnections(readings);
+    await closeHostConnections(hostSnapshots);
   }
 }
 

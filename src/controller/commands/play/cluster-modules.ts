@@ -72,7 +72,7 @@ async function runApplyTask(
   const cluster = await openCluster(options);
   const snapshot = await readCluster(cluster);
   try {
-    const plans = planHosts(snapshot.readings, snapshot.shared);
+    const plans = planHosts(snapshot.hostSnapshots, snapshot.shared);
     const recheck = (view: ClusterSnapshot): void => {
       if (part === 'directors') requireRemovalsAllowed(view, String(removals), 'allow_removals=');
     };
@@ -96,7 +96,7 @@ async function runApplyTask(
     };
     return await runLockedTask(lockRequest, output, predicted, (run) => applyPhase(run, part, hosts));
   } finally {
-    await closeHostConnections(snapshot.readings);
+    await closeHostConnections(snapshot.hostSnapshots);
   }
 }
 
@@ -113,8 +113,8 @@ async function removeHosts(
     const predicted = new Map(
       hosts.map((host) => [host, buildChangeResult(snapshot, host, (item) => planDestroy(item, snapshot.shared))]),
     );
-    const needs = findInUseReasons(config, collectAgentStates(snapshot.readings), hosts);
-    const unreachable = snapshot.readings.flatMap((reading) =>
+    const needs = findInUseReasons(config, collectAgentStates(snapshot.hostSnapshots), hosts);
+    const unreachable = snapshot.hostSnapshots.flatMap((reading) =>
       'failure' in reading && reading.target.wanted.director !== null ? [reading.failure.message] : [],
     );
     const objections = [...unreachable, ...needs.map(({ why }) => why)];
@@ -132,7 +132,7 @@ async function removeHosts(
       destroyHosts(run, config, hosts),
     );
   } finally {
-    await closeHostConnections(snapshot.readings);
+    await closeHostConnections(snapshot.hostSnapshots);
   }
 }
 
@@ -178,7 +178,7 @@ function buildChangeResult(
   host: string,
   getChanges: (reading: ReachableReading) => readonly Change[],
 ): ModuleResult {
-  const reading = snapshot.readings.find(({ target }) => target.wanted.host === host);
+  const reading = snapshot.hostSnapshots.find(({ target }) => target.wanted.host === host);
   if (reading === undefined) return createFailedResult(`${host} is not in the topology`);
   if ('failure' in reading) return createFailedResult(reading.failure.message);
   const changes = getChanges(reading);

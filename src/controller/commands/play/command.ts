@@ -162,7 +162,7 @@ async function executePlaybook(
             }),
       localFile: createLocalFileFinder(playbook.file),
       environment: process.env,
-      ask: createPromptHandler(output),
+      promptOperator: createPromptHandler(output),
     });
     reporter.end();
     logHostResults(end);
@@ -186,7 +186,7 @@ async function executePlaybook(
 }
 
 /** Returns the handler for `vars_prompt`. It fails if there is no terminal. */
-export function createPromptHandler(output: Output): PlayOptions['ask'] {
+export function createPromptHandler(output: Output): PlayOptions['promptOperator'] {
   return async (question) => {
     if (canPrompt(output)) return promptSecret(`${question}: `);
     throw new Failure(EXIT.badInput, `the playbook prompts for "${question}", but there is no terminal`, [

@@ -30,7 +30,7 @@ import type {
 } from '../../playbook/definition/cluster-operations.ts';
 import type { ModuleResult } from '../../playbook/definition/module.ts';
 import { decideUndrain, excludeForeignDrains, type UndrainDecision } from '../../playbook/drain-ownership.ts';
-import { findHealthProblem } from '../../playbook/host-health.ts';
+import { findHostHealthProblem } from '../../playbook/host-health.ts';
 import { type ClusterOptions, openCluster } from '../context/cluster.ts';
 import { type DirectorSession, requireDrainTargets, withDirectors } from '../context/director-session.ts';
 import { toLockFailure } from '../context/lock-failure.ts';
@@ -86,8 +86,8 @@ async function executeDrain(
   if (check) return new Map(names.map((name) => [name, { changed: isNew(name) }]));
   for (const name of names.filter(isNew)) drainedHosts.add(name);
   const { realservers, failures } = await drain({
-    subjects,
-    orders,
+    targets: subjects,
+    requests: orders,
     directors: agents,
     owner: getOperatorId(),
     persistent: findPersistentServices(config),
@@ -140,7 +140,7 @@ async function executeUndrain(
   for (const group of Map.groupBy(undrainPlans, ({ services }) => JSON.stringify(services)).values()) {
     const services = group[0]?.services ?? null;
     if (services?.length === 0) continue;
-    failures.push(...(await undrain({ subjects: group.map(({ target }) => target), services, directors })).failures);
+    failures.push(...(await undrain({ targets: group.map(({ target }) => target), services, directors })).failures);
   }
   return failures;
 }
@@ -271,7 +271,7 @@ export async function waitUntilHealthy(
       const views = await pollDirectors(watched);
       for (const { director, state } of views)
         if (state !== null) fromMs.set(director, fromMs.get(director) ?? state.at);
-      return new Map(hosts.flatMap((host) => toEntry(host, findHealthProblem(config, views, host, fromMs))));
+      return new Map(hosts.flatMap((host) => toEntry(host, findHostHealthProblem(config, views, host, fromMs))));
     });
     if (unhealthy.size === 0 || performance.now() > deadline) return unhealthy;
     if (context.stopping()) throw new HostError(hosts.join(', '), 'interrupted while waiting for health checks');

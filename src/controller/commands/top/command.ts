@@ -97,7 +97,7 @@ async function top(options: TopOptions): Promise<number> {
   collectGarbage();
   for (const director of directors) void director.follow();
   const unsubscribe = store.subscribe(() => {
-    for (const director of directors) director.pace(store.model().ui.everyMs);
+    for (const director of directors) director.setUpdateInterval(store.model().ui.everyMs);
   });
   const connections = startConnectionPoller(store, directors);
   const runs = setInterval(() => {

@@ -19,7 +19,7 @@ import { type IncludeResolver, parseStatements, type SourceFile } from './import
 
 export interface KeepalivedCompatibility {
   /** VRRP incompatibilities, which would cause two MASTERs or different VIPs. In `a → b`, `a` is keepalived's value. */
-  readonly speech: readonly string[];
+  readonly vrrpProblems: readonly string[];
   /** Service differences that prevent the pairing. */
   readonly services: readonly string[];
   /** Differences that do not prevent the pairing. */
@@ -46,11 +46,18 @@ export function checkKeepalivedCompatibility(
     secrets: 'text',
   });
   if (topology === null)
-    return { speech: notes.filter(({ kind }) => kind === 'wrong').map(formatImportNote), services: [], remarks: [] };
+    return {
+      vrrpProblems: notes.filter(({ kind }) => kind === 'wrong').map(formatImportNote),
+      services: [],
+      remarks: [],
+    };
   const lost = notes.filter(({ kind }) => kind === 'lost').length;
   const services = compareServices(config, file, include);
   return {
-    speech: [...compareInstances(config, director, topology.config), ...compareHmac(config, director, topology.config)],
+    vrrpProblems: [
+      ...compareInstances(config, director, topology.config),
+      ...compareHmac(config, director, topology.config),
+    ],
     services: services.differences,
     remarks: [
       ...comparePriorities(config, director, topology.config),

@@ -194,7 +194,7 @@ async function runAttempt({ playBatch, state }: Execution, invocation: Invocatio
     ...invocation.context,
     host: state.host.name,
     verbosity: options.verbosity,
-    promptOperator: options.ask,
+    promptOperator: options.promptOperator,
     evaluateStrict: (expression: string) => evaluateExpression(expression, invocation.scope),
     pause: async (ms: number) => void (await pause(ms, undefined, { signal: options.signal })),
   };

@@ -26,7 +26,7 @@ export interface PlayOptions {
   /** Reads a file relative to the playbook. @throws Error with a message for the operator */
   readonly localFile: (name: string, folders: readonly string[]) => LocalFile;
   /** Prompts the operator, for vars_prompt and the `pause` module. */
-  readonly ask: (question: string, isPrivate: boolean) => Promise<string | null>;
+  readonly promptOperator: (question: string, isPrivate: boolean) => Promise<string | null>;
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 

@@ -198,10 +198,11 @@ async function forceHandlers(playBatch: PlayBatch, batch: readonly HostState[]):
   for (const state of out) if (state.status === 'ok') state.status = 'failed';
 }
 
-async function promptForVariables({ prompts }: Play, { ask, extraVars }: PlayOptions): Promise<Variables> {
+async function promptForVariables({ prompts }: Play, { promptOperator, extraVars }: PlayOptions): Promise<Variables> {
   const answers: Record<string, unknown> = {};
   for (const { name, question, isPrivate, defaultAnswer } of prompts) {
-    if (!Object.hasOwn(extraVars, name)) answers[name] = (await ask(question, isPrivate)) ?? defaultAnswer ?? '';
+    if (!Object.hasOwn(extraVars, name))
+      answers[name] = (await promptOperator(question, isPrivate)) ?? defaultAnswer ?? '';
   }
   return answers;
 }

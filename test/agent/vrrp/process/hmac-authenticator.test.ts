@@ -11,7 +11,7 @@ import type { Address } from '../../../../src/model/address.ts';
 import type { InstanceConfig } from '../../../../src/model/config/vrrp-instance.ts';
 import type { SentPacket } from '../../kernel/fakes/fake-vrrp-socket.ts';
 import { address, instance6 } from '../protocol/config-fixtures.ts';
-import { firstDifference, readRecording } from '../protocol/replay-recording.ts';
+import { findFirstDifference, readRecording } from '../protocol/replay-recording.ts';
 import { Director, electMaster, hmac, type Pair } from './signing-directors.ts';
 import { Segment } from './simulated-segment.ts';
 
@@ -290,7 +290,7 @@ describe('a recording with HMAC enabled', () => {
     for (const { host, lines, put } of recordings) {
       host.loop.detachObserver((router, atMs) => put({ type: 'end', atMs, reason: 'asked', router }));
       expect(lines.join('')).not.toMatch(/0f0f|a5a5/);
-      expect(firstDifference(readRecording(lines.join('')))).toBeUndefined();
+      expect(findFirstDifference(readRecording(lines.join('')))).toBeUndefined();
     }
     expect(recordings[1]?.lines.join('')).toContain('"isAlive":true');
   });

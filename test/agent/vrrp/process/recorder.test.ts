@@ -7,7 +7,7 @@ import { Recorder } from '../../../../src/agent/vrrp/process/recorder.ts';
 import { RecordingControl } from '../../../../src/agent/vrrp/process/recording-control.ts';
 import { newRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
 import { configuration, instance } from '../protocol/config-fixtures.ts';
-import { firstDifference, readRecording } from '../protocol/replay-recording.ts';
+import { findFirstDifference, readRecording } from '../protocol/replay-recording.ts';
 import { type Host, Segment } from './simulated-segment.ts';
 
 let state: string;
@@ -50,7 +50,7 @@ describe('a recording of the loop', () => {
     expect(ended).toMatchObject({ path, error: null, bytes: statSync(path ?? '').size });
     segment.clock.advance(5000);
     const recorded = read(path);
-    expect(firstDifference(recorded)).toBeUndefined();
+    expect(findFirstDifference(recorded)).toBeUndefined();
     expect(recorded.end).toMatchObject({ reason: 'asked', router: { instances: { public: { state: 'BACKUP' } } } });
     const effects = recorded.steps.flatMap((step) => step.effects);
     expect(effects.flatMap((effect) => (effect.type === 'transition' ? effect.to : []))).toEqual(['MASTER', 'BACKUP']);
@@ -108,7 +108,7 @@ describe('Recorder', () => {
     expect(recorder.isEnded).toBe(true);
     await recorder.end('asked', 1, router);
     const { end, steps } = read(recorder.path);
-    expect([end?.reason, firstDifference(read(recorder.path))]).toEqual(['full', undefined]);
+    expect([end?.reason, findFirstDifference(read(recorder.path))]).toEqual(['full', undefined]);
     expect(statSync(recorder.path).size).toBeLessThan(11_000);
     expect(end?.atMs).toBe(steps.at(-1)?.atMs);
     expect(lines).toEqual([expect.stringContaining('"reason":"full"')]);

@@ -4,7 +4,7 @@ import { createRecordingSerializer, type RecordingLine } from '../../../../src/a
 import { newRouter, type RouterEvent, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
 import { address, instanceSetup } from './config-fixtures.ts';
 import { play, recordingToCase } from './conformance-case.ts';
-import { firstDifference, readRecording } from './replay-recording.ts';
+import { findFirstDifference, readRecording } from './replay-recording.ts';
 
 const [FIRST, SECOND] = ['s3cret-1', 'other-pw'];
 const configured = (password: string | null, found = {}): RouterEvent => {
@@ -43,7 +43,7 @@ describe('a recording', () => {
     const text = recorded(then);
     expect(text).not.toContain(FIRST);
     expect(text).not.toContain(SECOND);
-    expect(firstDifference(readRecording(text))).toBeUndefined();
+    expect(findFirstDifference(readRecording(text))).toBeUndefined();
   });
 
   it('uses a different mask for each password, so that a password change is preserved', () => {
@@ -54,18 +54,18 @@ describe('a recording', () => {
 
   it('fails to replay if it was altered, and is read up to the last complete line if truncated', () => {
     const text = recorded(SECOND);
-    expect(firstDifference(readRecording(text.replace('"atMs":1000,', '"atMs":999,')))).toMatchObject({ step: 2 });
-    expect(firstDifference(readRecording(text.replace('"advertsSent":4', '"advertsSent":5')))).toBeDefined();
+    expect(findFirstDifference(readRecording(text.replace('"atMs":1000,', '"atMs":999,')))).toMatchObject({ step: 2 });
+    expect(findFirstDifference(readRecording(text.replace('"advertsSent":4', '"advertsSent":5')))).toBeDefined();
     const broken = readRecording(text.slice(0, -20));
     expect(broken).toMatchObject({ end: undefined, steps: { length: 6 } });
-    expect(firstDifference(broken)).toBeUndefined();
+    expect(findFirstDifference(broken)).toBeUndefined();
     expect(() => readRecording('{"type":"step"}\n')).toThrow('not a recording');
   });
 
   it('made by an older release, with the old wording of causes and faults, still replays', () => {
     const text = readFileSync(`${import.meta.dirname}/legacy-recording.jsonl`, 'utf8');
     expect(text).toContain('given away on request');
-    expect(firstDifference(readRecording(text))).toBeUndefined();
+    expect(findFirstDifference(readRecording(text))).toBeUndefined();
   });
 
   it('can be converted to a conformance case', () => {

@@ -8,13 +8,13 @@
  */
 import { readFileSync } from 'node:fs';
 import { recordingToCase, writeCase } from './conformance-case.ts';
-import { firstDifference, readRecording } from './replay-recording.ts';
+import { findFirstDifference, readRecording } from './replay-recording.ts';
 
 const [path, name, rfc, asks, ours] = process.argv.slice(2);
 if (path === undefined || name === undefined || rfc === undefined || asks === undefined)
   throw new Error('usage: recording-to-case-program.ts RECORDING NAME RFC ASKS [OURS]');
 
 const recording = readRecording(readFileSync(path, 'utf8'));
-const difference = firstDifference(recording);
+const difference = findFirstDifference(recording);
 if (difference !== undefined) throw new Error(`the replay differs from the recording: ${JSON.stringify(difference)}`);
 writeCase(recordingToCase(recording, name, { rfc, asks, ...(ours === undefined ? {} : { ours }) }));

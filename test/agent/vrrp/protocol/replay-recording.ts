@@ -29,7 +29,7 @@ export function readRecording(text: string): Recording {
 }
 
 /** Replays a recording and returns the first step whose result differs from it, or undefined if all match exactly. */
-export function firstDifference({
+export function findFirstDifference({
   start,
   steps,
   end,

@@ -77,8 +77,8 @@ function cluster() {
   const progress: string[] = [];
   const run = (more: Partial<DrainOptions> = {}) =>
     drain({
-      subjects: [WEB1],
-      orders: [drainBody('web1')],
+      targets: [WEB1],
+      requests: [drainBody('web1')],
       owner: 'ann@ops',
       persistent: new Set(),
       waitMs: 60_000,
@@ -159,7 +159,7 @@ describe('drain with waiting', () => {
     at(4, () => {
       lb1.counts = { web1: {}, web2: {} };
     });
-    const { realservers } = await run({ subjects: [WEB1, WEB2], orders: [drainBody('web1', 'web2')] });
+    const { realservers } = await run({ targets: [WEB1, WEB2], requests: [drainBody('web1', 'web2')] });
     expect(realservers).toMatchObject([
       { realserver: 'web2', outcome: 'empty', seconds: 0 },
       { realserver: 'web1', outcome: 'empty', seconds: 4 },
@@ -273,7 +273,7 @@ describe('drain with waiting', () => {
   it('sends no request if the realserver is already drained', async () => {
     const { lb1, lb2, run } = cluster();
     await run({ waitMs: null });
-    expect((await run({ orders: [] })).realservers).toMatchObject([{ outcome: 'empty' }]);
+    expect((await run({ requests: [] })).realservers).toMatchObject([{ outcome: 'empty' }]);
     expect([lb1.posts, lb2.posts]).toEqual(Array(2).fill(['/v1/drain']));
   });
 });
@@ -283,20 +283,20 @@ describe('undrain', () => {
     const { lb1, lb2, run, directors, time } = cluster();
     await run({ waitMs: null });
     lb2.counts = { web1: { weight: 3 } };
-    const result = await undrain({ subjects: [WEB1], services: null, directors, time });
+    const result = await undrain({ targets: [WEB1], services: null, directors, time });
     expect(result).toEqual({ realservers: [{ realserver: 'web1', weights: { http: 3 } }], failures: [] });
     expect([lb1.overrides, lb2.overrides]).toEqual([[], []]);
   });
 
   it('includes realservers that only an absent director may have drained', async () => {
     const { lb1, directors, time } = cluster();
-    const result = await undrain({ subjects: [], also: [WEB1], services: null, directors, time });
+    const result = await undrain({ targets: [], also: [WEB1], services: null, directors, time });
     expect([result.realservers, lb1.posts]).toEqual([[], ['/v1/undrain']]);
   });
 
   it('sends no request if there are no realservers', async () => {
     const { lb1, directors, time } = cluster();
-    expect(await undrain({ subjects: [], services: null, directors, time })).toEqual({ realservers: [], failures: [] });
+    expect(await undrain({ targets: [], services: null, directors, time })).toEqual({ realservers: [], failures: [] });
     expect(lb1.posts).toEqual([]);
   });
 });

@@ -169,7 +169,7 @@ describe('apply to the migrated director of a mixed pair', () => {
       expect(view.shared.pins).toEqual(
         why === undefined ? [] : [{ instance: 'public', why, leftOut: [], unmanaged: ['lb1'] }],
       );
-      const plan = planHosts(view.readings, view.shared).find(({ host }) => host === 'lb2');
+      const plan = planHosts(view.hostSnapshots, view.shared).find(({ host }) => host === 'lb2');
       expect(
         plan?.problems.filter((problem) => problem.includes('is incompatible with keepalived on lb1')),
       ).toHaveLength(why === undefined ? 0 : 1);

@@ -103,12 +103,12 @@ export class MigrationPair {
     const after = keepalived.filter((name) => name !== director);
     const { releases } = before;
     const nowSeconds = this.cluster.seconds;
-    const { readings, shared } = buildClusterSnapshot(this.config, back ? [...after, director] : after, read, {
+    const { hostSnapshots, shared } = buildClusterSnapshot(this.config, back ? [...after, director] : after, read, {
       digest: before.digest,
       releases,
       nowSeconds,
     });
-    const hosts = runs.map((run, index) => ({ ...run, target: readings[index]!.target }));
+    const hosts = runs.map((run, index) => ({ ...run, target: hostSnapshots[index]!.target }));
     const hasHash = (config: Config, name: string, hash: string): boolean =>
       [config, withRaisedPriority(config, name)].some(
         (candidate) => digest(serializeConfigForHash(candidate)) === hash,
@@ -121,7 +121,8 @@ export class MigrationPair {
       unread: [],
       configHash: shared.configHash,
       sides: hosts.map(({ target, facts }) => getMigrationState(this.config, target.wanted.host, facts)),
-      isOnTheWay: (name, hash) => listMixedConfigs(this.config, name).some((config) => hasHash(config, name, hash)),
+      isIntermediateConfig: (name, hash) =>
+        listMixedConfigs(this.config, name).some((config) => hasHash(config, name, hash)),
     });
     return { migration, hosts, shared, keepalived };
   }

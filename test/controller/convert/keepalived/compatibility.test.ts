@@ -28,7 +28,7 @@ const compare = (director: string, change: (text: string) => string = (same) => 
 
 describe('a topology imported from two keepalived.conf files', () => {
   it.each(['lb1', 'lb2'])('is compatible with the file of %s', (director) => {
-    expect(compare(director)).toEqual({ speech: [], services: [], remarks: [] });
+    expect(compare(director)).toEqual({ vrrpProblems: [], services: [], remarks: [] });
   });
 
   it.each<[string, RegExp | string, string, string]>([
@@ -70,8 +70,8 @@ describe('a topology imported from two keepalived.conf files', () => {
       'keepalived.conf:12: priority ${PRIO}: parameters ($NAME) are not supported; expand this line by hand and try again',
     ],
   ])('is incompatible after a change of: %s', (_what, from, to, difference) => {
-    const { speech, services } = compare('lb1', (same) => same.replace(from, to));
-    expect([...speech, ...services]).toContain(difference);
+    const { vrrpProblems, services } = compare('lb1', (same) => same.replace(from, to));
+    expect([...vrrpProblems, ...services]).toContain(difference);
   });
 
   it.each<[string, RegExp | string, string, string]>([
@@ -102,7 +102,11 @@ describe('a topology imported from two keepalived.conf files', () => {
       'keepalived.conf has 1 unsupported statement; run `lvsctl import` for details',
     ],
   ])('stays compatible, with a notice, after a change of: %s', (_what, from, to, remark) => {
-    expect(compare('lb1', (same) => same.replace(from, to))).toEqual({ speech: [], services: [], remarks: [remark] });
+    expect(compare('lb1', (same) => same.replace(from, to))).toEqual({
+      vrrpProblems: [],
+      services: [],
+      remarks: [remark],
+    });
   });
 
   it.each([
@@ -113,22 +117,24 @@ describe('a topology imported from two keepalived.conf files', () => {
     const config = importConfig();
     const hmac = { key: { source: 'literal', value: `hex:${'00'.repeat(32)}` }, mode } as const;
     const signing = { ...config, instances: config.instances.map((instance) => ({ ...instance, hmac })) };
-    const { speech } = compare('lb1', undefined, signing);
-    expect(speech).toHaveLength(count);
-    if (count > 0) expect(speech[0]).toMatch(/^shop: `hmac` with mode: \w+ is not compatible with keepalived; /);
+    const { vrrpProblems } = compare('lb1', undefined, signing);
+    expect(vrrpProblems).toHaveLength(count);
+    if (count > 0) expect(vrrpProblems[0]).toMatch(/^shop: `hmac` with mode: \w+ is not compatible with keepalived; /);
   });
 
   it('is incompatible if keepalived signs its advertisements', () => {
     const signing = (text: string) =>
       text.replace('advert_int 1', `advert_int 1\nauth_hmac {\nkey 1 hex:${'5e'.repeat(32)}\nmode enforce\n}`);
-    const { speech } = compare('lb1', signing);
-    expect(speech).toContain('shop: keepalived signs its advertisements; remove auth_hmac on all directors first');
+    const { vrrpProblems } = compare('lb1', signing);
+    expect(vrrpProblems).toContain(
+      'shop: keepalived signs its advertisements; remove auth_hmac on all directors first',
+    );
   });
 
   it('reports an instance that keepalived does not run', () => {
     const config = importConfig();
     const [instance] = config.instances;
     const more = { ...config, instances: [...config.instances, { ...instance!, name: 'more', vrid: 99 }] };
-    expect(compare('lb1', undefined, more).speech).toEqual(['keepalived does not run VRID 99 (more)']);
+    expect(compare('lb1', undefined, more).vrrpProblems).toEqual(['keepalived does not run VRID 99 (more)']);
   });
 });

@@ -34,7 +34,7 @@ it('pause prompts once for all hosts', async () => {
     `${head}    - { pause: { prompt: "Go on?" }, register: answer }\n    - debug: { var: answer.user_input }\n`,
     {
       hosts: [host('web1'), host('web2')],
-      ask: async (question) => String(prompts.push(question)),
+      promptOperator: async (question) => String(prompts.push(question)),
     },
   );
   expect(prompts).toEqual(['Go on?']);
