@@ -1,5 +1,5 @@
 # Prometheus alert rules. Each rule links to its section of docs/runbooks.md. Validate changes with `promtool check rules`.
-# The metrics come from `lvsctl metrics`, or from `metrics.port` or `metrics.textfile` in the topology; see docs/observability.md.
+# The metrics come from `lvsctl metrics`, or from `metrics.port` or `metrics.textfile` in the topology; see docs/monitoring.md.
 groups:
   - name: lvsctl
     rules:
