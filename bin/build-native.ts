@@ -1,7 +1,8 @@
 /**
- * Builds the C parts into dist/native/<arch>/ for both architectures: rawio.node, stdio, lvs-run, twin. Plain `cc` against the headers
- * that come with the pinned Node; aarch64 by the cross compiler. Missing compilers are installed when root (Debian), else the
- * one command is printed. `node bin/build-native.ts` builds only these.
+ * Builds the C components (rawio.node, stdio, lvs-run, twin) into dist/native/<arch>/ for x64 and arm64. Uses plain
+ * `cc`, or a cross compiler for the other architecture, with the headers of the pinned Node. Missing compilers are
+ * installed when running as root on Debian; otherwise the install command is printed. Run `node bin/build-native.ts` to
+ * build only these components.
  */
 import { existsSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
@@ -14,11 +15,11 @@ const SOURCES = resolve(ROOT, 'src/agent/native');
 interface Target {
   readonly arch: 'x64' | 'arm64';
   readonly compiler: string;
-  /** Debian's package of that compiler. */
+  /** Debian packages that provide the compiler. */
   readonly packages: readonly string[];
 }
 
-/** libc's headers come with the first; the cross compiler's package brings its own. */
+/** Returns the host architecture and the cross-compiled one. Each needs a compiler and the matching libc headers. */
 function listTargets(): readonly Target[] {
   const hostArch = process.arch === 'arm64' ? 'arm64' : 'x64';
   const cross = { x64: 'x86_64-linux-gnu', arm64: 'aarch64-linux-gnu' };
@@ -40,7 +41,10 @@ async function isInstalled(compiler: string): Promise<boolean> {
   return !(await execa(compiler, ['--version'], { reject: false })).failed;
 }
 
-/** @throws Error that names the one command to run. */
+/**
+ * Installs missing compilers.
+ * @throws Error with the install command if they cannot be installed automatically
+ */
 async function ensureCompilers(targets: readonly Target[]): Promise<void> {
   const missing: string[] = [];
   for (const target of targets) if (!(await isInstalled(target.compiler))) missing.push(...target.packages);

@@ -1,6 +1,7 @@
 /**
- * `npm run build`: the native parts, and the bundles in dist/: the CLI (split, loaded lazily) and one file for each of the
- * agent's two processes. Files are replaced one by one, so that an lvsctl that runs meanwhile finds all of its parts.
+ * `npm run build`: builds the native components and the bundles in dist/. The CLI is split into lazily loaded chunks;
+ * each of the agent's two processes is one file. dist/ is not emptied first, so a running lvsctl can still load its
+ * chunks.
  */
 import { chmod, glob, readFile, rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
@@ -9,7 +10,7 @@ import { buildNative } from './build-native.ts';
 
 const ROOT = resolve(import.meta.dirname, '..');
 
-/** ssh2 and netlink are CommonJS: they look for these three at load. */
+/** ssh2 and netlink are CommonJS packages that need `require`, `__filename` and `__dirname` at load time. */
 const BANNER = `import { createRequire as __createRequire } from 'node:module';
 import { dirname as __dirnameOf } from 'node:path';
 import { fileURLToPath as __fileURLToPath } from 'node:url';
@@ -27,7 +28,7 @@ const sharedOptions: BuildOptions & { readonly metafile: true } = {
   target: 'node24',
   define: { 'process.env.NODE_ENV': '"production"', 'process.env.LVSCTL_VERSION': JSON.stringify(version) },
   external: ['*.node', 'cpu-features'],
-  // ink asks for it in development only, and it is not installed
+  // ink imports this package only in development, and it is not installed.
   alias: { 'react-devtools-core': resolve(ROOT, 'bin/nothing.ts') },
   banner: { js: BANNER },
   outdir: 'dist',
@@ -47,7 +48,7 @@ const [cli, agent] = await Promise.all([
 await chmod(resolve(ROOT, 'dist/cli.js'), 0o755);
 await removeStaleChunks(cli.metafile, agent.metafile);
 
-/** Chunks are named after their content: those of earlier builds would pile up. */
+/** Deletes the chunks of earlier builds. Chunk names contain a content hash, so they would accumulate. */
 async function removeStaleChunks(...metafiles: readonly Metafile[]): Promise<void> {
   const current = new Set(metafiles.flatMap(({ outputs }) => Object.keys(outputs)));
   for await (const file of glob('dist/chunks/*.js', { cwd: ROOT })) {

@@ -1,11 +1,14 @@
-/** `npm run check`: every static check and the unit tests, at once; the output of each that failed is shown whole. */
+/**
+ * `npm run check`: runs all static checks and the unit tests in parallel, then prints the full output of each failed
+ * check.
+ */
 import { execa } from 'execa';
 
 const CHECKS: Readonly<Record<string, readonly string[]>> = {
   types: ['tsc'],
   lint: ['biome', 'check', '--error-on-warnings', '.'],
   'dead code': ['knip'],
-  // vitest would leave a processor to a developer who watches
+  // By default vitest leaves one CPU idle.
   'unit tests': ['vitest', 'run', '--config', 'test/vitest.config.ts', '--project', 'unit', '--maxWorkers=100%'],
 };
 

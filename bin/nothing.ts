@@ -1,3 +1,3 @@
-/** Stands in for packages that a bundle names and never uses. */
+/** Empty replacement for packages that a bundle imports but never uses. */
 // biome-ignore lint/style/noDefaultExport: whoever imports it asks for one
 export default {};

@@ -1,11 +1,14 @@
 /**
- * User-Mode Linux loses the interrupt of a disk request now and then while the network is busy: its handler of I/O events
- * keeps them in one array, which an event that comes in meanwhile overwrites. Whoever waits for that request (an fsync, a login)
- * then hangs until another one of the machine ends: for 5 s and more, at 500 pings a second once in 1,500 requests. So every
- * machine reads a block ten times a second, and none of these reads waits for another.
+ * Works around a User-Mode Linux bug: a disk interrupt is occasionally lost while the network is busy, because the I/O
+ * event handler keeps events in one array that a concurrent event overwrites. The waiting process (an fsync, a login)
+ * then hangs until another disk request completes, which can take 5 s or more. At 500 pings per second this affects one
+ * request in 1,500. Each machine therefore reads one block ten times per second, without waiting for earlier reads.
  */
 
-/** Asynchronous requests (io_submit(2); the numbers are x86-64's): a thread for each read took a director a tenth of its time. */
+/**
+ * Uses asynchronous I/O (io_submit(2), with x86-64 syscall numbers), because one thread per read costs 10 % of a
+ * director's CPU.
+ */
 const PROGRAM = `import ctypes, mmap, os, struct, time
 
 kernel = ctypes.CDLL(None, use_errno=True).syscall
@@ -46,7 +49,7 @@ Nice=-10
 WantedBy=sysinit.target
 `;
 
-/** Path in the image → text. */
+/** File contents by path in the image. */
 export const DISK_HEARTBEAT_FILES: Readonly<Record<string, string>> = {
   '/usr/local/lib/lab-disk.py': PROGRAM,
   '/etc/systemd/system/lab-disk.service': UNIT,

@@ -1,6 +1,6 @@
 /**
- * Commands inside the lab, as root: on a machine over SSH (one connection kept a minute, so that a test may run hundreds),
- * on the client directly.
+ * Runs commands as root inside the lab: directly on the client, and over SSH on a machine. Each SSH connection is
+ * reused for a minute, so that a test can run hundreds of commands cheaply.
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import type { LabPaths } from './lab-paths.ts';
 import type { Host, Machine } from './layout.ts';
 import { buildClientPrefix } from './namespace.ts';
 
-/** What to start on this machine so that `command` runs on the host; `options` are further ones for ssh. */
+/** Returns the local command line that runs `command` on a lab host. `options` are extra ssh options. */
 export function buildHostCommand(
   lab: Lab,
   host: Host,
@@ -26,32 +26,35 @@ export function buildHostCommand(
   return ['ssh', '-F', lab.paths.sshConfig, ...settings, ...options, '-l', 'root', host, '--', line];
 }
 
-/** Runs a command and gives its standard output. @throws execa's error, which names the command and its stderr. */
+/**
+ * Runs a command and returns its standard output.
+ * @throws ExecaError with the command and its stderr
+ */
 export async function run(lab: Lab, host: Host, command: readonly string[], input = ''): Promise<string> {
   const [file = '', ...args] = buildHostCommand(lab, host, command);
   return (await execa(file, args, { input })).stdout;
 }
 
-/** Runs an sh script and gives its standard output. */
+/** Runs an sh script and returns its standard output. */
 export async function runScript(lab: Lab, host: Host, text: string): Promise<string> {
   return run(lab, host, ['sh', '-euc', text]);
 }
 
 export interface CommandResult {
-  /** 255 also when the machine could not be reached or a signal ended the command. */
+  /** Also 255 if the machine was unreachable or the command was killed by a signal. */
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** Runs a command whose failure is an answer too. */
+/** Runs a command and returns its result, even if the exit code is not 0. */
 export async function tryRun(lab: Lab, host: Host, command: readonly string[]): Promise<CommandResult> {
   const [file = '', ...args] = buildHostCommand(lab, host, command);
   const { exitCode, stdout, stderr } = await execa(file, args, { reject: false, input: '' });
   return { exitCode: exitCode ?? 255, stdout, stderr };
 }
 
-/** Forgets the kept connection of a machine that lost its power: nobody would answer on it. */
+/** Closes the shared SSH connection to a machine that was powered off. Later commands would hang on it. */
 export async function dropConnection(paths: LabPaths, machine: Machine): Promise<void> {
   const path = getControlPath(paths, machine);
   await execa('ssh', ['-F', paths.sshConfig, '-o', `ControlPath=${path}`, '-O', 'exit', machine], { reject: false });
@@ -62,7 +65,7 @@ function getControlPath(paths: LabPaths, machine: Machine): string {
   return join(paths.folder, `ssh-${machine}`);
 }
 
-/** One word for the far shell. */
+/** Quotes one argument for the remote shell. */
 function shellQuote(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }

@@ -1,4 +1,4 @@
-/** What can go wrong in a lab, each the real thing: a dead machine, a pulled cable, a bad line, a machine that stands still. */
+/** Fault injection: power failure, reboot, disconnected link, packet delay and loss, and a frozen machine. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { dropConnection, tryRun } from './exec.ts';
 import { applyImpairment, forgetImpairments, removeImpairments } from './impairment.ts';
@@ -9,21 +9,24 @@ import * as machines from './machine.ts';
 import { runInLab } from './namespace.ts';
 import { getBridgePort } from './network.ts';
 
-/** The machine is dead at once: nothing is written, nobody is told. Its disk is kept. */
+/**
+ * Simulates a power failure: the machine stops immediately, without flushing or notifying its peers. Its disk is
+ * preserved.
+ */
 export async function powerOff(lab: Lab, machine: Machine): Promise<void> {
   await machines.powerOff(lab.namespace, machine);
   await dropConnection(lab.paths, machine);
   await forgetImpairments(lab.paths, (impairment) => impairment.machine === machine);
 }
 
-/** Boots a machine from its own disk and waits until it serves; nothing to do when it is on. */
+/** Boots a machine from its own disk and waits until it is ready. Does nothing if it is already on. */
 export async function powerOn(lab: Lab, machine: Machine): Promise<void> {
   if (await machines.isPoweredOn(lab.namespace, machine)) return;
   await machines.powerOn(lab.paths, lab.namespace, machine, lab.image);
   await machines.waitUntilBooted(lab.paths, lab.namespace, machine);
 }
 
-/** An orderly reboot by the machine's own systemd; waits until it serves again. */
+/** Reboots a machine cleanly through systemd and waits until it is ready again. */
 export async function reboot(lab: Lab, machine: Machine): Promise<void> {
   const boots = await machines.countBoots(lab.paths, machine);
   await tryRun(lab, machine, ['systemctl', 'reboot']);
@@ -32,12 +35,15 @@ export async function reboot(lab: Lab, machine: Machine): Promise<void> {
   await forgetImpairments(lab.paths, (impairment) => impairment.machine === machine);
 }
 
-/** Pulls a host's cable out of a network. */
+/** Disconnects a host from a network. */
 export async function cutLink(lab: Lab, host: Host, network: Network): Promise<void> {
   await runFabricBatch(lab, [`link set ${getBridgePort(host, network)} nomaster`]);
 }
 
-/** Puts cables back in, takes delays and losses away, and lets what stands still go on: of one place, one host or all. */
+/**
+ * Reconnects links, removes delay and loss, and resumes stalled machines. Applies to one link, one host or the whole
+ * lab.
+ */
 export async function heal(lab: Lab, host?: Host, network?: Network): Promise<void> {
   const hosts = host === undefined ? HOSTS : [host];
   const networks = network === undefined ? NETWORKS : [network];
@@ -52,7 +58,7 @@ export async function heal(lab: Lab, host?: Host, network?: Network): Promise<vo
   );
 }
 
-/** Which cables are out. */
+/** Returns the links that are disconnected. */
 export async function listCutLinks(lab: Lab): Promise<{ readonly host: Host; readonly network: Network }[]> {
   const links: { ifname: string; master?: string }[] = JSON.parse(
     await runInLab(lab.namespace, ['ip', '-n', 'fabric', '-j', 'link']),
@@ -63,17 +69,17 @@ export async function listCutLinks(lab: Lab): Promise<{ readonly host: Host; rea
   );
 }
 
-/** Every packet of a machine on a network is late, each way. */
+/** Delays every packet of a machine on a network, in both directions. */
 export async function addDelay(lab: Lab, host: Host, network: Network, delayMs: number): Promise<void> {
   await applyImpairment(lab, requireMachine(host), network, { delayMs });
 }
 
-/** Some of a machine's packets on a network are lost, each way. */
+/** Drops a percentage of a machine's packets on a network, in both directions. */
 export async function addPacketLoss(lab: Lab, host: Host, network: Network, lossPercent: number): Promise<void> {
   await applyImpairment(lab, requireMachine(host), network, { lossPercent });
 }
 
-/** The machine stands still, as a virtual machine does whose host is busy, and goes on afterwards as if nothing had been. */
+/** Freezes a machine and then resumes it, as happens to a virtual machine on an overloaded hypervisor. */
 export async function stall(lab: Lab, machine: Machine, durationMs: number, abort?: AbortSignal): Promise<void> {
   await machines.signalMachine(lab.namespace, machine, 'SIGSTOP');
   try {

@@ -1,17 +1,17 @@
-/** One process at a time for what takes minutes and is wanted by several: a lock that ends with whoever holds it. */
+/** An inter-process lock that is released automatically when its holder exits. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { LabError } from './lab-error.ts';
 
 /**
- * Runs `work` while no other process runs what names the same file; waits as long as another does. The lock is held by a child of
- * flock(1) that ends when its input does, thus also when this process is killed.
- * @throws LabError when flock cannot be started or cannot open the file
+ * Runs `work` with an exclusive lock on `file`, waiting as long as another process holds it. The lock belongs to a
+ * flock(1) child that exits when its stdin closes, so it is released even if this process is killed.
+ * @throws LabError if flock cannot be started or cannot open the file
  */
 export async function withFileLock<Result>(file: string, work: () => Promise<Result>): Promise<Result> {
   const holder = spawn('flock', [file, 'sh', '-c', 'echo held; exec cat'], { stdio: ['pipe', 'pipe', 'ignore'] });
   const exited = once(holder, 'close');
-  // an error of spawn is told by `ended`; what is written to nobody is not an error here
+  // Spawn errors are reported through `exited`, so errors on stdin can be ignored.
   holder.stdin.on('error', () => {});
   const isLocked = await Promise.race([
     once(holder.stdout, 'data').then(() => true),

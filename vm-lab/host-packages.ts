@@ -1,6 +1,6 @@
 /**
- * The programs of this machine that the lab is made with, and where Debian has them. What lacks is installed where that
- * is allowed, else the one command is said.
+ * Lists the programs that the lab needs on the local machine, with their Debian packages. Missing packages are
+ * installed if permitted; otherwise the install command is printed.
  */
 import { access, constants } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { execa } from 'execa';
 import { LabError } from './lab-error.ts';
 import type { ProgressReporter } from './progress.ts';
 
-/** A program's name, or the path of a file → the package that brings it. */
+/** Maps a program name or a file path to the Debian package that provides it. */
 export type PackageRequirements = Readonly<Record<string, string>>;
 
 const REQUIRED_PROGRAMS: PackageRequirements = {
@@ -23,20 +23,21 @@ const REQUIRED_PROGRAMS: PackageRequirements = {
   'ssh-keygen': 'openssh-client',
   'mkfs.ext4': 'e2fsprogs',
   tar: 'tar',
-  // The client is a namespace of this machine: what people try a service with.
+  // The client is a network namespace of the local machine, so users test services with these local programs.
   curl: 'curl',
   ping: 'iputils-ping',
 };
 
-/** As an ordinary user the image's owners are kept by these two. */
+/** A non-root user needs these to preserve file ownership in the image. */
 const NON_ROOT_PROGRAMS: PackageRequirements = { newuidmap: 'uidmap', newgidmap: 'uidmap' };
 
-/** Where to look for programs: an ordinary user's PATH lacks the folders where Debian keeps `ip` and `mkfs.ext4`. */
+/** PATH plus the sbin directories: Debian installs `ip` and `mkfs.ext4` there, and a non-root PATH lacks them. */
 export const SEARCH_PATH = [process.env['PATH'] || '/usr/bin:/bin', '/usr/sbin', '/sbin'].join(':');
 
 /**
- * @param more what is needed beyond the lab itself.
- * @throws LabError with the command to run, when something lacks and may not be installed from here.
+ * Installs missing packages.
+ * @param extra - requirements in addition to those of the lab
+ * @throws LabError with the install command if packages are missing and cannot be installed automatically
  */
 export async function ensureHostPackages(progress: ProgressReporter, extra: PackageRequirements = {}): Promise<void> {
   const required = { ...REQUIRED_PROGRAMS, ...(process.getuid?.() === 0 ? {} : NON_ROOT_PROGRAMS), ...extra };
@@ -58,8 +59,8 @@ export async function ensureHostPackages(progress: ProgressReporter, extra: Pack
 }
 
 /**
- * No service is started by an installation: Debian asks policy-rc.d, which is put there for the time being. The second
- * try has fresh lists: on a new machine there are none.
+ * A temporary policy-rc.d prevents the installation from starting services. If the first attempt fails, the script
+ * updates the package lists, which a new machine does not have, and retries.
  */
 const INSTALL_SCRIPT = `set -eu
 export DEBIAN_FRONTEND=noninteractive

@@ -1,6 +1,7 @@
 /**
- * What the image has beyond Debian's packages: the unit that gives a machine its identity at first boot, and nginx.
- * Nothing of lvsctl is in it.
+ * The contents of the lab image: Debian packages, the unit that configures a machine at first boot, and the nginx
+ * configuration. The image contains no part of lvsctl. Changing any value here changes the recipe hash and rebuilds the
+ * image.
  */
 import { DISK_HEARTBEAT_FILES } from './disk-heartbeat.ts';
 
@@ -31,7 +32,10 @@ export const IMAGE_PACKAGES = [
   'keepalived',
 ] as const;
 
-/** What would only cost time at boot (a fork costs some 10 ms in a machine), or would act on its own. */
+/**
+ * Units that would slow down the boot (a fork takes about 10 ms in a lab machine) or start background work during a
+ * test.
+ */
 const MASKED_UNITS = [
   'apt-daily.timer',
   'apt-daily-upgrade.timer',
@@ -58,7 +62,7 @@ const MASKED_UNITS = [
   'systemd-ask-password-wall.path',
 ] as const;
 
-/** Programs that systemd would run before anything else, looking for what a lab machine never has. */
+/** systemd generators that run early in the boot and look for features that lab machines never have. */
 const MASKED_GENERATORS = [
   'bless-boot',
   'cryptsetup',
@@ -71,7 +75,9 @@ const MASKED_GENERATORS = [
   'veritysetup',
 ] as const;
 
-/** The seed is a tar on the second disk (vm-lab/seed.ts): unpacked once, its boot script run at every boot. */
+/**
+ * Unpacks the seed archive on the second disk (see seed-disk.ts) at first boot, and runs its boot script at every boot.
+ */
 const SEED_UNIT = `[Unit]
 Description=Identity and network of this lab machine
 DefaultDependencies=no
@@ -89,7 +95,7 @@ ExecStart=/bin/sh -euc '[ -e /etc/lab/boot ] || tar -xf /dev/ubdb -C /; exec sh 
 WantedBy=sysinit.target
 `;
 
-/** The word on the console that \`lab up\` waits for. */
+/** The console line that `lab up` waits for. */
 export const READY_MARKER = 'lab-machine-ready';
 
 const READY_UNIT = `[Unit]
@@ -106,8 +112,8 @@ WantedBy=multi-user.target
 `;
 
 /**
- * Every address, both families: the RIP and any VIP. Keep-alive connections are held as long as a test may hold them;
- * /slow is a download that lasts half a minute, /big one that goes as fast as it can.
+ * Listens on all IPv4 and IPv6 addresses, which covers the RIP and any VIP. Keep-alive timeouts are longer than any
+ * test. /slow is a rate-limited download of about 30 s; /big is the same file without a limit.
  */
 const NGINX_CONFIG = `server {
   listen 80 default_server;
@@ -130,10 +136,10 @@ const NGINX_CONFIG = `server {
 }
 `;
 
-/** Debian's units load each server twice, once to see whether its settings are right. */
+/** Debian's units test the configuration before starting the server, which doubles the start-up time. */
 const SKIP_CONFIG_TEST = '[Service]\nExecStartPre=\n';
 
-/** Path in the image → text. */
+/** File contents by path in the image. */
 export const IMAGE_FILES: Readonly<Record<string, string>> = {
   ...DISK_HEARTBEAT_FILES,
   '/etc/systemd/system/lab-seed.service': SEED_UNIT,
@@ -145,7 +151,7 @@ export const IMAGE_FILES: Readonly<Record<string, string>> = {
   '/etc/sudoers.d/ops': 'ops ALL=(ALL) NOPASSWD: ALL\n',
 };
 
-/** Run in the image as root, once, when it is built. */
+/** Runs once as root inside the image during the build. */
 export const CUSTOMIZE_SCRIPT = `set -eu
 # No distribution's kernel has it, and its helper makes every call of iptables wait.
 find /usr/lib/modules -name 'bpfilter*' -delete

@@ -1,4 +1,7 @@
-/** The disk that every machine's own disk is a copy-on-write layer of: Debian, built once and kept by the hash of its recipe. */
+/**
+ * Builds the Debian base image and caches it under the hash of its recipe. Each machine's disk is a copy-on-write layer
+ * over it.
+ */
 import { createHash } from 'node:crypto';
 import { access, mkdir, mkdtemp, readdir, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -13,12 +16,12 @@ import { checkIdRanges } from './prerequisites.ts';
 import type { ProgressReporter } from './progress.ts';
 
 const SUITE = 'bookworm';
-/** Sparse: room for a few releases of the agent on a director. */
+/** The file is sparse. The size leaves room for several agent releases on a director. */
 const DISK_SIZE = '3G';
 const KERNEL = '/usr/bin/linux.uml';
 const MODULES = '/usr/lib/uml/modules';
 
-/** The image's path; built first if the cache has none. Of several that want it at once, one builds and the others wait. */
+/** Returns the path of the image, building it if it is not cached. Concurrent callers wait for a single build. */
 export async function ensureImage(progress: ProgressReporter): Promise<string> {
   const path = join(getCacheDir(), `${await computeRecipeHash()}.img`);
   if (await exists(path)) return path;
@@ -45,7 +48,7 @@ async function build(path: string, progress: ProgressReporter): Promise<void> {
     const tar = await buildTar(workDir, progress);
     progress.update('image', 'making the disk');
     await makeDisk(workDir, tar, join(workDir, 'disk'));
-    // moved, never changed in place: a machine's disk knows its image by the time of its last change
+    // Never modify an image in place: each copy-on-write disk records the modification time of its base image.
     await rename(join(workDir, 'disk'), path);
     progress.done('image', `built: ${path}`);
   } finally {
@@ -54,8 +57,8 @@ async function build(path: string, progress: ProgressReporter): Promise<void> {
 }
 
 /**
- * Removes what nothing has used for a day: images that no lab has, and what was left by a build that was killed. The
- * day is for labs that are being started, which nobody knows yet.
+ * Removes images that no lab uses, and leftovers of killed builds, once they have been unused for a day. The delay
+ * protects the image of a lab that is still starting and has no record yet.
  */
 async function pruneCache(): Promise<void> {
   const names = await readdir(getCacheDir());
@@ -68,7 +71,7 @@ async function pruneCache(): Promise<void> {
   }
 }
 
-/** Changes with whatever goes in: the recipe of this folder, Debian's release, the kernel and its modules. */
+/** Hashes all inputs of the image: its packages and files, the Debian release, and the kernel with its modules. */
 async function computeRecipeHash(): Promise<string> {
   const kernel = await stat(KERNEL);
   const recipe = [
@@ -89,7 +92,10 @@ async function readKernelVersion(): Promise<string> {
   return version;
 }
 
-/** Debian with our files, as a tar that keeps the owners; as an ordinary user in a namespace of mmdebstrap's own. */
+/**
+ * Builds the root file system as a tar archive, which preserves file ownership. For a non-root user, mmdebstrap creates
+ * its own user namespace.
+ */
 async function buildTar(workDir: string, progress: ProgressReporter): Promise<string> {
   const tar = join(workDir, 'root.tar');
   const files = await packImageFiles(workDir);
@@ -132,13 +138,16 @@ async function packImageFiles(workDir: string): Promise<string> {
     await writeFile(join(root, path), text);
   }
   const tar = join(workDir, 'files.tar');
-  // Files only: a folder's entry would lend its owner and mode to the image's own.
+  // List only files: a directory entry would overwrite the owner and mode of that directory in the image.
   const paths = Object.keys(IMAGE_FILES).map((path) => `.${path}`);
   await execa('tar', ['-cf', tar, '--owner=0', '--group=0', '--mode=0644', '-C', root, ...paths]);
   return tar;
 }
 
-/** Unpacked where the tar's owners can be kept: as an ordinary user that is a namespace with the user's range of ids. */
+/**
+ * Creates the ext4 disk from the archive. For a non-root user this runs in a user namespace with subordinate IDs, to
+ * preserve file ownership.
+ */
 async function makeDisk(workDir: string, tar: string, disk: string): Promise<void> {
   const script = `set -eu
 umask 022

@@ -1,7 +1,7 @@
 /**
- * Late and lost packets, made by netem inside the machine (this machine's kernel may have none): once on what leaves,
- * once on what comes in, which an `ifb` interface takes first. What is in force is kept in the lab's folder, so that a
- * delay and a loss add up and `heal` knows where to go.
+ * Adds packet delay and loss with netem inside a lab machine, because the local kernel may lack netem. Outgoing packets
+ * are shaped directly; incoming packets are redirected through an `ifb` interface. The active settings are saved in the
+ * lab directory, so that delay and loss can be combined and `heal` can remove them.
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -13,9 +13,9 @@ import { getInterfaceName, type Machine, NETWORKS, type Network } from './layout
 export interface Impairment {
   readonly machine: Machine;
   readonly network: Network;
-  /** Each way: a round trip takes twice as much longer. */
+  /** Applied in each direction, so the round-trip time grows by twice this value. */
   readonly delayMs: number;
-  /** Each way. */
+  /** Applied in each direction. */
   readonly lossPercent: number;
 }
 
@@ -33,7 +33,7 @@ export async function applyImpairment(
   await writeImpairments(lab.paths, [...all.filter((impairment) => impairment !== before), after]);
 }
 
-/** Takes away what `impair` did. */
+/** Removes the matching impairments from their machines. */
 export async function removeImpairments(lab: Lab, matches: (impairment: Impairment) => boolean): Promise<void> {
   for (const impairment of (await readImpairments(lab.paths)).filter(matches)) {
     const device = getInterfaceName(impairment.network);
@@ -54,7 +54,9 @@ export async function readImpairments(paths: LabPaths): Promise<Impairment[]> {
   return JSON.parse(text);
 }
 
-/** A machine that lost its power lost these too. */
+/**
+ * Removes the matching impairments from the saved list only. Used after a power failure or reboot, which clears them.
+ */
 export async function forgetImpairments(paths: LabPaths, matches: (impairment: Impairment) => boolean): Promise<void> {
   await writeImpairments(
     paths,
@@ -62,7 +64,7 @@ export async function forgetImpairments(paths: LabPaths, matches: (impairment: I
   );
 }
 
-/** The queue is long enough for the lab's fastest link, or the delay would become a loss. */
+/** The queue limit must cover the lab's fastest link; otherwise a delay would also drop packets. */
 function buildNetemScript(impairment: Impairment): string {
   const device = getInterfaceName(impairment.network);
   const netem = `netem limit 200000 delay ${impairment.delayMs}ms loss ${impairment.lossPercent}%`;

@@ -1,9 +1,9 @@
-/** The one error of the lab: a sentence for people. Anything else that is thrown here is a bug. */
+/** An expected lab failure, with a message for the user. Any other exception from the lab code is a bug. */
 export class LabError extends Error {
   override readonly name = 'LabError';
-  /** The exit code it stands for: 5 for bad input and usage, 1 for what went wrong on this machine. */
+  /** Exit code: 5 for invalid input or usage, 1 for a failure on the local machine. */
   readonly code: 1 | 5;
-  /** What to do next, one step a line. */
+  /** Suggested next steps, one per line. */
   readonly hints: readonly string[];
 
   constructor(message: string, options: { code?: 1 | 5; hints?: readonly string[]; cause?: unknown } = {}) {

@@ -1,6 +1,6 @@
 /**
- * Where a lab keeps its files. The state folder is the same for everybody, whatever XDG_STATE_HOME says, because the
- * committed inventory/lab.yaml points into it; only the image, which may be thrown away, follows XDG_CACHE_HOME.
+ * The locations of a lab's files. The state directory ignores XDG_STATE_HOME because the committed inventory/lab.yaml
+ * refers to it. Only the image cache follows XDG_CACHE_HOME.
  */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -10,22 +10,24 @@ import type { Machine } from './layout.ts';
 export interface LabPaths {
   readonly name: string;
   readonly folder: string;
-  /** Written by the namespace's keeper itself before anything else exists, so that what was begun can be ended. */
+  /** Written by the namespace holder before it creates anything, so that a partly started lab can be stopped. */
   readonly pidFile: string;
-  /** Appears when every machine answered: a lab without it is being started, or its start was interrupted. */
+  /**
+   * Written after all machines have booted. If it is missing, the lab is still starting or its start was interrupted.
+   */
   readonly upFile: string;
   readonly key: string;
   readonly knownHosts: string;
   readonly sshConfig: string;
   readonly proxy: string;
   readonly inventory: string;
-  /** How many of the client's source addresses have been used: the next load takes another one. */
+  /** Counts the client source addresses used so far, so that the next traffic run takes a different one. */
   readonly sources: string;
 }
 
 export const DEFAULT_NAME = 'default';
 
-/** @throws LabError when the name could not be part of a path. */
+/** @throws LabError if the name is not safe to use in a path */
 export function getLabPaths(name: string = DEFAULT_NAME): LabPaths {
   if (!/^[a-z0-9][a-z0-9-]{0,30}$/.test(name)) {
     throw new LabError(`a lab's name is 1 to 31 of a-z, 0-9 and '-', not ${JSON.stringify(name)}`, { code: 5 });
@@ -46,7 +48,10 @@ export function getLabPaths(name: string = DEFAULT_NAME): LabPaths {
   };
 }
 
-/** Paths stand in kernel command lines (where a comma parts them) and in SSH settings (where a blank or a % means something). */
+/**
+ * Lab paths appear in kernel command lines, where a comma is a separator, and in SSH options, where spaces and % are
+ * special.
+ */
 function assertSafePath(path: string): void {
   if (/[\s,%"'\\]/.test(path)) {
     throw new LabError(`the lab cannot live in ${JSON.stringify(path)}: blanks, commas, quotes and % are in its way`, {
@@ -59,7 +64,7 @@ export function getLabsDir(): string {
   return join(homedir(), '.local/state/lvsctl/lab');
 }
 
-/** Disk (copy on write), seed, host key and console of one machine. */
+/** Returns the directory with a machine's copy-on-write disk, seed, host key and console log. */
 export function getMachineDir(paths: LabPaths, machine: Machine): string {
   return join(paths.folder, machine);
 }

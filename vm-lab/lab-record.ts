@@ -1,11 +1,14 @@
-/** What a lab that is up tells later commands: a small file, written when every machine had answered. */
+/**
+ * Reads and writes up.json, which describes a running lab to later commands. It is written after all machines have
+ * booted.
+ */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import type { LabPaths } from './lab-paths.ts';
 import { isProfile, type Profile } from './layout.ts';
 
 export interface LabRecord {
   readonly profile: Profile;
-  /** The image that the disks are layers of. */
+  /** Path of the base image of the machines' disks. */
   readonly image: string;
 }
 
@@ -14,7 +17,7 @@ export async function writeRecord(paths: LabPaths, record: LabRecord): Promise<v
   await rename(`${paths.upFile}.new`, paths.upFile);
 }
 
-/** Nothing when the lab is not up, or not yet. */
+/** Returns undefined if the lab is not running or is still starting. */
 export async function readRecord(paths: LabPaths): Promise<LabRecord | undefined> {
   try {
     const { profile, image } = JSON.parse(await readFile(paths.upFile, 'utf8'));

@@ -1,4 +1,4 @@
-/** A lab that is up: what every other function here takes. */
+/** The handle for a running lab, which the other lab functions take as an argument. */
 import { LabError } from './lab-error.ts';
 import { getLabPaths, type LabPaths } from './lab-paths.ts';
 import { readRecord } from './lab-record.ts';
@@ -9,11 +9,11 @@ export interface Lab {
   readonly paths: LabPaths;
   readonly namespace: Namespace;
   readonly profile: Profile;
-  /** The image that the machines' disks are layers of. */
+  /** Path of the base image of the machines' disks. */
   readonly image: string;
 }
 
-/** @throws LabError when no lab of that name is up. */
+/** @throws LabError if no lab with this name is running */
 export async function openLab(name?: string): Promise<Lab> {
   const paths = getLabPaths(name);
   const namespace = await findNamespace(paths);

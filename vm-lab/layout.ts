@@ -1,6 +1,6 @@
 /**
- * Who is in the lab and where: five machines on three networks, and the client, a network namespace of this machine.
- * The same figures stand in inventory/topologies; nothing else decides an address of the lab.
+ * The lab's hosts and addresses: five machines on three networks, plus the client, which is a network namespace of the
+ * local machine. All lab addresses are defined here; the files in inventory/topologies use the same values.
  */
 
 import { LabError } from './lab-error.ts';
@@ -11,52 +11,64 @@ export type Network = (typeof NETWORKS)[number];
 export const MACHINES = ['lb1', 'lb2', 'web1', 'web2', 'web3'] as const;
 export type Machine = (typeof MACHINES)[number];
 
-/** A machine, or the client namespace: whatever can run a command or be cut off. */
+/** A machine or the client namespace. Any host can run commands and be disconnected. */
 export type Host = Machine | 'client';
 export const HOSTS: readonly Host[] = [...MACHINES, 'client'];
 
 export const PROFILES = ['default', 'hostile'] as const;
-/** `hostile` is what real hosts look like: strict reverse path filter, a closed firewall, interfaces owned by networkd. */
+/**
+ * `hostile` resembles production hosts: strict reverse path filtering, a default-deny firewall, and interfaces managed
+ * by networkd.
+ */
 export type Profile = (typeof PROFILES)[number];
 
 const LAST_OCTET: Readonly<Record<Host, number>> = { lb1: 11, lb2: 12, web1: 21, web2: 22, web3: 23, client: 254 };
 
-/** The address of a host on a network, all of them /24. */
+/** Returns the IPv4 address of a host on a network. All networks are /24. */
 export function getAddress(host: Host, network: Network): string {
   return `10.77.${NETWORKS.indexOf(network)}.${LAST_OCTET[host]}`;
 }
 
-/** Further addresses of the client on the front network, for load that must not be taken for an earlier one. */
+/**
+ * Extra client addresses on the front network, so that new test traffic cannot match connection entries of an earlier
+ * run.
+ */
 export const CLIENT_SOURCES: readonly string[] = Array.from({ length: 50 }, (_, index) => `10.77.1.${201 + index}`);
 
-/** The same over IPv6. */
+/** The IPv6 equivalent of `CLIENT_SOURCES`. */
 export const CLIENT_SOURCES6: readonly string[] = Array.from({ length: 60 }, (_, index) => `fd77:1::5:${190 + index}`);
 
-/** The IPv6 address of a host on a network, all of them /64: the last part reads as in IPv4. */
+/**
+ * Returns the IPv6 address of a host on a network. All networks are /64, and the last group has the digits of the last
+ * IPv4 octet.
+ */
 export function getAddress6(host: Host, network: Network): string {
   return network === 'mgmt' ? `fd77::${LAST_OCTET[host]}` : `fd77:${NETWORKS.indexOf(network)}::${LAST_OCTET[host]}`;
 }
 
 /**
- * Bytes a packet. What a machine spends on a transfer goes by packets, not by bytes: the agent's release, sent over mgmt, took
- * 41 s of a director's processor in packets of 1,500. Where clients and realservers talk, it is what their networks have.
+ * Returns the MTU in bytes. The management network uses jumbo frames because a lab machine's CPU cost is per packet:
+ * uploading the agent release with an MTU of 1,500 takes 41 s of a director's CPU time. The other networks use the
+ * standard MTU.
  */
 export function getMtu(network: Network): number {
   return network === 'mgmt' ? 9_000 : 1_500;
 }
 
-/** eth0 is mgmt, eth1 front, eth2 back: on every machine and on the client. */
+/** On every host, eth0 is mgmt, eth1 is front and eth2 is back. */
 export function getInterfaceName(network: Network): string {
   return `eth${NETWORKS.indexOf(network)}`;
 }
 
-/** The MAC of a machine's interface: locally administered, one for each address of the lab. */
+/** Returns a unique, locally administered MAC address for a host's interface. */
 export function getMacAddress(host: Host, network: Network): string {
   const hex = (value: number) => value.toString(16).padStart(2, '0');
   return `02:00:0a:4d:${hex(NETWORKS.indexOf(network))}:${hex(LAST_OCTET[host])}`;
 }
 
-/** Memory of a machine in MiB: directors run the agent's two processes. Only what is touched is taken from this machine. */
+/**
+ * Directors need more memory for the agent's two processes. The local machine allocates only the pages that are used.
+ */
 export function getMemoryMib(machine: Machine): number {
   return isDirector(machine) ? 384 : 256;
 }

@@ -1,4 +1,4 @@
-/** `lab up`: image, namespace, cables, machines; and the way back when one of them fails. */
+/** Starts and stops a lab (`lab up`, `lab down`): its image, namespaces, networks and machines. */
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { ensureHostPackages } from './host-packages.ts';
@@ -18,13 +18,14 @@ import { generateKeys, writeSshFiles } from './ssh.ts';
 export interface UpOptions {
   readonly profile: Profile;
   readonly progress?: ProgressReporter;
-  /** Which machines are switched on. @default all */
+  /** The machines to power on. @default all */
   readonly machines?: readonly Machine[];
 }
 
 /**
- * Boots a lab and waits until every machine serves; when it is up already, only what is switched off is booted.
- * @throws LabError with this machine's or a lab machine's reason; nothing is left behind then.
+ * Boots a lab and waits until every machine is ready. If the lab is already running, boots only the machines that are
+ * off.
+ * @throws LabError if the start fails; a partly created lab is removed
  */
 export async function startLab(paths: LabPaths, options: UpOptions): Promise<void> {
   const { profile, progress = SILENT_PROGRESS, machines = MACHINES } = options;
@@ -45,7 +46,7 @@ export async function startLab(paths: LabPaths, options: UpOptions): Promise<voi
   }
 }
 
-/** Ends a lab, whatever state it is in; nothing there is no failure. Says whether there was one. */
+/** Stops and removes a lab in any state. Returns false if there was no lab. */
 export async function stopLab(paths: LabPaths): Promise<boolean> {
   const namespace = await findNamespace(paths);
   if (namespace !== undefined) await closeNamespace(namespace);
@@ -71,7 +72,10 @@ async function findRunning(
   return { namespace, image: record.image };
 }
 
-/** Making the folder is the lock: of two that start the same lab, one fails. What a dead lab left is removed first. */
+/**
+ * Removes the leftovers of a dead lab, then creates its directory. The `mkdir` fails if a concurrent start has just
+ * created it.
+ */
 async function createLabDir(paths: LabPaths): Promise<void> {
   await rm(paths.folder, { recursive: true, force: true });
   await mkdir(dirname(paths.folder), { recursive: true });

@@ -1,4 +1,7 @@
-/** One machine: a User-Mode Linux kernel, which is an ordinary process. Killing that process is a power failure. */
+/**
+ * Controls one lab machine. A machine is a User-Mode Linux kernel running as an ordinary process; killing it simulates
+ * a power failure.
+ */
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -11,10 +14,10 @@ import { findLabProcesses, type Namespace, runInLab, sendSignal } from './namesp
 import { getMachineVeth } from './network.ts';
 import { enlargeReceiveQueues } from './receive-queues.ts';
 
-/** Half a minute on an idle machine; ten times as long where other labs run, too. */
+/** A boot takes about 30 s on an idle system, and up to ten times as long when other labs are running. */
 const BOOT_TIMEOUT_MS = 300_000;
 
-/** Starts a machine on its own disk, which is made on the first start and kept afterwards. Returns at once. */
+/** Starts a machine without waiting for it to boot. Its disk is created on the first start and reused afterwards. */
 export async function powerOn(paths: LabPaths, namespace: Namespace, machine: Machine, image: string): Promise<void> {
   const folder = getMachineDir(paths, machine);
   const kernel = ['linux.uml', ...buildKernelArgs(paths, machine, image)];
@@ -23,7 +26,7 @@ export async function powerOn(paths: LabPaths, namespace: Namespace, machine: Ma
   await runInLab(namespace, command, { cwd: folder, env: { TMPDIR: '/run', HOME: '/run' } });
 }
 
-/** Power failure. */
+/** Kills all processes of a machine. */
 export async function powerOff(namespace: Namespace, machine: Machine): Promise<void> {
   for (let waitedMs = 0; waitedMs < 5_000; waitedMs += 20) {
     const alive = await findMachineProcesses(namespace, machine);
@@ -34,12 +37,18 @@ export async function powerOff(namespace: Namespace, machine: Machine): Promise<
   throw new LabError(`the processes of ${machine} do not end`);
 }
 
-/** The processes of a machine's kernel. Finding them takes tens of milliseconds: who needs an exact moment asks beforehand. */
+/**
+ * Returns the PIDs of a machine's kernel. The search takes tens of milliseconds, so call it in advance if timing
+ * matters.
+ */
 export async function findKernelPids(namespace: Namespace, machine: Machine): Promise<number[]> {
   return (await findMachineProcesses(namespace, machine)).filter(({ traced }) => !traced).map(({ pid }) => pid);
 }
 
-/** Stops or continues the whole machine. Traced processes are its programs: they wait for the kernel, which is stopped. */
+/**
+ * Freezes or resumes a machine. Only the kernel needs the signal: the machine's programs are traced by it and wait for
+ * it.
+ */
 export async function signalMachine(
   namespace: Namespace,
   machine: Machine,
@@ -52,19 +61,19 @@ export async function isPoweredOn(namespace: Namespace, machine: Machine): Promi
   return (await findMachineProcesses(namespace, machine)).length > 0;
 }
 
-/** Stalled when its kernel is stopped. */
+/** A machine is `stalled` while its kernel process is stopped. */
 export async function getPowerState(namespace: Namespace, machine: Machine): Promise<'on' | 'off' | 'stalled'> {
   const alive = await findMachineProcesses(namespace, machine);
   if (alive.length === 0) return 'off';
   return alive.some(({ traced, stopped }) => stopped && !traced) ? 'stalled' : 'on';
 }
 
-/** How often the machine has come up since its power was switched on. */
+/** Returns how many times the machine has finished booting since it was powered on. */
 export async function countBoots(paths: LabPaths, machine: Machine): Promise<number> {
   return (await readConsole(paths, machine)).split(READY_MARKER).length - 1;
 }
 
-/** Waits for the console's word that SSH and nginx serve, for the n-th time since the power was switched on. */
+/** Waits until the console has reported `boots` times since power-on that SSH and nginx are ready. */
 export async function waitUntilBooted(
   paths: LabPaths,
   namespace: Namespace,
@@ -75,7 +84,7 @@ export async function waitUntilBooted(
   for (let round = 1; (await countBoots(paths, machine)) < boots; round += 1) {
     if (performance.now() > deadline)
       throw await buildBootError(paths, machine, `did not come up in ${BOOT_TIMEOUT_MS} ms`);
-    // Looking for its processes reads all of /proc: now and then is enough.
+    // Finding the machine's processes scans all of /proc, so do it only once per second.
     if (round % 10 === 0 && (await hasExited(namespace, machine)))
       throw await buildBootError(paths, machine, 'ended while it was booting');
     await sleep(100);
@@ -83,7 +92,10 @@ export async function waitUntilBooted(
   await enlargeReceiveQueues(await findKernelPids(namespace, machine));
 }
 
-/** A kernel that reboots executes itself anew, and has no command line to know it by for a moment: it is looked at again. */
+/**
+ * Checks several times, because a rebooting kernel re-executes itself and briefly has no command line to identify it
+ * by.
+ */
 async function hasExited(namespace: Namespace, machine: Machine): Promise<boolean> {
   for (let attempt = 0; attempt < 5; attempt += 1) {
     if (await isPoweredOn(namespace, machine)) return false;
@@ -135,12 +147,12 @@ function buildKernelArgs(paths: LabPaths, machine: Machine, image: string): stri
 
 interface MachineProcess {
   readonly pid: number;
-  /** One of the machine's programs rather than its kernel. */
+  /** True for a program inside the machine, false for its kernel. */
   readonly traced: boolean;
   readonly stopped: boolean;
 }
 
-/** The kernel's threads of execution all carry the machine's name in their command line. */
+/** Every process of a machine has `umid=<machine>` in its command line. */
 async function findMachineProcesses(namespace: Namespace, machine: Machine): Promise<MachineProcess[]> {
   const found = await Promise.all((await findLabProcesses(namespace)).map((pid) => inspectProcess(pid, machine)));
   return found.filter((process) => process !== undefined);

@@ -1,9 +1,9 @@
 /**
- * The world of one lab: a user, network, mount and process namespace, kept by one process (`unshare`). Everything that a
- * lab has (networks, machines, the client) lives inside, so the end of that process is the end of all of it.
+ * Manages the user, network, mount and PID namespaces of a lab. One holder process (`unshare`) keeps them alive. The
+ * networks, the machines and the client all exist inside them, so killing the holder removes the whole lab.
  *
- * Its network namespace is the client's. The bridges and the machines' cables are in a second one, `fabric`, which has
- * no address at all: nothing there can answer ARP in a machine's place.
+ * The holder's network namespace is the client. The bridges and the machines' veth pairs are in a second namespace,
+ * `fabric`, which has no addresses, so it cannot answer ARP requests meant for a machine.
  */
 import { spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
@@ -15,7 +15,10 @@ import { SEARCH_PATH } from './host-packages.ts';
 import { LabError } from './lab-error.ts';
 import type { LabPaths } from './lab-paths.ts';
 
-/** Reaps what is left to it, as process 1 must. The tmpfs on /run holds the machines' memory and the name `fabric`. */
+/**
+ * Runs as PID 1 and reaps orphaned processes. The tmpfs on /run stores the machines' memory and the `fabric` namespace
+ * name.
+ */
 const INIT_SCRIPT = `set -eu
 mount -t tmpfs -o mode=755,size=90% lab /run
 mkdir /run/netns /run/uml
@@ -25,11 +28,11 @@ ip netns add fabric
 while :; do sleep 3600 & wait $! || :; done`;
 
 export interface Namespace {
-  /** The keeper's process on this machine. */
+  /** PID of the holder process on the local machine. */
   readonly pid: number;
 }
 
-/** The keeper of a lab, if it lives. A process that merely got the same number is not taken for it. */
+/** Returns the namespace of a lab if its holder is running. Checks the command line in case the PID was reused. */
 export async function findNamespace(paths: LabPaths): Promise<Namespace | undefined> {
   const pid = Number(await readFile(paths.pidFile, 'utf8').catch(() => ''));
   if (!(pid > 1)) return undefined;
@@ -37,7 +40,7 @@ export async function findNamespace(paths: LabPaths): Promise<Namespace | undefi
   return commandLine.startsWith('unshare\0') && commandLine.includes(getReadyFilePath(paths)) ? { pid } : undefined;
 }
 
-/** @throws LabError when this machine does not allow it. */
+/** @throws LabError if the local machine does not allow creating the namespaces */
 export async function openNamespace(paths: LabPaths): Promise<Namespace> {
   const log = openSync(join(paths.folder, 'namespace.log'), 'w');
   const unshare = 'unshare --user --map-root-user --net --mount --pid --fork --mount-proc --kill-child';
@@ -60,18 +63,18 @@ export async function openNamespace(paths: LabPaths): Promise<Namespace> {
   throw new LabError(`this machine does not let the lab make its namespaces: ${output.trim() || 'no answer in 10 s'}`);
 }
 
-/** What stands before a command to run it as root among the client's interfaces, with this machine's files. */
+/** Returns the command prefix for running as root in the client's network namespace, with the local file system. */
 export function buildClientPrefix({ pid }: Namespace): string[] {
   return ['nsenter', `--target=${pid}`, '--user', '--net', '--preserve-credentials', '--'];
 }
 
-/** What stands before a command to run it as one of the lab's own: among its mounts and processes, too. */
+/** Returns the command prefix for running in all of the lab's namespaces, including mount and PID. */
 export function buildLabPrefix({ pid }: Namespace): string[] {
   const processes = `--pid=/proc/${pid}/ns/pid_for_children`;
   return ['nsenter', `--target=${pid}`, '--user', '--net', '--mount', processes, '--preserve-credentials', '--'];
 }
 
-/** Runs a command as one of the lab's own, and gives its standard output. */
+/** Runs a command in the lab's namespaces and returns its standard output. */
 export async function runInLab(
   namespace: Namespace,
   command: readonly string[],
@@ -83,13 +86,13 @@ export async function runInLab(
   return stdout;
 }
 
-/** Every process of this machine that is in the lab's user namespace: its machines, and whoever entered. */
+/** Returns all PIDs in the lab's user namespace: the machines, and any process that entered it. */
 export async function findLabProcesses(namespace: Namespace): Promise<number[]> {
   const namespaceId = await readlink(`/proc/${namespace.pid}/ns/user`).catch(() => undefined);
   return namespaceId === undefined ? [] : findProcessesInNamespace(namespaceId);
 }
 
-/** Ends the keeper and everything inside, and waits until the last of it is gone. */
+/** Kills the holder and all processes in the lab, and waits until they have exited. */
 export async function closeNamespace(namespace: Namespace): Promise<void> {
   const namespaceId = await readlink(`/proc/${namespace.pid}/ns/user`).catch(() => undefined);
   if (namespaceId === undefined) return;
@@ -102,7 +105,7 @@ export async function closeNamespace(namespace: Namespace): Promise<void> {
   throw new LabError(`processes of the lab do not end: ${(await findProcessesInNamespace(namespaceId)).join(' ')}`);
 }
 
-/** Sends a signal; a process that is gone already is no failure. */
+/** Sends a signal. A process that has already exited is ignored. */
 export function sendSignal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);

@@ -1,6 +1,7 @@
 /**
- * The cables: one bridge a network in `fabric`, one veth pair an interface. A machine's end is called `lb1-front` (the
- * machine takes its frames off it by AF_PACKET), the bridge's end `lb1-front.p`; the client's end is its own ethN.
+ * Creates the lab's networks: one bridge per network in the `fabric` namespace, and one veth pair per interface. The
+ * machine's end is named like `lb1-front` (the machine reads it through AF_PACKET) and the bridge's end `lb1-front.p`.
+ * The client's end is its own ethN.
  */
 import {
   CLIENT_SOURCES,
@@ -17,19 +18,20 @@ import {
   type Network,
 } from './layout.ts';
 
-/** The bridge's end of a host's cable: what is unplugged to cut it off. */
+/** Returns the bridge's end of a host's veth pair. Detaching it from the bridge disconnects the host. */
 export function getBridgePort(host: Host, network: Network): string {
   return `${host}-${network}.p`;
 }
 
-/** A machine's own end of its cable. */
+/** Returns the machine's end of its veth pair. */
 export function getMachineVeth(host: Host, network: Network): string {
   return `${host}-${network}`;
 }
 
 /**
- * The sh script that lays them, run inside the lab. Offloads are off on both ends, or frames would arrive without
- * checksums and larger than the MTU. No snooping: multicast adverts must pass although nobody asks for membership.
+ * Returns the sh script that creates the networks inside the lab. Offloads are disabled on both ends; otherwise frames
+ * arrive without checksums and larger than the MTU. Multicast snooping is disabled so that VRRP advertisements pass
+ * without an IGMP querier.
  */
 export function buildNetworkScript(): string {
   const bridges = NETWORKS.flatMap((network) => [
@@ -52,7 +54,8 @@ export function buildNetworkScript(): string {
   ]);
   const sources = [
     ...CLIENT_SOURCES.map((address) => `addr add ${address}/32 dev ${getInterfaceName('front')}`),
-    // Never preferred: the client itself would otherwise take one that has more in common with a VIP.
+    // Mark these as deprecated. Otherwise source address selection would prefer one that shares a longer prefix with a
+    // VIP.
     ...CLIENT_SOURCES6.map(
       (address) => `addr add ${address}/128 dev ${getInterfaceName('front')} preferred_lft 0 nodad`,
     ),

@@ -1,9 +1,9 @@
-/** The two measures of the lab's command line: `50ms 3s 2m` and `10%`. */
+/** Parses the durations (`50ms`, `3s`, `2m`) and percentages (`10%`) of the lab's command line. */
 import { LabError } from './lab-error.ts';
 
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000 };
 
-/** @throws LabError for anything but a number with its unit. */
+/** @throws LabError unless the text is a number followed by a unit */
 export function parseDurationMs(text: string): number {
   const [, amount = '', unit = ''] = /^(\d+(?:\.\d+)?)(ms|s|m)$/.exec(text) ?? [];
   const factor = UNIT_MS[unit];
@@ -11,7 +11,7 @@ export function parseDurationMs(text: string): number {
   return Number(amount) * factor;
 }
 
-/** @throws LabError for anything but 0% to 100%. */
+/** @throws LabError unless the text is between 0% and 100% */
 export function parsePercent(text: string): number {
   const [, amount] = /^(\d+(?:\.\d+)?)%$/.exec(text) ?? [];
   const percent = Number(amount);

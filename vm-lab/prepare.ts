@@ -1,6 +1,6 @@
 /**
- * `node vm-lab/prepare.ts`: installs what this machine lacks for the lab and for the tests: compilers for the native
- * parts, the peers that we are tried with, and the tools that tests look through.
+ * `node vm-lab/prepare.ts`: installs the packages needed by the lab and the tests: compilers for the native components,
+ * third-party software for interoperability tests, and inspection tools.
  */
 import { ensureHostPackages, type PackageRequirements } from './host-packages.ts';
 import { LabError } from './lab-error.ts';

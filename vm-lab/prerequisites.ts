@@ -1,13 +1,13 @@
-/** What no package brings: an architecture, namespaces, memory. Each refusal is one sentence with its way out. */
+/** Checks the requirements that no package can provide: CPU architecture, user namespaces and memory. */
 import { readFile } from 'node:fs/promises';
 import { arch, userInfo } from 'node:os';
 import { execa } from 'execa';
 import { LabError } from './lab-error.ts';
 
-/** Five machines and their disks' caches; measured at 0.5 GiB idle. */
+/** Covers five machines and their disk caches. An idle lab uses about 0.5 GiB. */
 const REQUIRED_MEMORY_MIB = 1024;
 
-/** Settings that forbid namespaces to ordinary users, with the value that allows them. */
+/** Sysctls that can block unprivileged user namespaces: name, blocking value, allowing value. */
 const NAMESPACE_SYSCTLS: readonly (readonly [string, string, string])[] = [
   ['kernel.unprivileged_userns_clone', '0', '1'],
   ['kernel.apparmor_restrict_unprivileged_userns', '1', '0'],
@@ -30,7 +30,10 @@ export async function checkPrerequisites(): Promise<void> {
   }
 }
 
-/** @throws LabError when an ordinary user has no range of ids of its own: the image could not keep its owners. */
+/**
+ * @throws LabError if a non-root user has no subordinate ID ranges, which are needed to preserve file ownership in the
+ * image
+ */
 export async function checkIdRanges(): Promise<void> {
   const { uid, username } = userInfo();
   if (uid === 0) return;

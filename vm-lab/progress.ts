@@ -1,4 +1,4 @@
-/** Who is told what is going on; the subject is `image` or a machine. */
+/** Receives progress messages while a lab starts. The subject is `packages`, `image` or a machine name. */
 export interface ProgressReporter {
   update(subject: string, message: string): void;
   done(subject: string, message: string): void;

@@ -1,13 +1,14 @@
 /**
- * How many frames wait for a machine while its kernel does something else. The default for sockets on this machine, 208 KiB,
- * is full after 250 small frames: at 500 connections a second a kernel that was busy for 0.1 s lost whole connections, as no
- * network card does. User-Mode Linux has no setting for it, so its sockets are borrowed for a moment.
+ * Enlarges the socket buffers that queue frames for a machine while its kernel is busy. The default of 208 KiB is full
+ * after 250 small frames, so at 500 connections per second a 0.1 s pause would lose whole connections, unlike a real
+ * network card. User-Mode Linux has no option for this, so the sockets are duplicated with pidfd_getfd(2) and resized
+ * from outside.
  */
 import { execa } from 'execa';
 
 const RECEIVE_BUFFER_BYTES = 4 * 1024 * 1024;
 
-/** Numbers of linux/socket.h and asm-generic: Perl, which every Debian has, names none of them without its headers. */
+/** Uses Perl because every Debian system has it. The constants come from linux/socket.h and asm-generic. */
 const RESIZE_SCRIPT = `my ($PIDFD_OPEN, $PIDFD_GETFD) = (434, 438);
 my ($AF_PACKET, $ETH_P_ALL, $SOL_SOCKET, $SO_RCVBUF, $SO_RCVBUFFORCE) = (17, 3, 1, 8, 33);
 my ($bytes, @pids) = map { $_ + 0 } @ARGV;
@@ -26,9 +27,8 @@ for my $pid (@pids) {
 }`;
 
 /**
- * As deep as this machine allows: an ordinary user gets what net.core.rmem_max says. Where nothing can be changed, the lab
- * works as before.
- * @param pids a machine's kernel; interfaces that it opens later have the default again.
+ * Best effort: a non-root user is limited by net.core.rmem_max, and failures are ignored.
+ * @param pids - the machine's kernel processes; interfaces opened later get the default size
  */
 export async function enlargeReceiveQueues(pids: readonly number[]): Promise<void> {
   await execa('perl', ['-e', RESIZE_SCRIPT, String(RECEIVE_BUFFER_BYTES), ...pids.map(String)], {

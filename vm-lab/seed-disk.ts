@@ -1,6 +1,6 @@
 /**
- * What makes a machine out of the image: a tar on its second disk with its host key, who may log in, its network and,
- * in the hostile profile, its firewall. Unpacked at first boot; the boot script runs at every boot.
+ * Builds the seed: a tar archive on a machine's second disk with its host key, authorized keys, network settings and,
+ * in the hostile profile, firewall rules. It is unpacked at first boot, and its boot script runs at every boot.
  */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -20,11 +20,11 @@ export interface MachineIdentity {
   readonly profile: Profile;
   /** The private host key, OpenSSH format. */
   readonly hostKey: string;
-  /** The public key that may log in, as `ops` and as root. */
+  /** The public key that is authorized for `ops` and root. */
   readonly loginKey: string;
 }
 
-/** Path on the machine → text. */
+/** Returns file contents by path on the machine. */
 export function buildSeedFiles(identity: MachineIdentity): Record<string, string> {
   return {
     '/etc/hostname': `${identity.machine}\n`,
@@ -37,7 +37,10 @@ export function buildSeedFiles(identity: MachineIdentity): Record<string, string
   };
 }
 
-/** Writes the seed's tar. Every file is root's and closed to others; sshd takes keys from a folder that is root's too. */
+/**
+ * Writes the seed archive. All files are owned and writable only by root; sshd accepts that for the authorized keys of
+ * `ops` too.
+ */
 export async function writeSeed(identity: MachineIdentity, folder: string): Promise<string> {
   const root = join(folder, 'seed');
   for (const [path, text] of Object.entries(buildSeedFiles(identity))) {
@@ -50,7 +53,7 @@ export async function writeSeed(identity: MachineIdentity, folder: string): Prom
   return tar;
 }
 
-/** The kernel calls the interfaces vec0 to vec2. */
+/** The UML kernel names the interfaces vec0 to vec2, so the script renames them. */
 function buildBootScript({ machine, profile }: MachineIdentity): string {
   const lines = NETWORKS.flatMap((network, index) => [
     `link set vec${index} name ${getInterfaceName(network)}`,
@@ -73,7 +76,7 @@ ${isDirector(machine) ? DISABLE_GRO : ''}`;
   return profile === 'hostile' ? `${identity}${HOSTILE_BOOT}` : identity;
 }
 
-/** Packets that were merged on their way in leave the UML network driver with wrong data when a director forwards them. */
+/** The UML network driver corrupts packets that were merged by GRO when a director forwards them. */
 const DISABLE_GRO = `for i in ${NETWORKS.map(getInterfaceName).join(' ')}; do ethtool -K $i gro off; done
 `;
 
@@ -84,7 +87,10 @@ iptables-legacy-restore </etc/lab/firewall
 systemctl --no-block start systemd-networkd.service
 `;
 
-/** Debian's own sysctl.d says 2 (loose) for each interface; the larger of all and the interface wins, so both are set. */
+/**
+ * Debian's sysctl.d sets rp_filter to 2 (loose) per interface. The kernel uses the larger of `all` and the interface
+ * value, so both are set.
+ */
 function buildHostileFiles(machine: Machine): Record<string, string> {
   const sysctls = ['all', 'default', ...NETWORKS.map(getInterfaceName)].map(
     (name) => `net.ipv4.conf.${name}.rp_filter = 1`,
@@ -100,7 +106,9 @@ function buildHostileFiles(machine: Machine): Record<string, string> {
   };
 }
 
-/** What an administrator had opened before anyone thought of a cluster: SSH, ping, and the web servers' own ports. */
+/**
+ * Returns a typical firewall of a host that is not yet in a cluster: it allows SSH, ping, and HTTP(S) on web servers.
+ */
 function buildFirewallRules(machine: Machine): string {
   const web = isDirector(machine) ? [] : ['-A INPUT -p tcp -m multiport --dports 80,443 -j ACCEPT'];
   return `${[

@@ -1,7 +1,7 @@
 /**
- * How the machines are reached over SSH: keys made for this lab alone, host keys pinned before the first boot, and the
- * same settings for OpenSSH (ssh_config) and for Ansible and lvsctl (an inventory). The way in is a ProxyCommand of two
- * small programs, because `plan` pays for it on every host.
+ * Sets up SSH access to the machines: per-lab keys, host keys that are pinned before the first boot, and equivalent
+ * settings for OpenSSH (ssh_config) and for Ansible and lvsctl (an inventory). The ProxyCommand uses only nsenter and
+ * socat, because `plan` pays its start-up time for every host.
  */
 import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -13,13 +13,13 @@ import { buildClientPrefix, type Namespace } from './namespace.ts';
 export const LOGIN_USER = 'ops';
 
 export interface LabKeys {
-  /** The public key that logs in. */
+  /** The public login key. */
   readonly login: string;
   /** Private host keys. */
   readonly hosts: ReadonlyMap<Machine, string>;
 }
 
-/** Makes every key of the lab, and known_hosts. */
+/** Generates the login key and the host keys, and writes known_hosts. */
 export async function generateKeys(paths: LabPaths): Promise<LabKeys> {
   const hostKey = (machine: Machine) => join(getMachineDir(paths, machine), 'host_key');
   await Promise.all([generateKey(paths.key), ...MACHINES.map((machine) => generateKey(hostKey(machine)))]);
@@ -62,7 +62,10 @@ function renderSshConfig(paths: LabPaths): string {
 `;
 }
 
-/** Ansible's YAML shape. inventory/lab.yaml is this text for the default lab; a test holds them equal. */
+/**
+ * Returns the inventory in Ansible's YAML format. A test checks that inventory/lab.yaml equals this text for the
+ * default lab.
+ */
 export function renderInventory(folder: string): string {
   const lines = (machines: readonly Machine[]) =>
     machines.map((machine) => `        ${machine}: { ansible_host: ${getAddress(machine, 'mgmt')} }\n`).join('');

@@ -1,4 +1,4 @@
-/** What a lab looks like right now: looked up, not remembered. */
+/** Queries the current state of a lab for `lvsctl lab status`. */
 import { execa } from 'execa';
 import { listCutLinks } from './faults.ts';
 import { type Impairment, readImpairments } from './impairment.ts';
@@ -18,7 +18,7 @@ import { getPowerState } from './machine.ts';
 export interface HostStatus {
   readonly host: Host;
   readonly power: 'on' | 'off' | 'stalled';
-  /** Whether its SSH server says hello on the management network; of the client, always. */
+  /** Whether the SSH server responds on the management network. Always true for the client. */
   readonly answers: boolean;
   readonly addresses: Readonly<Record<Network, string>>;
   readonly cut: readonly Network[];
@@ -52,7 +52,7 @@ export async function readLabStatus(lab: Lab): Promise<LabStatus> {
   return { name: lab.paths.name, profile: lab.profile, folder: lab.paths.folder, hosts };
 }
 
-/** Whether an SSH server's first line comes within 3 s. */
+/** Returns whether the machine sends an SSH banner within 3 s. */
 async function hasSshBanner(lab: Lab, machine: Machine): Promise<boolean> {
   const connection = execa(lab.paths.proxy, [getAddress(machine, 'mgmt'), '22'], {
     reject: false,

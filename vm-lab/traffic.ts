@@ -1,4 +1,4 @@
-/** Traffic from the client's place: starts the load generator there and gives its report. */
+/** Runs the load generator in the client namespace and collects its reports. */
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
@@ -14,35 +14,41 @@ import { buildClientPrefix } from './namespace.ts';
 const PROGRAM = fileURLToPath(new URL('./load/main.ts', import.meta.url));
 
 const MAX_RECORDED_FAILURES = 1_000;
-/** The system's choice among them is by chance: some would come again after seconds. */
+/** Source ports are used in order, because randomly chosen ports can repeat within seconds. */
 const SEQUENTIAL_PORTS = { first: 10_000, count: 50_000 };
 
 export interface Traffic<Report> {
-  /** The newest figures: a few a second. Nothing before the first. */
+  /** Returns the latest statistics, which arrive several times per second, or undefined before the first. */
   latest(): Report | undefined;
-  /** When requests began that failed, and why, in the order of their ends; of very many the first only. */
+  /** Start time and cause of each failed request, in order of completion. Limited to `MAX_RECORDED_FAILURES`. */
   readonly failures: readonly { readonly startedMs: number; readonly cause: string }[];
-  /** Resolves when the figures satisfy `wanted`. @throws LabError when they do not in time, or the traffic has ended. */
+  /**
+   * Resolves when the statistics satisfy the predicate.
+   * @throws LabError on timeout, or if the traffic ends first
+   */
   until(predicate: (stats: Report) => boolean, timeoutMs: number): Promise<Report>;
-  /** Ends it before its plan does, and gives the report. */
+  /** Stops the traffic early and returns the report. */
   stop(): Promise<Report>;
-  /** The report, when the plan is done. */
+  /** Resolves with the final report. */
   readonly report: Promise<Report>;
 }
 
 interface SourceOptions {
   readonly from?: string;
-  /** These and no others, again and again: what a proxy does, and what a drain must bear. */
+  /** Cycles through only these source ports, as a proxy does. A drain must cope with such port reuse. */
   readonly ports?: { readonly first: number; readonly count: number };
   /**
-   * An address of the client's from which nothing has come for long, and its ports one after another. A client otherwise uses
-   * its ports again after seconds, and a realserver or director may take the new connection for an old one, which the kernels
-   * remember for two minutes: a fault of the load, not of what is measured.
+   * Uses a client address that has been idle for a long time, with sequential ports. Otherwise the client reuses ports
+   * within seconds, and a realserver or director can mistake a new connection for an old one, which kernels track for
+   * two minutes. That would cause failures unrelated to the test.
    */
   readonly freshSource?: boolean;
 }
 
-/** `http://10.77.1.100/`, with the plan's defaults: every 10 ms, 250 ms each, for an hour at most. */
+/**
+ * Sends requests to a URL such as `http://10.77.1.100/`. Defaults: one every 10 ms, a 250 ms timeout, for at most an
+ * hour.
+ */
 export function startRequests(
   lab: Lab,
   url: string,
@@ -60,7 +66,7 @@ export function startRequests(
   });
 }
 
-/** Ten keep-alive connections that ask once a second and no downloads, unless the plan says otherwise. */
+/** Opens long-lived connections. Defaults: ten keep-alive connections with one request per second, and no downloads. */
 export function startHeldConnections(
   lab: Lab,
   url: string,
@@ -81,7 +87,7 @@ export function startHeldConnections(
   });
 }
 
-/** One after another in each group, the groups at the same time. */
+/** Sends requests sequentially within each group. The groups run concurrently. */
 export function startVisits(lab: Lab, groups: readonly VisitGroup[], timeoutMs = 5_000): Traffic<VisitsReport> {
   return startLoad<VisitsReport>(lab, { kind: 'visits', groups, timeoutMs, durationMs: 600_000 });
 }
@@ -93,7 +99,9 @@ function splitPlan<Plan extends SourceOptions>(lab: Lab, url: string, plan: Plan
   return { target: buildTarget(url, takeNextSource(lab, sources), ports ?? SEQUENTIAL_PORTS), rest };
 }
 
-/** In turn, and on across programs: the lab keeps count. */
+/**
+ * Rotates through the source addresses. The counter is stored in the lab directory, so it is shared between processes.
+ */
 function takeNextSource({ paths: { sources: path } }: Lab, sources: readonly string[]): string | undefined {
   const used = existsSync(path) ? Number(readFileSync(path, 'utf8')) : 0;
   writeFileSync(path, String(used + 1));
@@ -113,9 +121,9 @@ function buildTarget(url: string, from: string | undefined, ports: SourceOptions
   };
 }
 
-/** The program ends with its stdin, so it never outlives this process. */
+/** The generator exits when its stdin closes, so it never outlives this process. */
 function startLoad<Report extends object>(lab: Lab, plan: object): Traffic<Report> {
-  // A busy machine must not make the measuring stick late; only root may ask for that.
+  // Raise the generator's priority so that system load does not distort its timing. Only root may do this.
   const nicePrefix = process.getuid?.() === 0 ? ['nice', '-n', '-10'] : [];
   const [file = '', ...args] = [
     ...nicePrefix,

@@ -1,4 +1,4 @@
-/** A goal that a benchmark holds its figures against. */
+/** A performance goal, and whether the measurements met it. */
 export interface Goal {
   readonly text: string;
   readonly met: boolean;

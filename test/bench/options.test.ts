@@ -3,8 +3,8 @@ import { parseNumericOptions } from './options.ts';
 
 const DEFAULTS = { rounds: 5, big: 5000 };
 
-describe('the options of the benchmarks inside one machine', () => {
-  it('are the defaults, or numbers', () => {
+describe('numeric benchmark options', () => {
+  it('parses numbers and falls back to the defaults', () => {
     expect(parseNumericOptions([], DEFAULTS)).toEqual({ numbers: DEFAULTS, json: false, help: false });
     expect(parseNumericOptions(['--rounds', '3', '--big', '0', '--json', '--help'], DEFAULTS)).toEqual({
       numbers: { rounds: 3, big: 0 },
@@ -17,7 +17,7 @@ describe('the options of the benchmarks inside one machine', () => {
     [['--rounds', 'x'], '--rounds: expected a whole number, not x'],
     [['--rounds', '-1'], /--rounds/],
     [['--fast'], /--fast/],
-  ])('%j is refused in a sentence', (args, message) => {
+  ])('rejects %j with a message', (args, message) => {
     expect(() => parseNumericOptions(args, DEFAULTS)).toThrow(message);
   });
 });

@@ -1,7 +1,7 @@
-/** Options of the benchmarks that measure inside one machine. */
+/** Parses the options of the benchmarks that take only numbers, `--json` and `--help`. */
 import { parseArgs } from 'node:util';
 
-/** @param defaults - every option that takes a number, with what it is when it is left out */
+/** @param defaults - every numeric option with its default value */
 export function parseNumericOptions<Name extends string>(
   args: readonly string[],
   defaults: Readonly<Record<Name, number>>,
@@ -16,7 +16,10 @@ export function parseNumericOptions<Name extends string>(
   return { numbers: numbers as Record<Name, number>, json: isSet('json'), help: isSet('help') };
 }
 
-/** {@link numbersAndJson}; ends the program after its usage, with 5 where the options are wrong. */
+/**
+ * Like {@link parseNumericOptions}, but prints the usage and exits: with code 0 for `--help`, and code 5 for invalid
+ * options.
+ */
 export function parseOptionsOrExit<Name extends string>(
   args: readonly string[],
   defaults: Readonly<Record<Name, number>>,

@@ -1,4 +1,7 @@
-/** `npm run bench -- NAME`: each measures us and a peer in turn in one run and prints ratios; what counts is the ratio. */
+/**
+ * `npm run bench -- NAME`. Most benchmarks measure lvsctl and a comparable tool in the same run, because ratios vary
+ * less between machines than absolute times.
+ */
 const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   apply: async () => (await import('./apply/apply.ts')).benchApply(),
   fleet: async (args) => (await import('./fleet/fleet.ts')).benchFleet(args),

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { formatNumber, median } from './statistics.ts';
 
-describe('figures', () => {
+describe('benchmark statistics', () => {
   it.each([
     [[], Number.NaN],
     [[3], 3],
@@ -11,7 +11,7 @@ describe('figures', () => {
     expect(median(values)).toBe(expected);
   });
 
-  it('are written with the digits that say something', () => {
+  it('formats numbers with a precision that suits their size', () => {
     expect([0.4242, 3.72, 128.4, -0.5, Number.NaN].map(formatNumber)).toEqual(['0.42', '3.7', '128', '-0.50', '–']);
   });
 });

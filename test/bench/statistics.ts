@@ -1,6 +1,6 @@
-/** Figures of several rounds as one, and as text. */
+/** Aggregates and formats benchmark measurements. */
 
-/** Of an even number the mean of the middle two; NaN of none. */
+/** Returns the median: the mean of the middle two for an even count, and NaN for an empty list. */
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   const upper = sorted[Math.floor(sorted.length / 2)] ?? Number.NaN;
@@ -8,7 +8,7 @@ export function median(values: readonly number[]): number {
   return (upper + lower) / 2;
 }
 
-/** Three digits that say something: `0.42`, `3.7`, `128`. */
+/** Formats a number with two or three significant digits: `0.42`, `3.7`, `128`. */
 export function formatNumber(value: number): string {
   if (!Number.isFinite(value)) return '–';
   const size = Math.abs(value);

@@ -11,8 +11,8 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true }));
 
-describe('inTurn', () => {
-  test('lets nobody in while another is at work', async () => {
+describe('withFileLock', () => {
+  test('runs one holder at a time', async () => {
     let inside = 0;
     let maxInside = 0;
     const work = () =>
@@ -27,13 +27,13 @@ describe('inTurn', () => {
     expect(maxInside).toBe(1);
   });
 
-  test('lets the next one in after a failure, and tells the failure', async () => {
+  test('releases the lock and rethrows when the work fails', async () => {
     const failing = withFileLock(join(folder, 'b'), () => Promise.reject(new Error('no space')));
     await expect(failing).rejects.toThrow('no space');
     await expect(withFileLock(join(folder, 'b'), async () => 1)).resolves.toBe(1);
   });
 
-  test('lets the next one in when the holder is killed', async () => {
+  test('releases the lock when the holder is killed', async () => {
     const module = new URL('../../vm-lab/file-lock.ts', import.meta.url).href;
     const script = `const { inTurn } = await import(process.argv[1]);
       await inTurn(process.argv[2], () => { console.log('in'); return new Promise(() => setInterval(() => {}, 1000)); });`;
@@ -43,7 +43,7 @@ describe('inTurn', () => {
     await expect(withFileLock(join(folder, 'c'), async () => 2)).resolves.toBe(2);
   });
 
-  test('says which file cannot be locked', async () => {
+  test('names the file that cannot be locked', async () => {
     await expect(withFileLock(join(folder, 'missing/d'), async () => 3)).rejects.toThrow(/missing\/d cannot be locked/);
   });
 });

@@ -11,11 +11,11 @@ import { renderInventory } from '../../vm-lab/ssh.ts';
 
 const COMMITTED = resolve(import.meta.dirname, '../../inventory/lab.yaml');
 
-it('has the committed inventory say what a lab writes, for the default lab', async () => {
+it('keeps inventory/lab.yaml equal to the inventory of the default lab', async () => {
   expect(await readFile(COMMITTED, 'utf8')).toBe(renderInventory('~/.local/state/lvsctl/lab/default'));
 });
 
-it('has an inventory that Ansible’s rules give every machine its address and settings', async () => {
+it('gives every machine its address and SSH options in the inventory', async () => {
   const { all } = parse(await readFile(COMMITTED, 'utf8'));
   const hosts = { ...all.children.directors.hosts, ...all.children.realservers.hosts };
   expect(Object.entries(hosts)).toEqual(MACHINES.map((name) => [name, { ansible_host: getAddress(name, 'mgmt') }]));
@@ -24,13 +24,13 @@ it('has an inventory that Ansible’s rules give every machine its address and s
   );
 });
 
-it('has the addresses of the contract', () => {
+it('assigns the documented addresses', () => {
   expect(NETWORKS.map((network) => getAddress('lb1', network))).toEqual(['10.77.0.11', '10.77.1.11', '10.77.2.11']);
   expect(NETWORKS.map((network) => getAddress6('lb1', network))).toEqual(['fd77::11', 'fd77:1::11', 'fd77:2::11']);
   expect(HOSTS.map((host) => getAddress(host, 'front').split('.')[3])).toEqual(['11', '12', '21', '22', '23', '254']);
 });
 
-it('names every cable as the kernel allows, and lays it once', () => {
+it('creates each veth pair once, with a name within the kernel’s length limit', () => {
   const ports = HOSTS.flatMap((host) => NETWORKS.map((network) => getBridgePort(host, network)));
   for (const port of ports) {
     expect(port.length).toBeLessThan(16);
@@ -38,18 +38,18 @@ it('names every cable as the kernel allows, and lays it once', () => {
   }
 });
 
-it.each(['', 'A', '-x', 'a/b', '..', 'x'.repeat(32)])('refuses %j as the name of a lab', (name) => {
+it.each(['', 'A', '-x', 'a/b', '..', 'x'.repeat(32)])('rejects %j as a lab name', (name) => {
   expect(() => getLabPaths(name)).toThrow("a lab's name is");
 });
 
-it('reads times and losses, and nothing without a unit', () => {
+it('parses durations and percentages, and requires a unit', () => {
   expect(['50ms', '3s', '1.5s', '2m'].map(parseDurationMs)).toEqual([50, 3000, 1500, 120_000]);
   expect(['0%', '10%', '0.5%', '100%'].map(parsePercent)).toEqual([0, 10, 0.5, 100]);
   for (const bad of ['', '3', 's', '-1s', '3 s', '1h']) expect(() => parseDurationMs(bad)).toThrow('a time is like');
   for (const bad of ['', '10', '%', '-1%', '101%']) expect(() => parsePercent(bad)).toThrow('a loss is like');
 });
 
-it('closes the firewall of a hostile machine, and keeps the web servers’ ports open on web servers only', () => {
+it('uses a default-deny firewall in the hostile profile, with HTTP open only on web servers', () => {
   const seed = (machine: 'lb1' | 'web1') =>
     buildSeedFiles({ machine, profile: 'hostile', hostKey: 'key', loginKey: 'key' });
   expect(seed('lb1')['/etc/lab/firewall']).toContain(':INPUT DROP');

@@ -31,7 +31,7 @@ it.each([
   expect(run(0, outcomes, endedMs).longestGap).toEqual({ fromMs, toMs, ms: toMs - fromMs });
 });
 
-it('takes no gap from an answer that comes after the run, when no other request is begun any more', () => {
+it('ignores responses that arrive after the run when computing the gap', () => {
   const tally = addLateOutcome(run(0, [success(10), success(20)], 30), success(900));
   expect(tally).toMatchObject({ sent: 3, succeeded: 3, endedMs: 900, longestGap: { ms: 10 } });
 });

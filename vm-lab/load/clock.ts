@@ -1,4 +1,4 @@
-/** Milliseconds since 1970 with fractions, from the clock that never jumps. */
+/** Returns the Unix time in fractional milliseconds, based on the monotonic clock. */
 export function nowMs(): number {
   return performance.timeOrigin + performance.now();
 }

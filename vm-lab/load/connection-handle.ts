@@ -1,19 +1,19 @@
-/** What is held open, and how it is asked whether it still works. */
+/** The common interface of long-lived connections: keep-alive connections and downloads. */
 import type { FailureCause } from './target.ts';
 
 export interface HeldConnection {
   readonly kind: 'connection' | 'download';
   readonly openedMs: number;
-  /** Which realserver serves it, once it has answered. */
+  /** The realserver's name, known after the first response. */
   readonly server?: string;
-  /** Answers so far, or bytes. */
+  /** Number of responses for a keep-alive connection, or bytes for a download. */
   readonly received: number;
   readonly cut?: { readonly cause: FailureCause; readonly atMs: number };
 }
 
 export interface ConnectionHandle {
   getState(): HeldConnection;
-  /** Asks once more, or waits for the next bytes; the outcome is in `now`. */
+  /** Sends one more request, or waits for more data, to test the connection. `getState` returns the outcome. */
   verify(): Promise<void>;
   close(): void;
 }

@@ -1,4 +1,4 @@
-/** A download that lasts: only its bytes are counted. */
+/** A long-running download. The content is discarded and only its bytes are counted. */
 import type { Socket } from 'node:net';
 import { nowMs } from './clock.ts';
 import type { ConnectionHandle, HeldConnection } from './connection-handle.ts';
@@ -8,9 +8,9 @@ import { dial, type FailureCause, getFailureCause, type Target } from './target.
 export interface DownloadPlan {
   readonly target: Target;
   readonly downloadPath: string;
-  /** Without a byte for so long it counts as cut. */
+  /** The download counts as cut if no data arrives for this long. */
   readonly patienceMs: number;
-  /** Read no faster than that, so that the server has to wait; absent: as fast as it comes. */
+  /** Limits the read rate, so that the server has to wait. Unlimited if absent. */
   readonly bytesASecond?: number;
 }
 
@@ -20,11 +20,11 @@ export class Download implements ConnectionHandle {
   readonly #bytesASecond: number;
   #held: HeldConnection = { kind: 'download', openedMs: nowMs(), received: 0 };
   #head = '';
-  /** Bytes of the whole file, once the head has come. */
+  /** File size in bytes, known after the header has arrived. */
   #size: number | undefined;
   #onProgress: (() => void) | undefined;
 
-  /** @param told gets the download when it has been cut. */
+  /** @param onCut - called if the download is cut */
   constructor(
     { target, downloadPath, patienceMs, bytesASecond = Number.POSITIVE_INFINITY }: DownloadPlan,
     onCut: (held: HeldConnection) => void,
@@ -69,7 +69,7 @@ export class Download implements ConnectionHandle {
     setTimeout(() => this.#socket.resume(), aheadMs);
   }
 
-  /** The number of bytes of the file that came with the head. */
+  /** Collects the response header. Returns the number of body bytes that arrived with it. */
   #readHead(text: string): number {
     this.#head += text;
     const end = this.#head.indexOf('\r\n\r\n');

@@ -1,6 +1,6 @@
 /**
- * Connections that are held: keep-alive connections that ask now and then, and downloads that last. What a failover
- * must not cut; the idle ones are those that it cuts first.
+ * Generates long-lived connections that must survive a failover: keep-alive connections with occasional requests, and
+ * slow downloads. Idle connections are the most likely to be lost.
  */
 
 import { nowMs } from './clock.ts';
@@ -9,11 +9,11 @@ import { Download, type DownloadPlan } from './download.ts';
 import { KeepAlive, type KeepAlivePlan } from './keep-alive.ts';
 import { pause } from './pause.ts';
 
-/** The target's path is what the keep-alive connections ask for. */
+/** The keep-alive connections request the target's path. */
 export interface HeldPlan extends KeepAlivePlan, DownloadPlan {
   readonly connections: number;
   readonly downloads: number;
-  /** Between the openings of two connections. */
+  /** Delay between opening two connections. */
   readonly spacingMs: number;
   readonly durationMs: number;
 }
@@ -26,7 +26,10 @@ export interface HeldReport {
   readonly cutDownloads: number;
 }
 
-/** Runs until the plan or `stop` ends it, then makes every connection prove that it works; `told` gets each cut at once. */
+/**
+ * Runs until the duration has passed or `stop` is aborted, then verifies every connection. Cuts are passed to `emit`
+ * immediately.
+ */
 export async function runHeldConnections(
   plan: HeldPlan,
   stop: AbortSignal,

@@ -1,18 +1,18 @@
-/** Reading HTTP/1.1 answers that carry Content-Length, as the lab's web servers send them. */
+/** A minimal HTTP/1.1 codec for the lab's web servers, whose responses always have a Content-Length. */
 
 export interface HttpResponse {
   readonly status: number;
   readonly body: string;
-  /** Bytes of this answer; what follows belongs to the next. */
+  /** Total length in bytes. Any further bytes belong to the next response. */
   readonly length: number;
 }
 
-/** Larger than any page of the lab: more header than this is no answer of ours. */
+/** Much larger than any header that the lab's servers send. */
 const MAX_HEADER_BYTES = 16_384;
 
 /**
- * The first answer in the bytes so far (one character a byte), or nothing while it is incomplete.
- * @throws Error when it is not HTTP, or has no length.
+ * Parses the first response in a latin1 string. Returns undefined while it is incomplete.
+ * @throws Error if the data is not HTTP or has no Content-Length
  */
 export function parseResponse(bytes: string): HttpResponse | undefined {
   const end = bytes.indexOf('\r\n\r\n');
@@ -28,7 +28,7 @@ export function parseResponse(bytes: string): HttpResponse | undefined {
   return bytes.length < length ? undefined : { status: Number(status), body: bytes.slice(end + 4, length), length };
 }
 
-/** A request for a path; `close` asks the server to end the connection after its answer. */
+/** Formats a GET request. `close` makes the server close the connection after the response. */
 export function formatRequest(host: string, path: string, connection: 'close' | 'keep-alive'): string {
   return `GET ${path} HTTP/1.1\r\nHost: ${host}\r\nConnection: ${connection}\r\n\r\n`;
 }

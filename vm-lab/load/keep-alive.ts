@@ -1,4 +1,4 @@
-/** A connection that is held open and asks now and then. */
+/** A keep-alive connection that sends a request at intervals. */
 import type { Socket } from 'node:net';
 import { nowMs } from './clock.ts';
 import type { ConnectionHandle, HeldConnection } from './connection-handle.ts';
@@ -7,9 +7,9 @@ import { dial, type FailureCause, getFailureCause, type Target } from './target.
 
 export interface KeepAlivePlan {
   readonly target: Target;
-  /** Between an answer and the next request; 0 asks only at the beginning and when it must prove itself. */
+  /** Delay between a response and the next request. With 0, requests are sent only on connect and by `verify`. */
   readonly everyMs: number;
-  /** For an answer. */
+  /** Response timeout. */
   readonly patienceMs: number;
 }
 
@@ -23,7 +23,7 @@ export class KeepAlive implements ConnectionHandle {
   #requestTimer: NodeJS.Timeout | undefined;
   #onVerified: (() => void) | undefined;
 
-  /** @param told gets the connection when it has been cut. */
+  /** @param onCut - called if the connection is cut */
   constructor(plan: KeepAlivePlan, onCut: (held: HeldConnection) => void) {
     this.#plan = plan;
     this.#onCut = onCut;

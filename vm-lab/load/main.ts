@@ -1,7 +1,7 @@
 /**
- * The load generator, a program of its own so that nothing else delays it: `node main.ts PLAN` with a plan as JSON;
- * JSON lines on stdout, the last one the report. Ends when the plan does, when its stdin does, or on SIGTERM; and by
- * itself when something hangs.
+ * The load generator: `node main.ts PLAN`, where PLAN is JSON. It is a separate process so that other work cannot delay
+ * it. It prints JSON lines, of which the last is the report. It stops when the plan is complete, stdin closes or
+ * SIGTERM arrives, and exits with code 3 if it hangs.
  */
 import { type HeldPlan, runHeldConnections } from './held-connections.ts';
 import { type RequestsPlan, runRequests } from './requests.ts';

@@ -1,10 +1,10 @@
-/** How long a service was away, from the requests that were not answered. */
+/** Computes the duration of a service outage from the failed requests. */
 import type { Gap } from './tally.ts';
 
 /**
- * The longest time in which no request that began then was answered: from the last answered beginning before it to the
- * first after it, so never too short, and too long by two intervals at most. Nothing failed: 0.
- * @param failedMs when the unanswered ones were due, in any order; all were due a whole number of intervals apart.
+ * Returns the longest period in which all started requests failed, or 0 ms if none failed. It is measured between the
+ * start times of the surrounding successful requests, so it is never too short and at most two intervals too long.
+ * @param failedMs - scheduled start times of the failed requests, in any order, a whole number of intervals apart
  */
 export function findLongestOutage(failedMs: readonly number[], intervalMs: number): Gap {
   let longest: Gap = { fromMs: 0, toMs: 0, ms: 0 };

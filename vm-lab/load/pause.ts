@@ -1,4 +1,4 @@
-/** Waits, but no longer than until `stop`. Nothing to wait for still lets what is pending happen. */
+/** Waits for `ms` or until `stop` is aborted. A delay of 0 or less still yields to the event loop. */
 export function pause(ms: number, stop: AbortSignal): Promise<void> {
   if (stop.aborted) return Promise.resolve();
   if (ms <= 0) return new Promise((resolve) => setImmediate(resolve));

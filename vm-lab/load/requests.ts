@@ -1,6 +1,6 @@
 /**
- * A stream of requests, each on a connection of its own, begun at fixed times whatever became of the earlier ones: a
- * service that stops is seen at the next tick, and a slow answer delays nobody.
+ * Sends requests on a fixed schedule, each on a new connection and independent of earlier results. An outage is
+ * therefore detected at the next tick, and a slow response does not delay other requests.
  */
 import type { Socket } from 'node:net';
 import { nowMs } from './clock.ts';
@@ -12,29 +12,32 @@ import { dial, getFailureCause, type Target } from './target.ts';
 
 export interface RequestsPlan {
   readonly target: Target;
-  /** Between two beginnings. */
+  /** Time between the starts of two requests. */
   readonly intervalMs: number;
-  /** For one request, from its beginning to the last byte. */
+  /** Limit for one request, from its start to the last byte. */
   readonly timeoutMs: number;
-  /** Ends after so many requests, or after so much time, whichever is first. */
+  /** The run ends after `count` requests or `durationMs`, whichever comes first. */
   readonly count: number;
   readonly durationMs: number;
   /**
-   * What counts as success. A refusal is what a director's own stack says on a port of its VIP that no service has: it tells
-   * that the address is there, and no connection table remembers it.
+   * What counts as success. A director refuses connections to a VIP port that has no service, so a refusal proves that
+   * the VIP is reachable without creating an IPVS connection entry.
    * @default 'page'
    */
   readonly expects?: 'page' | 'refusal';
 }
 
 export interface RequestsReport extends Tally {
-  /** How late this machine itself began a request, at worst: what the figures are good for. */
+  /** The generator's worst delay in starting a request, which limits the accuracy of the results. */
   readonly latestBeginMs: number;
-  /** By the beginnings of requests, rather than by the ends of their answers as `longestGap`. */
+  /** Based on request start times, whereas `longestGap` is based on response completion times. */
   readonly longestOutage: Gap;
 }
 
-/** Runs until the plan or `stop` ends it; `told` gets the tally so far a few times a second, and each failure at once. */
+/**
+ * Runs until the plan is complete or `stop` is aborted. `emit` receives the tally every 100 ms and each failure
+ * immediately.
+ */
 export async function runRequests(
   plan: RequestsPlan,
   stop: AbortSignal,

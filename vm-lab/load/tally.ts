@@ -1,14 +1,14 @@
 /**
- * Counting requests. Times are milliseconds since 1970 with fractions, so that whoever broke something can compare them
- * with its own clock.
+ * Counts request outcomes. Times are Unix times in fractional milliseconds, so that a test can compare them with the
+ * time at which it injected a fault.
  */
 import type { FailureCause } from './target.ts';
 
 export interface Outcome {
-  /** When the request was due, which is also when it began unless this machine was late. */
+  /** Scheduled start time. The request started then unless the generator was late. */
   readonly startedMs: number;
   readonly endedMs: number;
-  /** The page's first line: which realserver answered. */
+  /** Name of the realserver, taken from the response body. */
   readonly server?: string;
   readonly cause?: FailureCause;
 }
@@ -27,7 +27,7 @@ export interface Gap {
 
 export interface Tally {
   readonly startedMs: number;
-  /** The end of the run, or now. */
+  /** The end of the run, or the time of the latest outcome while it is running. */
   readonly endedMs: number;
   readonly sent: number;
   readonly succeeded: number;
@@ -35,11 +35,11 @@ export interface Tally {
   readonly servers: Readonly<Record<string, ServerTally>>;
   readonly causes: Readonly<Record<string, number>>;
   /**
-   * The longest time without a success: between two, before the first, or after the last. A service that never comes
-   * back shows the time until the end of the run.
+   * The longest time without a success: between two successes, before the first or after the last. If the service never
+   * recovers, the gap lasts until the end of the run.
    */
   readonly longestGap: Gap;
-  /** End of the latest success, or the start. */
+  /** Completion time of the latest success, or the start of the run if there was none. */
   readonly lastSuccessMs: number;
 }
 
@@ -57,7 +57,7 @@ export function createTally(startedMs: number): Tally {
   };
 }
 
-/** Takes one outcome in; they come in the order of their ends. */
+/** Adds one outcome. Outcomes must be added in order of completion. */
 export function addOutcome(tally: Tally, outcome: Outcome): Tally {
   const { server, cause, endedMs } = outcome;
   const sent = tally.sent + 1;
@@ -79,12 +79,15 @@ export function addOutcome(tally: Tally, outcome: Outcome): Tally {
   };
 }
 
-/** Takes in one that ended after the run was closed: with no others around it, it tells nothing of gaps. */
+/**
+ * Adds an outcome that completed after the run ended. It does not affect `longestGap`, because no new requests were
+ * being sent.
+ */
 export function addLateOutcome(tally: Tally, outcome: Outcome): Tally {
   return { ...addOutcome(tally, outcome), longestGap: tally.longestGap };
 }
 
-/** Ends the run: the time since the last success is a gap too. */
+/** Ends the run. The time since the last success also counts as a gap. */
 export function closeTally(tally: Tally, endedMs: number): Tally {
   return { ...tally, endedMs, longestGap: pickLongerGap(tally.longestGap, tally.lastSuccessMs, endedMs) };
 }

@@ -1,4 +1,4 @@
-/** Where load goes, and how a connection to it fails: in a few words that can be counted. */
+/** Connects to the target of the load generator, and maps connection errors to short causes that can be counted. */
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 
@@ -7,15 +7,17 @@ export interface Target {
   readonly port: number;
   readonly tls: boolean;
   readonly path: string;
-  /** Source address; the system's choice when absent. */
+  /** Source address. Chosen by the kernel if absent. */
   readonly from?: string;
-  /** Source ports, one after another and from the first again; the system's choice when absent. */
+  /** Source ports, used in rotation. Chosen by the kernel if absent. */
   readonly ports?: { readonly first: number; readonly count: number };
 }
 
 let connectionCount = 0;
 
-/** Opens a connection; `ready` is called when it may be written to. No delay: a request is one small packet. */
+/**
+ * Opens a connection and calls `ready` when it is writable. Sets TCP_NODELAY, because a request is one small packet.
+ */
 export function dial(target: Target, ready: () => void): Socket {
   const options = {
     host: target.address,

@@ -1,6 +1,6 @@
 /**
- * Visits one after another, each when the one before has been answered, so that what a scheduler does with them does not
- * depend on how fast anything is. Groups visit at the same time: each has a service of its own.
+ * Sends "visits" (single TCP or UDP requests) one at a time, each after the previous response, so that an IPVS
+ * scheduler's choices do not depend on timing. Groups run concurrently, each against its own service.
  */
 import { createSocket, type Socket as DatagramSocket } from 'node:dgram';
 import type { Socket } from 'node:net';
@@ -11,17 +11,20 @@ export interface VisitGroup {
   readonly name: string;
   readonly protocol: 'tcp' | 'udp';
   readonly port: number;
-  /** Source and destination addresses, one after another and from the first again. */
+  /** Source and destination addresses, used in rotation. */
   readonly from: readonly string[];
   readonly to: readonly string[];
   readonly count: number;
-  /** TCP: every connection stays open until the group's last visit. UDP: all go out of one port of the first address. */
+  /**
+   * For TCP, keeps every connection open until the group is done. For UDP, sends all requests from one port of the
+   * first address.
+   */
   readonly isHeld: boolean;
 }
 
 export interface VisitsPlan {
   readonly groups: readonly VisitGroup[];
-  /** For one visit. */
+  /** Timeout for one visit. */
   readonly timeoutMs: number;
   readonly durationMs: number;
 }
@@ -30,7 +33,7 @@ export interface Visit {
   readonly from: string;
   readonly fromPort: number;
   readonly to: string;
-  /** Who answered; absent when nobody did. */
+  /** Name of the responding server. Absent if there was no response. */
   readonly server?: string;
   readonly cause?: FailureCause;
 }
@@ -47,11 +50,11 @@ interface Route {
 
 interface Visitor {
   visit(route: Route): Promise<Visit>;
-  /** Closes what it holds. */
+  /** Closes all open sockets. */
   close(): void;
 }
 
-/** Runs until every group is done, or `stop`. */
+/** Runs until all groups are done or `stop` is aborted. */
 export async function runVisits(plan: VisitsPlan, stop: AbortSignal): Promise<VisitsReport> {
   const done = plan.groups.map(async (group) => [group.name, await visitAll(group, plan.timeoutMs, stop)] as const);
   return { visits: Object.fromEntries(await Promise.all(done)) };
@@ -111,7 +114,7 @@ function createTcpVisitor(isHeld: boolean, timeoutMs: number): Visitor {
   };
 }
 
-/** Out of one port until it leaves. The servers answer with their name, whatever is asked. */
+/** Uses one source port until `close` is called. The servers reply to any datagram with their name. */
 function createUdpVisitor(timeoutMs: number): Visitor {
   let socket: DatagramSocket | undefined;
   return {
@@ -143,7 +146,7 @@ function bind(from: string): Promise<DatagramSocket> {
     const socket = createSocket('udp4');
     socket.once('error', reject);
     socket.bind(0, from, () => {
-      // what comes later is told by each sending
+      // Later errors are reported by the callback of each `send`.
       socket.off('error', reject).on('error', () => {});
       resolve(socket);
     });

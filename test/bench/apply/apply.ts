@@ -1,6 +1,6 @@
 /**
- * Re-apply with nothing to change on five hosts: lvsctl, Ansible doing the same work (play.yaml beside this file), and
- * five bare `ssh host true` at once, in turn in one run, in a lab of its own. What counts is the ratios.
+ * Measures an apply with no changes on five hosts in a dedicated lab. Compares lvsctl with Ansible doing the same work
+ * (play.yaml) and with five parallel `ssh host true` commands.
  */
 import { resolve } from 'node:path';
 import { execa } from 'execa';
@@ -15,10 +15,10 @@ const ROOT = resolve(import.meta.dirname, '../../..');
 const ROUNDS = 5;
 const GOALS = { ssh: 1.3, ansible: 15 };
 
-/** dr.yaml with web3 too: all five machines take part, as they do in the play. */
+/** dr.yaml plus web3, so that all five machines take part, as in the Ansible play. */
 const TOPOLOGY = resolve(import.meta.dirname, 'five-hosts.yaml');
 
-/** Runs a program, requires exit code 0, and gives its wall time in ms. */
+/** Runs a program that must succeed, and returns its wall time in ms. */
 async function timeCommand(file: string, args: readonly string[], env: Record<string, string> = {}): Promise<number> {
   const started = performance.now();
   await execa(file, args, { env, stdin: 'ignore' });
@@ -46,7 +46,7 @@ function timeLvsctl(lab: Lab, command: 'plan' | 'apply'): Promise<number> {
   return timeCommand(resolve(ROOT, 'bin/lvsctl'), [command, TOPOLOGY, '-i', lab.paths.inventory, ...yes]);
 }
 
-/** What the play made is taken away again, for two owners of IPVS on one director are refused. */
+/** Removes what the Ansible play installed, because lvsctl refuses a director on which keepalived manages IPVS. */
 async function removeAnsibleSetup(lab: Lab): Promise<void> {
   for (const director of ['lb1', 'lb2'] as const)
     await runScript(lab, director, 'systemctl stop keepalived; ipvsadm -C; rm -f /etc/sysctl.d/60-bench.conf');

@@ -1,6 +1,6 @@
 /**
- * Runs inside User-Mode Linux: `checks-program.ts ROUNDS CHECKS SECONDS`. Our agent and Debian's keepalived in turn, with the same
- * checks against one nginx, which counts them. Prints one RESULT.
+ * Runs inside User-Mode Linux: `checks-program.ts ROUNDS CHECKS SECONDS`. Runs lvs-agent and keepalived alternately
+ * with the same health checks against one nginx, which counts them. Prints one RESULT line.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, writeFileSync } from 'node:fs';
@@ -23,7 +23,7 @@ import { type CheckRound, KINDS, type Kind, PEERS, type Peer } from './results.t
 
 const [rounds = 1, checks = 1, seconds = 1] = process.argv.slice(2).map(Number);
 const SERVICES = 5;
-/** Until every check has run, and V8 has compiled what runs often. */
+/** Long enough for every check to run and for V8 to optimise the hot code. */
 const WARMUP_MS = 10_000;
 
 const folder = mkdtempSync('/tmp/bench-');
@@ -55,7 +55,7 @@ function fetchPage(path: string): Promise<string> {
   });
 }
 
-/** Connections that nginx has accepted, this one not counted. */
+/** Returns the number of connections that nginx has accepted, excluding this query. */
 async function countAccepted(): Promise<number> {
   return Number(/^\s*(\d+) \d+ \d+/m.exec(await fetchPage('/count'))?.[1] ?? Number.NaN) - 1;
 }
@@ -68,7 +68,7 @@ function startPeer(peer: Peer, kind: Kind) {
   return startProcess(['keepalived', '--dont-fork', '--check', '-f', conf, ...pids]);
 }
 
-/** Our VRRP process runs beside both peers; of keepalived's rounds its lateness is the control. */
+/** The VRRP process runs in every round. Its timer lag in the keepalived rounds is the baseline. */
 async function runRound(peer: Peer, kind: Kind): Promise<CheckRound> {
   execFileSync('ipvsadm', ['-C']);
   const check = kind === 'tcp' ? '{ tcp: 80 }' : '{ http: /index.html, port: 80, status: 200 }';
@@ -93,7 +93,7 @@ async function runRound(peer: Peer, kind: Kind): Promise<CheckRound> {
       kind,
       elapsedMs,
       late,
-      // the second count came by a connection of its own
+      // Subtract the connection used to read the counter.
       checks: countAfter - countBefore - 1,
       cpuMs: after.cpuMs - before.cpuMs,
       memoryMb: after.memoryMb,

@@ -1,6 +1,6 @@
 /**
- * What checks cost: our agent and Debian's keepalived with the same checks, in turn on one kernel that runs nothing else; and
- * how many our prober does on one core, with the VRRP process on the same core.
+ * Measures the cost of health checks. Compares lvs-agent with keepalived on an otherwise idle kernel, then measures the
+ * prober's throughput on one core shared with the VRRP process.
  */
 import { resolve } from 'node:path';
 import { execa } from 'execa';

@@ -1,4 +1,4 @@
-/** The keepalived.conf that asks what the topology asks: the same realservers, as often, by the same kind of check. */
+/** Renders a keepalived.conf with the same realservers, check kind and interval as the benchmark topology. */
 import { getRip, getServicePort } from '../director/topology.ts';
 import type { Kind } from './results.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Runs in a network namespace of this machine: `rate-program.ts CHECKS_A_SECOND SECONDS`. The prober as the agent has it, on one
- * core together with the VRRP process, against servers on the others. Prints one RESULT.
+ * Runs in a local network namespace: `rate-program.ts CHECKS_PER_SECOND SECONDS`. Runs the agent's prober and the VRRP
+ * process on one core, and the server on the other cores. Prints one RESULT line.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -24,7 +24,7 @@ const WARMUP_MS = 5_000;
 const SERVICES = 10;
 const folder = mkdtempSync(join(tmpdir(), 'bench-'));
 
-/** On the first core with the VRRP process; what answers is on the others, where there are others. */
+/** The prober and the VRRP process share core 0. The server uses the remaining cores, if there are any. */
 const ownCore = availableParallelism() > 1 ? ['taskset', '--cpu-list', '0'] : [];
 const otherCores = availableParallelism() > 1 ? ['taskset', '--cpu-list', `1-${availableParallelism() - 1}`] : [];
 const SERVER = `require('node:net').createServer({ pauseOnConnect: true }, (s) => s.on('error', () => {}).destroy())
@@ -32,7 +32,7 @@ const SERVER = `require('node:net').createServer({ pauseOnConnect: true }, (s) =
 
 for (const ipCommand of [
   'link set lo up',
-  // not every kernel has dummy interfaces
+  // Use veth because some kernels lack dummy interfaces.
   'link add dummy0 type veth peer name dummy1',
   'link set dummy0 up',
   'link set dummy1 up',

@@ -1,4 +1,4 @@
-/** What is measured of checks. */
+/** Result types of the health check benchmark. */
 import type { TimerLag } from '../director/timer-lag.ts';
 
 export const KINDS = ['tcp', 'http'] as const;
@@ -6,20 +6,20 @@ export type Kind = (typeof KINDS)[number];
 export const PEERS = ['lvs-agent', 'keepalived'] as const;
 export type Peer = (typeof PEERS)[number];
 
-/** One peer with its checks, for some seconds. */
+/** One measurement of lvs-agent or keepalived. */
 export interface CheckRound {
   readonly peer: Peer;
   readonly kind: Kind;
-  /** As the server has counted them. */
+  /** Number of checks, as counted by the server. */
   readonly checks: number;
   readonly elapsedMs: number;
-  /** Of all of the peer's processes, with what the kernel does in their name. */
+  /** User and system CPU time of all of the program's processes. */
   readonly cpuMs: number;
   readonly memoryMb: number;
   readonly late: TimerLag | null;
 }
 
-/** Very many checks of our prober on one core, with the VRRP process on the same. */
+/** One measurement of the prober at a high check rate, on one core shared with the VRRP process. */
 export interface RateRound {
   readonly wanted: number;
   readonly checks: number;

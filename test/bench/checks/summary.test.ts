@@ -22,7 +22,7 @@ const RATE: RateRound = {
 };
 const met = (change: Partial<RateRound>) => evaluateGoals({ ...RATE, ...change }).map((goal) => goal.met);
 
-describe('rounds of the benchmark of checks', () => {
+describe('health check benchmark summary', () => {
   const rows = buildRows([
     round({ cpuMs: 400, late: late(7) }),
     round({ cpuMs: 600 }),
@@ -31,7 +31,7 @@ describe('rounds of the benchmark of checks', () => {
     round({ kind: 'http', cpuMs: 1000 }),
   ]);
 
-  it('are a row for each kind and peer that was measured', () => {
+  it('has one row per measured check kind and program', () => {
     expect(rows.map(({ kind, peer }) => `${kind} ${peer}`)).toEqual([
       'tcp lvs-agent',
       'tcp keepalived',
@@ -49,7 +49,7 @@ describe('rounds of the benchmark of checks', () => {
     });
   });
 
-  it('have ratios where both were measured', () => {
+  it('computes a ratio only if both programs were measured', () => {
     expect(computeRatio(rows, 'tcp', (row) => row.microsecondsACheck)).toBe(2);
     expect(computeRatio(rows, 'http', (row) => row.memoryMb)).toBeNaN();
     expect(formatTable(rows)).toContain(
@@ -57,7 +57,7 @@ describe('rounds of the benchmark of checks', () => {
     );
   });
 
-  it('hold many checks on one core against the goal, and the VRRP loop against itself', () => {
+  it('compares the check rate with its goal, and the VRRP timer lag with its baseline', () => {
     expect(evaluateGoals(null)).toEqual([]);
     expect(met({})).toEqual([true, true]);
     expect(met({ checks: 98_000 })).toEqual([false, true]);
@@ -67,8 +67,8 @@ describe('rounds of the benchmark of checks', () => {
   });
 });
 
-describe('the keepalived.conf of the benchmark', () => {
-  it('has every realserver once, each with its check', () => {
+describe('keepalived.conf for the health check benchmark', () => {
+  it('lists each realserver once, with its check', () => {
     const text = renderKeepalivedConfig('http', 2, 3);
     expect(text.match(/real_server 127\.1\.0\.\d \d+/g)).toEqual([
       'real_server 127.1.0.0 1000',

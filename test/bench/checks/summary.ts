@@ -1,12 +1,14 @@
-/** From rounds to processor time a check, ratios and goals. */
+/** Summarises the health check benchmark: CPU time per check, ratios and goals. */
 
 import type { Goal } from '../goal.ts';
 import { formatNumber, median } from '../statistics.ts';
 import { type CheckRound, KINDS, type Kind, PEERS, type Peer, type RateRound } from './results.ts';
 
-/** Of the checks that are wanted; the rest is the warmup's spread and the counter's own connection. */
+/**
+ * Fraction of the requested check rate that must be reached. The margin allows for start-up jitter and counting errors.
+ */
 const MIN_RATE_FRACTION = 0.99;
-/** What the VRRP loop may be later than with nothing beside it, with adverts every 100 ms. */
+/** How much the checks may add to the VRRP timer lag, with advertisements every 100 ms. */
 const MAX_EXTRA_LAG_MS = 10;
 
 export interface CheckRow {
@@ -16,7 +18,7 @@ export interface CheckRow {
   readonly checksASecond: number;
   readonly microsecondsACheck: number;
   readonly memoryMb: number;
-  /** Of the VRRP loop: the median of medians, and the worst of all. */
+  /** VRRP timer lag: the median of the rounds' medians, and the overall maximum. */
   readonly lateMedianMs: number;
   readonly lateWorstMs: number;
 }
@@ -43,7 +45,7 @@ function buildRow(rounds: readonly CheckRound[], kind: Kind, peer: Peer): CheckR
   ];
 }
 
-/** Of a kind: our figure over keepalived's; NaN where one of them was not measured. */
+/** Returns the value of lvs-agent divided by that of keepalived, or NaN if either was not measured. */
 export function computeRatio(rows: readonly CheckRow[], kind: Kind, value: (row: CheckRow) => number): number {
   const pick = (peer: Peer) => rows.filter((row) => row.kind === kind && row.peer === peer).map(value)[0] ?? Number.NaN;
   return pick('lvs-agent') / pick('keepalived');

@@ -1,4 +1,4 @@
-/** The figures as a table. */
+/** Formats the results of the health check benchmark as a table. */
 import { alignColumns } from '../failover/table.ts';
 import { formatNumber } from '../statistics.ts';
 import { KINDS } from './results.ts';

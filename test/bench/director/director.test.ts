@@ -3,15 +3,15 @@ import { readTreeUsage } from './processes.ts';
 import { summarizeTimerLag } from './timer-lag.ts';
 import { buildStoredConfig, getRip } from './topology.ts';
 
-describe('the director of the benchmarks', () => {
-  it('has realservers that all services share, or none of them', () => {
+describe('benchmark topology', () => {
+  it('shares realservers between services unless they are distinct', () => {
     const count = (distinct: boolean) =>
       buildStoredConfig({ services: 3, realservers: 4, check: '{ tcp: 80 }', distinct }).config.realservers.length;
     expect([count(false), count(true)]).toEqual([4, 12]);
     expect([getRip(0), getRip(255), getRip(256)]).toEqual(['127.1.0.0', '127.1.0.255', '127.1.1.0']);
   });
 
-  it('may be without a service, and services without a check', () => {
+  it('supports zero services, and services without checks', () => {
     const none = { services: 0, realservers: 1, check: null, distinct: false };
     expect(buildStoredConfig(none).config.services).toEqual([]);
     const [service] = buildStoredConfig({ ...none, services: 1 }).config.services;
@@ -19,8 +19,8 @@ describe('the director of the benchmarks', () => {
   });
 });
 
-describe('what a process has used', () => {
-  it('is told of it and its children, and nothing of one that is gone', () => {
+describe('readTreeUsage', () => {
+  it('reports the usage of a running process, and zero for a missing one', () => {
     const { cpuMs, memoryMb } = readTreeUsage(process.pid);
     expect(cpuMs).toBeGreaterThan(0);
     expect(memoryMb).toBeGreaterThan(10);
@@ -28,8 +28,8 @@ describe('what a process has used', () => {
   });
 });
 
-describe('lateness', () => {
-  it('is what was seen, and the worst that was not when it has grown', () => {
+describe('summarizeTimerLag', () => {
+  it('uses the worst sample, or the process-wide maximum if that has grown', () => {
     expect(summarizeTimerLag([1, 3, 2], 50, 50)).toEqual({ samples: 3, medianMs: 2, worstMs: 3 });
     expect(summarizeTimerLag([1, 3, 2], 50, 60)).toEqual({ samples: 3, medianMs: 2, worstMs: 60 });
   });

@@ -1,4 +1,4 @@
-/** The director's programs as the benchmarks start them, and what the kernel says that a process has used. */
+/** Starts the director's processes for benchmarks, and reads their resource usage from /proc. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -6,10 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { VRRP_NODE_OPTIONS } from '../../../src/controller/host/desired/agent-units.ts';
 
 const DIST = resolve(import.meta.dirname, '../../../dist');
-/** sysconf(_SC_CLK_TCK) on every Linux that we run on: /proc counts in it. */
+/** The unit of CPU times in /proc. sysconf(_SC_CLK_TCK) is 100 on all supported systems. */
 const TICK_MS = 10;
 
-/** The paths of both processes in a folder of their own. */
+/** Files shared by the supervisor and the VRRP process. */
 export interface DirectorFiles {
   readonly config: string;
   readonly vrrpSocket: string;
@@ -19,14 +19,17 @@ export function getDirectorFiles(folder: string): DirectorFiles {
   return { config: join(folder, 'config.json'), vrrpSocket: join(folder, 'vrrp.sock') };
 }
 
-/** The supervisor. @param folder - holds its config.json */
+/** @param folder - the directory that contains config.json */
 export function startSupervisor(folder: string): ChildProcess {
   const { config, vrrpSocket } = getDirectorFiles(folder);
   const paths = ['--config', config, '--socket', join(folder, 'control.sock'), '--vrrp-socket', vrrpSocket];
   return startProcess([process.execPath, join(DIST, 'agent.mjs'), ...paths, '--handover', join(folder, 'handover')]);
 }
 
-/** With the memory limits and the scheduling of its unit. @param before - words before its own: `taskset -c 0` */
+/**
+ * Starts the VRRP process with the memory limits and scheduling policy of its systemd unit.
+ * @param prefix - a wrapper command, such as `taskset -c 0`
+ */
 export function startVrrp(folder: string, prefix: readonly string[] = []): ChildProcess {
   const { config, vrrpSocket } = getDirectorFiles(folder);
   const paths = ['--config', config, '--socket', vrrpSocket, '--handover', join(folder, 'handover')];
@@ -35,13 +38,13 @@ export function startVrrp(folder: string, prefix: readonly string[] = []): Child
   return startProcess([...prefix, 'chrt', '--rr', '50', ...program]);
 }
 
-/** What it prints goes to the console, which is shown when there are no figures. */
+/** The process inherits stdout and stderr, which are shown if the benchmark produces no result. */
 export function startProcess(command: readonly string[]): ChildProcess {
   const [file = '', ...args] = command;
   return spawn(file, args, { stdio: ['ignore', 'inherit', 'inherit'] });
 }
 
-/** Asks it to end, and waits until it has; one that does not within 10 s is killed. */
+/** Sends SIGTERM and waits for the process to exit. Sends SIGKILL after 10 s. */
 export async function stopProcess(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
   const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()));
@@ -52,18 +55,18 @@ export async function stopProcess(child: ChildProcess): Promise<void> {
 }
 
 export interface Usage {
-  /** Processor time, of the kernel in its name too. */
+  /** User and system CPU time. */
   readonly cpuMs: number;
   readonly memoryMb: number;
 }
 
-/** Processor time of all programs that this process has started and that have ended, with theirs. */
+/** Returns the total CPU time of all exited descendants of this process. */
 export function readChildrenCpuMs(): number {
   const stat = readProcStat(process.pid);
   return (Number(stat[13] ?? 0) + Number(stat[14] ?? 0)) * TICK_MS;
 }
 
-/** Of a process and of all that it has started. */
+/** Returns the combined usage of a process and its descendants. */
 export function readTreeUsage(pid: number): Usage {
   const all = findProcessTree(pid).map(readProcessUsage);
   return {
@@ -84,7 +87,10 @@ function readParentPid(pid: string): number {
   return Number(readProcStat(Number(pid))[1] ?? 0);
 }
 
-/** proc_pid_stat(5) from the third field on: names may have blanks. Empty when it is gone. */
+/**
+ * Returns the fields of proc_pid_stat(5) after the process name, which may contain spaces. Empty if the process has
+ * exited.
+ */
 function readProcStat(pid: number): string[] {
   try {
     const text = readFileSync(`/proc/${pid}/stat`, 'utf8');
@@ -105,7 +111,7 @@ function readProcessUsage(pid: number): Usage {
   return { cpuMs: (Number(stat[11] ?? 0) + Number(stat[12] ?? 0)) * TICK_MS, memoryMb: resident / 1024 };
 }
 
-/** @throws Error after `withinMs` */
+/** @throws Error if the condition is not met within `timeoutMs` */
 export async function waitUntil(
   description: string,
   condition: () => boolean | Promise<boolean>,

@@ -1,6 +1,6 @@
 /**
- * How late the VRRP process's loop is, by its own measure: every new connection is greeted with a report, and with adverts
- * every 100 ms a look every 50 ms sees each of its deadlines.
+ * Samples the timer lag that the VRRP process measures for itself. The process sends a report to every new connection.
+ * With advertisements every 100 ms, polling every 50 ms covers each timer deadline.
  */
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -17,7 +17,7 @@ export interface TimerLag {
 
 type Report = Extract<FromVrrp, { type: 'report' }>;
 
-/** What it says of itself now. Rejects when it does not listen, or says nothing in 5 s. */
+/** Fetches the current report. Rejects if the process is not listening or sends nothing within 5 s. */
 export function fetchVrrpReport(socketPath: string): Promise<Report> {
   return new Promise((resolve, reject) => {
     const socket = connect(socketPath).setEncoding('utf8').setTimeout(5_000);
@@ -42,7 +42,7 @@ export class TimerLagMonitor {
   #worst = 0;
   readonly #polling: Promise<void>;
 
-  /** Looks until {@link end}. */
+  /** Starts polling, which continues until {@link end} is called. */
   constructor(socketPath: string) {
     this.#path = socketPath;
     this.#polling = this.#poll();
@@ -65,7 +65,7 @@ export class TimerLagMonitor {
   }
 }
 
-/** A look may miss a deadline, the worst since the start of the process misses none: it counts when it has grown. */
+/** Polling can miss a deadline, so the maximum since process start is also used if it grew during the measurement. */
 export function summarizeTimerLag(last: readonly number[], worstBeforeMs: number, worstMs: number): TimerLag {
   const worstSample = Math.max(...last);
   return {

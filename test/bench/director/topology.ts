@@ -1,22 +1,22 @@
-/** A director's configuration of any size, as the topology loader makes it. */
+/** Generates a topology and a director configuration of any size. */
 import type { StoredConfig } from '../../../src/agent/config/config-schema.ts';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
 
 export interface TopologySize {
   readonly services: number;
-  /** Of each service. */
+  /** Realservers per service. */
   readonly realservers: number;
-  /** YAML of one check; null: none. */
+  /** One check in YAML, or null for no check. */
   readonly check: string | null;
-  /** Whether no realserver serves twice, so that every check is a probe of its own. */
+  /** Whether each service has its own realservers, so that no probes are shared. */
   readonly distinct: boolean;
   readonly interval?: string;
 }
 
-/** The director of the benchmark, and its interface. */
+/** The address of the benchmark's director. */
 export const DIP = '10.77.1.11';
 
-/** @throws Error with the topology's problems */
+/** @throws Error if the topology is invalid */
 export function buildStoredConfig(size: TopologySize): StoredConfig {
   const loaded = loadTopology(renderTopology(size), '/topology.yaml');
   if ('problems' in loaded) throw new Error(JSON.stringify(loaded.problems, null, 1));
@@ -50,7 +50,7 @@ export function renderTopology({ services, realservers, check, distinct, interva
   ].join('\n');
 }
 
-/** Addresses of loopback: whatever listens there answers for all. */
+/** Returns a loopback address, so that one local server can act as all realservers. */
 export function getRip(index: number): string {
   return `127.1.${index >> 8}.${index & 255}`;
 }

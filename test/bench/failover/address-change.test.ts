@@ -3,7 +3,7 @@ import { parseAddressChange } from './address-change.ts';
 
 const VIP = '10.77.1.100';
 
-describe('a line of ip -o monitor address', () => {
+describe('parseAddressChange', () => {
   it.each([
     [`3: eth1    inet ${VIP}/32 scope global eth1\\       valid_lft 2sec preferred_lft 2sec`, true],
     [`Deleted 3: eth1    inet ${VIP}/32 scope global eth1\\       valid_lft forever preferred_lft forever`, false],

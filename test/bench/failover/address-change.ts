@@ -1,6 +1,6 @@
 /**
- * Whether a line of `ip -o monitor address` gives or takes an address; undefined when it speaks of another, or of the
- * silent places (lo, tunl0) where an address answers no ARP.
+ * Parses a line of `ip -o monitor address`. Returns true if `address` was added and false if it was removed. Returns
+ * undefined for other addresses, and for lo and tunl0, where the VIP does not answer ARP.
  */
 export function parseAddressChange(line: string, address: string): boolean | undefined {
   const [, deleted, device, found] = /^(Deleted )?\d+: (\S+)\s+inet6? ([^/\s]+)/.exec(line) ?? [];

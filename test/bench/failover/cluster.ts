@@ -1,14 +1,14 @@
 /**
- * The cluster under test, once as a topology of lvsctl and once as the keepalived.conf that means the same: two directors,
- * two realservers, one service; in NAT a second instance for the realservers' gateway, in one group with the first. Timers,
- * priorities, checks, announcements and connection sync are equal; nobody is pre-empted.
+ * Renders the benchmark cluster as an lvsctl topology and as an equivalent keepalived.conf: two directors, two
+ * realservers and one service. NAT adds a second VRRP instance for the realservers' gateway, in a sync group with the
+ * first. Both use the same timers, priorities, checks, gratuitous ARP and connection sync, and no preemption.
  */
 import { getAddress, getInterfaceName } from '../../../vm-lab/layout.ts';
 import { computeMasterDownMs, type Director, PRIORITIES, type Setting } from './plan.ts';
 
 export const VIP = '10.77.1.100';
 export const SERVICE_URL = `http://${VIP}/`;
-/** No service has this port: the director that holds the VIP refuses it. */
+/** No service uses this port, so the director that holds the VIP refuses the connection. */
 export const CLOSED_PORT_URL = `http://${VIP}:81/`;
 /** The realservers' gateway in NAT. */
 export const GATEWAY = '10.77.2.1';
@@ -20,7 +20,7 @@ const CHECK = { intervalSeconds: 2, timeoutSeconds: 1, retries: 2, retryDelaySec
 const GARP = { count: 5, againAfterSeconds: 5, refreshSeconds: 60 };
 const SYNC = { id: 51, maxlen: 64 };
 
-/** Where the realservers are reached; in NAT behind the directors, whose connection sync runs there too. */
+/** In NAT mode, the realservers and connection sync use the back network. */
 function getRealserverNetwork({ mode }: Setting): 'front' | 'back' {
   return mode === 'nat' ? 'back' : 'front';
 }
@@ -56,13 +56,13 @@ export function renderTopology(setting: Setting): string {
 }
 
 export interface KeepalivedOptions {
-  /** @default that of `prefer` */
+  /** @default the director's value in `PRIORITIES` */
   readonly priority?: number;
-  /** Takes over from a lower priority. @default false */
+  /** Whether to preempt a MASTER with a lower priority. @default false */
   readonly preempts?: boolean;
 }
 
-/** Without an instance the sync daemon's both roles run on both directors, as with lvs-agent. */
+/** `lvs_sync_daemon` names no VRRP instance, so both directors run both sync roles, as with lvs-agent. */
 export function renderKeepalivedConfig(setting: Setting, director: Director, options: KeepalivedOptions = {}): string {
   const { mode } = setting;
   const net = getRealserverNetwork(setting);
@@ -145,7 +145,7 @@ function renderRealServer(rip: string): string {
 `;
 }
 
-/** How long a MASTER is away that stands still or is cut off: the other has surely taken over, and served for a while. */
+/** Returns how long a stall or disconnection lasts: long enough for the BACKUP to take over and serve for 2 s. */
 export function getFaultDurationMs({ advertMs }: Setting): number {
   return computeMasterDownMs(advertMs) + 2000;
 }

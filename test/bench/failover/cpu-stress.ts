@@ -1,4 +1,4 @@
-/** Three busy loops on the MASTER: the BACKUP must not take over because of them. */
+/** Runs three busy loops on the MASTER to check that CPU load does not cause a failover. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runScript } from '../../../vm-lab/exec.ts';
 import { startRequests } from '../../../vm-lab/traffic.ts';
@@ -9,7 +9,7 @@ import type { PeerName } from './plan.ts';
 import { startVipMonitor } from './vip-monitor.ts';
 
 const LOOPS = ['bench-busy-1', 'bench-busy-2', 'bench-busy-3'];
-/** At 1 s advertisements nobody would notice. */
+/** An interval of 1 s would be too long for CPU load to have any effect. */
 export const BUSY_ADVERT_MS = 100;
 const REQUESTS_A_SECOND = 20;
 
@@ -17,7 +17,7 @@ export interface CpuStressResult {
   readonly peer: PeerName;
   readonly advertMs: number;
   readonly seconds: number;
-  /** How often the VIP came to a director: none should. */
+  /** How many times a director acquired the VIP. Should be 0. */
   readonly transitions: number;
   readonly failed: number;
   readonly sent: number;

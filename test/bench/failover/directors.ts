@@ -1,4 +1,7 @@
-/** What is asked of both directors whoever works on them: who holds the VIP, what is in the table; and clearing both. */
+/**
+ * Director operations that are the same for lvsctl and keepalived: finding the VIP holder, and checking and clearing
+ * the IPVS table.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runScript, tryRun } from '../../../vm-lab/exec.ts';
 import type { Lab } from '../../../vm-lab/lab.ts';
@@ -12,9 +15,9 @@ export function getOtherDirector(director: Director): Director {
   return director === 'lb1' ? 'lb2' : 'lb1';
 }
 
-/** Who has the VIP where it answers ARP. */
+/** Counts the interfaces that have the VIP and answer ARP for it. */
 const COUNT_VIP_SCRIPT = `ip -o -4 address show to ${VIP} | grep -v -c -e ' lo ' -e ' tunl0 ' || :`;
-/** Realservers that get new connections. */
+/** Counts the realservers with a non-zero weight. */
 const COUNT_LIVE_REALSERVERS_SCRIPT = `ipvsadm -Ln | awk '$1 == "->" && $4 ~ /^[1-9]/' | wc -l`;
 
 export async function findVipHolders(lab: Lab): Promise<Director[]> {
@@ -36,7 +39,7 @@ export async function waitForVipRelease(lab: Lab): Promise<void> {
   );
 }
 
-/** No service, no destination, no sync daemon: the next owner of IPVS starts from nothing. */
+/** Removes all services and stops the sync daemons, so that the next program starts with a clean IPVS state. */
 export async function clearIpvs(lab: Lab, director: Director): Promise<void> {
   await runScript(
     lab,
@@ -46,8 +49,9 @@ export async function clearIpvs(lab: Lab, director: Director): Promise<void> {
 }
 
 /**
- * Waits until one director is MASTER, the other able to take over, and both have all realservers in their tables.
- * @returns the MASTER. @throws Error with what was seen last.
+ * Waits until one director is MASTER, the other can take over, and both have all realservers in their tables.
+ * @returns the MASTER
+ * @throws Error with the last observed state on timeout
  */
 export async function waitForStableCluster({ lab }: Testbed, peer: Peer): Promise<Director> {
   const snapshot = await pollUntil(

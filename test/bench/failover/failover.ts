@@ -1,6 +1,6 @@
 /**
- * What clients lose when a MASTER goes: our agent and Debian's keepalived, in turn in one run, on the same kernels, with the
- * same timers, checks and load, in a lab of its own. What counts is the ratio.
+ * Measures what clients lose when the MASTER fails. Compares lvs-agent with keepalived in one run in a dedicated lab,
+ * with the same kernels, timers, checks and load.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { cpus, tmpdir } from 'node:os';
@@ -28,7 +28,7 @@ export async function benchFailover(args: readonly string[]): Promise<void> {
   try {
     for (const mode of plan.modes) if (!results.isOver()) await measureMode(plan, mode, folder, results);
   } catch (error) {
-    // what was measured until then is still worth its place
+    // Still print the results collected so far.
     console.error(error instanceof Error ? error.message : error);
     process.exitCode = 1;
   }
@@ -45,7 +45,7 @@ function parseOptionsOrExit(args: readonly string[]): BenchPlan {
   }
 }
 
-/** ^C lets the round that runs come to its end, so that figures are printed and the lab is taken down. */
+/** Ctrl-C lets the current round finish, so that the results are printed and the lab is stopped. */
 function createStopCondition({ withinMs }: BenchPlan): () => boolean {
   const untilMs = performance.now() + withinMs;
   let isInterrupted = false;

@@ -1,4 +1,4 @@
-/** The faults, each done to the MASTER under load; each returns when it is over and has been watched for a while. */
+/** Injects each kind of fault into the MASTER under load, then waits for recovery and observes the cluster briefly. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cutLink, heal, powerOff, stall } from '../../../vm-lab/faults.ts';
 import { nowMs } from '../../../vm-lab/load/clock.ts';
@@ -22,12 +22,14 @@ export interface FaultContext {
 
 const TAKEOVER_TIMEOUT_MS = 20_000;
 const RECOVERY_TIMEOUT_MS = 20_000;
-/** Further trouble (a second transition, late resets) would come within this. */
+/** Long enough to catch after-effects such as a second transition or late resets. */
 const OBSERVATION_MS = 2_000;
-/** An operator who switches the old MASTER off after a hand-over. */
+/** Simulates an operator who powers off the old MASTER shortly after a hand-over. */
 const POWER_OFF_DELAY_MS = 5_000;
 
-/** Does it. @returns when it began to matter (epoch ms): what was open then counts. */
+/**
+ * Each injector returns the Unix time in ms at which the fault took effect. Connections open at that time are counted.
+ */
 export const FAULT_INJECTORS: Readonly<Record<FaultName, (context: FaultContext) => Promise<number>>> = {
   async none() {
     const startedMs = nowMs();
@@ -45,7 +47,7 @@ export const FAULT_INJECTORS: Readonly<Record<FaultName, (context: FaultContext)
       for (const network of ['front', 'back'] as const) await cutLink(lab, context.master, network);
       await sleep(getFaultDurationMs(setting));
       await heal(lab, context.master);
-      // the two MASTERs that meet now need an advertisement to know it
+      // Both directors are MASTER now and need an advertisement to resolve that.
       await sleep(2 * setting.advertMs);
     }),
   'clean-stop': (context) => injectPlanned(context, () => context.peer.stop(context.testbed, context.master)),
@@ -63,7 +65,7 @@ function handOver({ testbed, peer, master }: FaultContext, shouldWait: boolean):
   return peer.handOver(testbed, master, getOtherDirector(master), shouldWait);
 }
 
-/** The machine stands still at the very moment; what is done to it then may take its time. */
+/** Freezes the MASTER at the exact time of the fault, so that the duration of `inject` does not affect the result. */
 async function freezeAndInject(context: FaultContext, inject: () => Promise<void>): Promise<number> {
   const kernel = await findKernelPids(context.testbed.lab.namespace, context.master);
   return injectUnplanned(context, () => {
@@ -80,7 +82,7 @@ async function injectUnplanned(context: FaultContext, inject: () => Promise<void
   return startedMs;
 }
 
-/** A command takes its time before anything moves: what counts is the first move of the VIP. */
+/** A command needs time to take effect, so the fault starts at the first move of the VIP. */
 async function injectPlanned(context: FaultContext, inject: () => Promise<void>): Promise<number> {
   const startedMs = nowMs();
   await inject();

@@ -1,7 +1,7 @@
 /**
- * The other side: Debian's keepalived, its configuration written from the same setting, as people run it: no real-time
- * priority. Its planned hand-over is what is nearest to ours: the BACKUP gets a priority above the MASTER's, may preempt, and
- * is told to reload, so it takes over before the MASTER lets go.
+ * Runs Debian's keepalived for the comparison, in its usual setup without real-time priority. Its closest equivalent of
+ * `lvsctl failover` is to reload the BACKUP with preemption and a higher priority, so that it takes over before the
+ * MASTER releases the VIP.
  */
 import { run, runScript } from '../../../vm-lab/exec.ts';
 import { type KeepalivedOptions, renderKeepalivedConfig } from './cluster.ts';
@@ -12,7 +12,7 @@ import { type Director, PRIORITIES } from './plan.ts';
 const CONF = '/etc/keepalived/keepalived.conf';
 const HAND_OVER_PRIORITY = Math.max(...Object.values(PRIORITIES)) + 40;
 
-/** Says whether it had another one before. */
+/** Writes keepalived.conf and returns whether it changed. */
 async function configure(
   { lab, setting }: Testbed,
   director: Director,

@@ -1,7 +1,7 @@
 /**
- * The load of a round: new connections at a rate, probes of the VIP where that rate is too low to measure a gap, idle
- * keep-alive connections of which some are being opened all the time, and downloads. Each comes from an address of its own,
- * so that no kernel on the way takes a connection for an earlier one.
+ * Generates the load for one round: new connections at a fixed rate, VIP probes if that rate is too low to measure an
+ * outage, idle keep-alive connections (some opened early, others continuously), and downloads. Each kind uses its own
+ * source address, so that no kernel mistakes a connection for an earlier one.
  */
 import type { Lab } from '../../../vm-lab/lab.ts';
 import { startHeldConnections, startRequests } from '../../../vm-lab/traffic.ts';
@@ -10,13 +10,16 @@ import { countLostConnections, type LostConnections } from './lost-connections.t
 
 const EARLY_CONNECTIONS = 25;
 export const DOWNLOADS = 10;
-/** So fast that 25 are opened in a second, with some to spare. */
+/** Opens slightly more than 25 connections per second. */
 const OPEN_INTERVAL_MS = 35;
-/** Below this rate the requests alone cannot tell a gap. */
+/** Below this rate, the requests alone are too sparse to measure an outage. */
 const PROBES_A_SECOND = 100;
-/** Less than TCP waits before it repeats a lost SYN (1 s), more than a busy machine needs for an answer. */
+/** Shorter than the SYN retransmission timeout (1 s), but long enough for a busy machine to respond. */
 const TIMEOUT_MS = 900;
-/** TCP repeats what was lost after 0.2, 0.6, 1.4, 3 and 6.2 s: a download goes on so late after 3.6 s without a MASTER. */
+/**
+ * TCP retransmits after 0.2, 0.6, 1.4, 3 and 6.2 s, so a download resumes only after 6.2 s if there is no MASTER for
+ * 3.6 s.
+ */
 const STALL_TIMEOUT_MS = 10_000;
 
 export interface LoadMeasurement extends LostConnections {
@@ -24,18 +27,24 @@ export interface LoadMeasurement extends LostConnections {
   readonly sent: number;
   readonly failed: number;
   readonly causes: Readonly<Record<string, number>>;
-  /** How late the generator itself was, at worst. */
+  /** The load generator's own worst delay. */
   readonly ownLatenessMs: number;
 }
 
 export interface Load {
-  /** Resolves when a request that was begun after `sinceMs` (epoch) was answered. */
+  /** Resolves when a request that started after `sinceMs` (Unix time) has succeeded. */
   waitForSuccess(sinceMs: number, timeoutMs: number): Promise<void>;
-  /** Every connection must prove that it works. @param brokenMs when the fault began (epoch): what was open then counts. */
+  /**
+   * Stops the load and verifies every connection.
+   * @param faultStartMs - Unix time of the fault; connections open at that time are counted
+   */
   end(faultStartMs: number): Promise<LoadMeasurement>;
 }
 
-/** Resolves when everything is open and has been answered, and the last second of openings has passed. */
+/**
+ * Resolves when the early connections are open and have received data, and new ones have been opening for over a
+ * second.
+ */
 export async function startLoad(lab: Lab, rate: number): Promise<Load> {
   const common = { freshSource: true, timeoutMs: TIMEOUT_MS };
   const requests = startRequests(lab, SERVICE_URL, { ...common, intervalMs: 1000 / rate });

@@ -13,8 +13,8 @@ function download(isCut: boolean): HeldConnection {
   return { kind: 'download', openedMs: FAULT_START_MS - 3000, received: 1, ...(isCut ? { cut } : {}) };
 }
 
-describe('the held connections that count', () => {
-  it('are the early ones, the downloads, and those that were opened in the last second', () => {
+describe('countLostConnections', () => {
+  it('counts early connections, downloads, and connections opened in the last second', () => {
     const late = [opened(1500, true), opened(999), opened(500, true), opened(31), opened(20, true), opened(-40, true)];
     expect(
       countLostConnections([opened(3000, true), opened(3000), download(true), download(false)], late, FAULT_START_MS),
@@ -26,7 +26,7 @@ describe('the held connections that count', () => {
     });
   });
 
-  it('are the last 25 when more were opened in that second', () => {
+  it('counts only the last 25 connections opened in that second', () => {
     const late = Array.from({ length: 40 }, (_, index) => opened(900 - 20 * index, index < 15));
     expect(countLostConnections([], late, FAULT_START_MS)).toMatchObject({ connections: 25, connectionsLost: 0 });
   });

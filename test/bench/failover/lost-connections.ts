@@ -1,9 +1,12 @@
-/** Which of the held connections count: what was open when the fault began, half of it opened in the last second. */
+/**
+ * Counts the long-lived connections that a fault cut. The sample contains connections that were open at the fault, half
+ * of them opened in the preceding second.
+ */
 import type { HeldConnection } from '../../../vm-lab/load/connection-handle.ts';
 
-/** As many of the late ones as there are early ones. */
+/** Equal to the number of early connections. */
 const MAX_LATE_CONNECTIONS = 25;
-/** One that was opened this long before may still be shaking hands. */
+/** A connection opened this shortly before the fault may not have completed its handshake. */
 const HANDSHAKE_MS = 30;
 
 export interface LostConnections {
@@ -13,7 +16,7 @@ export interface LostConnections {
   readonly downloadsLost: number;
 }
 
-/** @param brokenMs when the fault began, on the clock of `openedMs`. */
+/** @param faultStartMs - start of the fault, on the same clock as `openedMs` */
 export function countLostConnections(
   early: readonly HeldConnection[],
   late: readonly HeldConnection[],

@@ -1,4 +1,4 @@
-/** Our side: `lvsctl apply`, `lvsctl failover`, and lvs-agent on the directors. */
+/** Runs lvsctl in the failover benchmark: `lvsctl apply`, `lvsctl failover`, and lvs-agent on the directors. */
 import { resolve } from 'node:path';
 import { execa } from 'execa';
 import { runScript } from '../../../vm-lab/exec.ts';
@@ -8,14 +8,14 @@ import { usesNamespaceRealservers } from './realservers.ts';
 
 const LVSCTL = resolve(import.meta.dirname, '../../../bin/lvsctl');
 
-/** Waiting longer, the load would come to ports that it has used before. */
+/** With a longer wait, the load generator would start reusing source ports. */
 const SYNC_TIMEOUT = '15s';
-/** Also when the successor does not know every connection yet (3): the agents go on relaying. */
+/** Exit code 3 means that the new MASTER does not know all connections yet. The agents keep relaying in that case. */
 const SUCCESS_EXIT_CODES = [0, 3];
 
 const CURL = 'curl -s --max-time 2 --unix-socket /run/lvs-agent/control.sock';
 
-/** Nobody is connected any more; by themselves the agents wait for minutes that somebody might be. */
+/** Ends relaying and lame-duck mode. No clients remain, but the agents would otherwise wait for minutes. */
 const END_HAND_OVER_SCRIPT = ['outside', 'inside']
   .flatMap((instance) =>
     ['relay', 'lame-duck'].map(
@@ -31,7 +31,9 @@ interface StateView {
 
 export const lvsctl: Peer = {
   name: 'lvsctl',
-  /** apply gives the sysctls, and in TUN the realservers, that keepalived works with too. */
+  /**
+   * The apply also sets the sysctls and, in TUN mode, configures the realservers. The keepalived rounds rely on both.
+   */
   async install(testbed) {
     const limit = usesNamespaceRealservers(testbed.setting.mode) ? ['--limit', 'lb1,lb2'] : [];
     await runLvsctl(testbed, ['apply', testbed.topology, '--yes', ...limit]);
@@ -62,7 +64,7 @@ export const lvsctl: Peer = {
   },
 };
 
-/** @throws Error with what lvsctl said, for an exit code that is none of these. */
+/** @throws Error with lvsctl's stderr if the exit code is not in `codes` */
 async function runLvsctl({ lab }: Testbed, args: readonly string[], codes: readonly number[] = [0]): Promise<void> {
   const options = { stdin: 'ignore', timeout: 240_000, reject: false } as const;
   const { exitCode, stderr } = await execa(LVSCTL, [...args, '-i', lab.paths.inventory], options);

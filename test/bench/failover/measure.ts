@@ -1,4 +1,7 @@
-/** All rounds of a mode, in a lab of their own: for each timer first the one peer, then the other. */
+/**
+ * Runs all rounds for one forwarding mode in a dedicated lab. For each advertisement interval, measures lvsctl and then
+ * keepalived.
+ */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runScript } from '../../../vm-lab/exec.ts';
@@ -19,15 +22,15 @@ import { formatRound } from './table.ts';
 export interface FailoverResults {
   readonly rounds: Round[];
   readonly busy: CpuStressResult[];
-  /** The time that was given is up, or somebody wants an end: nothing further begins. */
+  /** True after the time limit or an interrupt. No further round starts then. */
   readonly isOver: () => boolean;
   readonly note: (text: string) => void;
 }
 
-/** Ours comes first: its apply gives the realservers and the sysctls to both. */
+/** lvsctl must be first: its apply configures the realservers and sysctls for both programs. */
 const PEERS: readonly Peer[] = [lvsctl, keepalived];
 
-/** Fresh machines for each mode; the timers change by an apply. */
+/** Starts a new lab for each mode. The advertisement interval is changed with an apply. */
 export async function measureMode(
   plan: BenchPlan,
   mode: Mode,
@@ -52,7 +55,7 @@ export async function measureMode(
   }
 }
 
-/** Downloads that last without filling this machine's processors. */
+/** Slows the downloads so that they last longer and do not saturate the local CPUs. */
 async function throttleDownloads(lab: Lab): Promise<void> {
   const slower = "sed -i 's/limit_rate 2m/limit_rate 256k/' /etc/nginx/conf.d/lab.conf; systemctl reload nginx";
   for (const realserver of REALSERVERS) await runScript(lab, realserver, slower);

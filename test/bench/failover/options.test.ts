@@ -2,13 +2,13 @@ import { describe, expect, it } from 'vitest';
 import { parseOptions } from './options.ts';
 import { FAULTS, FULL, QUICK } from './plan.ts';
 
-describe('the options of the failover benchmark', () => {
-  it('default to the quick form, and to both modes, timers and rates with --full', () => {
+describe('failover benchmark options', () => {
+  it('defaults to the quick plan, and uses the full plan with --full', () => {
     expect(parseOptions([])).toEqual(QUICK);
     expect(parseOptions(['--full'])).toEqual(FULL);
   });
 
-  it('select faults in their own order, modes, timers, rates and peers', () => {
+  it('selects faults in a fixed order, and modes, intervals, rates and peers', () => {
     const args = ['--only', 'clean-stop,crash', '--mode', 'nat', '--advert', '1s,100ms', '--rate', '5', '--runs', '7'];
     expect(parseOptions([...args, '--peer', 'keepalived', '--within', '12m', '--json'])).toEqual({
       peers: ['keepalived'],
@@ -23,7 +23,7 @@ describe('the options of the failover benchmark', () => {
     });
   });
 
-  it('keep the busy loops when they are among the faults, for as long as is said', () => {
+  it('runs the CPU stress test for the given time when it is selected', () => {
     expect(parseOptions(['--only', 'busy', '--busy', '10m'])).toMatchObject({ faults: [], busySeconds: 600 });
     expect(parseOptions(['--busy', '5s'])).toMatchObject({ faults: QUICK.faults, busySeconds: 5 });
   });
@@ -33,11 +33,11 @@ describe('the options of the failover benchmark', () => {
     [['--runs', '0'], '--runs: expected a whole number from 1, not 0'],
     [['--rate', '5,x'], '--rate: expected a whole number from 1, not x'],
     [['--advert', '100'], 'a time is like 50ms or 3s, not "100"'],
-  ])('%j is refused in a sentence', (args, message) => {
+  ])('rejects %j with a message', (args, message) => {
     expect(() => parseOptions(args)).toThrow(message);
   });
 
-  it('refuse what is no option', () => {
+  it('rejects an unknown option', () => {
     expect(() => parseOptions(['--fast'])).toThrow(/--fast/);
   });
 });

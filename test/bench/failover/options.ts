@@ -1,4 +1,7 @@
-/** The command line: `-- failover --only crash,cut --mode dr --advert 100ms --rate 500 --runs 5`. */
+/**
+ * Parses the options of the failover benchmark, such as `--only crash,cut --mode dr --advert 100ms --rate 500 --runs
+ * 5`.
+ */
 import { parseArgs } from 'node:util';
 import { parseDurationMs } from '../../../vm-lab/parse-units.ts';
 import { type BenchPlan, FAULTS, FULL, MODES, PEERS, QUICK } from './plan.ts';
@@ -7,7 +10,7 @@ export const USAGE = `npm run bench -- failover [--full] [--only FAULT,…] [--p
     [--rate NEW_CONNECTIONS_A_SECOND,…] [--runs N] [--busy 1m] [--within 12m] [--json]
   FAULT: ${FAULTS.join(' ')} busy; PEER: ${PEERS.join(' ')}; MODE: ${MODES.join(' ')}`;
 
-/** @throws Error in one sentence, for what is not an option or not a value of it. */
+/** @throws Error for an unknown option or an invalid value */
 export function parseOptions(args: readonly string[]): BenchPlan {
   const text = { type: 'string' } as const;
   const flag = { type: 'boolean' } as const;

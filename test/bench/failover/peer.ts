@@ -1,26 +1,35 @@
-/** What the measurement asks of each peer; everything else is the same for both. */
+/**
+ * The interface of a "peer": one of the programs being compared (lvsctl or keepalived). All other benchmark code is
+ * shared.
+ */
 import type { Lab } from '../../../vm-lab/lab.ts';
 import type { Director, PeerName, Setting } from './plan.ts';
 
 export interface Testbed {
   readonly lab: Lab;
   readonly setting: Setting;
-  /** The setting's topology, a file. */
+  /** Path of the topology file for this setting. */
   readonly topology: string;
 }
 
 export interface Peer {
   readonly name: PeerName;
-  /** Makes it what works on both directors, also after a reboot; lb1 is MASTER first. Nothing of the other is left by then. */
+  /**
+   * Installs, enables and starts the program on both directors, with lb1 as MASTER. The other program must have been
+   * removed.
+   */
   install(testbed: Testbed): Promise<void>;
-  /** Takes it off both directors: no process, no address, no IPVS table. */
+  /** Stops the program on both directors and clears its addresses and IPVS table. */
   remove(testbed: Testbed): Promise<void>;
-  /** sh whose output `isReady` reads: whether this director is MASTER, or BACKUP and able to take over. */
+  /** An sh script whose output tells `isReady` whether the director is MASTER, or a BACKUP that can take over. */
   readonly stateScript: string;
   isReady(output: string): boolean;
   stop(testbed: Testbed, director: Director): Promise<void>;
-  /** Starts what was stopped and undoes what a hand-over left; nothing to do is fine. */
+  /** Restarts the program if it was stopped, and undoes the effects of a hand-over. Idempotent. */
   restore(testbed: Testbed, director: Director): Promise<void>;
-  /** Returns when the peer says that it is done. @param andWaits until the old MASTER may be switched off, if the peer can tell. */
+  /**
+   * Moves the VIP to another director.
+   * @param shouldWait - also wait until the old MASTER can be powered off, if the program supports that
+   */
   handOver(testbed: Testbed, from: Director, to: Director, shouldWait: boolean): Promise<void>;
 }

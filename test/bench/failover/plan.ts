@@ -1,4 +1,7 @@
-/** What is measured, as values: peers, timers, modes, loads, faults. */
+/**
+ * The parameters of the failover benchmark: programs, advertisement intervals, forwarding modes, request rates and
+ * faults.
+ */
 
 export const PEERS = ['lvsctl', 'keepalived'] as const;
 export type PeerName = (typeof PEERS)[number];
@@ -6,11 +9,11 @@ export type PeerName = (typeof PEERS)[number];
 export const MODES = ['dr', 'nat', 'tun'] as const;
 export type Mode = (typeof MODES)[number];
 
-/** `none` is the control: what the machine's own noise costs when nothing happens. */
+/** `none` is the baseline: it measures the losses caused by system noise alone. */
 export const FAULTS = ['none', 'crash', 'stall', 'cut', 'clean-stop', 'hand-over', 'hand-over-off'] as const;
 export type FaultName = (typeof FAULTS)[number];
 
-/** What each fault is, for the reader of the table. */
+/** The legend printed above the results table. */
 export const FAULT_DESCRIPTIONS: Readonly<Record<FaultName, string>> = {
   none: 'nothing happens: the noise of this machine',
   crash: 'the MASTER loses its power right after an advertisement: the worst moment',
@@ -22,7 +25,7 @@ export const FAULT_DESCRIPTIONS: Readonly<Record<FaultName, string>> = {
   'hand-over-off': 'the same, and the old MASTER loses its power 5 s after the other has taken over',
 };
 
-/** One cluster on both peers. */
+/** The cluster parameters, which are the same for both programs. */
 export interface Setting {
   readonly mode: Mode;
   readonly advertMs: number;
@@ -32,19 +35,19 @@ export interface BenchPlan {
   readonly peers: readonly PeerName[];
   readonly modes: readonly Mode[];
   readonly advertsMs: readonly number[];
-  /** New connections a second. */
+  /** New connections per second. */
   readonly rates: readonly number[];
   readonly faults: readonly FaultName[];
-  /** How often each fault. */
+  /** Number of rounds per fault. */
   readonly runs: number;
-  /** How long three busy loops try to make the BACKUP take over, in each peer; 0: not tried. */
+  /** Duration of the CPU stress test for each program. 0 skips it. */
   readonly busySeconds: number;
-  /** No round begins later than this after the start. */
+  /** Time limit, after which no new round starts. */
   readonly withinMs: number;
   readonly json: boolean;
 }
 
-/** Ends in about twelve minutes. */
+/** Takes about twelve minutes. */
 export const QUICK: BenchPlan = {
   peers: PEERS,
   modes: ['dr'],
@@ -57,7 +60,7 @@ export const QUICK: BenchPlan = {
   json: false,
 };
 
-/** Every combination of DR and NAT: three hours. */
+/** All combinations for DR and NAT. Takes about three hours. */
 export const FULL: BenchPlan = {
   ...QUICK,
   modes: ['dr', 'nat'],
@@ -68,11 +71,11 @@ export const FULL: BenchPlan = {
   busySeconds: 600,
 };
 
-/** Priorities as `prefer: [lb1, lb2]` gives them. */
+/** The priorities that result from `prefer: [lb1, lb2]`. */
 export const PRIORITIES = { lb1: 110, lb2: 100 } as const;
 export type Director = keyof typeof PRIORITIES;
 
-/** The longest of the two directors (RFC 9568 section 6.1). */
+/** Returns the longer of the two directors' master_down intervals (RFC 9568 section 6.1). */
 export function computeMasterDownMs(advertMs: number): number {
   return 3 * advertMs + ((256 - Math.min(...Object.values(PRIORITIES))) / 256) * advertMs;
 }

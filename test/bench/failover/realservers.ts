@@ -1,6 +1,6 @@
 /**
- * Realservers for the measurement: nginx in a network namespace each, plugged in where the lab's machine was. In a virtual machine an
- * answer takes 2.5 ms of processor time; at 500 a second nothing would be left for the directors, which are what is measured.
+ * Replaces the lab's realserver machines with nginx processes in network namespaces. A response from a virtual machine
+ * costs 2.5 ms of CPU time, so 500 requests per second would leave no CPU for the directors being measured.
  */
 import type { Lab } from '../../../vm-lab/lab.ts';
 import { getAddress, getInterfaceName, getMacAddress, type Machine } from '../../../vm-lab/layout.ts';
@@ -9,19 +9,19 @@ import { getMachineVeth } from '../../../vm-lab/network.ts';
 import { GATEWAY, REALSERVERS, VIP } from './cluster.ts';
 import type { Mode } from './plan.ts';
 
-/** In TUN the machines stay: not every kernel that a lab runs on has tunnels. */
+/** TUN mode keeps the virtual machines, because the local kernel may not support tunnels. */
 export function usesNamespaceRealservers(mode: Mode): boolean {
   return mode !== 'tun';
 }
 
-/** The lab has no machines of these names running. They stay until the lab ends. */
+/** The lab machines with the same names must be off. The namespaces remain until the lab stops. */
 export async function startNamespaceRealservers(lab: Lab, mode: Mode): Promise<void> {
   for (const realserver of REALSERVERS)
     await runInLab(lab.namespace, ['sh'], { input: buildSetupScript(realserver, mode) });
 }
 
 function buildSetupScript(realserver: Machine, mode: Mode): string {
-  // In NAT it must not reach clients by itself: answers go back through the director.
+  // In NAT mode the realserver must have no direct route to clients, so that responses pass through the director.
   const network = mode === 'nat' ? 'back' : 'front';
   const name = getInterfaceName(network);
   const folder = `/run/${realserver}`;
@@ -45,7 +45,10 @@ function buildLoopbackVipScript(realserver: Machine): string {
 ip -n ${realserver} address add ${VIP}/32 dev lo`;
 }
 
-/** Answers as the lab's machines do (vm-lab/image-files.ts); downloads last without filling this machine's processors. */
+/**
+ * Responds like the lab's machines (vm-lab/image-files.ts), but with slower downloads that do not saturate the local
+ * CPUs.
+ */
 function renderNginxConfig(realserver: Machine, folder: string): string {
   return `user root;
 worker_processes 1;

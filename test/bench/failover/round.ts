@@ -1,4 +1,7 @@
-/** One round: settled, loaded, broken, measured, mended. */
+/**
+ * Runs one benchmark round: waits for a stable cluster, starts the load, injects the fault, measures, and restores the
+ * cluster.
+ */
 import { heal, powerOn } from '../../../vm-lab/faults.ts';
 import { runInLab } from '../../../vm-lab/namespace.ts';
 import { VIP } from './cluster.ts';
@@ -13,16 +16,16 @@ export interface Round extends Setting {
   readonly peer: PeerName;
   readonly rate: number;
   readonly fault: FaultName;
-  /** Absent when it could not be measured: `error` says why. */
+  /** Absent if the round failed; see `error`. */
   readonly measured?: LoadMeasurement;
-  /** How often the VIP came to a director: once is enough. */
+  /** How many times a director acquired the VIP. A clean failover has one move. */
   readonly moves: number;
-  /** How often it was begun again because the load generator itself stood still. */
+  /** How many times the round was retried because the load generator stalled. */
   readonly repeated: number;
   readonly error?: string;
 }
 
-/** A generator that was late by so much says nothing of what it measures. */
+/** Results are unreliable if the load generator was delayed by more than this. */
 const MAX_GENERATOR_LAG_MS = 200;
 const MAX_RETRIES = 2;
 
@@ -33,7 +36,7 @@ export interface RoundOptions {
   readonly fault: FaultName;
 }
 
-/** Never throws: a round that fails is told as one, and what it broke is mended as well as can be. */
+/** Never throws: a failure is returned in `error`, and the cluster is restored as far as possible. */
 export async function runRound(options: RoundOptions): Promise<Round> {
   for (let repeated = 0; ; repeated += 1) {
     const result = await runRoundOnce(options, repeated);
@@ -84,7 +87,8 @@ async function restoreCluster(testbed: Testbed, peer: Peer): Promise<void> {
     await powerOn(testbed.lab, director);
     await peer.restore(testbed, director);
   }
-  // A split brain that ended unannounced leaves neighbours with the loser's MAC: that belongs to this round, not to the next.
+  // After a split brain, neighbours may still cache the MAC address of the losing director. Flush it so that it does
+  // not affect the next round.
   await runInLab(testbed.lab.namespace, [
     'sh',
     '-c',

@@ -33,8 +33,8 @@ function unmeasured(): Round {
   return rest;
 }
 
-describe('rows', () => {
-  it('have the median and the worst of their rounds, and count what could not be measured', () => {
+describe('failover summary rows', () => {
+  it('contain the median and worst gap, and count failed rounds', () => {
     const rounds = [
       round({}, { gapMs: 290 }),
       round({ moves: 3, repeated: 2 }, { gapMs: 400, connectionsLost: 2 }),
@@ -64,7 +64,7 @@ describe('rows', () => {
     ]);
   });
 
-  it('keep peers, modes, timers, rates and faults apart', () => {
+  it('are separate for each peer, mode, interval, rate and fault', () => {
     const changes = [
       {},
       { peer: 'keepalived' },
@@ -77,10 +77,10 @@ describe('rows', () => {
   });
 });
 
-describe('goals', () => {
+describe('failover goals', () => {
   const met = (...rounds: readonly Round[]) => evaluateGoals(buildRows(rounds)).map((goal) => goal.met);
 
-  it('a crash costs no more than with keepalived in the same setting, and than master_down + 50 ms', () => {
+  it('limit the gap after a crash to keepalived’s gap and to master_down + 50 ms', () => {
     const theirs = (gapMs: number) => round({ peer: 'keepalived' }, { gapMs });
     expect(met(round({}), theirs(300))).toEqual([true, true]);
     expect(met(round({}, { gapMs: 311 }), theirs(300))).toEqual([false, true]);
@@ -88,7 +88,7 @@ describe('goals', () => {
     expect(met(round({}), round({ peer: 'keepalived', rate: 5 }, { gapMs: 1 }))).toEqual([true]);
   });
 
-  it('a planned hand-over takes 50 ms at most and loses nothing, but in NAT', () => {
+  it('limit a planned hand-over to 50 ms and no losses, except in NAT mode', () => {
     const fault = 'hand-over';
     const nothing = { gapMs: 0, failed: 0 };
     expect(met(round({ fault }, nothing))).toEqual([true, true]);
@@ -99,11 +99,11 @@ describe('goals', () => {
     expect(met(round({ fault, mode: 'nat' }, { downloadsLost: 1 }))).toEqual([]);
   });
 
-  it('say nothing of keepalived alone, nor of what could not be measured', () => {
+  it('ignore keepalived rows and failed rounds', () => {
     expect(met(round({ peer: 'keepalived' }), unmeasured())).toEqual([]);
   });
 
-  it('busy loops make nobody take over; what they do to keepalived is no goal', () => {
+  it('require no failover under CPU stress, for lvsctl only', () => {
     const run = { peer: 'lvsctl', advertMs: 100, seconds: 60, failed: 0, sent: 1200 } as const;
     const runs = [
       { ...run, transitions: 0 },

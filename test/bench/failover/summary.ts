@@ -1,4 +1,4 @@
-/** From rounds to rows, and what the rows say of the goals: figures of both peers from one run, and their ratio. */
+/** Aggregates failover rounds into table rows and evaluates the goals against them. */
 
 import type { Goal } from '../goal.ts';
 import { median } from '../statistics.ts';
@@ -23,14 +23,14 @@ export interface Row {
   readonly connections: number;
   readonly downloadsLost: number;
   readonly downloads: number;
-  /** The most often that the VIP came to a director in one round. */
+  /** The highest number of VIP moves in one round. */
   readonly moves: number;
   readonly ownLatenessMs: number;
-  /** Rounds begun again because the load generator stood still. */
+  /** Number of retries caused by a stalled load generator. */
   readonly repeated: number;
 }
 
-/** One row for each combination that was run, in the order of the first rounds. */
+/** Returns one row per measured combination, in order of first occurrence. */
 export function buildRows(rounds: readonly Round[]): Row[] {
   const groups = Map.groupBy(rounds, ({ mode, advertMs, rate, fault, peer }) =>
     [mode, advertMs, rate, fault, peer].join(' '),
@@ -66,7 +66,7 @@ export function buildRows(rounds: readonly Round[]): Row[] {
   });
 }
 
-/** Two medians of a stick that is 10 ms long are equal when they differ by no more. */
+/** Probes are sent every 10 ms, so medians that differ by no more than that count as equal. */
 const RESOLUTION_MS = 10;
 const TOLERANCE_MS = 50;
 const PLANNED_GAP_MS = 50;

@@ -1,4 +1,4 @@
-/** Rows, rounds and goals as text. */
+/** Formats the results of the failover benchmark. */
 import type { CpuStressResult } from './cpu-stress.ts';
 import type { Round } from './round.ts';
 import type { Row } from './summary.ts';

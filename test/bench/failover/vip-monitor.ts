@@ -1,4 +1,6 @@
-/** Who holds the VIP, as the kernels tell it: `ip monitor` on both directors, heard on this machine's clock. */
+/**
+ * Tracks which director holds the VIP by running `ip monitor` on both. Changes are timestamped with the local clock.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,12 +18,15 @@ export interface VipChange {
 
 export interface VipMonitor {
   readonly changes: readonly VipChange[];
-  /** Waits until the director has the VIP. @throws Error when it has not in time. */
+  /**
+   * Waits until the director has the VIP.
+   * @throws Error on timeout
+   */
   waitForTakeover(director: Director, timeoutMs: number): Promise<VipChange>;
   stop(): void;
 }
 
-/** @param master who holds it now. */
+/** @param master - the director that currently holds the VIP */
 export async function startVipMonitor(lab: Lab, vip: string, master: Director): Promise<VipMonitor> {
   const changes: VipChange[] = [];
   const monitors = await Promise.all(
@@ -46,7 +51,7 @@ export async function startVipMonitor(lab: Lab, vip: string, master: Director): 
   };
 }
 
-/** Resolves when the director listens. A machine that loses its power ends it silently. */
+/** Resolves when the monitor is running. If the machine is powered off later, the monitor ends without an error. */
 function monitorDirector(
   lab: Lab,
   director: Director,

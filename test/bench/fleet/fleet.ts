@@ -1,7 +1,7 @@
 /**
- * Many hosts at once: the same playbook by lvsctl and by Ansible with 50 forks, and the realservers of a topology by `lvsctl apply`, in
- * turn in one run. Hosts are sshd's on this machine, each with files, processes and a network of its own: whatever is done on them is
- * done by the same processors, which counts for both.
+ * Measures scaling to many hosts. Runs the same playbook with lvsctl and with Ansible (50 forks), and configures
+ * realservers with `lvsctl apply`. Each host is a local sshd with its own file system, processes and network, so work
+ * on the hosts uses the same CPUs as the tool being measured.
  */
 import { resolve } from 'node:path';
 import { execa } from 'execa';
@@ -16,7 +16,7 @@ const ROOT = resolve(import.meta.dirname, '../../..');
 const LVSCTL = resolve(ROOT, 'bin/lvsctl');
 const PLAYBOOK = resolve(import.meta.dirname, 'play.yaml');
 const MAX_MEMORY_MB = 200;
-/** A host among many may cost so much more than one among few. */
+/** Limit for the time per host in the largest run, relative to the smaller runs. */
 const MAX_GROWTH_FACTOR = 1.2;
 
 const DEFAULTS = { hosts: 100, peer: 100, rounds: 3 };
@@ -28,9 +28,9 @@ const USAGE = `npm run bench -- fleet [--hosts 100] [--peer 100] [--rounds 3] [-
 interface Row {
   readonly what: string;
   readonly hosts: number;
-  /** Everything changes. */
+  /** The first run, in which everything changes. */
   readonly first: Cost;
-  /** Nothing does; medians. */
+  /** Medians of the repeated runs, in which nothing changes. */
   readonly again: Cost;
 }
 
@@ -42,7 +42,8 @@ export async function benchFleet(args: readonly string[]): Promise<void> {
   const peer = Math.min(numbers.peer, numbers.hosts);
   const sizes = new Set([...[10, 3, 1].map((share) => Math.ceil(numbers.hosts / share)), peer]);
   const fleet = new Fleet();
-  // The hosts themselves end with this process. Not `once`: where nobody listens any more, execa ends it before that is done.
+  // The hosts exit with this process. Use `on`, not `once`: without a remaining listener, execa exits the process
+  // before the clean-up is done.
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
     process.on(signal, () => void fleet.stop().finally(() => process.exit(130)));
   try {
@@ -94,7 +95,7 @@ async function measureLvsctl(fleet: Fleet, hosts: number, rounds: number): Promi
 
 function measureAnsible(fleet: Fleet, hosts: number): Promise<Row> {
   const args = ['-i', fleet.writeInventory(hosts), '-f', '50', '-e', 'edition=0', '--limit', 'all:!lb1', PLAYBOOK];
-  // It would look for the interpreter on every host first.
+  // Without an explicit interpreter, Ansible first searches for one on every host.
   const env = { ANSIBLE_PIPELINING: 'True', ANSIBLE_PYTHON_INTERPRETER: '/usr/bin/python3', LC_ALL: 'C.UTF-8' };
   return measureRow('ansible-playbook', hosts, () => measureCost(['ansible-playbook', ...args], 'family', env), 1);
 }
@@ -140,7 +141,7 @@ function evaluateGoals(rows: readonly Row[], maxHosts: number) {
   ];
 }
 
-/** Against the cheapest of fewer. */
+/** Returns the time per host relative to the best of the smaller runs. */
 function computeGrowth({ what, hosts, again }: Row, all: readonly Row[]): number {
   const fewer = all.filter((row) => row.what === what && row.hosts < hosts);
   return again.seconds / hosts / Math.min(...fewer.map((row) => row.again.seconds / row.hosts));

@@ -1,4 +1,4 @@
-/** Hosts for the benchmark, and the files that lead to some of them. */
+/** Starts the hosts of the fleet benchmark and writes inventories and topologies for them. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import type { OverlayHost } from '../../scenarios/overlay-host.ts';
 import { formatInventoryHost } from '../../scenarios/ssh-proxy.ts';
 import { startSystemdHost } from '../../scenarios/systemd-host.ts';
 
-/** Starting one takes two dozen programs. */
+/** Starting one host runs about two dozen programs. */
 const START_CONCURRENCY = 4;
 
 export class Fleet {
@@ -22,18 +22,18 @@ export class Fleet {
     if (failed?.status === 'rejected') throw failed.reason;
   }
 
-  /** The first `count` hosts. @returns its path */
+  /** Writes an inventory of the first `count` hosts and returns its path. */
   writeInventory(count: number): string {
     const path = join(this.folder, `hosts-${count}.yaml`);
     const lines = this.#hosts
       .slice(0, count)
       .map(({ sshd }, index) => `    ${formatInventoryHost(`web${index + 1}`, sshd)}\n`);
-    // The director is not there, and says so at once to the run that wants its lock.
+    // The director does not exist. Its port is closed, so the attempt to take its lock fails immediately.
     writeFileSync(path, `all:\n  hosts:\n${lines.join('')}    lb1: { ansible_host: 127.0.0.1, ansible_port: 1 }\n`);
     return path;
   }
 
-  /** The same as realservers of one service. @returns its path */
+  /** Writes a topology with the first `count` hosts as realservers of one service, and returns its path. */
   writeTopology(count: number, edition: number): string {
     const path = join(this.folder, `topology-${count}.yaml`);
     const sysctl = `sysctl: { net.core.somaxconn: ${4096 + edition} }`;

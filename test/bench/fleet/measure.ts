@@ -1,23 +1,23 @@
-/** One run of a program: how long it took, and what it took of this machine meanwhile. */
+/** Measures the wall time, CPU time and peak memory of one program run. */
 import { readFileSync } from 'node:fs';
 import { execa } from 'execa';
 import { readChildrenCpuMs, readTreeUsage } from '../director/processes.ts';
 
 export interface Cost {
   readonly seconds: number;
-  /** Processor time of it and of what it has started and waited for: not that of the hosts. */
+  /** CPU time of the program and the child processes it waited for. Excludes the hosts. */
   readonly cpuSeconds: number;
-  /** At most, with all programs that it has started. */
+  /** Peak memory, including child processes. */
   readonly memoryMb: number;
 }
 
-/** Looking at a family of processes takes longer than at one, which remembers its peak itself. */
+/** Sampling a process tree is slower than sampling one process, for which the kernel tracks the peak. */
 const MEMORY_SAMPLERS = {
   alone: { everyMs: 50, memoryMb: readPeakMemoryMb },
   family: { everyMs: 500, memoryMb: (pid: number) => readTreeUsage(pid).memoryMb },
 };
 
-/** @throws Error with what it said when it does not end with 0 */
+/** @throws Error with the program's output if its exit code is not 0 */
 export async function measureCost(
   command: readonly string[],
   kind: keyof typeof MEMORY_SAMPLERS,
@@ -40,7 +40,7 @@ export async function measureCost(
   }
 }
 
-/** proc_pid_status(5); 0 when it is gone. */
+/** Reads VmHWM from proc_pid_status(5). Returns 0 if the process has exited. */
 function readPeakMemoryMb(pid: number): number {
   try {
     return Number(/^VmHWM:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1024;

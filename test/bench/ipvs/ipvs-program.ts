@@ -1,6 +1,7 @@
 /**
- * Runs inside User-Mode Linux: `ipvs-program.ts ROUNDS SERVICES REALSERVERS BIG SECONDS`. Programs the same table by our code and
- * by ipvsadm in turn, compares what has not changed, and then lets both of the director's processes do it. Prints one RESULT.
+ * Runs inside User-Mode Linux: `ipvs-program.ts ROUNDS SERVICES REALSERVERS BIG SECONDS`. Programs the same table with
+ * the agent's code and with ipvsadm, times reconciliation of an unchanged table, then measures the director's two
+ * processes. Prints one RESULT line.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
@@ -25,7 +26,7 @@ import { buildStoredConfig, DIP } from '../director/topology.ts';
 import type { AgentResults, BigService, IpvsRound, Timing } from './results.ts';
 
 const [rounds = 1, services = 1, realservers = 1, big = 1, seconds = 1] = process.argv.slice(2).map(Number);
-/** Comparisons with nothing to change in a round: one alone is shorter than the kernel's tick. */
+/** Reconciliations of the unchanged table per round. A single one is shorter than a kernel tick. */
 const COMPARISONS = 5;
 
 const folder = mkdtempSync('/tmp/bench-');
@@ -42,7 +43,7 @@ async function measureTime<Value>(work: () => Value | Promise<Value>): Promise<r
 
 const saveTable = (): string[] => execFileSync('ipvsadm', ['-Sn'], { encoding: 'utf8', maxBuffer: 1e8 }).split('\n');
 
-/** ipvsadm -R, which runs in this process's place: its wall time is all that it costs. */
+/** Returns the wall time of `ipvsadm -R`. It runs as a child process, so its CPU time is not measured. */
 function timeRestore(table: readonly string[]): number {
   const started = performance.now();
   const { status } = spawnSync('ipvsadm', ['-R'], { input: table.join('\n'), stdio: ['pipe', 'ignore', 'inherit'] });
@@ -58,7 +59,7 @@ function buildDesiredServices({ config }: StoredConfig): DesiredService[] {
   });
 }
 
-/** As the agent has it, remembering on a disk of its own what is ours. */
+/** Creates a reconciler like the agent's, with its own ownership file. */
 function createReconciler(name: string): TableReconciler {
   return new TableReconciler({
     ipvs,
@@ -132,12 +133,15 @@ async function measureBigService(): Promise<BigService> {
   };
 }
 
-/** By the kernel's own list, which costs least: what looks is on the same processor as what is measured. */
+/** Reads /proc because it is the cheapest method: polling shares the CPU with the processes being measured. */
 function countDestinations(): number {
   return readFileSync('/proc/net/ip_vs', 'latin1').match(/^ {2}-> (?!Remote)/gm)?.length ?? 0;
 }
 
-/** Both processes as they run on a director: first without a service, then with all, which something else then takes away. */
+/**
+ * Measures the director's processes in phases: the VRRP process alone, initial programming, steady state, and repair
+ * after a flush.
+ */
 async function measureAgent(): Promise<AgentResults> {
   await ipvs.flush();
   const total = services * realservers;
@@ -151,7 +155,7 @@ async function measureAgent(): Promise<AgentResults> {
   const vrrp = startVrrp(folder);
   try {
     await waitUntil('the VRRP process listens', () => existsSync(vrrpSocket), 60_000);
-    // MASTER by then: without a supervisor it waits 10 s for the first verdicts
+    // Without a supervisor, the VRRP process waits 10 s for the first check results before it becomes MASTER.
     await sleep(13_000);
     const quiet = new TimerLagMonitor(vrrpSocket);
     await sleep(seconds * 1000);
@@ -163,7 +167,7 @@ async function measureAgent(): Promise<AgentResults> {
       await waitUntil('the table is there', () => countDestinations() === total, 60_000);
       const startMs = performance.now() - started;
       const lateProgramming = await watch.end();
-      // what V8 has not compiled yet is not what a director runs
+      // Let V8 optimise the hot code, as it has on a long-running director.
       await sleep(8_000);
       const steady = new TimerLagMonitor(vrrpSocket);
       const before = readTreeUsage(supervisor.pid ?? 0);

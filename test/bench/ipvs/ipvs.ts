@@ -1,6 +1,6 @@
 /**
- * IPVS programmed and compared: our code and Debian's ipvsadm, in turn on one kernel that runs nothing else. What counts is
- * the ratio.
+ * Measures programming and reconciling an IPVS table. Compares the agent's code with ipvsadm on an otherwise idle
+ * kernel.
  */
 import { resolve } from 'node:path';
 import { execa } from 'execa';

@@ -1,28 +1,28 @@
-/** What is measured inside the virtual machine. */
+/** Result types of the IPVS benchmark, which runs inside a virtual machine. */
 import type { TimerLag } from '../director/timer-lag.ts';
 
-/** Of this process: wall time, and processor time with what the kernel does in its name. */
+/** Wall time, and the user and system CPU time of this process. */
 export interface Timing {
   readonly wallMs: number;
   readonly cpuMs: number;
 }
 
 export interface IpvsRound {
-  /** The whole table, by netlink alone. */
+  /** Programming the whole table with plain netlink requests. */
   readonly program: Timing;
-  /** The same as the agent does it: read, compared, remembered, sent, read again. */
+  /** Programming it with the agent's reconciler: read, compare, save ownership, send, and read again. */
   readonly reconcile: Timing;
-  /** Read and compared; there is nothing to send. */
+  /** Reconciliations that find nothing to change. */
   readonly unchanged: readonly Timing[];
   /** `ipvsadm -R` of the same table. */
   readonly restoreMs: number;
-  /** Whether ipvsadm made the table that we made, as ipvsadm sees it. */
+  /** Whether `ipvsadm -R` produced the same table, according to `ipvsadm -S`. */
   readonly isEqual: boolean;
-  /** Services and destinations. */
+  /** Number of services plus destinations. */
   readonly lines: number;
 }
 
-/** One service of very many realservers. */
+/** Results for one service with thousands of realservers. */
 export interface BigService {
   readonly realservers: number;
   readonly program: Timing;
@@ -33,16 +33,16 @@ export interface BigService {
   readonly isRight: boolean;
 }
 
-/** Both processes on the table of the rounds. */
+/** Results for the supervisor and the VRRP process running with the same table. */
 export interface AgentResults {
-  /** From the supervisor's start to the whole table. */
+  /** Time from the start of the supervisor until the table is complete. */
   readonly startMs: number;
-  /** From the moment that something else has emptied the table. */
+  /** Time to restore the table after an external flush. */
   readonly repairMs: number;
-  /** Of the supervisor, which compares once a second and finds nothing. */
+  /** CPU time per second of the supervisor, which reconciles once per second with nothing to change. */
   readonly cpuMsASecond: number;
   readonly memoryMb: number;
-  /** The VRRP process without a supervisor beside it. */
+  /** Baseline timer lag of the VRRP process, without a supervisor. */
   readonly lateQuiet: TimerLag;
   readonly lateProgramming: TimerLag;
   readonly lateSteady: TimerLag;

@@ -31,8 +31,8 @@ const buildResults = (change: Partial<IpvsResults> = {}): IpvsResults => ({
 });
 const met = (change: Partial<IpvsResults>) => evaluateGoals(buildResults(change)).map((goal) => goal.met);
 
-describe('rounds of the IPVS benchmark', () => {
-  it('are medians, and the median of the ratios of each round', () => {
+describe('IPVS benchmark summary', () => {
+  it('computes median times and the median of the per-round ratios', () => {
     const rounds = [round(), round({ program: timing(100) }), round({ restoreMs: 1000 })];
     expect(summarizeRounds(rounds)).toEqual({
       lines: 11_000,
@@ -46,14 +46,14 @@ describe('rounds of the IPVS benchmark', () => {
     });
   });
 
-  it('meet the goals, or do not', () => {
+  it('evaluates the goals for programming and reconciliation', () => {
     expect(met({})).toEqual([true, true, true]);
     expect(met({ rounds: [round({ restoreMs: 1999 })] })).toEqual([false, true, true]);
     expect(met({ rounds: [round({ unchanged: [timing(150, 201)] })] })).toEqual([true, false, true]);
     expect(met({ rounds: [round(), round({ isEqual: false })] })).toEqual([true, true, false]);
   });
 
-  it('hold the big service and both processes against theirs', () => {
+  it('evaluates the goals for the big service and the agent processes', () => {
     const restored = { read: timing(1), unchanged: timing(1), oneWeight: timing(1), restoreMs: 1 };
     const big = { realservers: 5000, program: timing(1), ...restored };
     expect(met({ big: { ...big, isRight: false } }).at(-1)).toBe(false);
@@ -62,7 +62,7 @@ describe('rounds of the IPVS benchmark', () => {
     expect(met({ served: { ...AGENT_RESULTS, lateRepairing: late(100) } }).slice(3)).toEqual([true, false]);
   });
 
-  it('are tables', () => {
+  it('formats the results as tables', () => {
     const text = formatTables(buildResults({ served: AGENT_RESULTS }));
     expect(text).toMatch(/^programmed by netlink +200 ms +4000 ms +20\.0$/m);
     expect(text).toMatch(/^while it programs what was emptied +0\.50 ms +5\.0 ms +100$/m);

@@ -1,13 +1,13 @@
-/** From rounds to medians, ratios and goals. */
+/** Summarises the IPVS benchmark: medians, ratios and goals. */
 
 import type { Goal } from '../goal.ts';
 import { formatNumber, median } from '../statistics.ts';
 import type { AgentResults, BigService, IpvsResults, IpvsRound, Timing } from './results.ts';
 
-/** Times as fast as `ipvsadm -R`. */
+/** Required speed relative to `ipvsadm -R`. */
 const MIN_SPEEDUP = 10;
 const MAX_UNCHANGED_CPU_MS = 200;
-/** Of the loop, with adverts every 100 ms: a BACKUP waits for more than three of them. */
+/** One advertisement interval. A BACKUP takes over only after more than three. */
 const MAX_TIMER_LAG_MS = 100;
 
 export interface IpvsSummary {
@@ -15,7 +15,7 @@ export interface IpvsSummary {
   readonly programMs: number;
   readonly reconcileMs: number;
   readonly restoreMs: number;
-  /** How often faster than ipvsadm: the median of each round's own ratio. */
+  /** Speed relative to ipvsadm: the median of the per-round ratios. */
   readonly programRatio: number;
   readonly reconcileRatio: number;
   readonly unchangedMs: number;

@@ -1,4 +1,4 @@
-/** The figures as tables. */
+/** Formats the results of the IPVS benchmark as tables. */
 import type { TimerLag } from '../director/timer-lag.ts';
 import { alignColumns } from '../failover/table.ts';
 import { formatNumber } from '../statistics.ts';

@@ -1,6 +1,7 @@
 /**
- * A director for the benchmark of `lvsctl top`: `director-program.ts NAME SERVICES REALSERVERS BUSY`. The agent itself, on a fake
- * kernel in whose table every BUSYth realserver gets new connections twice a second, behind an sshd. Prints how it is reached.
+ * A director for the `lvsctl top` benchmark: `director-program.ts NAME SERVICES REALSERVERS BUSY`. Runs the real agent
+ * on a fake kernel behind an sshd. One in every BUSY realservers gets new connections twice per second. Prints its SSH
+ * details as JSON.
  */
 import { serviceKey } from '../../../src/agent/wire/ipvs.ts';
 import { instanceReport } from '../../agent/instance-report-fixture.ts';
@@ -26,7 +27,7 @@ setInterval(() => {
 
 async function updateCounters(): Promise<void> {
   const stats = { connections, inPackets: 9 * connections, outPackets: 0, inBytes: 900 * connections, outBytes: 0 };
-  // never the same twice, as a kernel's estimates under traffic
+  // Vary the rate on every update, like the kernel's estimates under real traffic.
   const rate = 10 + (connections % 9);
   const rates = { ...stats, connections: rate, inPackets: 9 * rate, inBytes: 900 * rate };
   for (const [index, { service, destinations }] of (await agent.ipvs.read()).entries())

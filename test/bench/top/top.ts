@@ -1,4 +1,7 @@
-/** `npm run bench -- top`: what watching costs, on both ends, and how soon a key is painted. */
+/**
+ * `npm run bench -- top`: measures the cost of `lvsctl top` on the controller and on the agents, and its key-to-screen
+ * latency.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -34,7 +37,7 @@ export async function benchTop(args: readonly string[]): Promise<void> {
       renderTopology({ services, realservers, check: null, distinct: false }),
     );
     writeFileSync(join(folder, 'inventory.yaml'), renderInventory(endpoints, realservers));
-    // what V8 has not compiled yet is not what a director runs
+    // Let V8 optimise the hot code, as it has on a long-running director.
     await sleep(8_000);
     const unwatched = await measureCpuPercent(directors, seconds);
     const top = startTop(folder);
@@ -65,7 +68,7 @@ interface TopResults {
   readonly topPercent: number;
   readonly memoryMb: number;
   readonly paintMs: readonly number[];
-  /** Of a core, more than without a watcher; the mean of both directors. */
+  /** Additional CPU usage while `top` is connected, in percent of one core, averaged over both directors. */
   readonly agentPercent: number;
   readonly unwatchedPercent: number;
 }
@@ -112,7 +115,7 @@ function renderInventory(directors: readonly DirectorEndpoint[], realservers: nu
   return `all:\n  hosts:\n${hosts.join('')}${rest.join('')}`;
 }
 
-/** Percent of a core, the mean of all. */
+/** Returns the directors' average CPU usage in percent of one core. */
 async function measureCpuPercent(directors: readonly ChildProcess[], seconds: number): Promise<number> {
   const used = (): number =>
     directors.reduce((sum, { pid }) => sum + readTreeUsage(pid ?? 0).cpuMs, 0) / directors.length;
@@ -127,7 +130,7 @@ interface Top {
   readonly getOutput: () => string;
 }
 
-/** In a terminal of 200 columns and 50 rows that script(1) makes. */
+/** Starts `lvsctl top` in a 200×50 terminal created by script(1). */
 function startTop(folder: string): Top {
   const files = `-t ${folder}/topology.yaml -i ${folder}/inventory.yaml`;
   const command = `stty cols 200 rows 50; exec ${ROOT}/bin/lvsctl top ${files}`;
@@ -140,7 +143,7 @@ function startTop(folder: string): Top {
   return { child, getOutput: () => seen };
 }
 
-/** From the key to the frame in which another row is selected: `n/11000` in the last line. */
+/** Measures the time from each key press until the last line shows the new row number (`n/11000`). */
 async function measureKeyLatencies({ child, getOutput }: Top, keys: number): Promise<number[]> {
   const latencies: number[] = [];
   for (let count = 0; count < keys; count++) {
