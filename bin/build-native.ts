@@ -50,7 +50,7 @@ async function ensureCompilers(targets: readonly Target[]): Promise<void> {
   for (const target of targets) if (!(await isInstalled(target.compiler))) missing.push(...target.packages);
   if (missing.length === 0) return;
   const install = ['apt-get', 'install', '-y', '--no-install-recommends', ...missing];
-  const advice = `The native parts need C compilers; run: ${process.getuid?.() === 0 ? '' : 'sudo '}${install.join(' ')}`;
+  const advice = `C compilers are required to build the native components; run: ${process.getuid?.() === 0 ? '' : 'sudo '}${install.join(' ')}`;
   if (process.getuid?.() !== 0 || !existsSync('/usr/bin/apt-get')) throw new Error(advice);
   const [program = '', ...args] = install;
   const env = { DEBIAN_FRONTEND: 'noninteractive' };
@@ -62,7 +62,7 @@ function findNodeHeaders(): string {
   const found = ['x64', 'arm64']
     .map((arch) => resolve(ROOT, `node_modules/node-linux-${arch}/include/node`))
     .find(existsSync);
-  if (found === undefined) throw new Error('no Node headers in node_modules/node-linux-*: run npm ci');
+  if (found === undefined) throw new Error('cannot find the Node headers in node_modules/node-linux-*; run: npm ci');
   return found;
 }
 

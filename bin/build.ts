@@ -29,7 +29,7 @@ const sharedOptions: BuildOptions & { readonly metafile: true } = {
   define: { 'process.env.NODE_ENV': '"production"', 'process.env.LVSCTL_VERSION': JSON.stringify(version) },
   external: ['*.node', 'cpu-features'],
   // ink imports this package only in development, and it is not installed.
-  alias: { 'react-devtools-core': resolve(ROOT, 'bin/nothing.ts') },
+  alias: { 'react-devtools-core': resolve(ROOT, 'bin/empty-module.ts') },
   banner: { js: BANNER },
   outdir: 'dist',
   metafile: true,

@@ -1,4 +1,4 @@
-# How to reach the lab's machines (lvsctl lab up), for lvsctl and for Ansible.
+# Inventory of the machines started by lvsctl lab up. Works with lvsctl and Ansible.
 all:
   children:
     directors:

@@ -91,7 +91,7 @@ export async function stall(lab: Lab, machine: Machine, durationMs: number, abor
 
 function requireMachine(host: Host): Machine {
   if (!isMachine(host)) {
-    throw new LabError('delay and loss are made inside a machine; the client is none', { code: 5 });
+    throw new LabError('cannot add delay or loss to the client; choose a machine, such as lb1 or web1', { code: 5 });
   }
   return host;
 }

@@ -20,7 +20,10 @@ export async function withFileLock<Result>(file: string, work: () => Promise<Res
       () => false,
     ),
   ]);
-  if (!isLocked) throw new LabError(`${file} cannot be locked`, { hints: ['flock (util-linux) has to be installed'] });
+  if (!isLocked)
+    throw new LabError(`cannot lock ${file}`, {
+      hints: ['check that its directory is writable and that flock (package util-linux) is installed'],
+    });
   try {
     return await work();
   } finally {

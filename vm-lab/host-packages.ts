@@ -47,14 +47,15 @@ export async function ensureHostPackages(progress: ProgressReporter, extra: Pack
   const isRoot = process.getuid?.() === 0;
   const canPromptForSudo = process.stdin.isTTY && process.stderr.isTTY && (await isProgram('sudo'));
   if (!(await isProgram('apt-get')) || !(isRoot || canPromptForSudo)) {
-    throw new LabError(`the lab needs packages that this machine lacks: ${missing.join(' ')}`, {
+    throw new LabError(`the lab requires packages that are not installed: ${missing.join(' ')}`, {
       hints: [`run: ${isRoot ? '' : 'sudo '}${install.join(' ')}`],
     });
   }
   progress.update('packages', `installing ${missing.join(' ')}`);
   await runInstaller(isRoot ? [] : ['sudo'], install);
   const stillMissing = await findMissingPackages(required);
-  if (stillMissing.length > 0) throw new LabError(`these packages could not be installed: ${stillMissing.join(' ')}`);
+  if (stillMissing.length > 0)
+    throw new LabError(`required packages are still missing after the installation: ${stillMissing.join(' ')}`);
   progress.done('packages', `installed ${missing.join(' ')}`);
 }
 
@@ -77,7 +78,7 @@ async function runInstaller(privilege: readonly string[], install: readonly stri
   const result = await execa(file, args, { stdin: 'inherit', all: true, reject: false });
   if (!result.failed) return;
   const hints = [...result.all.trim().split('\n').slice(-3), `run: ${[...privilege, ...install].join(' ')}`];
-  throw new LabError('the packages that the lab needs could not be installed', { hints });
+  throw new LabError('cannot install the packages that the lab requires', { hints });
 }
 
 async function findMissingPackages(required: PackageRequirements): Promise<string[]> {

@@ -27,7 +27,7 @@ export async function ensureImage(progress: ProgressReporter): Promise<string> {
   if (await exists(path)) return path;
   await checkIdRanges();
   await mkdir(getCacheDir(), { recursive: true });
-  progress.update('image', 'waiting for whoever builds it already');
+  progress.update('image', 'waiting for any other image build to finish');
   await withFileLock(join(getCacheDir(), 'build.lock'), async () => {
     if (!(await exists(path))) await build(path, progress);
   });
@@ -46,7 +46,7 @@ async function build(path: string, progress: ProgressReporter): Promise<void> {
   const workDir = await mkdtemp(join(getCacheDir(), 'build-'));
   try {
     const tar = await buildTar(workDir, progress);
-    progress.update('image', 'making the disk');
+    progress.update('image', 'creating the disk image');
     await makeDisk(workDir, tar, join(workDir, 'disk'));
     // Never modify an image in place: each copy-on-write disk records the modification time of its base image.
     await rename(join(workDir, 'disk'), path);
@@ -88,7 +88,8 @@ async function computeRecipeHash(): Promise<string> {
 
 async function readKernelVersion(): Promise<string> {
   const [version] = (await readdir(MODULES)).sort().reverse();
-  if (version === undefined) throw new LabError(`${MODULES} holds no kernel modules`);
+  if (version === undefined)
+    throw new LabError(`no kernel modules found in ${MODULES}; reinstall the package user-mode-linux`);
   return version;
 }
 
@@ -126,7 +127,9 @@ async function buildTar(workDir: string, progress: ProgressReporter): Promise<st
   }
   const result = await build;
   if (result.failed) {
-    throw new LabError('Debian could not be built for the image', { hints: result.all.trim().split('\n').slice(-5) });
+    throw new LabError('cannot build the lab image: mmdebstrap failed', {
+      hints: result.all.trim().split('\n').slice(-5),
+    });
   }
   return tar;
 }

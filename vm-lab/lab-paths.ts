@@ -30,7 +30,10 @@ export const DEFAULT_NAME = 'default';
 /** @throws LabError if the name is not safe to use in a path */
 export function getLabPaths(name: string = DEFAULT_NAME): LabPaths {
   if (!/^[a-z0-9][a-z0-9-]{0,30}$/.test(name)) {
-    throw new LabError(`a lab's name is 1 to 31 of a-z, 0-9 and '-', not ${JSON.stringify(name)}`, { code: 5 });
+    throw new LabError(
+      `invalid lab name ${JSON.stringify(name)}: use 1 to 31 lowercase letters, digits or '-', and do not start with '-'`,
+      { code: 5 },
+    );
   }
   const folder = join(getLabsDir(), name);
   for (const path of [folder, getCacheDir()]) assertSafePath(path);
@@ -54,9 +57,12 @@ export function getLabPaths(name: string = DEFAULT_NAME): LabPaths {
  */
 function assertSafePath(path: string): void {
   if (/[\s,%"'\\]/.test(path)) {
-    throw new LabError(`the lab cannot live in ${JSON.stringify(path)}: blanks, commas, quotes and % are in its way`, {
-      hints: ['set HOME (and XDG_CACHE_HOME) to a plain path'],
-    });
+    throw new LabError(
+      `cannot use ${JSON.stringify(path)} for the lab: the path must not contain spaces, commas, quotes, backslashes or %`,
+      {
+        hints: ['set HOME (and XDG_CACHE_HOME) to a path without these characters'],
+      },
+    );
   }
 }
 

@@ -19,9 +19,9 @@ export async function openLab(name?: string): Promise<Lab> {
   const namespace = await findNamespace(paths);
   const record = await readRecord(paths);
   if (namespace === undefined || record === undefined) {
-    const problem = namespace === undefined ? 'is not up' : 'is being started, or its start was interrupted';
+    const problem = namespace === undefined ? 'is not up' : 'is still starting, or its start was interrupted';
     const suffix = name === undefined ? '' : ` --name ${name}`;
-    throw new LabError(`the lab ${paths.name} ${problem}`, { code: 5, hints: [`lvsctl lab up${suffix}`] });
+    throw new LabError(`the lab ${paths.name} ${problem}`, { code: 5, hints: [`run: lvsctl lab up${suffix}`] });
   }
   return { paths, namespace, ...record };
 }

@@ -103,7 +103,10 @@ export function parseNetwork(name: string): Network {
 function parseName<Name extends string>(all: readonly Name[], name: string, kind: string): Name {
   const found = all.find((candidate) => candidate === name);
   if (found === undefined) {
-    throw new LabError(`the lab has no ${kind} ${JSON.stringify(name)}`, { code: 5, hints: [all.join(' ')] });
+    throw new LabError(`unknown lab ${kind} ${JSON.stringify(name)}`, {
+      code: 5,
+      hints: [`valid names: ${all.join(', ')}`],
+    });
   }
   return found;
 }

@@ -62,9 +62,9 @@ async function findRunning(
   const namespace = await findNamespace(paths);
   if (namespace === undefined) return undefined;
   const record = await readRecord(paths);
-  const hints = [`lvsctl lab down --name ${paths.name}`];
+  const hints = [`to remove it, run: lvsctl lab down --name ${paths.name}`];
   if (record === undefined) {
-    throw new LabError(`the lab ${paths.name} is being started, or its start was interrupted`, { hints });
+    throw new LabError(`the lab ${paths.name} is still starting, or its start was interrupted`, { hints });
   }
   if (record.profile !== profile) {
     throw new LabError(`the lab ${paths.name} is up with the profile ${record.profile}, not ${profile}`, { hints });

@@ -34,7 +34,7 @@ export async function powerOff(namespace: Namespace, machine: Machine): Promise<
     for (const { pid } of alive) sendSignal(pid, 'SIGKILL');
     await sleep(20);
   }
-  throw new LabError(`the processes of ${machine} do not end`);
+  throw new LabError(`cannot power off ${machine}: its processes are still running 5 s after SIGKILL`);
 }
 
 /**
@@ -83,10 +83,10 @@ export async function waitUntilBooted(
   const deadline = performance.now() + BOOT_TIMEOUT_MS;
   for (let round = 1; (await countBoots(paths, machine)) < boots; round += 1) {
     if (performance.now() > deadline)
-      throw await buildBootError(paths, machine, `did not come up in ${BOOT_TIMEOUT_MS} ms`);
+      throw await buildBootError(paths, machine, `did not finish booting within ${BOOT_TIMEOUT_MS / 1000} s`);
     // Finding the machine's processes scans all of /proc, so do it only once per second.
     if (round % 10 === 0 && (await hasExited(namespace, machine)))
-      throw await buildBootError(paths, machine, 'ended while it was booting');
+      throw await buildBootError(paths, machine, 'stopped unexpectedly during boot');
     await sleep(100);
   }
   await enlargeReceiveQueues(await findKernelPids(namespace, machine));
@@ -107,7 +107,7 @@ async function hasExited(namespace: Namespace, machine: Machine): Promise<boolea
 async function buildBootError(paths: LabPaths, machine: Machine, problem: string): Promise<LabError> {
   const lines = (await readConsole(paths, machine)).split('\n').filter((line) => /panic|can't|fail/i.test(line));
   return new LabError(`${machine} ${problem}`, {
-    hints: [...lines.slice(-3), `its console: ${getConsoleLogPath(paths, machine)}`],
+    hints: [...lines.slice(-3), `console log: ${getConsoleLogPath(paths, machine)}`],
   });
 }
 

@@ -53,14 +53,14 @@ export async function openNamespace(paths: LabPaths): Promise<Namespace> {
   closeSync(log);
   holder.unref();
   const pid = holder.pid;
-  if (pid === undefined) throw new LabError('a shell could not be started');
+  if (pid === undefined) throw new LabError('cannot create the namespaces of the lab: failed to start sh');
   for (let waitedMs = 0; waitedMs < 10_000; waitedMs += 10) {
     if (await exists(getReadyFilePath(paths))) return { pid };
     if (holder.exitCode !== null) break;
     await sleep(10);
   }
   const output = await readFile(join(paths.folder, 'namespace.log'), 'utf8');
-  throw new LabError(`this machine does not let the lab make its namespaces: ${output.trim() || 'no answer in 10 s'}`);
+  throw new LabError(`cannot create the namespaces of the lab: ${output.trim() || 'timed out after 10 s'}`);
 }
 
 /** Returns the command prefix for running as root in the client's network namespace, with the local file system. */
@@ -102,7 +102,9 @@ export async function closeNamespace(namespace: Namespace): Promise<void> {
     for (const pid of alive) sendSignal(pid, 'SIGKILL');
     await sleep(20);
   }
-  throw new LabError(`processes of the lab do not end: ${(await findProcessesInNamespace(namespaceId)).join(' ')}`);
+  throw new LabError(
+    `cannot stop the lab: these processes are still running 10 s after SIGKILL: ${(await findProcessesInNamespace(namespaceId)).join(' ')}`,
+  );
 }
 
 /** Sends a signal. A process that has already exited is ignored. */

@@ -7,7 +7,10 @@ const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000 };
 export function parseDurationMs(text: string): number {
   const [, amount = '', unit = ''] = /^(\d+(?:\.\d+)?)(ms|s|m)$/.exec(text) ?? [];
   const factor = UNIT_MS[unit];
-  if (factor === undefined) throw new LabError(`a time is like 50ms or 3s, not ${JSON.stringify(text)}`, { code: 5 });
+  if (factor === undefined)
+    throw new LabError(`invalid duration ${JSON.stringify(text)}: expected a value such as 50ms, 3s or 2m`, {
+      code: 5,
+    });
   return Number(amount) * factor;
 }
 
@@ -15,6 +18,7 @@ export function parseDurationMs(text: string): number {
 export function parsePercent(text: string): number {
   const [, amount] = /^(\d+(?:\.\d+)?)%$/.exec(text) ?? [];
   const percent = Number(amount);
-  if (!(percent <= 100)) throw new LabError(`a loss is like 10%, not ${JSON.stringify(text)}`, { code: 5 });
+  if (!(percent <= 100))
+    throw new LabError(`invalid packet loss ${JSON.stringify(text)}: expected a value from 0% to 100%`, { code: 5 });
   return percent;
 }

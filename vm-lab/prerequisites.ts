@@ -17,16 +17,19 @@ const NAMESPACE_SYSCTLS: readonly (readonly [string, string, string])[] = [
 /** @throws LabError */
 export async function checkPrerequisites(): Promise<void> {
   if (process.platform !== 'linux' || arch() !== 'x64') {
-    throw new LabError(`the lab runs on Linux on x86_64, not on ${process.platform} on ${arch()}`);
+    throw new LabError(`the lab requires Linux on x86_64, but this machine is ${process.platform} on ${arch()}`);
   }
   await checkMemory();
   const probe = await execa('unshare', ['--user', '--map-root-user', '--net', '--mount', '--pid', '--fork', 'true'], {
     reject: false,
   });
   if (probe.failed) {
-    throw new LabError(`this machine does not let ${userInfo().username} make namespaces: ${probe.stderr.trim()}`, {
-      hints: await buildNamespaceHints(),
-    });
+    throw new LabError(
+      `user ${userInfo().username} is not allowed to create namespaces on this machine: ${probe.stderr.trim()}`,
+      {
+        hints: await buildNamespaceHints(),
+      },
+    );
   }
 }
 
@@ -40,7 +43,7 @@ export async function checkIdRanges(): Promise<void> {
   for (const file of ['/etc/subuid', '/etc/subgid']) {
     const text = await readFile(file, 'utf8').catch(() => '');
     if (text.split('\n').some((line) => line.startsWith(`${username}:`) || line.startsWith(`${uid}:`))) continue;
-    throw new LabError(`the image cannot be built: ${username} has no range of ids in ${file}`, {
+    throw new LabError(`cannot build the lab image: user ${username} has no subordinate ID range in ${file}`, {
       hints: [`run: sudo usermod --add-subuids 100000-165535 --add-subgids 100000-165535 ${username}`],
     });
   }
@@ -50,7 +53,9 @@ async function checkMemory(): Promise<void> {
   const text = await readFile('/proc/meminfo', 'utf8');
   const availableMib = Math.floor(Number(/^MemAvailable: +(\d+) kB$/m.exec(text)?.[1] ?? 0) / 1024);
   if (availableMib < REQUIRED_MEMORY_MIB) {
-    throw new LabError(`the lab needs ${REQUIRED_MEMORY_MIB} MiB of memory, and ${availableMib} MiB are free`);
+    throw new LabError(
+      `the lab requires ${REQUIRED_MEMORY_MIB} MiB of memory, but only ${availableMib} MiB are available`,
+    );
   }
 }
 
@@ -62,5 +67,7 @@ async function buildNamespaceHints(): Promise<string[]> {
     }),
   );
   const hints = candidates.filter((hint) => hint !== '');
-  return hints.length > 0 ? hints : ['in a container: allow it to make user namespaces, or run the lab outside'];
+  return hints.length > 0
+    ? hints
+    : ['if this is a container, allow it to create user namespaces, or run the lab outside the container'];
 }

@@ -20,7 +20,7 @@ for my $pid (@pids) {
     my $copy = syscall($PIDFD_GETFD, $process, $1 + 0, 0);
     next if $copy < 0 || !open(my $socket, '+<&=', $copy);
     my ($family, $protocol) = unpack('Sn', getsockname($socket) // '');
-    next if $family != $AF_PACKET || $protocol != $ETH_P_ALL; # of each pair the other one only sends
+    next if $family != $AF_PACKET || $protocol != $ETH_P_ALL; # skip the send-only socket of each interface
     my $size = pack('i', $bytes);
     setsockopt($socket, $SOL_SOCKET, $SO_RCVBUFFORCE, $size) or setsockopt($socket, $SOL_SOCKET, $SO_RCVBUF, $size);
   }

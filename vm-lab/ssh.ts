@@ -69,7 +69,7 @@ function renderSshConfig(paths: LabPaths): string {
 export function renderInventory(folder: string): string {
   const lines = (machines: readonly Machine[]) =>
     machines.map((machine) => `        ${machine}: { ansible_host: ${getAddress(machine, 'mgmt')} }\n`).join('');
-  return `# How to reach the lab's machines (lvsctl lab up), for lvsctl and for Ansible.
+  return `# Inventory of the machines started by lvsctl lab up. Works with lvsctl and Ansible.
 all:
   children:
     directors:

@@ -154,7 +154,7 @@ function startLoad<Report extends object>(lab: Lab, plan: object): Traffic<Repor
   child.stdin.on('error', () => {});
   child.on('close', (code) => {
     ended = true;
-    reject(new LabError(`the load generator ended without a report (${code}): ${stderr.trim()}`));
+    reject(new LabError(`the load generator exited with code ${code} and no report: ${stderr.trim()}`));
     for (const watcher of watchers) watcher();
   });
   return {
@@ -175,9 +175,10 @@ function startLoad<Report extends object>(lab: Lab, plan: object): Traffic<Repor
         const checkLatest = () => {
           const stats = latest;
           if (stats !== undefined && predicate(stats)) settle(() => satisfied(stats));
-          else if (ended) settle(() => failed(new LabError('the traffic ended before what was waited for')));
+          else if (ended) settle(() => failed(new LabError('the traffic ended before the expected condition was met')));
         };
-        const onTimeout = () => settle(() => failed(new LabError(`not seen in the traffic within ${timeoutMs} ms`)));
+        const onTimeout = () =>
+          settle(() => failed(new LabError(`the traffic did not meet the expected condition within ${timeoutMs} ms`)));
         const timer = setTimeout(onTimeout, timeoutMs);
         watchers.add(checkLatest);
         checkLatest();

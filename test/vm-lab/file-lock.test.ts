@@ -35,8 +35,8 @@ describe('withFileLock', () => {
 
   test('releases the lock when the holder is killed', async () => {
     const module = new URL('../../vm-lab/file-lock.ts', import.meta.url).href;
-    const script = `const { inTurn } = await import(process.argv[1]);
-      await inTurn(process.argv[2], () => { console.log('in'); return new Promise(() => setInterval(() => {}, 1000)); });`;
+    const script = `const { withFileLock } = await import(process.argv[1]);
+      await withFileLock(process.argv[2], () => { console.log('in'); return new Promise(() => setInterval(() => {}, 1000)); });`;
     const holder = execFile(process.execPath, ['--input-type=module', '-e', script, module, join(folder, 'c')]);
     await new Promise((resolve) => holder.stdout?.once('data', resolve));
     holder.kill('SIGKILL');
@@ -44,6 +44,6 @@ describe('withFileLock', () => {
   });
 
   test('names the file that cannot be locked', async () => {
-    await expect(withFileLock(join(folder, 'missing/d'), async () => 3)).rejects.toThrow(/missing\/d cannot be locked/);
+    await expect(withFileLock(join(folder, 'missing/d'), async () => 3)).rejects.toThrow(/cannot lock \S*missing\/d/);
   });
 });

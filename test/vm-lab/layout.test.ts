@@ -39,14 +39,14 @@ it('creates each veth pair once, with a name within the kernel’s length limit'
 });
 
 it.each(['', 'A', '-x', 'a/b', '..', 'x'.repeat(32)])('rejects %j as a lab name', (name) => {
-  expect(() => getLabPaths(name)).toThrow("a lab's name is");
+  expect(() => getLabPaths(name)).toThrow('invalid lab name');
 });
 
 it('parses durations and percentages, and requires a unit', () => {
   expect(['50ms', '3s', '1.5s', '2m'].map(parseDurationMs)).toEqual([50, 3000, 1500, 120_000]);
   expect(['0%', '10%', '0.5%', '100%'].map(parsePercent)).toEqual([0, 10, 0.5, 100]);
-  for (const bad of ['', '3', 's', '-1s', '3 s', '1h']) expect(() => parseDurationMs(bad)).toThrow('a time is like');
-  for (const bad of ['', '10', '%', '-1%', '101%']) expect(() => parsePercent(bad)).toThrow('a loss is like');
+  for (const bad of ['', '3', 's', '-1s', '3 s', '1h']) expect(() => parseDurationMs(bad)).toThrow('invalid duration');
+  for (const bad of ['', '10', '%', '-1%', '101%']) expect(() => parsePercent(bad)).toThrow('invalid packet loss');
 });
 
 it('uses a default-deny firewall in the hostile profile, with HTTP open only on web servers', () => {

@@ -24,9 +24,9 @@ it('counts requests by realserver and failures by cause', () => {
 
 it.each([
   ['between two successes', [success(10), failure(400, 'timeout'), success(510), success(520)], 530, [10, 510]],
-  ['before the first', [success(900), success(910)], 920, [0, 900]],
-  ['after the last, when the service never comes back', [success(10), failure(800, 'timeout')], 1000, [10, 1000]],
-  ['over the whole run, when nothing was answered', [failure(300, 'refused')], 700, [0, 700]],
+  ['before the first success', [success(900), success(910)], 920, [0, 900]],
+  ['after the last success, when the service never recovers', [success(10), failure(800, 'timeout')], 1000, [10, 1000]],
+  ['over the whole run, when no request succeeded', [failure(300, 'refused')], 700, [0, 700]],
 ] as const)('finds the longest gap %s', (_, outcomes, endedMs, [fromMs, toMs]) => {
   expect(run(0, outcomes, endedMs).longestGap).toEqual({ fromMs, toMs, ms: toMs - fromMs });
 });

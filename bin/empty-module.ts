@@ -1,3 +1,3 @@
 /** Empty replacement for packages that a bundle imports but never uses. */
-// biome-ignore lint/style/noDefaultExport: whoever imports it asks for one
+// biome-ignore lint/style/noDefaultExport: the importing package expects a default export
 export default {};
