@@ -43,10 +43,10 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   'vrrp-process.ts': { imports: WHOLE_AGENT, io: true },
 
   [ADDRESS]: { imports: [], packages: ['ipaddr.js'] },
-  [CONFIG]: { imports: [ADDRESS], packages: ['yaml', 'zod'] },
+  [CONFIG]: { imports: [ADDRESS], packages: ['yaml', 'zod/mini'] },
   [STATUS]: { imports: [ADDRESS], packages: ['zod'] },
 
-  agent: { imports: [ADDRESS, CONFIG, STATUS, ...AGENT_CORE], io: true, packages: ['nodemailer'] },
+  agent: { imports: [ADDRESS, CONFIG, STATUS, ...AGENT_CORE], io: true, packages: ['nodemailer', 'zod/mini'] },
   [WIRE]: { imports: [ADDRESS], packages: ['netlink', 'dns-packet'] },
   [KERNEL]: { imports: [ADDRESS, WIRE], io: true },
   [HEALTH]: { imports: [CONFIG] },
@@ -56,6 +56,7 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   'agent/vrrp/process': {
     imports: [ADDRESS, CONFIG, STATUS, WIRE, KERNEL, 'agent/vrrp/protocol', 'agent/runtime/', 'agent/config/'],
     io: true,
+    packages: ['zod/mini'],
   },
 
   [DESIRED]: { imports: [ADDRESS, CONFIG] },
@@ -118,7 +119,8 @@ function findLayer(path: string): string | undefined {
 
 function isAllowed({ to, isType }: Import, name: string, layer: Layer): boolean {
   if (to.startsWith('node:')) return layer.io === true || isType;
-  if (!/^(src|vm-lab)\//.test(to)) return layer.packages?.includes(to.split('/')[0] ?? to) ?? false;
+  if (!/^(src|vm-lab)\//.test(to))
+    return layer.packages?.some((entry) => to === entry || to.startsWith(`${entry}/`)) ?? false;
   const target = findLayer(to);
   return (
     target === name ||
@@ -163,6 +165,7 @@ describe('architecture', () => {
     ['src/agent/wire/vrrp.ts', 'src/model/config/config.ts', true],
     ['src/agent/vrrp/protocol/state-machine.ts', 'node:fs', false],
     ['src/controller/commands/plan/command.ts', 'ink', false],
+    ['src/agent/api/routes.ts', 'zod', false],
     ['src/agent/checks/probes/tcp.ts', 'src/agent/kernel/ipvs.ts', false],
     ['src/controller/cluster/hosts.ts', 'src/controller/playbook/local-files.ts', true],
   ])('rejects an import by %s of %s', (from, to, isType) => {
@@ -174,7 +177,7 @@ describe('architecture', () => {
     for (const file of reached) for (const { from, to, isType } of edges) if (from === file && !isType) reached.add(to);
     expect(reached.size).toBeGreaterThan(100);
     const heavy = ['zod', 'yaml', 'ssh2', 'ink', 'react', 'commander'];
-    expect([...reached].filter((name) => heavy.includes(name.split('/')[0] ?? ''))).toEqual([]);
+    expect([...reached].filter((name) => name !== 'zod/mini' && heavy.includes(name.split('/')[0] ?? ''))).toEqual([]);
   });
 
   it('has no file or folder with a vague name', () => {

@@ -1,5 +1,7 @@
 /** The routes of the agent's API, by path and method. */
 
+import * as z from 'zod/mini';
+import { decimal, integer, nameSchema, nonEmptyList, timeSchema } from '../../model/config/field-schemas.ts';
 import { formatMetrics } from '../../model/status/metrics.ts';
 import { EXPOSITION_TYPE } from '../../model/status/prometheus-format.ts';
 import { storedConfigSchema } from '../config/config-schema.ts';
@@ -7,18 +9,7 @@ import { DEFAULT_HOLD_MS, holdRequestSchema, releaseRequestSchema } from '../fai
 import type { Override } from '../ipvs/table/override.ts';
 import { HttpError } from '../runtime/http-error.ts';
 import type { Journal } from '../runtime/journal.ts';
-import {
-  decimal,
-  flag,
-  integer,
-  list,
-  matching,
-  nullable,
-  object,
-  optional,
-  text,
-  validate,
-} from '../runtime/validator.ts';
+import { validate } from '../runtime/validator.ts';
 import type { Supervisor } from '../supervisor.ts';
 import { CONNECTION_TABLE, reportConnections } from './connection-report.ts';
 import { readProcessUsage } from './process-usage.ts';
@@ -115,30 +106,32 @@ async function putConfig({ supervisor }: ApiContext, { body }: ApiRequest): Prom
   return { json: { generation: stored.generation, hash: stored.hash } };
 }
 
-const nameSchema = matching((value) => value !== '' && value.length <= 255, 'a name');
-const namesSchema = list(nameSchema, 1);
-const drainSchema = object({
+const namesSchema = nonEmptyList(nameSchema);
+const drainSchema = z.object({
   realservers: namesSchema,
-  services: optional(nullable(namesSchema)),
-  owner: text,
-  reason: optional(nullable(text)),
-  until: optional(nullable(decimal(0, Number.MAX_SAFE_INTEGER))),
+  services: z.optional(z.nullable(namesSchema)),
+  owner: z.string(),
+  reason: z.optional(z.nullable(z.string())),
+  until: z.optional(z.nullable(timeSchema)),
   /**
    * If true, reject a drain that would leave a service without realservers. lvsctl does this check itself, across all
    * directors.
    */
-  guard: optional(flag),
+  guard: z.optional(z.boolean()),
 });
-const weightSchema = object({
+const weightRequestSchema = z.object({
   realservers: namesSchema,
   services: namesSchema,
   /** The kernel's limit (ip_vs_ctl.c). */
   weight: integer(0, 65_535),
-  owner: text,
-  reason: optional(nullable(text)),
+  owner: z.string(),
+  reason: z.optional(z.nullable(z.string())),
 });
 /** A null in `services` removes only the override for all services, and keeps the overrides for single services. */
-const undrainSchema = object({ realservers: namesSchema, services: optional(nullable(list(nullable(nameSchema), 1))) });
+const undrainSchema = z.object({
+  realservers: namesSchema,
+  services: z.optional(z.nullable(nonEmptyList(z.nullable(nameSchema)))),
+});
 
 async function drain({ supervisor, wall }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
   const {
@@ -165,7 +158,7 @@ async function drain({ supervisor, wall }: ApiContext, { body }: ApiRequest): Pr
  * /v1/undrain removes the override.
  */
 async function setWeight({ supervisor, wall }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
-  const { realservers, services, weight, owner, reason = null } = validate(weightSchema, body, 'weight');
+  const { realservers, services, weight, owner, reason = null } = validate(weightRequestSchema, body, 'weight');
   const since = wall();
   const overrides = realservers.flatMap((realserver): Override[] =>
     services.map((service) => ({ realserver, service, weight, owner, reason, since, until: null })),
@@ -181,24 +174,24 @@ async function undrain({ supervisor }: ApiContext, { body }: ApiRequest): Promis
 }
 
 async function record({ supervisor }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
-  const { on } = validate(object({ on: flag }), body, 'record');
+  const { on } = validate(z.object({ on: z.boolean() }), body, 'record');
   return { json: await supervisor.vrrp.record(on) };
 }
 
 function stepDown({ supervisor }: ApiContext, { body }: ApiRequest): ApiResponse {
-  const { instance } = validate(object({ instance: text }), body, 'yield');
+  const { instance } = validate(z.object({ instance: z.string() }), body, 'yield');
   supervisor.vrrp.stepDown(instance);
   return { json: { instance } };
 }
 
 function endLameDuck({ supervisor }: ApiContext, { body }: ApiRequest): ApiResponse {
-  const { instance } = validate(object({ instance: text }), body, 'lame-duck');
+  const { instance } = validate(z.object({ instance: z.string() }), body, 'lame-duck');
   supervisor.vrrp.endLameDuck(instance);
   return { json: { instance } };
 }
 
 async function endRelay({ supervisor }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
-  const { instance } = validate(object({ instance: text }), body, 'relay');
+  const { instance } = validate(z.object({ instance: z.string() }), body, 'relay');
   return { json: { instance, ended: await supervisor.handOvers.endRelays(instance, 'requested by an operator') } };
 }
 

@@ -1,6 +1,7 @@
 /** Schema of the marks and source ports leased to `via: vip` probes. The file is valid until the next reboot. */
+import * as z from 'zod/mini';
+import { dictionary, integer, timeSchema } from '../../model/config/field-schemas.ts';
 import type { Leases } from '../ipvs/table/leases.ts';
-import { decimal, integer, nullable, object, record, type Schema } from '../runtime/validator.ts';
 
 export interface StoredLeases {
   /** Keyed by probe path. */
@@ -9,11 +10,11 @@ export interface StoredLeases {
   readonly ports: Readonly<Record<string, Leases>>;
 }
 
-const leases = record(
-  object({
+const leases = dictionary(
+  z.object({
     number: integer(0, 0xffff_ffff),
-    unwantedSince: nullable(decimal(0, Number.MAX_SAFE_INTEGER)),
+    unwantedSince: z.nullable(timeSchema),
   }),
-) as Schema<Leases>;
+);
 
-export const leasesSchema = object({ marks: leases, ports: record(leases) }) as Schema<StoredLeases>;
+export const leasesSchema: z.ZodMiniType<StoredLeases> = z.object({ marks: leases, ports: dictionary(leases) });

@@ -1,5 +1,6 @@
 /** Schemas of holds, as stored in holds.json and as requested through the API. */
-import { decimal, flag, list, matching, nullable, object, optional, type Schema, text } from '../runtime/validator.ts';
+import * as z from 'zod/mini';
+import { decimal, nameSchema, timeSchema } from '../../model/config/field-schemas.ts';
 
 /** A request to keep this director from becoming MASTER. */
 export interface HoldRecord {
@@ -19,17 +20,14 @@ export interface HoldRecord {
   readonly whileServed?: readonly string[] | undefined;
 }
 
-const time = decimal(0, Number.MAX_SAFE_INTEGER);
-const name = matching((value) => value !== '' && value.length <= 255, 'a name');
-
-export const holdsSchema: Schema<readonly HoldRecord[]> = list(
-  object({
-    instance: nullable(name),
-    owner: name,
-    reason: nullable(text),
-    since: time,
-    until: time,
-    whileServed: optional(list(text)),
+export const holdsSchema: z.ZodMiniType<readonly HoldRecord[]> = z.array(
+  z.object({
+    instance: z.nullable(nameSchema),
+    owner: nameSchema,
+    reason: z.nullable(z.string()),
+    since: timeSchema,
+    until: timeSchema,
+    whileServed: z.optional(z.array(z.string())),
   }),
 );
 
@@ -40,16 +38,19 @@ export const holdsSchema: Schema<readonly HoldRecord[]> = list(
 export const DEFAULT_HOLD_MS = 600_000;
 const MAX_HOLD_MS = 86_400_000;
 
-export const holdRequestSchema = object({
-  instance: optional(nullable(name)),
-  owner: name,
-  reason: optional(nullable(text)),
+export const holdRequestSchema = z.object({
+  instance: z.optional(z.nullable(nameSchema)),
+  owner: nameSchema,
+  reason: z.optional(z.nullable(z.string())),
   /** @default DEFAULT_HOLD_MS */
-  forMs: optional(decimal(1, MAX_HOLD_MS)),
-  whileServed: optional(list(text)),
+  forMs: z.optional(decimal(1, MAX_HOLD_MS)),
+  whileServed: z.optional(z.array(z.string())),
   /** Allows a hold on an instance that will only exist in the next configuration. @default false */
-  comes: optional(flag),
+  comes: z.optional(z.boolean()),
 });
 
 /** A missing `instance` matches all instances, and a missing `owner` matches all owners. */
-export const releaseRequestSchema = object({ instance: optional(nullable(name)), owner: optional(nullable(name)) });
+export const releaseRequestSchema = z.object({
+  instance: z.optional(z.nullable(nameSchema)),
+  owner: z.optional(z.nullable(nameSchema)),
+});

@@ -3,11 +3,11 @@
 import type { EventCode } from '../../model/status/event-code.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import { IpvsNotLoadedError } from '../kernel/kernel-error.ts';
-import { ownershipSchema } from '../overrides/override-schema.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
 import { validate } from '../runtime/validator.ts';
 import { destinationKey, type IpvsChange, type ServiceEntry, type ServiceId, serviceKey } from '../wire/ipvs.ts';
+import { ownershipSchema } from './ownership-schema.ts';
 import type { DesiredService } from './table/desired-table.ts';
 import type { TableOwnership } from './table/ownership.ts';
 import { hasEntriesAtZeroWeight } from './table/reused-ports.ts';

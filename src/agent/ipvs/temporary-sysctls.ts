@@ -2,10 +2,12 @@
  * Changes sysctls temporarily and restores them afterwards. The original values are stored on disk, so that they are
  * also restored if the agent crashes in between.
  */
+import * as z from 'zod/mini';
+import { dictionary } from '../../model/config/field-schemas.ts';
 import type { Sysctls } from '../kernel/sysctls.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
-import { object, record, text, validate } from '../runtime/validator.ts';
+import { validate } from '../runtime/validator.ts';
 
 interface SysctlChange {
   readonly before: string;
@@ -14,7 +16,7 @@ interface SysctlChange {
 
 type Settings = Readonly<Record<string, string>>;
 
-const changesSchema = record(object({ before: text, now: text }));
+const changesSchema = dictionary(z.object({ before: z.string(), now: z.string() }));
 
 /**
  * lvsctl reads a host's sysctls first and the agent's state afterwards. A value restored between the two reads must not

@@ -1,7 +1,9 @@
 /** Stores the last notified state of each subject in a small JSON file, so that it survives restarts. */
+import * as z from 'zod/mini';
+import { dictionary } from '../../model/config/field-schemas.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
-import { list, object, oneOf, record, text, validate } from '../runtime/validator.ts';
+import { validate } from '../runtime/validator.ts';
 import type { NotifiedState } from './vrrp-subject.ts';
 
 export interface LastNotified {
@@ -10,8 +12,8 @@ export interface LastNotified {
   readonly left: readonly string[];
 }
 
-const lastNotifiedSchema = record(
-  object({ state: oneOf('MASTER', 'BACKUP', 'FAULT', 'STOP', 'UP', 'DOWN'), left: list(text) }),
+const lastNotifiedSchema = dictionary(
+  z.object({ state: z.literal(['MASTER', 'BACKUP', 'FAULT', 'STOP', 'UP', 'DOWN']), left: z.array(z.string()) }),
 );
 
 export class LastNotifiedStore {

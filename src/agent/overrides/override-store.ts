@@ -1,6 +1,8 @@
 /** Stores drains and weight overrides on disk, so that they survive a restart of the agent or the machine. */
 
+import type * as z from 'zod/mini';
 import { toCanonicalJson } from '../../model/config/canonical-json.ts';
+import type { Infer } from '../../model/config/field-schemas.ts';
 import {
   hasExpired,
   isSameOverrideTarget,
@@ -12,7 +14,7 @@ import {
 import { createTombstones, mergeOverrides, type OverrideSet, stampOverrides } from '../ipvs/table/override-set.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
-import { type Schema, validate } from '../runtime/validator.ts';
+import { validate } from '../runtime/validator.ts';
 import { overridesSchema, removalsSchema } from './override-schema.ts';
 
 export interface OverrideStoreOptions {
@@ -140,9 +142,9 @@ function findMissing<T>(known: readonly T[], list: readonly T[]): T[] {
 function readList<T>(
   { folder, journal }: OverrideStoreOptions,
   name: string,
-  schema: Schema<readonly T[]>,
+  schema: z.ZodMiniType<readonly T[]>,
   consequence: string,
-): readonly T[] {
+): Infer<typeof schema> {
   const path = `${folder}/${name}`;
   try {
     return validate(schema, readJson(path) ?? [], name.replace('.json', ''));

@@ -5,6 +5,7 @@ import type { PeerSyncEndpoint } from '../../model/config/peer-sync.ts';
 import type { Clock } from '../kernel/clock.ts';
 import { overridesSchema } from '../overrides/override-schema.ts';
 import type { Journal } from '../runtime/journal.ts';
+import { findProblem } from '../runtime/validator.ts';
 import { MalformedError } from '../wire/byte-cursor.ts';
 import { decodePeerMessage, type PeerSyncMessage } from '../wire/peer-message.ts';
 import { toOverrideSet } from './override-entries.ts';
@@ -94,7 +95,7 @@ const WRONG_KEY = 'it signs with a different key; run `lvsctl apply` to install 
 function parseMessage(bytes: Uint8Array): PeerSyncMessage | string {
   try {
     const message = decodePeerMessage(bytes);
-    return overridesSchema(toOverrideSet(message.entries).overrides, 'entries') ?? message;
+    return findProblem(overridesSchema, toOverrideSet(message.entries).overrides, 'entries') ?? message;
   } catch (error) {
     if (error instanceof MalformedError) return error.message;
     throw error;

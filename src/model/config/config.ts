@@ -2,31 +2,29 @@
  * The validated topology: defaults applied, ranges checked, references resolved, and durations in integer milliseconds.
  * Code outside this folder never sees the raw topology. A Config is plain JSON, and lvsctl sends it to the agents
  * unchanged.
+ *
+ * The types are inferred from the schemas, which the agent uses to reject a corrupt or malicious document. lvsctl imports
+ * only the types, so it does not load zod for them. Fields that the agent does not validate are marked `unchecked`.
  */
+import * as z from 'zod/mini';
 import type { Address } from '../address.ts';
-import type { ServiceConfig } from './virtual-service.ts';
-import type { InstanceConfig, SyncGroupConfig, TrackScriptConfig } from './vrrp-instance.ts';
-
-export interface Config {
-  readonly cluster: string;
-  /** SSH defaults for all hosts. A host's own `ssh` settings and the inventory override them. */
-  readonly ssh: SshConfig;
-  /** Absolute path of an inventory file, or null. */
-  readonly inventory: string | null;
-  readonly firewall: 'manage' | 'check' | 'ignore';
-  readonly directors: readonly DirectorConfig[];
-  readonly realservers: readonly RealserverConfig[];
-  readonly scripts: readonly TrackScriptConfig[];
-  readonly instances: readonly InstanceConfig[];
-  readonly syncGroups: readonly SyncGroupConfig[];
-  readonly sync: ConnectionSyncConfig;
-  readonly ipvs: IpvsConfig;
-  readonly alerts: AlertsConfig;
-  readonly metrics: MetricsConfig;
-  /** Records for `export dns`: name → addresses. */
-  readonly dns: Readonly<Record<string, readonly Address[]>>;
-  readonly services: readonly ServiceConfig[];
-}
+import {
+  addedLater,
+  addressSchema,
+  decimal,
+  dictionary,
+  durationSchema,
+  type Infer,
+  integer,
+  MAX_DURATION_MS,
+  matching,
+  nameSchema,
+  nonEmptyList,
+  portSchema,
+  unchecked,
+} from './field-schemas.ts';
+import { serviceSchema } from './virtual-service.ts';
+import { instanceSchema, syncGroupSchema, trackScriptSchema, vipSchema } from './vrrp-instance.ts';
 
 /** A secret, which must never be printed: either a reference to it (such as `${env:X}`) or its literal value. */
 export interface SecretSource {
@@ -46,17 +44,6 @@ export interface SshConfig {
   readonly become?: 'none' | 'sudo' | 'doas';
 }
 
-export interface DirectorConfig {
-  readonly name: string;
-  /** The director's own IP addresses, in topology order. VRRP uses the first one unless an instance overrides it. */
-  readonly dips: readonly { readonly interface: string; readonly address: Address }[];
-  /** Static VIPs, which this director holds without VRRP. */
-  readonly vips: readonly VipConfig[];
-  readonly ssh: SshConfig;
-  /** Additional sysctls from the topology. */
-  readonly sysctl: Readonly<Record<string, string>>;
-}
-
 export interface RealserverConfig {
   readonly name: string;
   /**
@@ -74,68 +61,110 @@ export interface RealserverConfig {
   readonly sysctl: Readonly<Record<string, string>>;
 }
 
-export interface VipConfig {
-  readonly address: Address;
-  /** Defaults to 32 (IPv4) or 128 (IPv6). */
-  readonly prefixLength: number;
-  /** If null, the director uses the interface whose network contains the address, or else the instance's interface. */
-  readonly interface: string | null;
-  readonly label: string | null;
-  readonly scope: 'global' | 'link' | 'host';
-  readonly broadcast: Address | null;
-}
+export type VipConfig = Infer<typeof vipSchema>;
 
-/** Kernel connection sync (ipvsadm --start-daemon). Every director runs both the master and the backup daemon. */
-export interface ConnectionSyncConfig {
-  readonly enabled: boolean;
+const directorSchema = z.object({
+  name: nameSchema,
+  /** The director's own IP addresses, in topology order. VRRP uses the first one unless an instance overrides it. */
+  dips: z.array(z.object({ interface: nameSchema, address: addressSchema })),
+  /** Static VIPs, which this director holds without VRRP. */
+  vips: z.array(vipSchema),
+  ssh: unchecked<SshConfig>(),
+  /** Additional sysctls from the topology. */
+  sysctl: unchecked<Record<string, string>>(),
+});
+export type DirectorConfig = Infer<typeof directorSchema>;
+
+const connectionSyncSchema = z.object({
+  enabled: z.boolean(),
   /** If null, each director uses the interface of its last `dip`. */
-  readonly interface: string | null;
-  readonly id: number;
+  interface: z.nullable(nameSchema),
+  id: integer(0, 255),
   /**
    * net.ipv4.vs.sync_threshold: the packet number that triggers the first sync, and the period in packets after that.
    */
-  readonly threshold: readonly [number, number];
+  threshold: unchecked<[number, number]>(),
   /** Maximum size of a sync message, in bytes. */
-  readonly maxlen: number;
-  readonly port: number;
-  readonly ttl: number;
-  readonly group: Address;
-}
+  maxlen: integer(0, 65_535),
+  port: portSchema,
+  ttl: integer(0, 255),
+  group: addressSchema,
+});
+/** Kernel connection sync (ipvsadm --start-daemon). Every director runs both the master and the backup daemon. */
+export type ConnectionSyncConfig = Infer<typeof connectionSyncSchema>;
 
-export interface IpvsConfig {
+const ipvsSchema = z.object({
   /** Connection timeouts in milliseconds; null keeps the kernel's value. */
-  readonly timeoutsMs: { readonly tcp: number | null; readonly tcpFin: number | null; readonly udp: number | null };
-  readonly connectionTableBits: number | null;
-  readonly onStart: 'adopt' | 'flush';
-  readonly onStop: 'keep' | 'flush';
+  timeoutsMs: z.object({
+    tcp: z.nullable(durationSchema),
+    tcpFin: z.nullable(durationSchema),
+    udp: z.nullable(durationSchema),
+  }),
+  connectionTableBits: unchecked<number | null>(),
+  onStart: z.literal(['adopt', 'flush']),
+  onStop: z.literal(['keep', 'flush']),
   /** The range of firewall marks reserved for in-path probes, as a base and a prefix length of the 32-bit mark. */
-  readonly probeMarks: { readonly base: number; readonly prefixLength: number };
+  probeMarks: z.object({ base: integer(0, 0xffff_ffff), prefixLength: integer(0, 32) }),
   /**
    * The net.ipv4.vs.* sysctls, keyed by name without that prefix. Includes both defaults and values from the topology.
    */
-  readonly sysctl: Readonly<Record<string, string>>;
-}
+  sysctl: unchecked<Record<string, string>>(),
+});
+export type IpvsConfig = Infer<typeof ipvsSchema>;
 
-/** Metrics outputs in addition to the control socket. An output is disabled when its port or path is null. */
-export interface MetricsConfig {
+const metricsSchema = z.object({
   /** TCP port. The agent listens on the `dip` of `interface`, or on its last `dip` if `interface` is null. */
-  readonly port: number | null;
-  readonly interface: string | null;
+  port: z.nullable(portSchema),
+  interface: z.nullable(nameSchema),
   /** Absolute path on the directors. */
-  readonly textfile: string | null;
-}
+  textfile: z.nullable(z.string()),
+});
+/** Metrics outputs in addition to the control socket. An output is disabled when its port or path is null. */
+export type MetricsConfig = Infer<typeof metricsSchema>;
 
-export interface AlertsConfig {
-  readonly smtp: {
-    readonly server: string;
-    readonly port: number;
-    readonly from: string;
-    readonly to: readonly string[];
-    readonly helo: string | null;
-    readonly tls: 'required' | 'starttls' | 'none';
-    readonly user: string | null;
-    readonly password: SecretSource | null;
-    readonly timeoutMs: number;
-  } | null;
-  readonly webhook: { readonly url: string; readonly headers: Readonly<Record<string, SecretSource>> } | null;
-}
+/** lvsctl resolves secrets before it sends a configuration, so the agent accepts only literal values. */
+const literalSource = matching<SecretSource['source']>((source) => source === 'literal', 'literal');
+/** An HTTP header value must not contain line breaks or control characters (RFC 9110 section 5.5). */
+const headerValue = matching((value) => /^[\t\u0020-\u007e\u0080-\u00ff]*$/.test(value), 'a valid HTTP header value');
+const mailbox = matching((value) => /^[^\s@<>,]+@[^\s@<>,]+$/.test(value), 'a mail address');
+const url = matching((value) => /^https?:\/\//.test(value) && URL.canParse(value), 'an http or https URL');
+
+const alertsSchema = z.object({
+  smtp: z.nullable(
+    z.object({
+      server: z.string(),
+      port: integer(1, 65_535),
+      from: mailbox,
+      to: nonEmptyList(mailbox),
+      helo: z.nullable(z.string()),
+      tls: z.literal(['required', 'starttls', 'none']),
+      user: z.nullable(z.string()),
+      password: z.nullable(z.object({ source: literalSource, value: z.string() })),
+      timeoutMs: decimal(1, MAX_DURATION_MS),
+    }),
+  ),
+  webhook: z.nullable(z.object({ url, headers: dictionary(z.object({ source: literalSource, value: headerValue })) })),
+});
+export type AlertsConfig = Infer<typeof alertsSchema>;
+
+export const configSchema = z.object({
+  cluster: z.string(),
+  /** SSH defaults for all hosts. A host's own `ssh` settings and the inventory override them. */
+  ssh: unchecked<SshConfig>(),
+  /** Absolute path of an inventory file, or null. */
+  inventory: unchecked<string | null>(),
+  firewall: unchecked<'manage' | 'check' | 'ignore'>(),
+  directors: z.array(directorSchema),
+  realservers: unchecked<RealserverConfig[]>(),
+  scripts: z.array(trackScriptSchema),
+  instances: z.array(instanceSchema),
+  syncGroups: z.array(syncGroupSchema),
+  sync: connectionSyncSchema,
+  ipvs: ipvsSchema,
+  alerts: alertsSchema,
+  metrics: addedLater(metricsSchema),
+  /** Records for `export dns`: name → addresses. */
+  dns: unchecked<Record<string, Address[]>>(),
+  services: z.array(serviceSchema),
+});
+export type Config = Infer<typeof configSchema>;

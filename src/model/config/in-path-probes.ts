@@ -2,9 +2,11 @@
  * Lists the in-path probes (`via: vip`) and selects their source addresses. An in-path probe connects to the VIP like a
  * client. A dedicated firewall mark steers it through IPVS on this director to one specific realserver.
  */
+
 import { type Address, commonPrefixLength, type Family, getFamily } from '../address.ts';
+import { CHECK_KINDS } from './check-kinds.ts';
 import type { Config, DirectorConfig } from './config.ts';
-import type { CheckConfig, CheckKind, Listener, Mode, ServiceConfig } from './virtual-service.ts';
+import type { CheckConfig, Listener, Mode, ServiceConfig } from './virtual-service.ts';
 
 /**
  * How IPVS forwards to one realserver. Each path needs one firewall mark, shared by all services and listeners that use
@@ -29,24 +31,6 @@ export interface CheckedServer {
   readonly checks: readonly CheckConfig[];
 }
 
-/** The transport protocol that each kind of check uses to reach a listener through IPVS. */
-const PROTOCOLS = {
-  tcp: 'tcp',
-  http: 'tcp',
-  https: 'tcp',
-  smtp: 'tcp',
-  dns: 'udp',
-  udp: 'udp',
-  ping: null,
-  script: null,
-  file: null,
-} as const satisfies Record<CheckKind['kind'], Listener['protocol'] | null>;
-
-/** Returns the protocol of a check kind, or null if the kind cannot be sent through the VIP. */
-export function getInPathProtocol(kind: CheckKind['kind']): 'tcp' | 'udp' | null {
-  return PROTOCOLS[kind];
-}
-
 export interface ProbeEndpoint {
   readonly protocol: 'tcp' | 'udp';
   readonly address: Address;
@@ -57,7 +41,7 @@ export interface ProbeEndpoint {
  * Returns the listeners that an in-path check probes: all that match its protocol, and its port if it specifies one.
  */
 export function listProbeEndpoints({ kind, target }: CheckConfig, listen: readonly Listener[]): ProbeEndpoint[] {
-  const protocol = getInPathProtocol(kind);
+  const protocol = CHECK_KINDS[kind].protocol;
   if (protocol === null) return [];
   return listen
     .filter((listener) => listener.protocol === protocol)

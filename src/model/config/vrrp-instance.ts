@@ -1,106 +1,146 @@
-/** VRRP instances (virtual routers), their trackers and sync groups. */
-import type { Address, Family } from '../address.ts';
-import type { SecretSource, VipConfig } from './config.ts';
+/**
+ * VRRP instances (virtual routers), their trackers and sync groups. Without validation, an instance with no version
+ * would stop advertising and its peer would take over.
+ */
+import * as z from 'zod/mini';
+import type { SecretSource } from './config.ts';
+import {
+  addressSchema,
+  argvSchema,
+  decimal,
+  durationSchema,
+  type Infer,
+  integer,
+  MAX_DURATION_MS,
+  matching,
+  nameSchema,
+  unchecked,
+} from './field-schemas.ts';
+import { hmacSchema } from './hmac-schema.ts';
 
 /** A program and its arguments. It is never run through a shell. */
-export type Argv = readonly string[];
+export type Argv = Infer<typeof argvSchema>;
 
-export interface InstanceConfig {
-  readonly name: string;
-  /** 1–255. */
-  readonly vrid: number;
-  readonly version: 2 | 3;
-  /** Family of the advertised VIPs. */
-  readonly family: Family;
-  readonly vips: readonly VipConfig[];
-  /** Addresses that move with the instance but are not listed in advertisements. */
-  readonly extraVips: readonly VipConfig[];
-  /** The directors that run this instance as VRRP routers, highest priority first. */
-  readonly speakers: readonly VrrpRouterConfig[];
-  /** VRRP routers that lvsctl does not manage, such as keepalived during a migration. */
-  readonly foreignPeers: readonly Address[];
-  readonly transport: 'unicast' | 'multicast';
-  readonly multicastGroup: Address;
-  /** A multiple of 1000 for version 2 (whole seconds) or of 10 for version 3 (centiseconds). */
-  readonly advertIntervalMs: number;
-  readonly checksum: 'pseudo-header' | 'plain';
-  /** Version 2 simple password, at most 8 bytes. */
-  readonly authentication: { readonly pass: SecretSource } | null;
-  readonly hmac: { readonly key: SecretSource; readonly mode: 'receive' | 'permissive' | 'enforce' } | null;
-  readonly preempt: boolean;
-  readonly preemptDelayMs: number;
-  readonly virtualMac: { readonly enabled: boolean; readonly transmitFrom: 'virtual' | 'base' };
-  readonly garp: GarpConfig;
-  readonly track: {
-    readonly interfaces: readonly { readonly name: string; readonly weight: number }[];
-    readonly scripts: readonly { readonly name: string; readonly weight: number }[];
-    readonly services: readonly { readonly name: string; readonly weight: number }[];
-    readonly files: readonly { readonly path: string; readonly weight: number }[];
-  };
-  readonly startAfter: { readonly linkUpMs: number; readonly verdicts: boolean };
-  readonly notify: NotifyConfig;
-  readonly alert: boolean;
-}
+const count = integer(0, 1_000);
+const trackerWeight = integer(-254, 254);
+const tracked = z.object({ name: nameSchema, weight: trackerWeight });
+const absolutePath = matching((value) => value.startsWith('/') && !value.includes('\0'), 'an absolute path');
 
-export interface VrrpRouterConfig {
-  readonly director: string;
-  readonly interface: string;
+export const vipSchema = z.object({
+  address: addressSchema,
+  /** Defaults to 32 (IPv4) or 128 (IPv6). */
+  prefixLength: integer(0, 128),
+  /** If null, the director uses the interface whose network contains the address, or else the instance's interface. */
+  interface: z.nullable(nameSchema),
+  label: z.nullable(nameSchema),
+  scope: z.literal(['global', 'link', 'host']),
+  broadcast: z.nullable(addressSchema),
+});
+
+const routerSchema = z.object({
+  director: nameSchema,
+  interface: nameSchema,
   /**
    * Source address of advertisements: the `dip` of the interface. If null, the director uses its IPv6 link-local
    * address.
    */
-  readonly source: Address | null;
+  source: z.nullable(addressSchema),
   /** 1–255; 255 is the address owner. */
-  readonly priority: number;
-}
+  priority: integer(1, 255),
+});
+export type VrrpRouterConfig = Infer<typeof routerSchema>;
 
-export interface GarpConfig {
+const garpSchema = z.object({
   /**
    * Gratuitous ARP is sent in rounds: `count` packets immediately, `again` packets after `againAfterMs`, then
    * `refreshCount` packets every `refreshMs`.
    */
-  readonly count: number;
-  readonly againAfterMs: number;
-  readonly again: number;
+  count,
+  againAfterMs: durationSchema,
+  again: count,
   /** 0 disables the periodic refresh. */
-  readonly refreshMs: number;
-  readonly refreshCount: number;
+  refreshMs: durationSchema,
+  refreshCount: count,
   /** Gratuitous ARP sent after receiving an advertisement from a lower-priority MASTER. */
-  readonly lowerPriority: { readonly count: number; readonly afterMs: number };
+  lowerPriority: z.object({ count, afterMs: durationSchema }),
   /** Minimum time between two announcements. */
-  readonly intervalMs: number;
-}
+  intervalMs: durationSchema,
+});
+export type GarpConfig = Infer<typeof garpSchema>;
 
-export interface NotifyConfig {
-  readonly master: Argv | null;
-  readonly backup: Argv | null;
-  readonly fault: Argv | null;
-  readonly stop: Argv | null;
-  readonly any: Argv | null;
-  readonly user: string;
-}
+/** Commands are not restricted here. The permissions of `user` limit what they can do. */
+const notifySchema = z.object({
+  master: z.nullable(argvSchema),
+  backup: z.nullable(argvSchema),
+  fault: z.nullable(argvSchema),
+  stop: z.nullable(argvSchema),
+  any: z.nullable(argvSchema),
+  user: nameSchema,
+});
+export type NotifyConfig = Infer<typeof notifySchema>;
 
-export interface TrackScriptConfig {
-  readonly name: string;
-  readonly run: Argv;
-  readonly intervalMs: number;
-  readonly timeoutMs: number;
+export const instanceSchema = z.object({
+  name: nameSchema,
+  vrid: integer(1, 255),
+  version: z.literal([2, 3]),
+  /** Family of the advertised VIPs. */
+  family: z.literal([4, 6]),
+  vips: z.array(vipSchema),
+  /** Addresses that move with the instance but are not listed in advertisements. */
+  extraVips: z.array(vipSchema),
+  /** The directors that run this instance as VRRP routers, highest priority first. */
+  speakers: z.array(routerSchema),
+  /** VRRP routers that lvsctl does not manage, such as keepalived during a migration. */
+  foreignPeers: z.array(addressSchema),
+  transport: z.literal(['unicast', 'multicast']),
+  multicastGroup: addressSchema,
+  /** A multiple of 1000 for version 2 (whole seconds in 8 bits) or of 10 for version 3 (centiseconds in 12 bits). */
+  advertIntervalMs: decimal(10, 255_000),
+  checksum: z.literal(['pseudo-header', 'plain']),
+  /** Version 2 simple password, at most 8 bytes. */
+  authentication: z.nullable(
+    z.object({ pass: z.object({ source: unchecked<SecretSource['source']>(), value: z.string() }) }),
+  ),
+  hmac: hmacSchema,
+  preempt: z.boolean(),
+  preemptDelayMs: durationSchema,
+  virtualMac: z.object({ enabled: z.boolean(), transmitFrom: z.literal(['virtual', 'base']) }),
+  garp: garpSchema,
+  track: z.object({
+    interfaces: z.array(tracked),
+    scripts: z.array(tracked),
+    services: z.array(tracked),
+    files: z.array(z.object({ path: absolutePath, weight: trackerWeight })),
+  }),
+  startAfter: z.object({ linkUpMs: durationSchema, verdicts: z.boolean() }),
+  notify: notifySchema,
+  alert: z.boolean(),
+});
+export type InstanceConfig = Infer<typeof instanceSchema>;
+
+export const trackScriptSchema = z.object({
+  name: nameSchema,
+  run: argvSchema,
+  intervalMs: decimal(10, MAX_DURATION_MS),
+  timeoutMs: decimal(1, MAX_DURATION_MS),
   /**
    * With weight 0, a failure causes FAULT. A positive weight is added to the priority while up, a negative one while
    * down.
    */
-  readonly weight: number;
-  readonly reverse: boolean;
-  readonly rise: number;
-  readonly fall: number;
-  readonly user: string;
+  weight: unchecked<number>(),
+  reverse: z.boolean(),
+  rise: integer(1, 1_000),
+  fall: integer(1, 1_000),
+  user: nameSchema,
   /** The state until the first run finishes. */
-  readonly start: 'up' | 'down' | 'unknown';
-}
+  start: z.literal(['up', 'down', 'unknown']),
+});
+export type TrackScriptConfig = Infer<typeof trackScriptSchema>;
 
-export interface SyncGroupConfig {
-  readonly name: string;
-  readonly members: readonly string[];
-  readonly notify: NotifyConfig;
-  readonly alert: boolean;
-}
+export const syncGroupSchema = z.object({
+  name: nameSchema,
+  members: z.array(nameSchema),
+  notify: notifySchema,
+  alert: z.boolean(),
+});
+export type SyncGroupConfig = Infer<typeof syncGroupSchema>;

@@ -59,7 +59,7 @@ describe('the control socket', () => {
       { ...good, self: 'lb9' },
       400,
       'invalid_request',
-      /lb9 is not a director in this configuration/,
+      /config\.self: expected the name of a director in this configuration/,
     ],
     [
       'PUT',

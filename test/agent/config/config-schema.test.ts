@@ -2,6 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { storedConfigSchema } from '../../../src/agent/config/config-schema.ts';
+import { findProblem } from '../../../src/agent/runtime/validator.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
 
 const files = globSync('inventory/topologies/*.yaml', { cwd: resolve(import.meta.dirname, '../../..') });
@@ -9,17 +10,17 @@ const read = (file: string) => storedConfig(readFileSync(resolve(import.meta.dir
 
 describe('configuration schema', () => {
   it.each(files.filter((file) => basename(file) !== 'full.yaml'))('accepts %s', (file) => {
-    expect(storedConfigSchema(read(file), 'config')).toBeUndefined();
+    expect(findProblem(storedConfigSchema, read(file), 'config')).toBeUndefined();
   });
 
   it('rejects via: vip for a check kind that does not support it, and names the check', () => {
     const damaged = JSON.parse(
       JSON.stringify(read('inventory/topologies/dr.yaml')).replaceAll('"via":"rip"', '"via":"vip"'),
     );
-    expect(storedConfigSchema(damaged, 'config')).toBeUndefined();
+    expect(findProblem(storedConfigSchema, damaged, 'config')).toBeUndefined();
     damaged.config.services[0].realservers[0].checks[0].kind = 'ping';
-    expect(storedConfigSchema(damaged, 'config')).toBe(
-      'config.config.services[0].realservers[0].checks[0]: a ping check does not support `via: vip`',
+    expect(findProblem(storedConfigSchema, damaged, 'config')).toBe(
+      'config.config.services[0].realservers[0].checks[0].target.via: expected rip, because this kind of check does not support `via: vip`',
     );
   });
 
@@ -41,7 +42,7 @@ describe('configuration schema', () => {
       for (const key of keys.slice(0, -1)) inside = inside[key] as Record<string, unknown>;
       const last = keys.at(-1)!;
       inside[last] = junk;
-      expect(storedConfigSchema(damaged, 'config'), String(junk)).toContain(last.replace(/^\d+$/, '['));
+      expect(findProblem(storedConfigSchema, damaged, 'config'), String(junk)).toContain(last.replace(/^\d+$/, '['));
     }
   });
 
@@ -55,7 +56,7 @@ describe('configuration schema', () => {
     const damaged = structuredClone(read('inventory/topologies/nat.yaml'));
     const [instance] = damaged.config.instances;
     Object.assign(instance!, { track: { ...instance!.track, ...track } });
-    expect(storedConfigSchema(damaged, 'config')).toContain(`instances[0].track.${message}`);
+    expect(findProblem(storedConfigSchema, damaged, 'config')).toContain(`instances[0].track.${message}`);
   });
 
   it.each<[string, object]>([
@@ -68,7 +69,7 @@ describe('configuration schema', () => {
     const damaged = structuredClone(read('inventory/topologies/nat.yaml'));
     const [destination] = damaged.config.services[0]!.realservers;
     Object.assign(destination!, { checks: [{ ...destination!.checks[0], ...check }] });
-    expect(storedConfigSchema(damaged, 'config')).toContain(`checks[0].${message}`);
+    expect(findProblem(storedConfigSchema, damaged, 'config')).toContain(`checks[0].${message}`);
   });
 
   it('rejects an invalid HMAC key without revealing it', () => {
@@ -76,7 +77,7 @@ describe('configuration schema', () => {
     Object.assign(damaged.config.instances[0]!, {
       hmac: { key: { source: 'literal', value: 's3cret' }, mode: 'enforce' },
     });
-    const problem = storedConfigSchema(damaged, 'config');
+    const problem = findProblem(storedConfigSchema, damaged, 'config');
     expect(problem).toContain('instances[0].hmac.key.value: expected a key of 32 to 64 bytes');
     expect(problem).not.toContain('s3cret');
   });
@@ -87,23 +88,25 @@ directors: { lb1: { dip: { eth1: [10.0.0.1, "2001:db8::1"] } }, lb2: { dip: { et
 vrrp: { one: { vrid: 1, vips: ["2001:db8::9"], prefer: [lb1, lb2], transport: multicast } }
 `);
     expect(six.config.instances[0]?.speakers.map(({ source }) => source)).toEqual([null, null]);
-    expect(storedConfigSchema(six, 'config')).toBeUndefined();
+    expect(findProblem(storedConfigSchema, six, 'config')).toBeUndefined();
   });
 
   it('accepts unknown keys from a newer lvsctl', () => {
     const dr = read('inventory/topologies/dr.yaml');
-    expect(storedConfigSchema({ ...dr, more: 1, config: { ...dr.config, novelty: [] } }, 'config')).toBeUndefined();
+    expect(
+      findProblem(storedConfigSchema, { ...dr, more: 1, config: { ...dr.config, novelty: [] } }, 'config'),
+    ).toBeUndefined();
   });
 
   it('rejects an invalid regular expression', () => {
     const dr = structuredClone(read('inventory/topologies/dr.yaml'));
     Object.assign(dr.config.services[0]!.realservers[0]!.checks[0]!, { body: '(' });
-    expect(storedConfigSchema(dr, 'config')).toMatch(/checks\[0\]\.body: expected a regular expression$/);
+    expect(findProblem(storedConfigSchema, dr, 'config')).toMatch(/checks\[0\]\.body: expected a regular expression$/);
   });
 
   it('rejects an inherited object property as a check kind', () => {
     const dr = structuredClone(read('inventory/topologies/dr.yaml'));
     Object.assign(dr.config.services[0]!.realservers[0]!.checks[0]!, { kind: 'constructor' });
-    expect(storedConfigSchema(dr, 'config')).toMatch(/\.kind: expected tcp or ping/);
+    expect(findProblem(storedConfigSchema, dr, 'config')).toMatch(/\.kind: expected tcp or ping/);
   });
 });

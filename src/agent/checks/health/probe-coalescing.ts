@@ -3,6 +3,7 @@
  * due. After that they stay aligned, each at its own interval. Pure.
  */
 
+import { CHECK_KINDS } from '../../../model/config/check-kinds.ts';
 import type { CheckState } from './check-state.ts';
 import type { ProbeSpec } from './probe-plan.ts';
 
@@ -20,6 +21,6 @@ export function canCoalesce(
   { contraryResults, nextMs }: CheckState,
   nowMs: number,
 ): boolean {
-  if (contraryResults > 0 || check.kind === 'script' || check.kind === 'https') return false;
+  if (contraryResults > 0 || CHECK_KINDS[check.kind].isExpensive) return false;
   return nextMs - nowMs <= timing.intervalMs * MAX_EARLY_SHARE;
 }

@@ -2,6 +2,7 @@
  * Lists the probes that a configuration needs. Checks with the same request, target and timing share one probe, so a
  * realserver behind forty services is probed once.
  */
+import { describeCheck, usesPort } from '../../../model/config/check-kinds.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { buildProbePath, listProbeEndpoints, type ProbePath } from '../../../model/config/in-path-probes.ts';
 import type {
@@ -115,7 +116,7 @@ function buildInPathSpecs(
 }
 
 function listProbePorts(check: CheckConfig, destination: ProbeTarget, service: ServiceConfig): number[] {
-  if (check.kind === 'ping' || check.kind === 'script' || check.kind === 'file') return [0];
+  if (!usesPort(check.kind)) return [0];
   if (check.target.port !== null) return [check.target.port];
   if (destination.port !== null && destination.port !== 0) return [destination.port];
   const ports = service.listen.map(({ port }) => port).filter((port) => port !== 0);
@@ -133,20 +134,5 @@ export function describeProbe(spec: ProbeSpec): string {
 
 function describeRequest({ check, address, port }: ProbeSpec): string {
   const endpoint = port === 0 ? address : `${address.includes(':') ? `[${address}]` : address}:${port}`;
-  switch (check.kind) {
-    case 'http':
-    case 'https':
-      return `${check.kind} ${endpoint} ${check.path}`;
-    case 'dns':
-      return `dns ${endpoint} ${check.type} ${check.name}`;
-    case 'script':
-      return `script ${check.run.join(' ')} for ${address}`;
-    case 'file':
-      return `file ${check.path}`;
-    case 'tcp':
-    case 'ping':
-    case 'smtp':
-    case 'udp':
-      return `${check.kind} ${endpoint}`;
-  }
+  return describeCheck(check, endpoint);
 }

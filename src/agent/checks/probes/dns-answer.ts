@@ -15,22 +15,19 @@ const MAX_SHOWN_RECORDS = 3;
 export function isAnswerTo({ id, isResponse, question }: DnsAnswer, sentId: number, { name, type }: DnsCheck): boolean {
   if (!isResponse || id !== sentId) return false;
   // A server that did not understand the query may omit the question section.
-  return (
-    question === null || (question.name === normalizeName(name) && question.type === RECORD_TYPES[type as RecordType])
-  );
+  return question === null || (question.name === normalizeName(name) && question.type === RECORD_TYPES[type]);
 }
 
 /** @returns the problem, phrased to follow the server's address, or undefined if the response passes */
 export function findAnswerProblem({ rcode, records }: DnsAnswer, { type, expect }: DnsCheck): string | undefined {
   if (rcode !== 0) return `answered ${RCODES[rcode] ?? `with response code ${rcode}`}`;
   if (expect === null) return undefined;
-  const recordType = type as RecordType;
-  const found = records.filter((record) => record.type === RECORD_TYPES[recordType]).map(({ fields }) => fields);
-  const wanted = normalizeExpected(expect, recordType);
-  if (found.some((fields) => formatRecord(fields, recordType) === wanted || fields.includes(wanted))) return undefined;
-  if (found.length === 0) return `answered without a record of type ${recordType}, expected ${expect}`;
-  const shown = found.slice(0, MAX_SHOWN_RECORDS).map((fields) => formatRecord(fields, recordType));
-  return `answered ${recordType} ${shown.join(', ')}${found.length > MAX_SHOWN_RECORDS ? ', …' : ''}, expected ${expect}`;
+  const found = records.filter((record) => record.type === RECORD_TYPES[type]).map(({ fields }) => fields);
+  const wanted = normalizeExpected(expect, type);
+  if (found.some((fields) => formatRecord(fields, type) === wanted || fields.includes(wanted))) return undefined;
+  if (found.length === 0) return `answered without a record of type ${type}, expected ${expect}`;
+  const shown = found.slice(0, MAX_SHOWN_RECORDS).map((fields) => formatRecord(fields, type));
+  return `answered ${type} ${shown.join(', ')}${found.length > MAX_SHOWN_RECORDS ? ', …' : ''}, expected ${expect}`;
 }
 
 /** The strings of a TXT record are parts of one long text (for example RFC 7208 section 3.3). */

@@ -6,7 +6,7 @@ import { randomInt } from 'node:crypto';
 import type { ProbeSockets } from '../../kernel/probe-sockets.ts';
 import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import { MalformedError } from '../../wire/byte-cursor.ts';
-import { type DnsAnswer, decodeAnswer, encodeQuery, type RecordType } from '../../wire/dns.ts';
+import { type DnsAnswer, decodeAnswer, encodeQuery } from '../../wire/dns.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
 import { type Attempt, describeTarget } from './attempt.ts';
@@ -48,7 +48,7 @@ interface Query {
 
 function buildQuery(check: DnsCheck): Query {
   const id = randomInt(0x1_0000);
-  return { check, id, bytes: encodeQuery(id, { name: check.name, type: check.type as RecordType }) };
+  return { check, id, bytes: encodeQuery(id, { name: check.name, type: check.type }) };
 }
 
 /** Ignores responses to other queries, such as a late response to an earlier probe. */

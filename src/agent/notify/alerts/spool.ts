@@ -6,11 +6,13 @@
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import * as z from 'zod/mini';
+import { timeSchema } from '../../../model/config/field-schemas.ts';
 import type { Alert } from '../../../model/status/alert.ts';
 import type { Journal } from '../../runtime/journal.ts';
 import { readJson, writeJsonAsync } from '../../runtime/json-file.ts';
 import { Mutex } from '../../runtime/mutex.ts';
-import { decimal, flag, list, nullable, object, oneOf, text, validate } from '../../runtime/validator.ts';
+import { validate } from '../../runtime/validator.ts';
 import { formatAlertCount } from './alert-builder.ts';
 
 export type ChannelName = 'mail' | 'webhook';
@@ -28,24 +30,24 @@ interface SpoolEntry {
   readonly since: number;
 }
 
-const spoolEntrySchema = object({
-  alert: object({
-    schema: oneOf(1),
-    id: text,
-    at: decimal(0, Number.MAX_SAFE_INTEGER),
-    cluster: text,
-    director: text,
-    kind: oneOf('instance', 'group', 'realserver', 'service'),
-    name: text,
-    service: nullable(text),
-    from: nullable(text),
-    to: text,
-    cause: text,
-    late: flag,
-    message: text,
+const spoolEntrySchema = z.object({
+  alert: z.object({
+    schema: z.literal(1),
+    id: z.string(),
+    at: timeSchema,
+    cluster: z.string(),
+    director: z.string(),
+    kind: z.literal(['instance', 'group', 'realserver', 'service']),
+    name: z.string(),
+    service: z.nullable(z.string()),
+    from: z.nullable(z.string()),
+    to: z.string(),
+    cause: z.string(),
+    late: z.boolean(),
+    message: z.string(),
   }),
-  pending: list(oneOf('mail', 'webhook')),
-  since: decimal(0, Number.MAX_SAFE_INTEGER),
+  pending: z.array(z.literal(['mail', 'webhook'])),
+  since: timeSchema,
 });
 
 export interface SpoolOptions {

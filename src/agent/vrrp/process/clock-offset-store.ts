@@ -3,9 +3,12 @@
  * the new process's advertisements as replays, and it does not reject the MASTER's. The file is in /run because the
  * offsets are valid for one boot only.
  */
+
 import { renameSync, writeFileSync } from 'node:fs';
+import * as z from 'zod/mini';
+import { decimal, dictionary } from '../../../model/config/field-schemas.ts';
 import { readJson } from '../../runtime/json-file.ts';
-import { decimal, object, record, type Schema, validate } from '../../runtime/validator.ts';
+import { validate } from '../../runtime/validator.ts';
 
 export interface ClockOffsets {
   /** CLOCK_MONOTONIC ms. */
@@ -24,10 +27,10 @@ export interface ClockOffsetStore {
 
 /** 1e13 ms covers wall-clock times until the year 2286, and an equally long uptime. */
 const offset = decimal(-1e13, 1e13);
-const clockOffsetsSchema: Schema<ClockOffsets> = object({
+const clockOffsetsSchema: z.ZodMiniType<ClockOffsets> = z.object({
   atMs: decimal(0, 1e13),
-  signing: record(offset),
-  senders: record(record(offset)),
+  signing: dictionary(offset),
+  senders: dictionary(dictionary(offset)),
 });
 
 export function openClockOffsetStore(path: string): ClockOffsetStore {

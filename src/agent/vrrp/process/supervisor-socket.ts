@@ -2,10 +2,12 @@
  * The Unix socket (mode 0600) on which the VRRP process exchanges newline-delimited JSON with the supervisor. The
  * messages are defined in supervisor-messages.ts.
  */
+
 import { chmodSync, mkdirSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { dirname } from 'node:path';
-import { decimal, flag, list, nullable, object, type Schema, text } from '../../runtime/validator.ts';
+import * as z from 'zod/mini';
+import { timeSchema } from '../../../model/config/field-schemas.ts';
 import type { FromVrrp, ToVrrp, TrackerState } from '../protocol/supervisor-messages.ts';
 import type { Hold } from '../protocol/takeover-hold.ts';
 import type { Log } from './journal-log.ts';
@@ -96,12 +98,12 @@ function createLineReader(onLine: (line: string) => void, onTooLong: () => void)
   };
 }
 
-const holdsSchema: Schema<readonly Hold[]> = list(
-  object({
-    instance: nullable(text),
-    reason: text,
-    untilMs: nullable(decimal(0, Number.MAX_SAFE_INTEGER)),
-    endsAlone: flag,
+const holdsSchema: z.ZodMiniType<readonly Hold[]> = z.array(
+  z.object({
+    instance: z.nullable(z.string()),
+    reason: z.string(),
+    untilMs: z.nullable(timeSchema),
+    endsAlone: z.boolean(),
   }),
 );
 
@@ -120,7 +122,7 @@ export function parseMessage(line: string): ToVrrp | undefined {
     case 'protections':
       return { type: 'protections' };
     case 'holds':
-      return holdsSchema(value['holds'], 'holds') === undefined ? (value as unknown as ToVrrp) : undefined;
+      return z.validate(holdsSchema, value['holds']) ? (value as unknown as ToVrrp) : undefined;
     case 'yield':
     case 'relay-ready':
     case 'end-lame-duck':

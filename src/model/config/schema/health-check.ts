@@ -19,6 +19,7 @@ import { absolutePath, duration, flag, oneOf, scalar, text } from '../parser/sca
 import { argv } from '../parser/secrets-and-commands.ts';
 import type { Finding } from '../problem.ts';
 import { suggestName } from '../suggest-name.ts';
+import type { CheckKind } from '../virtual-service.ts';
 import { commonCheckFields } from './check-timing-and-target.ts';
 import { hostName, httpFields, line, path } from './http-check.ts';
 import { userName } from './track-script.ts';
@@ -151,7 +152,7 @@ const kinds = {
     ),
     ...commonCheckFields,
   }),
-};
+} satisfies Record<CheckKind['kind'], unknown>;
 
 /** `expect` uses the same notation as the payload: text or hex. */
 function buildUdpCheckParser() {

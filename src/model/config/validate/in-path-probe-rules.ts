@@ -1,11 +1,12 @@
 /** Validation rules for in-path checks (`via: vip`) and for the firewall marks of checks. */
+
 import { getFamily } from '../../address.ts';
+import { CHECK_KINDS } from '../check-kinds.ts';
 import type { Config } from '../config.ts';
 import {
   type CheckedServer,
   countProbeMarks,
   formatPathKey,
-  getInPathProtocol,
   getReservedMarks,
   type InPathProbe,
   listInPathProbes,
@@ -71,7 +72,7 @@ function findInPathProblem(
 ): CheckProblem | undefined {
   const { kind, target } = check;
   if (target.via !== 'vip') return undefined;
-  const protocol = getInPathProtocol(kind);
+  const protocol = CHECK_KINDS[kind].protocol;
   if (protocol === null) {
     return [`a ${kind} check does not support \`via: vip\``, 'via: rip, or a tcp, http, https, smtp, dns or udp check'];
   }

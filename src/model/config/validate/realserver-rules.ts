@@ -1,5 +1,7 @@
 /** Validation rules for the realservers of a service: ports, address families, thresholds and health checks. */
+
 import { getFamily } from '../../address.ts';
+import { usesPort } from '../check-kinds.ts';
 import type { PathStep } from '../parser/raw-tree.ts';
 import type { CheckConfig, DestinationConfig, ServiceConfig } from '../virtual-service.ts';
 import { findDnsExpectProblem, findTargetProblem } from './check-options.ts';
@@ -84,9 +86,6 @@ function checkThresholds({ name }: ServiceConfig, destination: DestinationConfig
   context.report([...findRealserverEntryPath(context, name, realserver), 'lower_threshold'], message);
 }
 
-/** The kinds of check that need a port. */
-const KINDS_WITH_PORT: readonly string[] = ['tcp', 'http', 'https', 'smtp', 'dns', 'udp'];
-
 interface LocatedCheck {
   readonly check: CheckConfig;
   readonly steps: readonly PathStep[];
@@ -127,7 +126,7 @@ function findCheckProblem(
   { listen }: ServiceConfig,
 ): readonly [message: string, expected: string] | undefined {
   const anyPort = port === 0 || (port === null && listen.some((listener) => listener.port === 0));
-  if (KINDS_WITH_PORT.includes(check.kind) && check.target.port === null && anyPort) {
+  if (usesPort(check.kind) && check.target.port === null && anyPort) {
     return [
       `the ${check.kind} check needs a port, because the service listens on several ports or on port 0 (any port)`,
       'port: NUMBER',

@@ -1,5 +1,7 @@
 /** Validation rules for the sorry server and the quorum of a service. */
+
 import { getFamily } from '../../address.ts';
+import { usesPort } from '../check-kinds.ts';
 import type { ServiceConfig } from '../virtual-service.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
@@ -43,7 +45,7 @@ function checkSorryCheckPorts(
 ): void {
   if ((port !== null && port !== 0) || listen.some((listener) => listener.port !== 0)) return;
   for (const [index, { kind, target }] of checks.entries()) {
-    if (target.port !== null || kind === 'ping' || kind === 'script' || kind === 'file') continue;
+    if (target.port !== null || !usesPort(kind)) continue;
     const message = `the ${kind} check needs a port, because the service listens on port 0 (any port)`;
     report(['services', name, 'sorry', 'checks', index], message, { expected: 'port: NUMBER' });
   }

@@ -1,0 +1,10 @@
+/** Schema of table.json. */
+import * as z from 'zod/mini';
+import { dictionary, timeSchema } from '../../model/config/field-schemas.ts';
+
+export const ownershipSchema = dictionary(
+  z.object({
+    drain: z.object({ timeoutMs: timeSchema, waitForPersistent: z.boolean() }),
+    leaving: dictionary(timeSchema),
+  }),
+);
