@@ -75,7 +75,7 @@ async function measure(lab: Lab): Promise<void> {
 function print(ms: Record<'ansible' | 'ssh' | 'plan' | 'apply', number>): void {
   const line = (label: string, value: number, note = '') =>
     console.log(`${label.padEnd(46)} ${value.toFixed(0).padStart(7)} ms  ${note}`.trimEnd());
-  console.log(`\nnothing to change, 5 hosts (medians of ${ROUNDS}; Ansible: the better of 2)`);
+  console.log(`\nrun with no changes on 5 hosts (median of ${ROUNDS} runs; Ansible: best of 2)`);
   line('five parallel bare `ssh host true`', ms.ssh);
   line('lvsctl plan', ms.plan, `${(ms.plan / ms.ssh).toFixed(2)} × bare ssh (goal ≤ ${GOALS.ssh})`);
   line('lvsctl apply', ms.apply, `${(ms.apply / ms.ssh).toFixed(2)} × bare ssh (goal ≤ ${GOALS.ssh})`);

@@ -2,7 +2,7 @@
 cluster: bench
 
 directors:
-  lb1: { dip: { eth1: 10.77.1.11 } }      # interface: address; the first is where VRRP speaks unless an instance says otherwise
+  lb1: { dip: { eth1: 10.77.1.11 } }      # interface: address; VRRP uses the first interface by default
   lb2: { dip: { eth1: 10.77.1.12 } }
 
 realservers:
@@ -14,7 +14,7 @@ vrrp:
   public:
     vrid: 51
     vips: [10.77.1.100]
-    prefer: [lb1, lb2]                    # who is MASTER at a cold start; nobody is pre-empted unless `preempt: true`
+    prefer: [lb1, lb2]                    # MASTER order at a cold start; no preemption unless `preempt: true`
 
 services:
   http:

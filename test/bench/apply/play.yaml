@@ -1,4 +1,4 @@
-# What `lvsctl apply inventory/topologies/dr.yaml` does, as an Ansible user would write it: the peer of the measurement.
+# The Ansible equivalent of `lvsctl apply inventory/topologies/dr.yaml`, used for comparison in the benchmark.
 - hosts: realservers
   become: true
   tasks:
@@ -9,7 +9,7 @@
         - { name: net.ipv4.conf.all.arp_announce, value: '2' }
         - { name: net.ipv4.conf.lo.arp_ignore, value: '1' }
         - { name: net.ipv4.conf.lo.arp_announce, value: '2' }
-    - name: unit of the VIP on lo
+    - name: systemd unit for the VIP on lo
       ansible.builtin.copy:
         dest: /etc/systemd/system/bench-vip.service
         content: |

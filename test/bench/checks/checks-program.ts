@@ -109,7 +109,7 @@ for (const ipCommand of ['link add dummy0 type dummy', 'link set dummy0 up', `ad
   execFileSync('ip', ipCommand.split(' '));
 writeFileSync(join(folder, 'nginx.conf'), NGINX_CONFIG);
 const nginx = startProcess(['nginx', '-c', join(folder, 'nginx.conf'), '-g', 'daemon off;']);
-await waitUntil('nginx serves', () => countAccepted().then(Number.isFinite, () => false), 30_000);
+await waitUntil('nginx to respond', () => countAccepted().then(Number.isFinite, () => false), 30_000);
 const all: CheckRound[] = [];
 for (let number = 0; number < rounds; number++)
   for (const kind of KINDS) for (const peer of PEERS) all.push(await runRound(peer, kind));

@@ -17,9 +17,13 @@ const ROOT = resolve(import.meta.dirname, '../../..');
 const DEFAULTS = { rounds: 3, checks: 500, rate: 10_000, seconds: 15, minutes: 12 };
 
 const USAGE = `npm run bench -- checks [--rounds N] [--checks N] [--rate N] [--seconds N] [--minutes N] [--json]
-  lvs-agent and keepalived in turn in one virtual machine, each with N TCP, then N HTTP checks a second (${DEFAULTS.checks}) for
-  ${DEFAULTS.seconds} s, ${DEFAULTS.rounds} times (--rounds 0: not); then N TCP checks a second (${DEFAULTS.rate}; --rate 0: not) on one core of this machine, in a
-  network namespace (root), with the VRRP process on the same core. About six minutes; ends after ${DEFAULTS.minutes} (--minutes).`;
+Compares the cost of TCP and HTTP checks in lvs-agent and keepalived in one virtual machine. Then runs TCP checks at a
+high rate on one local core, shared with the VRRP process (requires root). Takes about six minutes.
+  --rounds   rounds of the comparison; 0 skips it (default ${DEFAULTS.rounds})
+  --checks   checks per second in the comparison (default ${DEFAULTS.checks})
+  --rate     checks per second on one core; 0 skips this part (default ${DEFAULTS.rate})
+  --seconds  duration of each measurement (default ${DEFAULTS.seconds})
+  --minutes  timeout for each part (default ${DEFAULTS.minutes})`;
 
 export async function benchChecks(args: readonly string[]): Promise<void> {
   const { numbers, json } = parseOptionsOrExit(args, DEFAULTS, USAGE);
@@ -47,6 +51,6 @@ async function measureSingleCoreRate({ rate, seconds }: Numbers, timeout: number
   const namespace = ['--net', '--pid', '--fork', '--kill-child', '--mount-proc'];
   const { all } = await execa('unshare', [...namespace, ...program], { all: true, reject: false, timeout });
   const line = /^RESULT (.*)$/m.exec(all)?.[1];
-  if (line === undefined) throw new Error(`the checks on one core gave no figures:\n${all}`);
+  if (line === undefined) throw new Error(`the single-core measurement printed no result:\n${all}`);
   return JSON.parse(line);
 }

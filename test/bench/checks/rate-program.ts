@@ -65,7 +65,7 @@ const rawio = loadRawio();
 const createRealProbe = createProbeFactory({
   sockets: openProbeSockets(rawio),
   streams: createTcpConnector(rawio),
-  runScript: () => Promise.resolve({ exitCode: null, problem: 'no scripts here' }),
+  runScript: () => Promise.resolve({ exitCode: null, problem: 'the benchmark does not run scripts' }),
 });
 const prober = new Prober({
   clock: systemClock,

@@ -53,7 +53,7 @@ describe('health check benchmark summary', () => {
     expect(computeRatio(rows, 'tcp', (row) => row.microsecondsACheck)).toBe(2);
     expect(computeRatio(rows, 'http', (row) => row.memoryMb)).toBeNaN();
     expect(formatTable(rows)).toContain(
-      'tcp: lvs-agent takes 2.0 × keepalived’s processor time a check, 4.0 × its memory',
+      'tcp: relative to keepalived, lvs-agent uses 2.0 × the CPU time per check and 4.0 × the memory',
     );
   });
 

@@ -58,11 +58,11 @@ export function evaluateGoals(rate: RateRound | null): Goal[] {
   const busy = (cpuMs / elapsedMs) * 100;
   return [
     {
-      text: `${formatNumber(perSecond)} TCP checks a second on one core, ${formatNumber(busy)} % of it, ${failed} failed (goal ${wanted}, none)`,
+      text: `${formatNumber(perSecond)} TCP checks/s using ${formatNumber(busy)} % of one core, ${failed} failed (goal: ${wanted}/s with no failures)`,
       met: perSecond >= wanted * MIN_RATE_FRACTION && failed === 0,
     },
     {
-      text: `the VRRP loop on that core: median ${formatNumber(late.medianMs)} ms late, without checks ${formatNumber(lateQuiet.medianMs)} ms; worst ${formatNumber(late.worstMs)}, without ${formatNumber(lateQuiet.worstMs)} ms (goal: at most ${MAX_EXTRA_LAG_MS} ms worse)`,
+      text: `VRRP timer lag on that core: median ${formatNumber(late.medianMs)} ms (${formatNumber(lateQuiet.medianMs)} ms without checks), worst ${formatNumber(late.worstMs)} ms (${formatNumber(lateQuiet.worstMs)} ms without checks); goal: checks add ≤ ${MAX_EXTRA_LAG_MS} ms`,
       met:
         late.worstMs <= lateQuiet.worstMs + MAX_EXTRA_LAG_MS && late.medianMs <= lateQuiet.medianMs + MAX_EXTRA_LAG_MS,
     },

@@ -4,16 +4,7 @@ import { formatNumber } from '../statistics.ts';
 import { KINDS } from './results.ts';
 import { type CheckRow, computeRatio } from './summary.ts';
 
-const HEADERS = [
-  'check',
-  'peer',
-  'rounds',
-  'checks/s',
-  'processor a check',
-  'memory',
-  'VRRP loop late: median',
-  'worst',
-];
+const HEADERS = ['check', 'peer', 'rounds', 'checks/s', 'CPU per check', 'memory', 'VRRP timer lag: median', 'worst'];
 
 export function formatTable(rows: readonly CheckRow[]): string {
   const ratios = KINDS.map((kind) => {
@@ -21,7 +12,7 @@ export function formatTable(rows: readonly CheckRow[]): string {
       computeRatio(rows, kind, (row) => row.microsecondsACheck),
       computeRatio(rows, kind, (row) => row.memoryMb),
     ];
-    return `${kind}: lvs-agent takes ${formatNumber(cpu)} × keepalived’s processor time a check, ${formatNumber(memory)} × its memory`;
+    return `${kind}: relative to keepalived, lvs-agent uses ${formatNumber(cpu)} × the CPU time per check and ${formatNumber(memory)} × the memory`;
   });
   return [alignColumns([HEADERS, ...rows.map(formatCells)]), '', ...ratios].join('\n');
 }

@@ -119,7 +119,7 @@ export async function waitUntil(
 ): Promise<void> {
   const endMs = performance.now() + timeoutMs;
   while (!(await condition())) {
-    if (performance.now() > endMs) throw new Error(`not within ${timeoutMs} ms: ${description}`);
+    if (performance.now() > endMs) throw new Error(`timed out after ${timeoutMs} ms waiting for ${description}`);
     await sleep(50);
   }
 }

@@ -29,7 +29,7 @@ export function fetchVrrpReport(socketPath: string): Promise<Report> {
       socket.destroy();
       resolve(JSON.parse(line) as Report);
     });
-    socket.on('timeout', () => socket.destroy(new Error('the VRRP process says nothing')));
+    socket.on('timeout', () => socket.destroy(new Error('the VRRP process sent no report within 5 s')));
     socket.on('error', reject);
   });
 }

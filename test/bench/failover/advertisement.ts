@@ -24,7 +24,7 @@ socket(my $socket, $AF_PACKET, $SOCK_RAW, 0) or die $!;
 bind($socket, pack('S n i x12', $AF_PACKET, $ETH_P_ALL, scalar <$index>)) or die $!;
 while (sysread($socket, my $frame, 24)) {
   my ($type, $protocol) = unpack('x12 n x9 C', $frame);
-  exit !syswrite(STDOUT, 'heard') if $type == $ETH_P_IP && $protocol == $VRRP;
+  exit !syswrite(STDOUT, 'captured') if $type == $ETH_P_IP && $protocol == $VRRP;
 }
 die $!`;
 

@@ -11,7 +11,7 @@ import { startVipMonitor } from './vip-monitor.ts';
 const LOOPS = ['bench-busy-1', 'bench-busy-2', 'bench-busy-3'];
 /** An interval of 1 s would be too long for CPU load to have any effect. */
 export const BUSY_ADVERT_MS = 100;
-const REQUESTS_A_SECOND = 20;
+const REQUESTS_PER_SECOND = 20;
 
 export interface CpuStressResult {
   readonly peer: PeerName;
@@ -30,7 +30,7 @@ export async function runCpuStress(testbed: Testbed, peer: Peer, seconds: number
   const requests = startRequests(lab, SERVICE_URL, {
     freshSource: true,
     timeoutMs: 900,
-    intervalMs: 1000 / REQUESTS_A_SECOND,
+    intervalMs: 1000 / REQUESTS_PER_SECOND,
   });
   try {
     const loop = (name: string) => `systemd-run --quiet --collect --unit=${name} sh -c 'while :; do :; done'`;

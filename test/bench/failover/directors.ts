@@ -79,6 +79,9 @@ async function pollUntil<Value>(
   for (const deadline = performance.now() + timeoutMs; ; await sleep(200)) {
     const value = await read();
     if (isExpected(value)) return value;
-    if (performance.now() > deadline) throw new Error(`still ${JSON.stringify(value)} after ${timeoutMs} ms`);
+    if (performance.now() > deadline)
+      throw new Error(
+        `the directors did not reach the expected state within ${timeoutMs} ms; last state: ${JSON.stringify(value)}`,
+      );
   }
 }

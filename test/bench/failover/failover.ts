@@ -52,7 +52,7 @@ function createStopCondition({ withinMs }: BenchPlan): () => boolean {
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
     process.on(signal, () => {
       isInterrupted = true;
-      console.error('ending after this round');
+      console.error('stopping after the current round');
     });
   return () => isInterrupted || performance.now() > untilMs;
 }

@@ -13,7 +13,7 @@ export const DOWNLOADS = 10;
 /** Opens slightly more than 25 connections per second. */
 const OPEN_INTERVAL_MS = 35;
 /** Below this rate, the requests alone are too sparse to measure an outage. */
-const PROBES_A_SECOND = 100;
+const PROBES_PER_SECOND = 100;
 /** Shorter than the SYN retransmission timeout (1 s), but long enough for a busy machine to respond. */
 const TIMEOUT_MS = 900;
 /**
@@ -49,9 +49,9 @@ export async function startLoad(lab: Lab, rate: number): Promise<Load> {
   const common = { freshSource: true, timeoutMs: TIMEOUT_MS };
   const requests = startRequests(lab, SERVICE_URL, { ...common, intervalMs: 1000 / rate });
   const probes =
-    rate >= PROBES_A_SECOND
+    rate >= PROBES_PER_SECOND
       ? requests
-      : startRequests(lab, CLOSED_PORT_URL, { ...common, intervalMs: 1000 / PROBES_A_SECOND, expects: 'refusal' });
+      : startRequests(lab, CLOSED_PORT_URL, { ...common, intervalMs: 1000 / PROBES_PER_SECOND, expects: 'refusal' });
   const held = { freshSource: true, everyMs: 0, patienceMs: STALL_TIMEOUT_MS };
   const early = startHeldConnections(lab, SERVICE_URL, {
     ...held,

@@ -69,7 +69,7 @@ async function runLvsctl({ lab }: Testbed, args: readonly string[], codes: reado
   const options = { stdin: 'ignore', timeout: 240_000, reject: false } as const;
   const { exitCode, stderr } = await execa(LVSCTL, [...args, '-i', lab.paths.inventory], options);
   if (exitCode === undefined || !codes.includes(exitCode))
-    throw new Error(`lvsctl ${args[0]} ended with ${exitCode}: ${stderr}`);
+    throw new Error(`lvsctl ${args[0]} exited with code ${exitCode}: ${stderr}`);
 }
 
 function parseState(output: string): StateView {

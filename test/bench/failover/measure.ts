@@ -90,6 +90,6 @@ async function measurePeer(
   }
   const { mode, advertMs } = testbed.setting;
   if (plan.busySeconds === 0 || mode !== 'dr' || advertMs !== BUSY_ADVERT_MS || isOver()) return;
-  note(`  three busy loops for ${plan.busySeconds} s`);
+  note(`  CPU stress (three busy loops) for ${plan.busySeconds} s`);
   busyRuns.push(await runCpuStress(testbed, peer, plan.busySeconds));
 }

@@ -29,9 +29,9 @@ describe('failover benchmark options', () => {
   });
 
   it.each([
-    [['--only', 'fire'], `--only: expected some of ${[...FAULTS, 'busy'].join(', ')}, not fire`],
-    [['--runs', '0'], '--runs: expected a whole number from 1, not 0'],
-    [['--rate', '5,x'], '--rate: expected a whole number from 1, not x'],
+    [['--only', 'fire'], `--only: expected one or more of ${[...FAULTS, 'busy'].join(', ')}, not fire`],
+    [['--runs', '0'], '--runs: expected a positive integer, not 0'],
+    [['--rate', '5,x'], '--rate: expected a positive integer, not x'],
     [['--advert', '100'], 'invalid duration "100": expected a value such as 50ms, 3s or 2m'],
   ])('rejects %j with a message', (args, message) => {
     expect(() => parseOptions(args)).toThrow(message);

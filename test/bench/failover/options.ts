@@ -7,7 +7,7 @@ import { parseDurationMs } from '../../../vm-lab/parse-units.ts';
 import { type BenchPlan, FAULTS, FULL, MODES, PEERS, QUICK } from './plan.ts';
 
 export const USAGE = `npm run bench -- failover [--full] [--only FAULT,…] [--peer PEER,…] [--mode MODE,…] [--advert 1s,100ms]
-    [--rate NEW_CONNECTIONS_A_SECOND,…] [--runs N] [--busy 1m] [--within 12m] [--json]
+    [--rate NEW_CONNECTIONS_PER_SECOND,…] [--runs N] [--busy 1m] [--within 12m] [--json]
   FAULT: ${FAULTS.join(' ')} busy; PEER: ${PEERS.join(' ')}; MODE: ${MODES.join(' ')}`;
 
 /** @throws Error for an unknown option or an invalid value */
@@ -45,14 +45,13 @@ function parseList<Choice extends string>(value: string | undefined, choices: re
   if (value === undefined) return undefined;
   return value.split(',').map((text) => {
     const found = choices.find((choice) => choice === text);
-    if (found === undefined) throw new Error(`${option}: expected some of ${choices.join(', ')}, not ${text}`);
+    if (found === undefined) throw new Error(`${option}: expected one or more of ${choices.join(', ')}, not ${text}`);
     return found;
   });
 }
 
 function parseCount(text: string, option: string): number {
   const count = Number(text);
-  if (!(Number.isInteger(count) && count > 0))
-    throw new Error(`${option}: expected a whole number from 1, not ${text}`);
+  if (!(Number.isInteger(count) && count > 0)) throw new Error(`${option}: expected a positive integer, not ${text}`);
   return count;
 }

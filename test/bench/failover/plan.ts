@@ -15,14 +15,14 @@ export type FaultName = (typeof FAULTS)[number];
 
 /** The legend printed above the results table. */
 export const FAULT_DESCRIPTIONS: Readonly<Record<FaultName, string>> = {
-  none: 'nothing happens: the noise of this machine',
-  crash: 'the MASTER loses its power right after an advertisement: the worst moment',
-  stall: 'the MASTER stands still for master_down + 2 s, then goes on',
-  cut: 'the MASTER is cut off from clients, realservers and peer for master_down + 2 s',
-  'clean-stop': 'systemctl stop of lvs-agent or keepalived on the MASTER',
+  none: 'no fault; shows the baseline noise of this machine',
+  crash: 'the MASTER loses power right after an advertisement (the worst case)',
+  stall: 'the MASTER freezes for master_down + 2 s, then resumes',
+  cut: 'the MASTER is disconnected from the clients, the realservers and the BACKUP for master_down + 2 s',
+  'clean-stop': 'lvs-agent or keepalived is stopped on the MASTER with systemctl stop',
   'hand-over':
-    'planned: lvsctl failover --to; keepalived: SIGHUP on the BACKUP with a priority above the MASTER’s, preempting',
-  'hand-over-off': 'the same, and the old MASTER loses its power 5 s after the other has taken over',
+    'planned failover: lvsctl failover --to, or a reload of keepalived on the BACKUP with a higher priority and preemption',
+  'hand-over-off': 'planned failover, then the old MASTER loses power 5 s after the takeover',
 };
 
 /** The cluster parameters, which are the same for both programs. */

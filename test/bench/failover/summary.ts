@@ -76,7 +76,7 @@ export function evaluateGoals(rows: readonly Row[]): Goal[] {
 }
 
 function evaluateRowGoals(ours: Row, rows: readonly Row[]): Goal[] {
-  const label = `${ours.fault}, ${ours.mode}, ${ours.advertMs} ms, ${ours.rate} new connections a second`;
+  const label = `${ours.fault}, ${ours.mode}, ${ours.advertMs} ms, ${ours.rate} new connections/s`;
   if (ours.fault === 'crash')
     return evaluateCrashGoals(
       ours,
@@ -114,13 +114,13 @@ function evaluateHandOverGoals(ours: Row, label: string): Goal[] {
       text: `${label}: worst gap ${worstGapMs.toFixed(0)} ms ≤ ${PLANNED_GAP_MS} ms`,
       met: worstGapMs <= PLANNED_GAP_MS,
     },
-    { text: `${label}: ${lost} connections lost, ${failed} requests failed: none`, met: lost + failed === 0 },
+    { text: `${label}: ${lost} connections lost, ${failed} requests failed (goal: none)`, met: lost + failed === 0 },
   ];
 }
 
 export function evaluateCpuStressGoals(runs: readonly CpuStressResult[]): Goal[] {
   return runs.flatMap(({ peer, seconds, transitions }) => {
-    const text = `three busy loops for ${seconds} s: ${transitions} false failovers, none`;
+    const text = `CPU stress for ${seconds} s: ${transitions} false failovers (goal: none)`;
     return peer === 'lvsctl' ? [{ text, met: transitions === 0 }] : [];
   });
 }

@@ -4,7 +4,7 @@ import type { Round } from './round.ts';
 import type { Row } from './summary.ts';
 
 const HEADERS = ['mode', 'advert', 'new/s', 'fault', 'peer', 'runs', 'gap: median', 'worst', 'requests failed'];
-const MORE_HEADERS = ['keep-alives lost', 'downloads lost', 'VIP moves', 'late ≤', 'begun again'];
+const MORE_HEADERS = ['keep-alives lost', 'downloads lost', 'VIP moves', 'generator lag', 'retries'];
 
 export function formatTable(rows: readonly Row[]): string {
   return alignColumns([[...HEADERS, ...MORE_HEADERS], ...rows.map(formatCells)]);
@@ -46,13 +46,13 @@ export function alignColumns(lines: readonly (readonly string[])[]): string {
 }
 
 export function formatCpuStress({ peer, advertMs, seconds, transitions, failed, sent }: CpuStressResult): string {
-  const label = `three busy loops on the MASTER for ${seconds} s at ${advertMs} ms, ${peer}`;
+  const label = `CPU stress on the MASTER for ${seconds} s with advertisements every ${advertMs} ms, ${peer}`;
   return `${label}: ${transitions} transitions, ${failed} of ${sent} requests failed`;
 }
 
 export function formatRound({ measured, error, rate, fault }: Round): string {
   if (measured === undefined) return `${fault} at ${rate}/s: not measured: ${error}`;
   const { gapMs, failed, causes, connectionsLost, connections, downloadsLost, downloads } = measured;
-  const lost = `${connectionsLost} of ${connections} and ${downloadsLost} of ${downloads} lost`;
+  const lost = `lost ${connectionsLost} of ${connections} keep-alive connections and ${downloadsLost} of ${downloads} downloads`;
   return `${fault} at ${rate}/s: gap ${gapMs.toFixed(0)} ms, ${failed} failed ${JSON.stringify(causes)}, ${lost}`;
 }

@@ -65,7 +65,7 @@ function monitorDirector(
   let holds = holdsNow;
   return new Promise((resolve, reject) => {
     child.on('error', reject);
-    child.on('close', () => reject(new Error(`${director} cannot be listened to`)));
+    child.on('close', () => reject(new Error(`cannot run ip monitor on ${director}`)));
     createInterface({ input: child.stdout }).on('line', (line) => {
       if (line === 'listening') return resolve(child);
       const now = parseAddressChange(line, vip);

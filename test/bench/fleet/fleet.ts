@@ -21,9 +21,10 @@ const MAX_GROWTH_FACTOR = 1.2;
 
 const DEFAULTS = { hosts: 100, peer: 100, rounds: 3 };
 const USAGE = `npm run bench -- fleet [--hosts 100] [--peer 100] [--rounds 3] [--json]
-  hosts    so many, after a tenth and a third of them; needs root
-  peer     so many of them for Ansible, which takes minutes for a hundred
-  rounds   of what has nothing to change`;
+Runs a playbook and an apply on many local hosts (requires root).
+  --hosts   number of hosts; a tenth and a third of this number are also measured
+  --peer    number of hosts for Ansible, which takes minutes for 100 hosts
+  --rounds  number of repeated runs with no changes`;
 
 interface Row {
   readonly what: string;
@@ -64,7 +65,7 @@ async function measureRow(what: string, hosts: number, run: () => Promise<Cost>,
   for (let round = 0; round < rounds; round++) again.push(await run());
   const medianFor = (name: keyof Cost): number => median(again.map((cost) => cost[name]));
   console.error(
-    `${what}, ${hosts} hosts: ${formatNumber(first.seconds)} s, then ${formatNumber(medianFor('seconds'))} s`,
+    `${what}, ${hosts} hosts: first run ${formatNumber(first.seconds)} s, rerun ${formatNumber(medianFor('seconds'))} s`,
   );
   return {
     what,
@@ -110,7 +111,7 @@ function formatReport(rows: readonly Row[], maxHosts: number): string {
     formatNumber(perHostMs(again.cpuSeconds, hosts)),
     formatNumber(Math.max(first.memoryMb, again.memoryMb)),
   ]);
-  const head = ['', 'hosts', 'first, s', 'again, s', 'ms a host', 'of it here', 'memory, MB'];
+  const head = ['', 'hosts', 'first run (s)', 'rerun (s)', 'ms/host', 'local CPU ms/host', 'memory (MB)'];
   const lines = [head, ...cells].map(([what = '', ...rest]) =>
     [what.padEnd(18), ...rest.map((cell, at) => cell.padStart((head[at + 1] ?? '').length + 2))].join(''),
   );
@@ -129,9 +130,9 @@ function evaluateGoals(rows: readonly Row[], maxHosts: number) {
   const play = rows.find(({ what, hosts }) => what === 'lvsctl play' && hosts === peer?.hosts);
   const faster = (peer?.again.seconds ?? Number.NaN) / (play?.again.seconds ?? Number.NaN);
   return [
-    { text: `lvsctl takes ${formatNumber(memoryMb)} MB (goal ≤ ${MAX_MEMORY_MB})`, met: memoryMb <= MAX_MEMORY_MB },
+    { text: `lvsctl uses ${formatNumber(memoryMb)} MB (goal ≤ ${MAX_MEMORY_MB})`, met: memoryMb <= MAX_MEMORY_MB },
     {
-      text: `one of ${maxHosts} hosts takes ${formatNumber(growth)} × the time of one of fewer (goal ≤ ${MAX_GROWTH_FACTOR})`,
+      text: `the time per host with ${maxHosts} hosts is ${formatNumber(growth)} × that of the best smaller run (goal ≤ ${MAX_GROWTH_FACTOR})`,
       met: growth <= MAX_GROWTH_FACTOR,
     },
     {

@@ -1,11 +1,11 @@
-# What both programs do on every host: -e edition=N makes each host change once.
+# The playbook that lvsctl and Ansible run on every host. Each new value of -e edition=N changes every host once.
 - hosts: all
   gather_facts: false
   tasks:
-    - name: a file
+    - name: write a file
       ansible.builtin.copy:
         dest: /etc/fleet.conf
         content: "# edition {{ edition }}\nhost = {{ inventory_hostname }}\n"
         mode: "0640"
-    - name: a line of another
+    - name: set a line in another file
       ansible.builtin.lineinfile: { path: /etc/fleet.env, regexp: "^EDITION=", line: "EDITION={{ edition }}", create: true }

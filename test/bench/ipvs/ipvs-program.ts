@@ -47,7 +47,7 @@ const saveTable = (): string[] => execFileSync('ipvsadm', ['-Sn'], { encoding: '
 function timeRestore(table: readonly string[]): number {
   const started = performance.now();
   const { status } = spawnSync('ipvsadm', ['-R'], { input: table.join('\n'), stdio: ['pipe', 'ignore', 'inherit'] });
-  if (status !== 0) throw new Error(`ipvsadm -R ended with ${status}`);
+  if (status !== 0) throw new Error(`ipvsadm -R exited with code ${status}`);
   return performance.now() - started;
 }
 
@@ -154,7 +154,7 @@ async function measureAgent(): Promise<AgentResults> {
   write(services);
   const vrrp = startVrrp(folder);
   try {
-    await waitUntil('the VRRP process listens', () => existsSync(vrrpSocket), 60_000);
+    await waitUntil('the VRRP process to listen', () => existsSync(vrrpSocket), 60_000);
     // Without a supervisor, the VRRP process waits 10 s for the first check results before it becomes MASTER.
     await sleep(13_000);
     const quiet = new TimerLagMonitor(vrrpSocket);
@@ -164,7 +164,7 @@ async function measureAgent(): Promise<AgentResults> {
     const supervisor = startSupervisor(folder);
     try {
       const started = performance.now();
-      await waitUntil('the table is there', () => countDestinations() === total, 60_000);
+      await waitUntil('the table to be programmed', () => countDestinations() === total, 60_000);
       const startMs = performance.now() - started;
       const lateProgramming = await watch.end();
       // Let V8 optimise the hot code, as it has on a long-running director.
@@ -179,7 +179,7 @@ async function measureAgent(): Promise<AgentResults> {
       const repairing = new TimerLagMonitor(vrrpSocket);
       await ipvs.flush();
       const flushed = performance.now();
-      await waitUntil('the table is back', () => countDestinations() === total, 60_000);
+      await waitUntil('the table to be repaired', () => countDestinations() === total, 60_000);
       const repairMs = performance.now() - flushed;
       const lateRepairing = await repairing.end();
       const cpuMsASecond = ((after.cpuMs - before.cpuMs) / elapsedMs) * 1000;
@@ -201,7 +201,7 @@ async function measureAgent(): Promise<AgentResults> {
   }
 }
 
-const printProgress = (text: string): void => console.log(`SAYS ${text}`);
+const printProgress = (text: string): void => console.log(`PROGRESS ${text}`);
 execFileSync('modprobe', ['-a', 'ip_vs', 'ip_vs_wlc', 'dummy']);
 for (const ipCommand of ['link add dummy0 type dummy', 'link set dummy0 up', `addr add ${DIP}/24 dev dummy0`])
   execFileSync('ip', ipCommand.split(' '));

@@ -17,10 +17,14 @@ const ROOT = resolve(import.meta.dirname, '../../..');
 const DEFAULTS = { rounds: 5, services: 1000, realservers: 10, big: 5000, seconds: 15, minutes: 10 };
 
 const USAGE = `npm run bench -- ipvs [--rounds N] [--services N] [--realservers N] [--big N] [--seconds N] [--minutes N] [--json]
-  Programs N services of N realservers by our code and by ipvsadm -R in turn, in one virtual machine, and compares
-  what has not changed (${DEFAULTS.rounds} rounds of ${DEFAULTS.services} × ${DEFAULTS.realservers}); then one service of ${DEFAULTS.big} realservers (--big 0: not); then both
-  processes of a director on the table, with the lateness of the VRRP loop, for ${DEFAULTS.seconds} s each (--seconds 0: not).
-  About three minutes on a quiet machine; ends after ${DEFAULTS.minutes} (--minutes).`;
+Programs an IPVS table with the agent's code and with ipvsadm -R in one virtual machine, and times reconciliation with
+no changes. Then measures one big service, and the director's two processes. Takes about three minutes when idle.
+  --rounds       rounds of the comparison (default ${DEFAULTS.rounds})
+  --services     number of services (default ${DEFAULTS.services})
+  --realservers  realservers per service (default ${DEFAULTS.realservers})
+  --big          realservers in the big service; 0 skips it (default ${DEFAULTS.big})
+  --seconds      duration of each measurement of the processes; 0 skips them (default ${DEFAULTS.seconds})
+  --minutes      timeout (default ${DEFAULTS.minutes})`;
 
 export async function benchIpvs(args: readonly string[]): Promise<void> {
   const { numbers, json } = parseOptionsOrExit(args, DEFAULTS, USAGE);

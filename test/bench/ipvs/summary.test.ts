@@ -64,7 +64,7 @@ describe('IPVS benchmark summary', () => {
 
   it('formats the results as tables', () => {
     const text = formatTables(buildResults({ served: AGENT_RESULTS }));
-    expect(text).toMatch(/^programmed by netlink +200 ms +4000 ms +20\.0$/m);
-    expect(text).toMatch(/^while it programs what was emptied +0\.50 ms +5\.0 ms +100$/m);
+    expect(text).toMatch(/^program with netlink +200 ms +4000 ms +20\.0$/m);
+    expect(text).toMatch(/^during repair after a flush +0\.50 ms +5\.0 ms +100$/m);
   });
 });

@@ -42,32 +42,34 @@ export function evaluateGoals({ rounds, big, served }: IpvsResults): Goal[] {
   const { programRatio, unchangedCpuMs } = summarizeRounds(rounds);
   return [
     {
-      text: `programmed ${formatNumber(programRatio)} × as fast as ipvsadm -R (goal ≥ ${MIN_SPEEDUP})`,
+      text: `programming the table is ${formatNumber(programRatio)} × as fast as ipvsadm -R (goal ≥ ${MIN_SPEEDUP})`,
       met: programRatio >= MIN_SPEEDUP,
     },
     {
-      text: `compared with no change in ${formatNumber(unchangedCpuMs)} ms of processor time (goal ≤ ${MAX_UNCHANGED_CPU_MS})`,
+      text: `reconciling an unchanged table uses ${formatNumber(unchangedCpuMs)} ms of CPU time (goal ≤ ${MAX_UNCHANGED_CPU_MS})`,
       met: unchangedCpuMs <= MAX_UNCHANGED_CPU_MS,
     },
-    { text: 'ipvsadm makes the same table of the same lines', met: rounds.every(({ isEqual }) => isEqual) },
+    { text: 'ipvsadm -R produces an identical table', met: rounds.every(({ isEqual }) => isEqual) },
     ...(big === null ? [] : evaluateBigServiceGoals(big)),
     ...(served === null ? [] : evaluateAgentGoals(served)),
   ];
 }
 
 function evaluateBigServiceGoals({ realservers, isRight }: BigService): Goal[] {
-  return [{ text: `one service of ${realservers} realservers: programmed, read, one weight changed`, met: isRight }];
+  return [
+    { text: `a service with ${realservers} realservers is programmed, read and updated correctly`, met: isRight },
+  ];
 }
 
 function evaluateAgentGoals({ cpuMsASecond, lateProgramming, lateSteady, lateRepairing }: AgentResults): Goal[] {
   const worst = Math.max(lateProgramming.worstMs, lateSteady.worstMs, lateRepairing.worstMs);
   return [
     {
-      text: `the supervisor takes ${formatNumber(cpuMsASecond)} ms of processor time a second (goal ≤ ${MAX_UNCHANGED_CPU_MS})`,
+      text: `the supervisor uses ${formatNumber(cpuMsASecond)} ms of CPU time per second (goal ≤ ${MAX_UNCHANGED_CPU_MS})`,
       met: cpuMsASecond <= MAX_UNCHANGED_CPU_MS,
     },
     {
-      text: `the VRRP loop beside it is never ${MAX_TIMER_LAG_MS} ms late (worst ${formatNumber(worst)} ms)`,
+      text: `the worst VRRP timer lag is ${formatNumber(worst)} ms (goal < ${MAX_TIMER_LAG_MS})`,
       met: worst < MAX_TIMER_LAG_MS,
     },
   ];

@@ -10,15 +10,15 @@ const ms = (value: number): string => `${formatNumber(value)} ms`;
 export function formatTables({ rounds, big, served }: IpvsResults): string {
   const { lines, ...summary } = summarizeRounds(rounds);
   const table = alignColumns([
-    [`${lines} services and realservers, medians of ${rounds.length}`, 'wall', 'ipvsadm -R', 'times as fast'],
-    ['programmed by netlink', ms(summary.programMs), ms(summary.restoreMs), formatNumber(summary.programRatio)],
+    [`${lines} services and realservers, median of ${rounds.length} rounds`, 'wall time', 'ipvsadm -R', 'speed-up'],
+    ['program with netlink', ms(summary.programMs), ms(summary.restoreMs), formatNumber(summary.programRatio)],
     [
-      'the same as the agent does it',
+      'program with the reconciler',
       ms(summary.reconcileMs),
       ms(summary.restoreMs),
       formatNumber(summary.reconcileRatio),
     ],
-    [`compared, nothing to change (${ms(summary.unchangedCpuMs)} of processor time)`, ms(summary.unchangedMs)],
+    [`reconcile with no changes (${ms(summary.unchangedCpuMs)} of CPU time)`, ms(summary.unchangedMs)],
   ]);
   return [
     table,
@@ -30,12 +30,12 @@ export function formatTables({ rounds, big, served }: IpvsResults): string {
 function formatBigService({ realservers, program, read, unchanged, oneWeight, restoreMs }: BigService): string {
   const line = (label: string, { wallMs, cpuMs }: Timing) => [label, ms(wallMs), ms(cpuMs)];
   return alignColumns([
-    [`one service of ${realservers} realservers, once`, 'wall', 'processor'],
-    line('programmed as the agent does it', program),
+    [`one service with ${realservers} realservers, single run`, 'wall time', 'CPU time'],
+    line('program with the reconciler', program),
     ['ipvsadm -R', ms(restoreMs)],
     line('read', read),
-    line('compared, nothing to change', unchanged),
-    line('one weight changed', oneWeight),
+    line('reconcile with no changes', unchanged),
+    line('change one weight', oneWeight),
   ]);
 }
 
@@ -47,14 +47,14 @@ function formatAgentResults({ startMs, repairMs, cpuMsASecond, memoryMb, ...late
     `${samples}`,
   ];
   return [
-    `both processes: the table is there ${ms(startMs)} after the supervisor's start, back ${ms(repairMs)} after it was emptied;`,
-    `the supervisor takes ${ms(cpuMsASecond)} of processor time a second and ${formatNumber(memoryMb)} MB`,
+    `director processes: table programmed ${ms(startMs)} after the supervisor started, and repaired ${ms(repairMs)} after a flush;`,
+    `the supervisor uses ${ms(cpuMsASecond)} of CPU time per second and ${formatNumber(memoryMb)} MB`,
     alignColumns([
-      ['lateness of the VRRP loop', 'median', 'worst', 'looks'],
-      line('no supervisor beside it', late.lateQuiet),
-      line('while the supervisor starts and programs', late.lateProgramming),
-      line('while it compares once a second', late.lateSteady),
-      line('while it programs what was emptied', late.lateRepairing),
+      ['VRRP timer lag', 'median', 'worst', 'samples'],
+      line('without the supervisor', late.lateQuiet),
+      line('during supervisor start-up', late.lateProgramming),
+      line('in steady state', late.lateSteady),
+      line('during repair after a flush', late.lateRepairing),
     ]),
   ].join('\n');
 }

@@ -17,7 +17,10 @@ import { formatNumber, median } from '../statistics.ts';
 const ROOT = resolve(import.meta.dirname, '../../..');
 const DEFAULTS = { services: 1_000, realservers: 10, busy: 10, seconds: 20, keys: 40 } as const;
 const USAGE = `npm run bench -- top [--services ${DEFAULTS.services}] [--realservers ${DEFAULTS.realservers}] [--busy N] [--seconds S] [--keys N] [--json]
-Every Nth realserver has new connections each second (--busy ${DEFAULTS.busy}). Needs root, for sshd.`;
+Measures the CPU usage, memory and key latency of lvsctl top (requires root, for sshd).
+  --busy     one in every N realservers receives traffic (default ${DEFAULTS.busy})
+  --seconds  duration of each CPU measurement (default ${DEFAULTS.seconds})
+  --keys     number of key presses to time (default ${DEFAULTS.keys})`;
 
 interface DirectorEndpoint {
   readonly name: string;
@@ -42,7 +45,7 @@ export async function benchTop(args: readonly string[]): Promise<void> {
     const unwatched = await measureCpuPercent(directors, seconds);
     const top = startTop(folder);
     try {
-      await waitUntil('the table is shown', () => top.getOutput().includes('s1 '), 90_000);
+      await waitUntil('lvsctl top to show the table', () => top.getOutput().includes('s1 '), 90_000);
       await sleep(8_000);
       const before = readTreeUsage(top.child.pid ?? 0);
       const watched = await measureCpuPercent(directors, seconds);
@@ -55,7 +58,7 @@ export async function benchTop(args: readonly string[]): Promise<void> {
       );
     } finally {
       top.child.stdin?.write('q');
-      await waitUntil('it has quit', () => top.child.exitCode !== null, 5_000).catch(() => undefined);
+      await waitUntil('lvsctl top to exit', () => top.child.exitCode !== null, 5_000).catch(() => undefined);
       await stopProcess(top.child);
     }
   } finally {
@@ -81,14 +84,14 @@ function printReport(results: TopResults, json: boolean): void {
   }
   const paint = median(paintMs);
   const goals: Goal[] = [
-    { text: `lvsctl top takes ${formatNumber(topPercent)} % of a core (goal 10)`, met: topPercent <= 10 },
-    { text: `and ${formatNumber(memoryMb)} MB (goal 200)`, met: memoryMb <= 200 },
+    { text: `lvsctl top uses ${formatNumber(topPercent)} % of one core (goal ≤ 10)`, met: topPercent <= 10 },
+    { text: `lvsctl top uses ${formatNumber(memoryMb)} MB (goal ≤ 200)`, met: memoryMb <= 200 },
     {
-      text: `a key is painted after ${formatNumber(paint)} ms, at worst ${formatNumber(Math.max(...paintMs))} (goal 50)`,
+      text: `key-to-screen latency: median ${formatNumber(paint)} ms (goal ≤ 50), worst ${formatNumber(Math.max(...paintMs))} ms`,
       met: paint <= 50,
     },
     {
-      text: `an agent takes ${formatNumber(agentPercent)} % of a core more while it is watched (goal 2; ${formatNumber(unwatchedPercent)} without)`,
+      text: `lvsctl top adds ${formatNumber(agentPercent)} % of one core to each agent (goal ≤ 2; baseline ${formatNumber(unwatchedPercent)} %)`,
       met: agentPercent <= 2,
     },
   ];
@@ -103,7 +106,7 @@ function startDirector(name: string, sizes: readonly number[]): ChildProcess {
 async function readEndpoint({ stdout }: ChildProcess): Promise<DirectorEndpoint> {
   if (stdout !== null)
     for await (const line of createInterface({ input: stdout })) return JSON.parse(line) as DirectorEndpoint;
-  throw new Error('a director ended before it could be reached');
+  throw new Error('a director exited before it printed its SSH details');
 }
 
 function renderInventory(directors: readonly DirectorEndpoint[], realservers: number): string {
