@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import type { HostConnection } from '../../src/controller/transport/ssh/connection.ts';
-import { type HostSettings, resolveHost } from '../../src/controller/transport/ssh/resolve-host.ts';
+import type { HostSettings } from '../../src/controller/transport/ssh/host-settings.ts';
+import { resolveHost } from '../../src/controller/transport/ssh/resolve-host.ts';
 import { parseSshConfig } from '../../src/controller/transport/ssh/ssh-config.ts';
 import { keygen, type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
 

@@ -9,6 +9,7 @@ import { parseArgs } from 'node:util';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { NEW_HAND_OVER, updateHandOverProgress } from '../../model/status/hand-over-progress.ts';
 import { buildDrainRequest, type DrainArguments } from './ctl-drain.ts';
+import type { CtlResponse, StateWatch } from './ctl-watch.ts';
 
 const USAGE = `usage: lvs-agent ctl status
        lvs-agent ctl metrics
@@ -26,17 +27,6 @@ interface CtlRequest {
   readonly body?: unknown;
   /** If set, the command polls the agent's state until the operation has finished. */
   readonly watch?: StateWatch | undefined;
-}
-
-interface CtlResponse {
-  readonly status: number;
-  readonly text: string;
-}
-
-/** Polls the agent's state until `evaluate` returns a response. Status 409 means that the operation did not succeed. */
-export interface StateWatch {
-  readonly pollMs: number;
-  readonly evaluate: (state: AgentState, elapsedMs: number) => CtlResponse | null;
 }
 
 /** Applies only while no hand-over is in progress. During a hand-over, the VRRP process enforces its own deadline. */

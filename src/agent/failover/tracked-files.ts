@@ -8,7 +8,7 @@ import { stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import type { Clock } from '../kernel/clock.ts';
 import type { Journal } from '../runtime/journal.ts';
-import type { TrackerState } from '../vrrp/protocol/supervisor-messages.ts';
+import type { TrackerState } from '../vrrp/protocol/tracked-state.ts';
 
 const POLL_INTERVAL_MS = 5_000;
 /** Errors of stat(2) that mean that the file does not exist. */

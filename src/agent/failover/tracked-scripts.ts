@@ -3,7 +3,7 @@ import type { TrackScriptConfig } from '../../model/config/vrrp-instance.ts';
 import { type ScriptTrackerState, updateScriptTracker } from '../checks/health/script-tracker.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { Journal } from '../runtime/journal.ts';
-import type { TrackerState } from '../vrrp/protocol/supervisor-messages.ts';
+import type { TrackerState } from '../vrrp/protocol/tracked-state.ts';
 
 /**
  * Never rejects. Aborting the signal terminates the script.

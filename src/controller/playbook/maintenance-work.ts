@@ -5,8 +5,8 @@
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
 import { createHostFailure } from '../cluster/failure.ts';
-import type { MaintenanceWork, WorkContext, WorkResult } from '../cluster/maintenance/command-work.ts';
 import { createCompletionRecords, type HostSessions, recordCompletion } from '../cluster/maintenance/host-sessions.ts';
+import type { MaintenanceWork, WorkContext, WorkResult } from '../cluster/maintenance/work.ts';
 import type { Playbook, Variables } from './definition/playbook.ts';
 import type { PlayHost } from './run/host-state.ts';
 import type { PlayEvent } from './run/play-events.ts';

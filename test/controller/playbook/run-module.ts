@@ -1,6 +1,7 @@
 /** Runs a single host module in a local sh process, the same way as the engine does on a host. */
 import { spawnSync } from 'node:child_process';
-import type { HostModule, ModuleResult } from '../../../src/controller/playbook/definition/module.ts';
+import type { HostModule } from '../../../src/controller/playbook/definition/module.ts';
+import type { ModuleResult } from '../../../src/controller/playbook/definition/module-result.ts';
 import { buildTaskStep, FUNCTIONS_STEP } from '../../../src/controller/playbook/host-scripts/task-step.ts';
 import { createLocalFileFinder } from '../../../src/controller/playbook/local-files.ts';
 import { MODULES_BY_NAME } from '../../../src/controller/playbook/modules/module-registry.ts';

@@ -1,7 +1,7 @@
 /** Executes the router's effects: sends packets, changes and announces addresses, logs, and notifies the supervisor. */
 import type { Clock } from '../../kernel/clock.ts';
 import type { Effect } from '../protocol/instance-state.ts';
-import type { Router, RouterEvent } from '../protocol/router.ts';
+import type { Router, RouterEvent } from '../protocol/router-state.ts';
 import type { FromVrrp } from '../protocol/supervisor-messages.ts';
 import type { AddressProber } from './address-prober.ts';
 import type { Log } from './journal-log.ts';

@@ -15,14 +15,8 @@ import type { InstanceSetup } from '../protocol/instance-setup.ts';
 import type { Effect } from '../protocol/instance-state.ts';
 import type { KeyRotations } from '../protocol/key-rotation.ts';
 import { listAllVips, resolveSetups } from '../protocol/resolve-setups.ts';
-import {
-  hasStopped,
-  newRouter,
-  nextDeadlineMs,
-  type Router,
-  type RouterEvent,
-  stepRouter,
-} from '../protocol/router.ts';
+import { hasStopped, newRouter, nextDeadlineMs, stepRouter } from '../protocol/router.ts';
+import type { Router, RouterEvent } from '../protocol/router-state.ts';
 import type { FromVrrp, ToVrrp } from '../protocol/supervisor-messages.ts';
 import { AddressProber } from './address-prober.ts';
 import type { ClockOffsetStore } from './clock-offset-store.ts';

@@ -2,7 +2,7 @@
 
 import { isLinkLocal } from '../../../model/address.ts';
 import type { InstanceSetup, VirtualAddress } from '../protocol/instance-setup.ts';
-import type { InterfaceState } from '../protocol/tracking.ts';
+import type { InterfaceState } from '../protocol/tracked-state.ts';
 import { excludeVirtualMacLinks, listUsableAddresses, type NetworkSnapshot } from './network-snapshot.ts';
 
 /**

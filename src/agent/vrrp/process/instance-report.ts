@@ -1,7 +1,7 @@
 /** Builds the per-instance status that the VRRP process reports to the supervisor. Pure. */
 import type { Clock } from '../../kernel/clock.ts';
 import type { Instance } from '../protocol/instance-state.ts';
-import type { Router } from '../protocol/router.ts';
+import type { Router } from '../protocol/router-state.ts';
 import type { InstanceReport, TrackerReport, UnknownRouterReport } from '../protocol/supervisor-messages.ts';
 import { listTrackerStatuses } from '../protocol/tracking.ts';
 import type { HmacAuthenticator } from './hmac-authenticator.ts';

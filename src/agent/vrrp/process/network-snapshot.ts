@@ -2,7 +2,7 @@
 import type { KernelAddress, Link } from '../../kernel/addresses.ts';
 import type { FoundAddress } from '../protocol/address-adoption.ts';
 import type { HostAddress } from '../protocol/resolve-setups.ts';
-import type { InterfaceState } from '../protocol/tracking.ts';
+import type { InterfaceState } from '../protocol/tracked-state.ts';
 
 export interface NetworkSnapshot {
   readonly links: readonly Link[];

@@ -5,7 +5,7 @@ import type { Clock } from '../../kernel/clock.ts';
 import type { VrrpPacket } from '../../kernel/vrrp-socket.ts';
 import type { InstanceSetup } from '../protocol/instance-setup.ts';
 import { type Acceptance, acceptPacket } from '../protocol/packet-validation.ts';
-import type { RouterEvent } from '../protocol/router.ts';
+import type { RouterEvent } from '../protocol/router-state.ts';
 import { detectUnknownRouter } from '../protocol/unknown-router.ts';
 import type { HmacAuthenticator } from './hmac-authenticator.ts';
 import { createChangeLogger, type Log } from './journal-log.ts';

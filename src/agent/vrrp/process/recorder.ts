@@ -7,7 +7,7 @@ import { createWriteStream, mkdirSync, openSync, readdirSync, rmSync, type Write
 import { join } from 'node:path';
 import type { Effect } from '../protocol/instance-state.ts';
 import { createRecordingSerializer, type RecordingEnd, type RecordingLine } from '../protocol/recording-format.ts';
-import type { Router, RouterEvent } from '../protocol/router.ts';
+import type { Router, RouterEvent } from '../protocol/router-state.ts';
 import type { Log } from './journal-log.ts';
 
 /** About 50,000 advertisements. */

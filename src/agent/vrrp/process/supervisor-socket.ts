@@ -8,8 +8,9 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import * as z from 'zod/mini';
 import { timeSchema } from '../../../model/config/field-schemas.ts';
-import type { FromVrrp, ToVrrp, TrackerState } from '../protocol/supervisor-messages.ts';
+import type { FromVrrp, ToVrrp } from '../protocol/supervisor-messages.ts';
 import type { Hold } from '../protocol/takeover-hold.ts';
+import type { TrackerState } from '../protocol/tracked-state.ts';
 import type { Log } from './journal-log.ts';
 
 /** A configuration is sent as one line. 1,000 services take about 1 MB. */

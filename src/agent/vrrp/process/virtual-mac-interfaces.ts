@@ -7,7 +7,7 @@ import { VIRTUAL_INTERFACE_IPV4_SYSCTLS } from '../../../model/config/virtual-ma
 import type { Link } from '../../kernel/addresses.ts';
 import type { Macvlan, Macvlans } from '../../kernel/macvlans.ts';
 import type { InstanceSetup } from '../protocol/instance-setup.ts';
-import type { Router } from '../protocol/router.ts';
+import type { Router } from '../protocol/router-state.ts';
 import { createChangeLogger, type Log } from './journal-log.ts';
 import { isVirtualMacLink, type NetworkSnapshot, VIRTUAL_MAC_ALIAS_PREFIX } from './network-snapshot.ts';
 

@@ -1,7 +1,7 @@
 /** Uses the replies to duplicate address probes to find hosts that already use a VIP. Pure. */
 import { type Address, getFamily } from '../../../model/address.ts';
 import type { InstanceSetup } from './instance-setup.ts';
-import type { TrackedState } from './tracking.ts';
+import type { TrackedState } from './tracked-state.ts';
 import { getProbeInterface } from './virtual-mac.ts';
 
 /**

@@ -3,7 +3,7 @@
 import type { InstanceSetup } from './instance-setup.ts';
 import type { Instance } from './instance-state.ts';
 import type { RouterDraft } from './router-draft.ts';
-import type { Eligibility, TrackedState } from './tracking.ts';
+import type { Eligibility, TrackedState } from './tracked-state.ts';
 
 export function applyTracking(draft: RouterDraft): void {
   const eligibilities = new Map(

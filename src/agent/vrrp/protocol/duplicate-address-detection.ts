@@ -21,40 +21,14 @@
  * A probe that is lost or cannot be sent finds no conflict, so it does not prevent the instance from serving.
  */
 import type { Address, Family } from '../../../model/address.ts';
-import {
-  type Claim,
-  findConflictingHosts,
-  formatConflictFaults,
-  listProbeTargets,
-  type ProbeTargets,
-} from './address-conflicts.ts';
+import { type Claim, findConflictingHosts, listProbeTargets, type ProbeTargets } from './address-conflicts.ts';
 import type { Effect, Instance } from './instance-state.ts';
-import type { Router } from './router.ts';
 import type { RouterDraft } from './router-draft.ts';
+import type { Probing, Router } from './router-state.ts';
 import { getMasterDownMs } from './state-transitions.ts';
 import { PROBE_COUNT, PROBE_INTERVAL_MS, PROBE_ROUND_MS } from './timer-intervals.ts';
-import type { Eligibility, TrackedState } from './tracking.ts';
+import type { TrackedState } from './tracked-state.ts';
 import { getProbeInterface } from './virtual-mac.ts';
-
-/** State of an instance that may not become MASTER until its VIPs are confirmed to be unused. */
-export interface Probing {
-  readonly addresses: readonly Address[];
-  /** When the first probe was sent, or null if probing has not started. No advertisement has arrived since. */
-  readonly sinceMs: number | null;
-  /** Number of probes sent in the current round. */
-  readonly sent: number;
-  /**
-   * Next deadline of the current round: a probe, the end of the round or, after a reply, the end of master_down. null
-   * between rounds.
-   */
-  readonly nextAtMs: number | null;
-  /** Earliest start of the next round. */
-  readonly againAtMs: number;
-  /** Replies received in the current round, for VIPs and for identifying addresses. */
-  readonly claims: readonly Claim[];
-  /** Conflicting hosts found by the last completed round. */
-  readonly owners: readonly Claim[];
-}
 
 const MIN_RETRY_INTERVAL_MS = 3_000;
 /** Limits memory use under a flood of replies. */
@@ -108,21 +82,6 @@ function setProbing(draft: RouterDraft, name: string, probing: Probing | undefin
   if (probing === draft.probing[name]) return;
   const { [name]: _before, ...others } = draft.probing;
   draft.probing = probing === undefined ? others : { ...others, [name]: probing };
-}
-
-/**
- * Adds the probe results to an instance's eligibility: a conflict is a fault, and an unfinished probe closes the start
- * gate.
- */
-export function applyProbeResults(
-  eligibility: Eligibility,
-  probing: Probing | undefined,
-  instance: Instance,
-): Eligibility {
-  if (probing === undefined || instance.state === 'MASTER') return eligibility;
-  const faults = [...eligibility.faults, ...formatConflictFaults(probing.owners)];
-  if (probing.owners.length > 0) return { ...eligibility, faults };
-  return { ...eligibility, waitingFor: eligibility.waitingFor ?? 'the duplicate address check of its VIPs' };
 }
 
 /** Returns when the next probing step is due, or null while the interface is down. */

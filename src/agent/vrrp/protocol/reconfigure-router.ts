@@ -1,13 +1,13 @@
 /** Applies a new configuration to the router by stopping, updating and starting instances. */
 import type { Address } from '../../../model/address.ts';
 import { applyTracking } from './apply-tracking.ts';
-import { newProbing, type Probing } from './duplicate-address-detection.ts';
+import { newProbing } from './duplicate-address-detection.ts';
 import type { InstanceSetup } from './instance-setup.ts';
 import type { FoundAddressState } from './instance-state.ts';
 import { newInstance } from './instance-state.ts';
 import { canKeepAddresses, changesMac, isSameRouter } from './reconfigure-instance.ts';
-import type { RouterEvent } from './router.ts';
 import type { RouterDraft } from './router-draft.ts';
+import type { Probing, RouterEvent } from './router-state.ts';
 import { getFoundStateInGroup } from './sync-group.ts';
 import { assumeScriptsHealthy } from './tracking.ts';
 

@@ -4,7 +4,7 @@
  * conformance case stores the same steps, split into input.jsonl and output.jsonl. Pure.
  */
 import type { Effect } from './instance-state.ts';
-import type { Router, RouterEvent } from './router.ts';
+import type { Router, RouterEvent } from './router-state.ts';
 
 export type RecordingLine = RecordingStart | RecordedStep | RecordingEnd;
 

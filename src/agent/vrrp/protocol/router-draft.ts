@@ -3,12 +3,28 @@
  * steps that work on it are in reconfigure-router.ts, apply-tracking.ts and sync-group.ts.
  */
 
-import { applyProbeResults, type Probing } from './duplicate-address-detection.ts';
+import { formatConflictFaults } from './address-conflicts.ts';
 import type { Effect, Instance, InstanceEvent } from './instance-state.ts';
-import type { Router, RouterStep } from './router.ts';
+import type { Probing, Router, RouterStep } from './router-state.ts';
 import { step } from './state-machine.ts';
 import { applyHolds, type Hold } from './takeover-hold.ts';
-import { type Eligibility, evaluateTrackers, type TrackedState } from './tracking.ts';
+import type { Eligibility, TrackedState } from './tracked-state.ts';
+import { evaluateTrackers } from './tracking.ts';
+
+/**
+ * Adds the probe results to an instance's eligibility: a conflict is a fault, and an unfinished probe closes the start
+ * gate.
+ */
+export function applyProbeResults(
+  eligibility: Eligibility,
+  probing: Probing | undefined,
+  instance: Instance,
+): Eligibility {
+  if (probing === undefined || instance.state === 'MASTER') return eligibility;
+  const faults = [...eligibility.faults, ...formatConflictFaults(probing.owners)];
+  if (probing.owners.length > 0) return { ...eligibility, faults };
+  return { ...eligibility, waitingFor: eligibility.waitingFor ?? 'the duplicate address check of its VIPs' };
+}
 
 export class RouterDraft {
   readonly nowMs: number;

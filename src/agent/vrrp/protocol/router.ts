@@ -4,91 +4,15 @@
  * argument.
  */
 import type { Address } from '../../../model/address.ts';
-import type { Advertisement } from '../../wire/vrrp.ts';
-import type { Claim } from './address-conflicts.ts';
 import { applyTracking } from './apply-tracking.ts';
-import {
-  advanceProbes,
-  getProbingDeadlineMs,
-  type Probing,
-  recordClaim,
-  stopProbing,
-} from './duplicate-address-detection.ts';
-import type { InstanceSetup } from './instance-setup.ts';
-import type { Effect, FoundAddressState, Instance } from './instance-state.ts';
+import { advanceProbes, getProbingDeadlineMs, recordClaim, stopProbing } from './duplicate-address-detection.ts';
+import type { Instance } from './instance-state.ts';
 import { reconfigureRouter } from './reconfigure-router.ts';
 import { computeEligibility, RouterDraft } from './router-draft.ts';
+import type { Router, RouterEvent, RouterStep } from './router-state.ts';
 import { nextDeadlineMs as instanceDeadlineMs } from './state-machine.ts';
-import type { TrackerState } from './supervisor-messages.ts';
 import { alignSyncGroups, handOverGroup } from './sync-group.ts';
-import type { Hold } from './takeover-hold.ts';
-import {
-  getAddressLossDeadlineMs,
-  type InterfaceState,
-  mergeTrackerStates,
-  type TrackedState,
-  updateInterfaceFacts,
-} from './tracking.ts';
-
-export interface Router {
-  readonly instances: Readonly<Record<string, Instance>>;
-  /** The state of interfaces and trackers. The field name is part of the recording format. */
-  readonly around: TrackedState;
-  readonly holds: readonly Hold[];
-  /** Duplicate address detection state, by instance name. Missing in recordings of older releases. */
-  readonly probing?: Readonly<Record<string, Probing>>;
-}
-
-export type RouterEvent =
-  /**
-   * Also carries the first configuration. These fields apply to new instances only:
-   * `found`: the state of each instance's VIPs in the kernel.
-   * `silentMs`: the remaining lame-duck time of VIPs on the loopback.
-   * `probes`: whether to run duplicate address detection for VIPs that were not found.
-   */
-  | {
-      readonly type: 'config';
-      readonly setups: readonly InstanceSetup[];
-      readonly found: Readonly<Record<string, FoundAddressState>>;
-      readonly probes?: boolean;
-      readonly silentMs?: Readonly<Record<string, number>>;
-    }
-  | { readonly type: 'interfaces'; readonly interfaces: Readonly<Record<string, InterfaceState>> }
-  | {
-      readonly type: 'tracking';
-      readonly scripts: Readonly<Record<string, TrackerState>>;
-      readonly services: Readonly<Record<string, TrackerState>>;
-      readonly files?: Readonly<Record<string, TrackerState>>;
-    }
-  | { readonly type: 'ready' }
-  /** Replaces all holds. */
-  | { readonly type: 'holds'; readonly holds: readonly Hold[] }
-  | { readonly type: 'time' }
-  | {
-      readonly type: 'advertisement';
-      readonly instance: string;
-      readonly advertisement: Advertisement;
-      readonly source: Address;
-    }
-  | {
-      readonly type: 'dropped';
-      readonly instance: string;
-      readonly reason: string;
-      readonly isAlive?: true;
-      readonly source?: Address;
-    }
-  /** A neighbour claims to have an address. */
-  | ({ readonly type: 'claim' } & Claim)
-  | { readonly type: 'yield'; readonly instance: string }
-  | { readonly type: 'relay-ready'; readonly instance: string }
-  | { readonly type: 'end-lame-duck'; readonly instance: string }
-  | { readonly type: 'addresses-removed'; readonly interface: string; readonly addresses: readonly Address[] }
-  | { readonly type: 'stop'; readonly release: boolean };
-
-export interface RouterStep {
-  readonly router: Router;
-  readonly effects: readonly Effect[];
-}
+import { getAddressLossDeadlineMs, mergeTrackerStates, updateInterfaceFacts } from './tracking.ts';
 
 export function newRouter(startedAtMs: number): Router {
   const around = { interfaces: {}, scripts: {}, services: {}, files: {}, ready: false, startedAtMs };

@@ -6,8 +6,8 @@
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
 import type { Hold } from './takeover-hold.ts';
+import type { TrackerState } from './tracked-state.ts';
 
-export type TrackerState = TrackerReport['state'];
 export type TrackerKind = TrackerReport['kind'];
 
 /** Supervisor → VRRP process. */

@@ -5,7 +5,7 @@
  */
 import type { Instance } from './instance-state.ts';
 import { masterDownMs } from './timer-intervals.ts';
-import type { Eligibility } from './tracking.ts';
+import type { Eligibility } from './tracked-state.ts';
 
 export interface Hold {
   /** null applies the hold to every instance of this director. */

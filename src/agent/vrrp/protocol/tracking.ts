@@ -1,48 +1,11 @@
 /** Computes an instance's priority, faults and start gate from the state of its trackers and interfaces. */
 
-import type { Address } from '../../../model/address.ts';
 import { computeEffectivePriority } from '../../../model/config/vrrp-priority.ts';
 import type { InstanceSetup, Tracker } from './instance-setup.ts';
-import type { TrackerKind, TrackerState } from './supervisor-messages.ts';
+import type { TrackerKind } from './supervisor-messages.ts';
 import { FIRST_RESULTS_TIMEOUT_MS } from './timer-intervals.ts';
+import type { Eligibility, InterfaceFacts, InterfaceState, TrackedState, TrackerState } from './tracked-state.ts';
 import { listVirtualMacFaults } from './virtual-mac.ts';
-
-/** The state and recent history of one interface. */
-export interface InterfaceFacts {
-  /** Since when the interface has been up with a carrier (monotonic ms); null if it is down or missing. */
-  readonly upSinceMs: number | null;
-  readonly addresses: readonly Address[];
-  /** Why the interface is unusable even if it is up. */
-  readonly problem?: string;
-  /** Addresses that were removed while the interface stayed up, with the time of removal (monotonic ms). */
-  readonly lostMs?: Readonly<Record<Address, number>>;
-}
-
-/** The current kernel state of an interface, without history. */
-export interface InterfaceState {
-  readonly up: boolean;
-  readonly addresses: readonly Address[];
-  readonly problem?: string;
-}
-
-/** The state of everything that instances can track, keyed by name. */
-export interface TrackedState {
-  readonly interfaces: Readonly<Record<string, InterfaceFacts>>;
-  readonly scripts: Readonly<Record<string, TrackerState>>;
-  readonly services: Readonly<Record<string, TrackerState>>;
-  readonly files: Readonly<Record<string, TrackerState>>;
-  /** IPVS is programmed and the first health check results are available, or there is nothing to wait for. */
-  readonly ready: boolean;
-  readonly startedAtMs: number;
-}
-
-export interface Eligibility {
-  readonly priority: number;
-  readonly faults: readonly string[];
-  readonly waitingFor: string | null;
-  /** When the start gate opens without further input, or null. */
-  readonly opensAtMs: number | null;
-}
 
 export interface TrackerStatus extends Tracker {
   readonly kind: TrackerKind;

@@ -3,7 +3,7 @@
 import { getVirtualInterfaceName, getVirtualMac } from '../../../model/config/virtual-mac.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import type { InstanceSetup, VirtualAddress, VirtualMac } from './instance-setup.ts';
-import type { TrackedState } from './tracking.ts';
+import type { TrackedState } from './tracked-state.ts';
 
 /** Returns null if the instance does not use a virtual MAC. */
 export function resolveVirtualMac({ virtualMac, family, vrid }: InstanceConfig): VirtualMac | null {

@@ -1,7 +1,6 @@
 /** The interface for work on a drained host, and its implementation for a shell command, which may reboot the host. */
 
-import { HostError, type HostFailure, toHostFailure } from '../failure.ts';
-import type { PollClock } from '../poll-clock.ts';
+import { HostError, toHostFailure } from '../failure.ts';
 import {
   type CommandState,
   type CommandStatus,
@@ -12,33 +11,7 @@ import {
   WORK_FOLDER,
 } from './detached-command.ts';
 import { createCompletionRecords, getEpochSeconds, type HostSession, type HostSessions } from './host-sessions.ts';
-
-export type WorkResult =
-  | { readonly outcome: 'done'; readonly note: string | null }
-  | { readonly outcome: 'failed'; readonly failure: HostFailure }
-  /** lvsctl stopped waiting. The work may still be running on the host. */
-  | { readonly outcome: 'left'; readonly note: string };
-
-export interface MaintenanceWork {
-  /** Describes the work, for progress output and `lvsctl status`. */
-  readonly what: string;
-  /** Returns the hosts on which an interrupted run has already completed the work. */
-  finished(hosts: readonly string[]): Promise<ReadonlySet<string>>;
-  /** Host failures are returned, not thrown. */
-  perform(hosts: readonly string[], context: WorkContext): Promise<ReadonlyMap<string, WorkResult>>;
-  /** Deletes the completion records after a complete run. */
-  forget(hosts: readonly string[]): Promise<void>;
-}
-
-export interface WorkContext {
-  readonly timeoutMs: number;
-  readonly doing: (host: string, what: string) => void;
-  /** Receives the hosts' output, line by line. */
-  readonly onOutput: (host: string, line: string) => void;
-  /** Aborts waiting for the work. */
-  readonly signal: AbortSignal;
-  readonly time: PollClock;
-}
+import type { MaintenanceWork, WorkContext, WorkResult } from './work.ts';
 
 const POLL_MS = 1_000;
 const LAST_LINES = 5;

@@ -4,8 +4,8 @@
  */
 import type { Connect, Connection, HostConnection } from '../../transport/ssh/connection.ts';
 import { HostError } from '../failure.ts';
-import type { MaintenanceWork } from './command-work.ts';
 import { CLEAN_UP_SCRIPT, IS_FINISHED_SCRIPT, MARK_DONE_SCRIPT, WORK_FOLDER } from './detached-command.ts';
+import type { MaintenanceWork } from './work.ts';
 
 const CONNECT_TIMEOUT_MS = 5_000;
 

@@ -9,11 +9,11 @@ import { createHostFailure, type HostFailure, toHostFailure } from '../failure.t
 import type { PollClock } from '../poll-clock.ts';
 import { type BatchSize, getBatchSize } from './batch-size.ts';
 import { chooseNextBatch, listDrainTargets, type MaintainedHost, sortForMaintenance } from './batches.ts';
-import type { MaintenanceWork, WorkResult } from './command-work.ts';
 import { type DirectorConnections, fetchAllStates } from './director-connections.ts';
 import { drainForMaintenance, undrainAfterMaintenance } from './drain-realservers.ts';
 import { evacuateDirector, findDirectorProblem } from './evacuate-director.ts';
 import { findHealthProblem } from './realserver-health.ts';
+import type { MaintenanceWork, WorkResult } from './work.ts';
 
 export interface MaintenanceOptions {
   readonly config: Config;

@@ -1,7 +1,8 @@
 /** Builds the work that `maintain` runs on each drained host, from `--run COMMAND` or `--playbook FILE`. */
 
-import { createCommandWork, type MaintenanceWork } from '../../cluster/maintenance/command-work.ts';
+import { createCommandWork } from '../../cluster/maintenance/command-work.ts';
 import { HostSessions } from '../../cluster/maintenance/host-sessions.ts';
+import type { MaintenanceWork } from '../../cluster/maintenance/work.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import type { Output } from '../../output/output.ts';

@@ -16,7 +16,7 @@ import type {
   ClusterOperations as PlaybookCluster,
   ResultsByHost,
 } from '../../playbook/definition/cluster-operations.ts';
-import type { ModuleResult } from '../../playbook/definition/module.ts';
+import type { ModuleResult } from '../../playbook/definition/module-result.ts';
 import { type ClusterOptions, openCluster, type RefreshableSnapshot, readCluster } from '../context/cluster.ts';
 import type { Interrupt } from '../context/interrupt.ts';
 import { type LockedRunOptions, runUnderLock } from '../context/locked-run.ts';

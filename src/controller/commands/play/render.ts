@@ -5,7 +5,7 @@ import type { Output } from '../../output/output.ts';
 import { createProgress, isLive } from '../../output/progress.ts';
 import { logRun } from '../../output/run-log.ts';
 import type { Style } from '../../output/style.ts';
-import type { FileDiff, ModuleResult } from '../../playbook/definition/module.ts';
+import type { FileDiff, ModuleResult } from '../../playbook/definition/module-result.ts';
 import type { PlayEvent, TaskStatus } from '../../playbook/run/play-events.ts';
 import type { PlaybookOutcome } from '../../playbook/run/run-playbook.ts';
 import { createHostsProgress, type HostsProgress } from '../../tui/hosts-progress.ts';

@@ -28,7 +28,7 @@ import type {
   ResultsByHost,
   UndrainTaskOptions,
 } from '../../playbook/definition/cluster-operations.ts';
-import type { ModuleResult } from '../../playbook/definition/module.ts';
+import type { ModuleResult } from '../../playbook/definition/module-result.ts';
 import { decideUndrain, excludeForeignDrains, type UndrainDecision } from '../../playbook/drain-ownership.ts';
 import { findHostHealthProblem } from '../../playbook/host-health.ts';
 import { type ClusterOptions, openCluster } from '../context/cluster.ts';

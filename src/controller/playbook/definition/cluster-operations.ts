@@ -2,7 +2,7 @@
  * The cluster operations that playbook modules can use. The command that runs the playbook supplies the implementation.
  */
 import type { ApplyPhase } from '../../cluster/apply/phases.ts';
-import type { ModuleResult } from './module.ts';
+import type { ModuleResult } from './module-result.ts';
 
 /** One result per host name. */
 export type ResultsByHost = ReadonlyMap<string, ModuleResult>;

@@ -3,7 +3,8 @@
  */
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
 import type { StepResult } from '../../transport/shell/step.ts';
-import type { LocalFile, ModuleResult } from '../definition/module.ts';
+import type { LocalFile } from '../definition/module.ts';
+import type { ModuleResult } from '../definition/module-result.ts';
 import { parseStepOutput } from './shell-functions.ts';
 import {
   assignVariables,

@@ -2,7 +2,8 @@
  * The `failover` module moves a director's MASTER roles to another director, or back, like `lvsctl failover` (make
  * before break).
  */
-import { defineClusterModule, type ModuleResult } from '../definition/module.ts';
+import { defineClusterModule } from '../definition/module.ts';
+import type { ModuleResult } from '../definition/module-result.ts';
 
 export const failover = defineClusterModule({
   name: 'failover',

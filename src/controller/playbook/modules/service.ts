@@ -1,7 +1,8 @@
 /** The `service` and `systemd` modules start, stop, enable and disable systemd units. */
 import { joinShellLines, type ShellText } from '../../transport/shell/sh-template.ts';
 import type { StepResult } from '../../transport/shell/step.ts';
-import { defineHostModule, type ModuleResult } from '../definition/module.ts';
+import { defineHostModule } from '../definition/module.ts';
+import type { ModuleResult } from '../definition/module-result.ts';
 import { parseStepOutput } from '../host-scripts/shell-functions.ts';
 import { assignVariables, parseFailure } from '../host-scripts/write-file.ts';
 

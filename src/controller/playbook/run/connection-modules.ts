@@ -1,6 +1,7 @@
 /** Runs the modules that control the connection itself: reboot and wait_for_connection. */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ConnectionContext, ConnectionModule, ModuleResult } from '../definition/module.ts';
+import type { ConnectionContext, ConnectionModule } from '../definition/module.ts';
+import type { ModuleResult } from '../definition/module-result.ts';
 import { buildTaskStep } from '../host-scripts/task-step.ts';
 import type { HostState } from './host-state.ts';
 import type { Invocation } from './prepare-task.ts';

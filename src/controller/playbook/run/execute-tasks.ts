@@ -5,7 +5,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { toHostFailure } from '../../cluster/failure.ts';
 import type { StepResult } from '../../transport/shell/step.ts';
-import type { ControllerModule, HostModule, ModuleResult } from '../definition/module.ts';
+import type { ControllerModule, HostModule } from '../definition/module.ts';
+import type { ModuleResult } from '../definition/module-result.ts';
 import type { Task } from '../definition/playbook.ts';
 import { evaluateExpression, evaluateFlag } from '../jinja/template.ts';
 import { TemplateError } from '../jinja/template-error.ts';

@@ -2,7 +2,7 @@
 
 import type { HostFailure } from '../../cluster/failure.ts';
 import type { Connection, HostConnection } from '../../transport/ssh/connection.ts';
-import type { ModuleResult } from '../definition/module.ts';
+import type { ModuleResult } from '../definition/module-result.ts';
 import type { Variables } from '../definition/playbook.ts';
 import type { RecapCounts } from './play-events.ts';
 

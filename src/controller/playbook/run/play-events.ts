@@ -1,5 +1,5 @@
 /** The events that a playbook run emits. They are rendered for the operator, or printed one per line with --json. */
-import type { ModuleResult } from '../definition/module.ts';
+import type { ModuleResult } from '../definition/module-result.ts';
 
 /** `ignored` means that the task failed but the playbook ignores the failure. */
 export type TaskStatus = 'ok' | 'changed' | 'skipped' | 'failed' | 'ignored' | 'unreachable';

@@ -4,8 +4,9 @@
  */
 import type { Step } from '../../transport/shell/step.ts';
 import { coerceArgument } from '../definition/coerce-argument.ts';
-import type { HostModule, ModuleResult, TaskContext } from '../definition/module.ts';
+import type { HostModule, TaskContext } from '../definition/module.ts';
 import type { ModuleArgument } from '../definition/module-argument.ts';
+import type { ModuleResult } from '../definition/module-result.ts';
 import type { Condition, Loop, SourcePosition, Task, Variables } from '../definition/playbook.ts';
 import { buildTaskStep } from '../host-scripts/task-step.ts';
 import type { Scope } from '../jinja/evaluate.ts';

@@ -1,6 +1,6 @@
 /** Runs the plays of a playbook: selects their hosts, splits them into batches and decides when to stop. */
 import { type Groups, indexHostsByGroup, matchHosts } from '../../inventory/host-pattern.ts';
-import type { ModuleExitCode } from '../definition/module.ts';
+import type { ModuleExitCode } from '../definition/module-result.ts';
 import type { Play, Playbook, Variables } from '../definition/playbook.ts';
 import { toText } from '../jinja/python-values.ts';
 import { evaluateFlag, expandTemplates } from '../jinja/template.ts';

@@ -1,6 +1,7 @@
 /** Runs the tasks that cannot be batched with other tasks: run_once, delegate_to and cluster modules. */
 import { toHostFailure } from '../../cluster/failure.ts';
-import { type ClusterModule, MODULE_EXIT_CODES, type ModuleResult } from '../definition/module.ts';
+import type { ClusterModule } from '../definition/module.ts';
+import { MODULE_EXIT_CODES, type ModuleResult } from '../definition/module-result.ts';
 import type { Task } from '../definition/playbook.ts';
 import { evaluateFlag } from '../jinja/template.ts';
 import { executeTasks, type PreparedTask, type ReportResult } from './execute-tasks.ts';

@@ -1,7 +1,7 @@
 /**
  * Turns a module's result into the task's result by applying changed_when, failed_when, until and loops. Does no I/O.
  */
-import type { ModuleResult } from '../definition/module.ts';
+import type { ModuleResult } from '../definition/module-result.ts';
 import type { Task } from '../definition/playbook.ts';
 import { areConditionsMet, failedResult, type Invocation } from './prepare-task.ts';
 import { TaskError } from './task-error.ts';

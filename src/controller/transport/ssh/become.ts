@@ -4,8 +4,8 @@
  */
 import { quote } from '../shell/quote.ts';
 import type { HostConnection } from './connection.ts';
-import type { FailureReason } from './connection-failure.ts';
 import { buildDoasPasswordCommand } from './doas.ts';
+import type { FailureReason } from './failure-details.ts';
 
 /** Prints the ready marker, then executes the program. */
 const PRINT_MARKER_AND_EXEC = `printf '%s\\n' "$0"; exec "$@"`;

@@ -3,7 +3,8 @@ import { spawn } from 'node:child_process';
 import { connect as connectTcp } from 'node:net';
 import { Duplex } from 'node:stream';
 import type { HostConnection } from './connection.ts';
-import { ConnectionFailure, type ConnectionPhase, type FailureReason } from './connection-failure.ts';
+import { ConnectionFailure } from './connection-failure.ts';
+import type { ConnectionPhase, FailureReason } from './failure-details.ts';
 import { type WaitLimits, waitFor } from './wait-for.ts';
 
 export function createConnectionFailure(

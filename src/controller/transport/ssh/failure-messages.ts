@@ -1,6 +1,6 @@
 /** Messages and hints for connection failures. */
 import { extractErrorCause, suggestRemedy } from '../shell/error-cause.ts';
-import type { FailureDetails, FailureReason } from './connection-failure.ts';
+import type { FailureDetails, FailureReason } from './failure-details.ts';
 
 /** Example: `lb1 (10.0.0.11:22): connection refused`. */
 export function formatFailureMessage(facts: FailureDetails): string {

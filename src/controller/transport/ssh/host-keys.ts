@@ -7,7 +7,7 @@ import { appendFile, mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { ServerHostKeyAlgorithm } from 'ssh2';
 import type { HostConnection } from './connection.ts';
-import type { ConnectionPhase, FailureReason } from './connection-failure.ts';
+import type { ConnectionPhase, FailureReason } from './failure-details.ts';
 import { checkHostKey, findHostEntries, formatKnownHostsLine, type KnownHost, parseKnownHosts } from './known-hosts.ts';
 
 /** Host key verification for one handshake. `check` returns the reason to reject the key, or null. */

@@ -2,7 +2,7 @@
  * Builds the arguments for the system's ssh(1) from a host's explicit settings. ssh reads all other settings from
  * ssh_config.
  */
-import type { HostSettings } from './resolve-host.ts';
+import type { HostSettings } from './host-settings.ts';
 
 /**
  * The destination comes last, under the name that ssh_config matches.

@@ -9,8 +9,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createChildChannel } from './child-process-channel.ts';
 import type { HostConnection } from './connection.ts';
-import type { ConnectionFailure, ConnectionPhase, FailureReason } from './connection-failure.ts';
+import type { ConnectionFailure } from './connection-failure.ts';
 import { createConnectionFailure } from './dial.ts';
+import type { ConnectionPhase, FailureReason } from './failure-details.ts';
 import type { Session } from './session.ts';
 import { type WaitLimits, waitFor } from './wait-for.ts';
 

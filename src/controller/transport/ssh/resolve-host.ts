@@ -4,39 +4,11 @@
  */
 import type { HostConnection, HostKeyPolicy } from './connection.ts';
 import { ConnectionFailure } from './connection-failure.ts';
+import type { HostSettings } from './host-settings.ts';
 import { formatKnownHostsName } from './known-hosts.ts';
 import { createLocalHost } from './local-host.ts';
 import { buildOpenSshArguments } from './openssh-arguments.ts';
 import type { HostKeywords, SshConfigFiles } from './ssh-config.ts';
-
-/** Settings from the inventory and the topology. null and undefined mean not set. Paths may start with `~/`. */
-export interface HostSettings {
-  readonly name: string;
-  /** An explicitly configured address, which is looked up in ssh_config unchanged. */
-  readonly address?: string | null | undefined;
-  /** The host's address in the topology, used if there is no `address` and no HostName in ssh_config. */
-  readonly fallbackAddress?: string | null | undefined;
-  readonly port?: number | null | undefined;
-  readonly user?: string | null | undefined;
-  readonly identity?: string | null | undefined;
-  readonly identitiesOnly?: boolean | null | undefined;
-  readonly password?: string | null | undefined;
-  /** As in ssh_config, with the tokens %h %p %r %n %%. `none` overrides ssh_config. */
-  readonly proxyCommand?: string | null | undefined;
-  /** `[user@]host[:port]`, several joined by commas; `none` overrides ssh_config. */
-  readonly jump?: string | null | undefined;
-  readonly knownHostsFiles?: readonly string[] | null | undefined;
-  readonly hostKeyAlias?: string | null | undefined;
-  readonly hostKeyPolicy?: HostKeyPolicy | null | undefined;
-  /**
-   * The SSH client: the ssh2 library or the system's ssh(1). `local` runs commands on this machine without SSH.
-   * @default ssh2, or openssh if a certificate is configured
-   */
-  readonly transport?: 'ssh2' | 'openssh' | 'local' | null | undefined;
-  /** @default sudo, or none for root */
-  readonly become?: 'none' | 'sudo' | 'doas' | null | undefined;
-  readonly becomePassword?: string | null | undefined;
-}
 
 export interface SshEnvironment {
   readonly sshConfig: SshConfigFiles;

@@ -23,7 +23,8 @@ import {
   newInstance,
 } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
 import { acceptPacket } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
-import { newRouter, type Router, type RouterEvent, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
+import { newRouter, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
+import type { Router, RouterEvent } from '../../../../src/agent/vrrp/protocol/router-state.ts';
 import { encodeAdvertisement } from '../../../../src/agent/wire/vrrp.ts';
 import { type Address, getFamily } from '../../../../src/model/address.ts';
 import { instanceSetup } from './config-fixtures.ts';

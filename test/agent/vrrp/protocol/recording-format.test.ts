@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { createRecordingSerializer, type RecordingLine } from '../../../../src/agent/vrrp/protocol/recording-format.ts';
-import { newRouter, type RouterEvent, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
+import { newRouter, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
+import type { RouterEvent } from '../../../../src/agent/vrrp/protocol/router-state.ts';
 import { address, instanceSetup } from './config-fixtures.ts';
 import { play, recordingToCase } from './conformance-case.ts';
 import { findFirstDifference, readRecording } from './replay-recording.ts';

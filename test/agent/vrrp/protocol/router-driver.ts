@@ -4,13 +4,8 @@
  */
 import { expect } from 'vitest';
 import type { Effect } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
-import {
-  newRouter,
-  nextDeadlineMs,
-  type Router,
-  type RouterEvent,
-  stepRouter,
-} from '../../../../src/agent/vrrp/protocol/router.ts';
+import { newRouter, nextDeadlineMs, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
+import type { Router, RouterEvent } from '../../../../src/agent/vrrp/protocol/router-state.ts';
 import { findBrokenInvariant } from './invariants.ts';
 
 export class RouterDriver {

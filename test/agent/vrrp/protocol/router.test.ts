@@ -5,13 +5,8 @@ import type { InstanceSetup } from '../../../../src/agent/vrrp/protocol/instance
 import type { Effect, FoundAddressState, Instance } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
 import { acceptPacket } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
 import { resolveSetups } from '../../../../src/agent/vrrp/protocol/resolve-setups.ts';
-import {
-  newRouter,
-  nextDeadlineMs,
-  type Router,
-  type RouterEvent,
-  stepRouter,
-} from '../../../../src/agent/vrrp/protocol/router.ts';
+import { newRouter, nextDeadlineMs, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
+import type { Router, RouterEvent } from '../../../../src/agent/vrrp/protocol/router-state.ts';
 import { step } from '../../../../src/agent/vrrp/protocol/state-machine.ts';
 import { encodeAdvertisement } from '../../../../src/agent/wire/vrrp.ts';
 import { address, configuration, GARP, instance, vip } from './config-fixtures.ts';

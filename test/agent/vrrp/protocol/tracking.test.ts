@@ -2,14 +2,13 @@
 import { describe, expect, it } from 'vitest';
 import type { InstanceSetup, Tracker } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
 import { resolveSetups } from '../../../../src/agent/vrrp/protocol/resolve-setups.ts';
-import type { TrackerState } from '../../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import { FIRST_RESULTS_TIMEOUT_MS } from '../../../../src/agent/vrrp/protocol/timer-intervals.ts';
+import type { TrackedState, TrackerState } from '../../../../src/agent/vrrp/protocol/tracked-state.ts';
 import {
   evaluateTrackers,
   getAddressLossDeadlineMs,
   listTrackerStatuses,
   mergeTrackerStates,
-  type TrackedState,
   updateInterfaceFacts,
 } from '../../../../src/agent/vrrp/protocol/tracking.ts';
 import { address, configuration, instance } from './config-fixtures.ts';

@@ -1,9 +1,9 @@
 /** Two in-memory directors that store drains and check realservers. The fake clock advances on each pause. */
 import type { DirectorAgent } from '../../../../src/controller/cluster/director-agent.ts';
 import { selectMaintenanceHosts } from '../../../../src/controller/cluster/maintenance/batches.ts';
-import type { MaintenanceWork, WorkResult } from '../../../../src/controller/cluster/maintenance/command-work.ts';
 import type { DirectorConnections } from '../../../../src/controller/cluster/maintenance/director-connections.ts';
 import { type MaintenanceOptions, maintain } from '../../../../src/controller/cluster/maintenance/maintain.ts';
+import type { MaintenanceWork, WorkResult } from '../../../../src/controller/cluster/maintenance/work.ts';
 import type { PollClock } from '../../../../src/controller/cluster/poll-clock.ts';
 import type { AgentState, OverrideState } from '../../../../src/model/status/agent-state.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';

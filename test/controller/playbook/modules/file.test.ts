@@ -2,7 +2,7 @@ import { lstatSync, mkdirSync, mkdtempSync, readlinkSync, rmSync, statSync, syml
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { ModuleResult } from '../../../../src/controller/playbook/definition/module.ts';
+import type { ModuleResult } from '../../../../src/controller/playbook/definition/module-result.ts';
 import { runModule } from '../run-module.ts';
 
 let folder = '';

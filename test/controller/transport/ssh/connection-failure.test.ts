@@ -6,11 +6,8 @@ import {
   parseBecomeError,
 } from '../../../../src/controller/transport/ssh/become.ts';
 import type { HostConnection } from '../../../../src/controller/transport/ssh/connection.ts';
-import {
-  ConnectionFailure,
-  type ConnectionPhase,
-  type FailureReason,
-} from '../../../../src/controller/transport/ssh/connection-failure.ts';
+import { ConnectionFailure } from '../../../../src/controller/transport/ssh/connection-failure.ts';
+import type { ConnectionPhase, FailureReason } from '../../../../src/controller/transport/ssh/failure-details.ts';
 
 const failure = (phase: ConnectionPhase, reason: FailureReason, cause?: unknown): ConnectionFailure =>
   new ConnectionFailure({ host: 'lb1', target: '10.0.0.1:22', become: 'sudo', phase, reason, cause });

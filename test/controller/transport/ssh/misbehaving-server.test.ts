@@ -3,10 +3,8 @@ import ssh2, { type AuthContext, type ServerChannel, type Connection as ServerCo
 import { afterEach, describe, expect, it } from 'vitest';
 import { createConnect } from '../../../../src/controller/transport/ssh/connect.ts';
 import type { Connection, HostConnection } from '../../../../src/controller/transport/ssh/connection.ts';
-import {
-  ConnectionFailure,
-  type ConnectionPhase,
-} from '../../../../src/controller/transport/ssh/connection-failure.ts';
+import { ConnectionFailure } from '../../../../src/controller/transport/ssh/connection-failure.ts';
+import type { ConnectionPhase } from '../../../../src/controller/transport/ssh/failure-details.ts';
 
 /** Uses ECDSA because ssh2 strips a leading zero from 1 in 256 generated ed25519 keys and then cannot read them. */
 const HOST_KEY = ssh2.utils.generateKeyPairSync('ecdsa', { bits: 256 });

@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { HostConnection } from '../../../../src/controller/transport/ssh/connection.ts';
-import { type HostSettings, resolveHost } from '../../../../src/controller/transport/ssh/resolve-host.ts';
+import type { HostSettings } from '../../../../src/controller/transport/ssh/host-settings.ts';
+import { resolveHost } from '../../../../src/controller/transport/ssh/resolve-host.ts';
 import { parseSshConfig, readSshConfig } from '../../../../src/controller/transport/ssh/ssh-config.ts';
 
 const CONFIG = `

@@ -1,0 +1,88 @@
+/** The state of the router and the events that change it. Both are stored in recordings. */
+import type { Address } from '../../../model/address.ts';
+import type { Advertisement } from '../../wire/vrrp.ts';
+import type { Claim } from './address-conflicts.ts';
+import type { InstanceSetup } from './instance-setup.ts';
+import type { Effect, FoundAddressState, Instance } from './instance-state.ts';
+import type { Hold } from './takeover-hold.ts';
+import type { InterfaceState, TrackedState, TrackerState } from './tracked-state.ts';
+
+export interface Router {
+  readonly instances: Readonly<Record<string, Instance>>;
+  /** The state of interfaces and trackers. The field name is part of the recording format. */
+  readonly around: TrackedState;
+  readonly holds: readonly Hold[];
+  /** Duplicate address detection state, by instance name. Missing in recordings of older releases. */
+  readonly probing?: Readonly<Record<string, Probing>>;
+}
+
+export type RouterEvent =
+  /**
+   * Also carries the first configuration. These fields apply to new instances only:
+   * `found`: the state of each instance's VIPs in the kernel.
+   * `silentMs`: the remaining lame-duck time of VIPs on the loopback.
+   * `probes`: whether to run duplicate address detection for VIPs that were not found.
+   */
+  | {
+      readonly type: 'config';
+      readonly setups: readonly InstanceSetup[];
+      readonly found: Readonly<Record<string, FoundAddressState>>;
+      readonly probes?: boolean;
+      readonly silentMs?: Readonly<Record<string, number>>;
+    }
+  | { readonly type: 'interfaces'; readonly interfaces: Readonly<Record<string, InterfaceState>> }
+  | {
+      readonly type: 'tracking';
+      readonly scripts: Readonly<Record<string, TrackerState>>;
+      readonly services: Readonly<Record<string, TrackerState>>;
+      readonly files?: Readonly<Record<string, TrackerState>>;
+    }
+  | { readonly type: 'ready' }
+  /** Replaces all holds. */
+  | { readonly type: 'holds'; readonly holds: readonly Hold[] }
+  | { readonly type: 'time' }
+  | {
+      readonly type: 'advertisement';
+      readonly instance: string;
+      readonly advertisement: Advertisement;
+      readonly source: Address;
+    }
+  | {
+      readonly type: 'dropped';
+      readonly instance: string;
+      readonly reason: string;
+      readonly isAlive?: true;
+      readonly source?: Address;
+    }
+  /** A neighbour claims to have an address. */
+  | ({ readonly type: 'claim' } & Claim)
+  | { readonly type: 'yield'; readonly instance: string }
+  | { readonly type: 'relay-ready'; readonly instance: string }
+  | { readonly type: 'end-lame-duck'; readonly instance: string }
+  | { readonly type: 'addresses-removed'; readonly interface: string; readonly addresses: readonly Address[] }
+  | { readonly type: 'stop'; readonly release: boolean };
+
+export interface RouterStep {
+  readonly router: Router;
+  readonly effects: readonly Effect[];
+}
+
+/** State of an instance that may not become MASTER until its VIPs are confirmed to be unused. */
+export interface Probing {
+  readonly addresses: readonly Address[];
+  /** When the first probe was sent, or null if probing has not started. No advertisement has arrived since. */
+  readonly sinceMs: number | null;
+  /** Number of probes sent in the current round. */
+  readonly sent: number;
+  /**
+   * Next deadline of the current round: a probe, the end of the round or, after a reply, the end of master_down. null
+   * between rounds.
+   */
+  readonly nextAtMs: number | null;
+  /** Earliest start of the next round. */
+  readonly againAtMs: number;
+  /** Replies received in the current round, for VIPs and for identifying addresses. */
+  readonly claims: readonly Claim[];
+  /** Conflicting hosts found by the last completed round. */
+  readonly owners: readonly Claim[];
+}

@@ -1,0 +1,43 @@
+/** What the router knows about interfaces and trackers, and what follows from that for an instance. */
+
+import type { Address } from '../../../model/address.ts';
+import type { TrackerState as TrackerReport } from '../../../model/status/agent-state.ts';
+
+/** The state and recent history of one interface. */
+export interface InterfaceFacts {
+  /** Since when the interface has been up with a carrier (monotonic ms); null if it is down or missing. */
+  readonly upSinceMs: number | null;
+  readonly addresses: readonly Address[];
+  /** Why the interface is unusable even if it is up. */
+  readonly problem?: string;
+  /** Addresses that were removed while the interface stayed up, with the time of removal (monotonic ms). */
+  readonly lostMs?: Readonly<Record<Address, number>>;
+}
+
+/** The current kernel state of an interface, without history. */
+export interface InterfaceState {
+  readonly up: boolean;
+  readonly addresses: readonly Address[];
+  readonly problem?: string;
+}
+
+/** The state of everything that instances can track, keyed by name. */
+export interface TrackedState {
+  readonly interfaces: Readonly<Record<string, InterfaceFacts>>;
+  readonly scripts: Readonly<Record<string, TrackerState>>;
+  readonly services: Readonly<Record<string, TrackerState>>;
+  readonly files: Readonly<Record<string, TrackerState>>;
+  /** IPVS is programmed and the first health check results are available, or there is nothing to wait for. */
+  readonly ready: boolean;
+  readonly startedAtMs: number;
+}
+
+export interface Eligibility {
+  readonly priority: number;
+  readonly faults: readonly string[];
+  readonly waitingFor: string | null;
+  /** When the start gate opens without further input, or null. */
+  readonly opensAtMs: number | null;
+}
+
+export type TrackerState = TrackerReport['state'];

@@ -1,0 +1,34 @@
+/** What a module returns for one host. */
+
+/** The result that `register` stores. Additional fields have the same names as in the corresponding Ansible module. */
+export interface ModuleResult {
+  readonly changed: boolean;
+  readonly failed?: boolean;
+  readonly skipped?: boolean;
+  /** A one-sentence message, or the cause of a failure. For `debug` it can be any value. */
+  readonly msg?: unknown;
+  /** A value that is printed below the host's result line. `register` does not store it. */
+  readonly shown?: unknown;
+  readonly rc?: number;
+  /** For cluster modules: the exit code that the equivalent lvsctl command would return. */
+  readonly exit_code?: ModuleExitCode;
+  /** The engine adds `stdout_lines` and `stderr_lines`. */
+  readonly stdout?: string;
+  readonly stderr?: string;
+  /** Shown by --diff. */
+  readonly diff?: FileDiff;
+  /** Variables to set for the host for the rest of the run. */
+  readonly ansible_facts?: Readonly<Record<string, unknown>>;
+  readonly [key: string]: unknown;
+}
+
+/** In order: refused by policy, host unreachable, invalid input, cluster locked, login refused. */
+export const MODULE_EXIT_CODES = [3, 4, 5, 6, 7] as const;
+export type ModuleExitCode = (typeof MODULE_EXIT_CODES)[number];
+
+export interface FileDiff {
+  readonly before: string;
+  readonly after: string;
+  /** The path of the file. */
+  readonly name?: string;
+}
