@@ -1,7 +1,7 @@
 /** Which folder may import which, and where I/O is allowed. An import that the table does not list is forbidden. */
 import { globSync, readFileSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
-import { parseSync } from 'oxc-parser';
+import { parseSync, Visitor } from 'oxc-parser';
 import { describe, expect, it } from 'vitest';
 
 const ROOT = resolve(import.meta.dirname, '..');
@@ -18,11 +18,15 @@ const ADDRESS = 'model/address.ts';
 const CONFIG = 'model/config';
 const STATUS = 'model/status';
 
+/** Small definitions that every layer of a program may use. */
+const SHARED_FILES = [ADDRESS, 'model/semaphore.ts', 'model/single-line.ts'];
+const STATE_FOLDER = 'controller/state-folder.ts';
+
 const WIRE = 'agent/wire';
 const KERNEL = 'agent/kernel';
 const HEALTH = 'agent/checks/health';
 const AGENT_CORE = [WIRE, KERNEL, HEALTH, 'agent/checks/probes', 'agent/ipvs/table', 'agent/vrrp/protocol'];
-const WHOLE_AGENT = [ADDRESS, CONFIG, STATUS, ...AGENT_CORE, 'agent', 'agent/vrrp/process'];
+const WHOLE_AGENT = [CONFIG, STATUS, ...AGENT_CORE, 'agent', 'agent/vrrp/process'];
 
 const DESIRED = 'controller/host/desired';
 const FACTS = 'controller/host/facts';
@@ -34,7 +38,7 @@ const INVENTORY = 'controller/inventory';
 const CLUSTER = 'controller/cluster';
 const PLAYBOOK = 'controller/playbook';
 const OUTPUT = 'controller/output';
-const BELOW_CLUSTER = [ADDRESS, CONFIG, STATUS, DESIRED, FACTS, OPERATIONS, SHELL, AGENT_CLIENT, INVENTORY];
+const BELOW_CLUSTER = [STATE_FOLDER, CONFIG, STATUS, DESIRED, FACTS, OPERATIONS, SHELL, AGENT_CLIENT, INVENTORY];
 
 /** Paths are relative to src. A file belongs to the layer with the longest matching path. */
 const LAYERS: Readonly<Record<string, Layer>> = {
@@ -43,40 +47,43 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   'vrrp-process.ts': { imports: WHOLE_AGENT, io: true },
 
   [ADDRESS]: { imports: [], packages: ['ipaddr.js'] },
-  [CONFIG]: { imports: [ADDRESS], packages: ['yaml', 'zod/mini'] },
-  [STATUS]: { imports: [ADDRESS], packages: ['zod'] },
+  'model/semaphore.ts': { imports: [] },
+  'model/single-line.ts': { imports: [] },
+  [CONFIG]: { imports: [], packages: ['yaml', 'zod/mini'] },
+  [STATUS]: { imports: [], packages: ['zod'] },
 
-  agent: { imports: [ADDRESS, CONFIG, STATUS, ...AGENT_CORE], io: true, packages: ['nodemailer', 'zod/mini'] },
-  [WIRE]: { imports: [ADDRESS], packages: ['netlink', 'dns-packet'] },
-  [KERNEL]: { imports: [ADDRESS, WIRE], io: true },
+  agent: { imports: [CONFIG, STATUS, ...AGENT_CORE], io: true, packages: ['nodemailer', 'zod/mini'] },
+  [WIRE]: { imports: [], packages: ['netlink', 'dns-packet'] },
+  [KERNEL]: { imports: [WIRE], io: true },
   [HEALTH]: { imports: [CONFIG] },
-  'agent/checks/probes': { imports: [ADDRESS, CONFIG, WIRE, HEALTH, `${KERNEL}(types)`], io: true },
-  'agent/ipvs/table': { imports: [ADDRESS, CONFIG, WIRE] },
-  'agent/vrrp/protocol': { imports: [ADDRESS, CONFIG, WIRE, `${STATUS}(types)`] },
+  'agent/checks/probes': { imports: [CONFIG, WIRE, HEALTH, `${KERNEL}(types)`], io: true },
+  'agent/ipvs/table': { imports: [CONFIG, WIRE] },
+  'agent/vrrp/protocol': { imports: [CONFIG, WIRE, `${STATUS}(types)`] },
   'agent/vrrp/process': {
-    imports: [ADDRESS, CONFIG, STATUS, WIRE, KERNEL, 'agent/vrrp/protocol', 'agent/runtime/', 'agent/config/'],
+    imports: [CONFIG, STATUS, WIRE, KERNEL, 'agent/vrrp/protocol', 'agent/runtime/', 'agent/config/'],
     io: true,
     packages: ['zod/mini'],
   },
 
-  [DESIRED]: { imports: [ADDRESS, CONFIG] },
-  [FACTS]: { imports: [ADDRESS, STATUS, SHELL] },
-  [OPERATIONS]: { imports: [ADDRESS, DESIRED, SHELL, `${FACTS}(types)`] },
+  [STATE_FOLDER]: { imports: [], io: true },
+  [DESIRED]: { imports: [CONFIG] },
+  [FACTS]: { imports: [STATUS, SHELL] },
+  [OPERATIONS]: { imports: [DESIRED, SHELL, `${FACTS}(types)`] },
   [SHELL]: { imports: [] },
   [SSH]: { imports: [SHELL], io: true, packages: ['ssh2', 'ssh-config'] },
   [AGENT_CLIENT]: { imports: [STATUS, SHELL], io: true },
-  'controller/convert': { imports: [ADDRESS, CONFIG], packages: ['yaml'] },
+  'controller/convert': { imports: [CONFIG], packages: ['yaml'] },
   [INVENTORY]: { imports: [CONFIG], packages: ['yaml', 'zod'] },
   [CLUSTER]: { imports: [...BELOW_CLUSTER, `${SSH}(types)`], io: true, packages: ['yaml', 'zod'] },
   [PLAYBOOK]: { imports: [...BELOW_CLUSTER, `${SSH}(types)`, CLUSTER], io: true, packages: ['yaml', 'zod'] },
-  [OUTPUT]: { imports: [STATUS], io: true },
+  [OUTPUT]: { imports: [STATUS, STATE_FOLDER], io: true },
   'controller/commands': {
     imports: [...BELOW_CLUSTER, SSH, CLUSTER, PLAYBOOK, OUTPUT, 'controller/convert', 'controller/tui', 'vm-lab'],
     io: true,
     packages: ['commander', 'diff'],
   },
   'controller/tui': {
-    imports: [ADDRESS, STATUS, OUTPUT, `${CLUSTER}(types)`],
+    imports: [STATUS, OUTPUT, `${CLUSTER}(types)`],
     io: true,
     packages: ['ink', 'react', 'string-width'],
   },
@@ -124,6 +131,7 @@ function isAllowed({ to, isType }: Import, name: string, layer: Layer): boolean 
   const target = findLayer(to);
   return (
     target === name ||
+    SHARED_FILES.includes(target ?? '') ||
     layer.imports.some(
       (entry) =>
         entry === target ||
@@ -178,6 +186,38 @@ describe('architecture', () => {
     expect(reached.size).toBeGreaterThan(100);
     const heavy = ['zod', 'yaml', 'ssh2', 'ink', 'react', 'commander'];
     expect([...reached].filter((name) => name !== 'zod/mini' && heavy.includes(name.split('/')[0] ?? ''))).toEqual([]);
+  });
+
+  it('has no import cycles, not even between types', () => {
+    const importsByFile = Map.groupBy(edges, ({ from }) => from);
+    const finished = new Set<string>();
+    const visit = (file: string, path: readonly string[]) => {
+      expect(path.includes(file), [...path.slice(path.indexOf(file)), file].join(' -> ')).toBe(false);
+      if (finished.has(file)) return;
+      for (const { to } of importsByFile.get(file) ?? []) visit(to, [...path, file]);
+      finished.add(file);
+    };
+    for (const file of files) visit(file, []);
+  });
+
+  it("uses only the netlink package's pure codecs, which do not load its native addon", () => {
+    const modules = new Set(edges.map(({ to }) => to).filter((to) => to.split('/')[0] === 'netlink'));
+    const codecs = ['netlink/dist/rt/ifla.js', 'netlink/dist/rt/structs.js', 'netlink/dist/structs.js'];
+    expect([...modules].sort()).toEqual(codecs);
+  });
+
+  it('spreads no object or array literal, whose members can be written directly', () => {
+    const found = globSync('{src,vm-lab,bin,test}/**/*.{ts,tsx}', { cwd: ROOT }).filter((file) => {
+      let hasLiteralSpread = false;
+      const { program } = parseSync(file, readFileSync(resolve(ROOT, file), 'utf8'));
+      new Visitor({
+        SpreadElement({ argument }) {
+          hasLiteralSpread ||= argument.type === 'ObjectExpression' || argument.type === 'ArrayExpression';
+        },
+      }).visit(program);
+      return hasLiteralSpread;
+    });
+    expect(found).toEqual([]);
   });
 
   it('has no file or folder with a vague name', () => {

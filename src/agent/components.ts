@@ -176,8 +176,8 @@ export class Components {
   #buildPolicyHooks({ journal }: ComponentsOptions): IpvsControllerOptions['policy'] {
     return {
       getNotifiedQuorum: (service) => this.notifications.services.getNotifiedQuorum(service),
-      onEvent: ({ level, message, service }) =>
-        journal.log(level, level === 'warning' ? 'check.service_degraded' : 'check.service_recovered', message, {
+      onEvent: ({ level, code, message, service }) =>
+        journal.log(level, code, message, {
           service: service.name,
         }),
       onEvaluated: (...args) => this.notifications.services.onEvaluated(...args),

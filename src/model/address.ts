@@ -87,3 +87,8 @@ export function compareAddresses(left: Address, right: Address): number {
   }
   return 0;
 }
+
+/** Returns `host:port`, with an IPv6 address in brackets (RFC 3986 section 3.2.2). The host may also be a name. */
+export function formatEndpoint(host: string, port: number): string {
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+}

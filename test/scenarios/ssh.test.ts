@@ -19,7 +19,7 @@ import { createAgentClient } from '../../src/controller/transport/agent-client/c
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import type { Connection, HostConnection } from '../../src/controller/transport/ssh/connection.ts';
 import { ConnectionFailure } from '../../src/controller/transport/ssh/connection-failure.ts';
-import { mapSettledWithLimit } from '../../src/controller/transport/ssh/semaphore.ts';
+import { mapSettledWithLimit } from '../../src/model/semaphore.ts';
 import { freePort, keygen, type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
 
 const isRoot = userInfo().uid === 0;

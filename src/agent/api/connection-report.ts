@@ -3,7 +3,7 @@
  * entries.
  */
 import { open } from 'node:fs/promises';
-import { addressFromBytes, parseAddress } from '../../model/address.ts';
+import { addressFromBytes, formatEndpoint, parseAddress } from '../../model/address.ts';
 import type { ConnectionGroup, ConnectionReport } from '../../model/status/connection-report.ts';
 
 /** Reading more entries would keep the supervisor busy long enough to delay probes. */
@@ -58,8 +58,8 @@ function toConnectionGroup(
   return {
     protocol: protocol.toLowerCase(),
     client: parseKernelAddress(client),
-    listener: formatEndpoint(listener, port),
-    realserver: formatEndpoint(realserver, realPort),
+    listener: formatKernelEndpoint(listener, port),
+    realserver: formatKernelEndpoint(realserver, realPort),
     connections: count,
     states,
   };
@@ -71,7 +71,6 @@ function parseKernelAddress(kernelAddress: string): string {
   return parseAddress(kernelAddress) ?? kernelAddress;
 }
 
-function formatEndpoint(kernelAddress: string, port: string): string {
-  const address = parseKernelAddress(kernelAddress);
-  return `${address.includes(':') ? `[${address}]` : address}:${Number.parseInt(port, 16)}`;
+function formatKernelEndpoint(kernelAddress: string, port: string): string {
+  return formatEndpoint(parseKernelAddress(kernelAddress), Number.parseInt(port, 16));
 }

@@ -9,6 +9,7 @@
  * restarts.
  */
 
+import { formatEndpoint } from '../../model/address.ts';
 import {
   countProbeMarks,
   formatPathKey,
@@ -254,7 +255,7 @@ export class ProbePaths implements PathReservations {
 }
 
 function describePath({ address, port, path }: ProbeSpec): string {
-  return `realserver ${path?.address} via ${address.includes(':') ? `[${address}]` : address}:${port}`;
+  return `realserver ${path?.address} via ${formatEndpoint(address, port)}`;
 }
 
 function toListenerKey({ address, port }: ProbeSpec): string {

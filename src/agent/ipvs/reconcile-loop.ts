@@ -1,6 +1,6 @@
 /** Schedules reconciliations of the IPVS table, both on demand and periodically. Only one runs at a time. */
+import { createSemaphore } from '../../model/semaphore.ts';
 import type { Clock } from '../kernel/clock.ts';
-import { Mutex } from '../runtime/mutex.ts';
 
 /**
  * The kernel does not report changes to the IPVS table. Polling at this interval repairs an external change within one
@@ -25,7 +25,7 @@ export interface ReconcileLoopOptions {
 
 export class ReconcileLoop {
   readonly #options: ReconcileLoopOptions;
-  readonly #mutex = new Mutex();
+  readonly #mutex = createSemaphore(1);
   #causes: string[] = [];
   #cancelTick: () => void = () => {};
   #isStopped = false;
@@ -40,7 +40,7 @@ export class ReconcileLoop {
 
   /** Runs `work` under the loop's lock, so that no other reconciliation runs at the same time. */
   runExclusive<T>(work: () => Promise<T>): Promise<T> {
-    return this.#mutex.runExclusive(work);
+    return this.#mutex.run(work);
   }
 
   /**
@@ -94,7 +94,7 @@ export class ReconcileLoop {
   /** Never rejects. */
   async #runOnce(): Promise<void> {
     try {
-      await this.#mutex.runExclusive(async () => {
+      await this.#mutex.run(async () => {
         await this.#reconcile();
         this.notifyReconciled();
       });

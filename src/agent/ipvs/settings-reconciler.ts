@@ -3,12 +3,12 @@
  * and periodically.
  */
 
+import { createSemaphore } from '../../model/semaphore.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { Firewall } from '../kernel/firewall.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import type { Journal } from '../runtime/journal.ts';
-import { Mutex } from '../runtime/mutex.ts';
 import { IpvsSettings } from './ipvs-settings.ts';
 import type { FwmarkRule } from './table/fwmark-rules.ts';
 
@@ -29,7 +29,7 @@ export interface SettingsReconcilerOptions {
 export class SettingsReconciler {
   readonly #options: SettingsReconcilerOptions;
   readonly #settings: IpvsSettings;
-  readonly #mutex = new Mutex();
+  readonly #mutex = createSemaphore(1);
   #errors: readonly string[] = [];
   #relayMarkError: string | null = null;
   #dueMs = 0;
@@ -58,7 +58,7 @@ export class SettingsReconciler {
    * @param isUrgent - true to reconcile now, false to reconcile only if it is due
    */
   reconcile(stored: StoredConfig, relayMarks: readonly FwmarkRule[], isUrgent: boolean): Promise<void> {
-    return this.#mutex.runExclusive(() => this.#reconcile(stored, relayMarks, isUrgent));
+    return this.#mutex.run(() => this.#reconcile(stored, relayMarks, isUrgent));
   }
 
   async #reconcile(

@@ -1,5 +1,7 @@
 /** The state of each peer, and the rules for accepting its messages and raising alarms. Pure. */
+
 import { PEER_SYNC_PORT, type PeerSyncEndpoint } from '../../model/config/peer-sync.ts';
+import { formatSilentPeer } from '../../model/status/silent-peer.ts';
 import type { PeerSyncMessage } from '../wire/peer-message.ts';
 
 export interface Peer extends PeerSyncEndpoint {
@@ -110,9 +112,8 @@ export function getPeerAlarms(peers: readonly Peer[], local: LocalState, sinceMs
       return [`ignoring peer sync messages from ${director}: ${lastRejection.reason}`];
     if (isSilent(peer, sinceMs, nowMs)) {
       const seconds = Math.round((nowMs - (lastMessage?.atMs ?? sinceMs)) / 1000);
-      // Keep the words 'was not heard from': lvsctl matches them to hide this alarm for a director that runs no agent.
       return [
-        `${director} was not heard from for ${seconds} s; check its lvs-agent and that UDP port ${PEER_SYNC_PORT} is open`,
+        `${formatSilentPeer(director)} for ${seconds} s; check its lvs-agent and that UDP port ${PEER_SYNC_PORT} is open`,
       ];
     }
     return lastMessage === null ? [] : describeConfigMismatch(director, lastMessage, local);

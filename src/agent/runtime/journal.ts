@@ -3,6 +3,7 @@
  * format of sd-daemon(3): `<4>message kind=… code=… key=value …`.
  */
 
+import { toSingleLine } from '../../model/single-line.ts';
 import type { AgentEvent } from '../../model/status/event.ts';
 import { type EventCode, getEventKind } from '../../model/status/event-code.ts';
 
@@ -84,10 +85,4 @@ function formatJournalLine({ level, kind, code, message, fields }: AgentEvent): 
 
 function quoteValue(value: string): string {
   return /^[\w.:/[\]+-]+$/.test(value) ? value : JSON.stringify(value);
-}
-
-/** A second line would lose the priority prefix, and would let a realserver's response inject journal entries. */
-function toSingleLine(text: string): string {
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is to be kept out
-  return text.replace(/[\u0000-\u001f\u007f]+/g, ' ');
 }

@@ -2,7 +2,7 @@
  * Value types for IPVS: services, destinations, counters and table changes. A kernel service is one listener or one
  * firewall mark (ipvsadm(8)). The netlink encoding is in ipvs-codec.ts.
  */
-import { type Address, type Family, getFamily } from '../../model/address.ts';
+import { type Address, type Family, formatEndpoint, getFamily } from '../../model/address.ts';
 
 export type ServiceId =
   | {
@@ -122,5 +122,5 @@ export function serviceKey(id: ServiceId): string {
 
 /** `10.77.1.21:80`, `[2001:db8::1]:80`. */
 export function destinationKey({ address, port }: DestinationId): string {
-  return getFamily(address) === 4 ? `${address}:${port}` : `[${address}]:${port}`;
+  return formatEndpoint(address, port);
 }

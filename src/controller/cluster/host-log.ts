@@ -3,6 +3,7 @@
  * are made, so the log shows what was in progress after a power failure. A failure to write the log does not stop the
  * changes. Pure.
  */
+import { toSingleLine } from '../../model/single-line.ts';
 import type { Change } from '../host/operations/operation.ts';
 import { quote } from '../transport/shell/quote.ts';
 import type { Step } from '../transport/shell/step.ts';
@@ -24,9 +25,4 @@ function buildLogScript(lines: readonly string[]): string {
   return `if [ -s ${HOST_LOG} ] && v=$(wc -c <${HOST_LOG}) && [ "$v" -gt ${MAX_LOG_BYTES} ]; then mv -f ${HOST_LOG} ${HOST_LOG}.1; fi 2>/dev/null
 { printf '%s\\n' ${lines.map(quote).join(' ')} >>${HOST_LOG}; } 2>/dev/null
 :`;
-}
-
-function toSingleLine(text: string): string {
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: the purpose is to replace control characters
-  return text.replaceAll(/[\u0000-\u001f\u007f]+/g, ' ');
 }

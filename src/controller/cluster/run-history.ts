@@ -2,10 +2,11 @@
  * The run history on the controller: one NDJSON file per run, for the last 200 runs. Events are written immediately, so
  * the file of a killed run is complete up to that point. A write error never fails the run.
  */
+
 import { closeSync, mkdirSync, openSync, readdirSync, rmSync, writeSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { getStateFolder } from '../state-folder.ts';
 import type { RunEvent } from './run-event.ts';
 
 const MAX_HISTORY_FILES = 200;
@@ -30,8 +31,7 @@ export interface RunHistoryWriter {
 
 /** Returns the history folder, under the state directory of the XDG Base Directory Specification. */
 export function getRunHistoryFolder(env: Readonly<Record<string, string | undefined>> = process.env): string {
-  const state = env['XDG_STATE_HOME'];
-  return join(state?.startsWith('/') ? state : join(homedir(), '.local/state'), 'lvsctl/runs');
+  return join(getStateFolder(env), 'runs');
 }
 
 export function openRunHistory(

@@ -2,7 +2,7 @@
  * Exports the IPVS table in the format of `ipvsadm -R` and `ipvsadm -Sn`, assuming that all realservers are healthy.
  */
 
-import { type Address, getFamily, getHostPrefix } from '../../model/address.ts';
+import { formatEndpoint, getFamily, getHostPrefix } from '../../model/address.ts';
 import type { Config } from '../../model/config/config.ts';
 import type { DestinationConfig, ServiceConfig } from '../../model/config/virtual-service.ts';
 
@@ -26,7 +26,7 @@ function listKernelServices({ listen, mark }: ServiceConfig): KernelService[] {
   const isV6 = listen.some(({ address }) => getFamily(address) === 6);
   if (mark !== null) return [{ words: `-f ${mark}${isV6 ? ' -6' : ''}`, port: 0 }];
   return listen.map(({ address, port, protocol }) => ({
-    words: `${PROTOCOLS[protocol]} ${endpoint(address, port)}`,
+    words: `${PROTOCOLS[protocol]} ${formatEndpoint(address, port)}`,
     port,
   }));
 }
@@ -69,7 +69,7 @@ function formatDestinationArgs(
       : [];
   return [
     '-r',
-    endpoint(config.address, port),
+    formatEndpoint(config.address, port),
     METHODS[mode],
     ...encapsulated,
     '-w',
@@ -77,10 +77,6 @@ function formatDestinationArgs(
     ...(config.upperThreshold === 0 ? [] : ['-x', String(config.upperThreshold)]),
     ...(config.lowerThreshold === 0 ? [] : ['-y', String(config.lowerThreshold)]),
   ].join(' ');
-}
-
-function endpoint(address: Address, port: number): string {
-  return getFamily(address) === 6 ? `[${address}]:${port}` : `${address}:${port}`;
 }
 
 /** Formats a prefix length as an IPv4 netmask: 24 → 255.255.255.0. */

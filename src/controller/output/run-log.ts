@@ -3,9 +3,10 @@
  * $XDG_STATE_HOME/lvsctl/runs. Only the command name is stored, because arguments may contain secrets. I/O errors are
  * ignored.
  */
+
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { getStateFolder } from '../state-folder.ts';
 
 export interface RunEvent {
   /** Epoch ms. */
@@ -27,10 +28,6 @@ export interface RunRecord {
 
 /** Older run logs are deleted. */
 const MAX_RUNS = 30;
-
-export function getStateFolder(environment: NodeJS.ProcessEnv = process.env): string {
-  return join(environment['XDG_STATE_HOME'] || join(homedir(), '.local/state'), 'lvsctl');
-}
 
 let logFile: string | null = null;
 const lastEventByHost = new Map<string, Omit<RunEvent, 'at'>>();

@@ -1,4 +1,5 @@
 /** Semantic text colours. Uses only the 16 basic colours, which follow the terminal's light or dark theme. */
+import { styleText } from 'node:util';
 
 /** Each function returns its text unchanged if colour is disabled. */
 export interface Style {
@@ -12,32 +13,20 @@ export interface Style {
   bold(text: string): string;
 }
 
-/** Select Graphic Rendition (ECMA-48 8.3.117): on and off codes. */
-const CODES = {
-  added: [32, 39],
-  changed: [33, 39],
-  removed: [31, 39],
-  good: [32, 39],
-  bad: [31, 39],
-  attention: [33, 39],
-  dim: [2, 22],
-  bold: [1, 22],
-} as const satisfies Record<keyof Style, readonly [number, number]>;
-
 export function createStyle(color: boolean): Style {
   const paint =
-    ([on, off]: readonly [number, number]) =>
+    (format: Parameters<typeof styleText>[0]) =>
     (text: string): string =>
-      color && text !== '' ? `\x1b[${on}m${text}\x1b[${off}m` : text;
+      color && text !== '' ? styleText(format, text, { validateStream: false }) : text;
   return {
-    added: paint(CODES.added),
-    changed: paint(CODES.changed),
-    removed: paint(CODES.removed),
-    good: paint(CODES.good),
-    bad: paint(CODES.bad),
-    attention: paint(CODES.attention),
-    dim: paint(CODES.dim),
-    bold: paint(CODES.bold),
+    added: paint('green'),
+    changed: paint('yellow'),
+    removed: paint('red'),
+    good: paint('green'),
+    bad: paint('red'),
+    attention: paint('yellow'),
+    dim: paint('dim'),
+    bold: paint('bold'),
   };
 }
 

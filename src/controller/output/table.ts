@@ -1,4 +1,5 @@
 /** Formats plain tables that awk can parse: no borders, two spaces between columns, no trailing spaces. */
+import { stripVTControlCharacters } from 'node:util';
 
 export interface TableOptions {
   /** Zero-based indexes of the right-aligned columns. */
@@ -6,10 +7,6 @@ export interface TableOptions {
   /** The column separator. @default two spaces */
   readonly gap?: string;
 }
-
-/** Matches colour codes, which have no width on the screen. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern must match control characters
-const ESCAPES = /\x1b\[[0-9;]*m/g;
 
 export function formatTable(rows: readonly (readonly string[])[], options: TableOptions = {}): string {
   const { right = [], gap = '  ' } = options;
@@ -32,5 +29,5 @@ export function formatTable(rows: readonly (readonly string[])[], options: Table
 
 /** Counts code points, which is enough because these tables hold ASCII names and addresses. */
 function getVisibleWidth(cell: string): number {
-  return [...cell.replace(ESCAPES, '')].length;
+  return [...stripVTControlCharacters(cell)].length;
 }

@@ -1,5 +1,6 @@
 /** Converts an agent's state to Prometheus metrics for `GET /v1/metrics`. Pure. */
 
+import { formatEndpoint } from '../address.ts';
 import type {
   AgentState,
   CheckState,
@@ -299,12 +300,8 @@ function buildDestinationLabels(service: ServiceState, { name, address, port }: 
   return {
     service: service.name ?? '',
     protocol: service.protocol,
-    listener: service.mark === null ? endpoint(service.address, service.port) : String(service.mark),
+    listener: service.mark === null ? formatEndpoint(service.address, service.port) : String(service.mark),
     realserver: name ?? '',
-    destination: address === '' ? '' : endpoint(address, port),
+    destination: address === '' ? '' : formatEndpoint(address, port),
   };
-}
-
-function endpoint(address: string, port: number): string {
-  return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
 }

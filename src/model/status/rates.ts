@@ -2,6 +2,7 @@
  * Traffic rates from the kernel's estimator, as in `ipvsadm -Ln --rate`. Rates are not derived from counters: the
  * kernel updates those every two seconds, so one-second differences would alternate between zero and double. Pure.
  */
+import { formatEndpoint } from '../address.ts';
 import type { DestinationState, ServiceState } from './agent-state.ts';
 
 /** All values are per second. */
@@ -55,16 +56,15 @@ export function formatRates(services: readonly RatedService[]): string {
     ...services.flatMap(({ service, rates, destinations }) => [
       line(`${service.protocol.toUpperCase().padEnd(4)} ${formatListener(service)}`, rates),
       ...destinations.map((destination) =>
-        line(`  -> ${endpoint(destination.destination.address, destination.destination.port)}`, destination.rates),
+        line(
+          `  -> ${formatEndpoint(destination.destination.address, destination.destination.port)}`,
+          destination.rates,
+        ),
       ),
     ]),
   ].join('\n');
 }
 
 function formatListener({ protocol, mark, address, port }: ServiceState): string {
-  return protocol === 'fwm' ? String(mark ?? 0) : endpoint(address, port);
-}
-
-function endpoint(address: string, port: number): string {
-  return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
+  return protocol === 'fwm' ? String(mark ?? 0) : formatEndpoint(address, port);
 }

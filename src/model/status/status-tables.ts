@@ -1,9 +1,11 @@
 /** Builds the tables and alarms of `lvsctl status`. The IPVS table uses the familiar format of `ipvsadm -Ln`. */
 
+import { formatEndpoint } from '../address.ts';
 import type { AgentState, DestinationState, InstanceState, ServiceState } from './agent-state.ts';
 import { formatStaleDrainAlarm } from './drain.ts';
 import { describeHmacState } from './hmac.ts';
 import { formatHoldAlarm } from './hold.ts';
+import { formatSilentPeer } from './silent-peer.ts';
 import { findMasterInstance, formatSplitBrainAlarm } from './split-brain.ts';
 import { describePriorityAdjustments } from './tracker.ts';
 import { buildUnmanagedRow, findAdvertReceiver, type UnmanagedDirector } from './unmanaged-director.ts';
@@ -28,7 +30,7 @@ export function formatServiceLine({
   flags,
   persistenceMs,
 }: ServiceState): string {
-  const listener = protocol === 'fwm' ? String(mark ?? 0) : endpoint(address, port);
+  const listener = protocol === 'fwm' ? String(mark ?? 0) : formatEndpoint(address, port);
   const persistent = persistenceMs > 0 ? [`persistent ${Math.round(persistenceMs / 1000)}`] : [];
   // ipvsadm shows scheduler flags in parentheses, and one-packet scheduling as the separate word `ops`.
   const ofScheduler = flags.filter((flag) => flag !== 'ops');
@@ -40,12 +42,8 @@ export function formatServiceLine({
 }
 
 function formatDestinationLine({ address, port, forward, weight, active, inactive }: DestinationState): string {
-  const [where, how] = [endpoint(address, port).padEnd(28), FORWARD_LABELS[forward].padEnd(7)];
+  const [where, how] = [formatEndpoint(address, port).padEnd(28), FORWARD_LABELS[forward].padEnd(7)];
   return `  -> ${where} ${how} ${String(weight).padEnd(6)} ${String(active).padEnd(10)} ${inactive}`;
-}
-
-function endpoint(address: string, port: number): string {
-  return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
 }
 
 /** The result of polling one director. */
@@ -115,7 +113,7 @@ export function collectClusterAlarms(views: readonly DirectorView[]): string[] {
   // A director that runs keepalived sends no peer messages, so suppress the alarms about that. Alarms have no
   // code, and agents of all releases use this wording.
   const expectedAlarms = views.flatMap(({ director, foreign }) =>
-    foreign ? [`: ${director} was not heard from `] : [],
+    foreign ? [`: ${formatSilentPeer(director)} `] : [],
   );
   const own = views
     .flatMap(({ director, state }) => (state ? collectDirectorAlarms(director, state) : []))

@@ -2,6 +2,7 @@
  * Lists the probes that a configuration needs. Checks with the same request, target and timing share one probe, so a
  * realserver behind forty services is probed once.
  */
+import { formatEndpoint } from '../../../model/address.ts';
 import { describeCheck, usesPort } from '../../../model/config/check-kinds.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { buildProbePath, listProbeEndpoints, type ProbePath } from '../../../model/config/in-path-probes.ts';
@@ -133,6 +134,6 @@ export function describeProbe(spec: ProbeSpec): string {
 }
 
 function describeRequest({ check, address, port }: ProbeSpec): string {
-  const endpoint = port === 0 ? address : `${address.includes(':') ? `[${address}]` : address}:${port}`;
+  const endpoint = port === 0 ? address : formatEndpoint(address, port);
   return describeCheck(check, endpoint);
 }

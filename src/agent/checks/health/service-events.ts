@@ -4,6 +4,13 @@ import type { ServiceHealth, ServiceRules } from './service-health.ts';
 
 export interface ServiceChange {
   readonly service: ServiceConfig;
+  readonly code:
+    | 'check.fail_open_started'
+    | 'check.fail_open_ended'
+    | 'check.quorum_lost'
+    | 'check.quorum_regained'
+    | 'check.sorry_started'
+    | 'check.sorry_ended';
   readonly level: 'warning' | 'notice';
   /** The message includes the cause. */
   readonly message: string;
@@ -16,8 +23,8 @@ export function listServiceChanges(
   now: ServiceHealth,
 ): ServiceChange[] {
   const changes: ServiceChange[] = [];
-  const report = (level: ServiceChange['level'], message: string): void =>
-    void changes.push({ service, level, message });
+  const report = (level: ServiceChange['level'], code: ServiceChange['code'], message: string): void =>
+    void changes.push({ service, code, level, message });
   const { name } = service;
   const [wasOpen, isOpen] = [before.failOpen.open, now.failOpen.open];
   if (wasOpen === null && isOpen !== null) {
@@ -25,18 +32,23 @@ export function listServiceChanges(
     const names = [...isOpen.held].join(', ');
     report(
       'warning',
+      'check.fail_open_started',
       `${name} entered fail-open: ${names} failed their checks within ${seconds} s and still receive traffic (fail_open)`,
     );
   }
-  if (wasOpen !== null && isOpen === null) report('notice', `${name} left fail-open: ${describeFailOpenEnd(now)}`);
+  if (wasOpen !== null && isOpen === null)
+    report('notice', 'check.fail_open_ended', `${name} left fail-open: ${describeFailOpenEnd(now)}`);
   if (before.quorum !== now.quorum && now.quorum !== 'unknown') {
     // Having quorum at start-up is normal and is not reported.
-    if (now.quorum === 'down') report('warning', `${name} lost quorum: ${describeQuorum(service, now)}`);
-    else if (before.quorum === 'down') report('notice', `${name} regained quorum: ${describeQuorum(service, now)}`);
+    if (now.quorum === 'down')
+      report('warning', 'check.quorum_lost', `${name} lost quorum: ${describeQuorum(service, now)}`);
+    else if (before.quorum === 'down')
+      report('notice', 'check.quorum_regained', `${name} regained quorum: ${describeQuorum(service, now)}`);
   }
-  if (!before.isSorryActive && now.isSorryActive) report('warning', `${name}: traffic now goes to the sorry server`);
+  if (!before.isSorryActive && now.isSorryActive)
+    report('warning', 'check.sorry_started', `${name}: traffic now goes to the sorry server`);
   if (before.isSorryActive && !now.isSorryActive)
-    report('notice', `${name}: traffic no longer goes to the sorry server`);
+    report('notice', 'check.sorry_ended', `${name}: traffic no longer goes to the sorry server`);
   return changes;
 }
 

@@ -1,5 +1,6 @@
 /** Runs one probe attempt, with an overall timeout and exactly one result. */
 
+import { formatEndpoint } from '../../../model/address.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
 import { createCachedClock } from './cached-clock.ts';
@@ -71,5 +72,5 @@ export function describeTarget(spec: ProbeSpec): string {
 /** Returns `10.77.1.21:80`, or `10.77.1.21` if the probe has no port. */
 export function formatProbeEndpoint({ address, port }: ProbeSpec): string {
   if (port === 0) return address;
-  return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
+  return formatEndpoint(address, port);
 }

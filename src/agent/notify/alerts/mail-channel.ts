@@ -1,5 +1,7 @@
 /** Sends alerts by mail. nodemailer is loaded on first use, so directors without mail alerts never load it. */
+
 import type { SecureContext } from 'node:tls';
+import { formatEndpoint } from '../../../model/address.ts';
 import type { AlertsConfig } from '../../../model/config/config.ts';
 import type { Alert } from '../../../model/status/alert.ts';
 import { getSystemTrustStore } from '../../checks/probes/tls-trust-store.ts';
@@ -27,7 +29,7 @@ export function createMailChannel(
   const secrets = [pass, `\0${user}\0${pass}`];
   return {
     name: 'mail',
-    target: `${server.includes(':') ? `[${server}]` : server}:${port}`,
+    target: formatEndpoint(server, port),
     batchDelayMs: BATCH_DELAY_MS,
     pauseMs: MIN_MAIL_INTERVAL_MS,
     maxBatchSize: MAX_ALERTS_PER_MAIL,

@@ -8,10 +8,10 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
 import { timeSchema } from '../../../model/config/field-schemas.ts';
+import { createSemaphore } from '../../../model/semaphore.ts';
 import type { Alert } from '../../../model/status/alert.ts';
 import type { Journal } from '../../runtime/journal.ts';
 import { readJson, writeJsonAsync } from '../../runtime/json-file.ts';
-import { Mutex } from '../../runtime/mutex.ts';
 import { validate } from '../../runtime/validator.ts';
 import { formatAlertCount } from './alert-builder.ts';
 
@@ -59,7 +59,7 @@ export interface SpoolOptions {
 
 export class Spool {
   readonly #options: SpoolOptions;
-  readonly #mutex = new Mutex();
+  readonly #mutex = createSemaphore(1);
   #entries: readonly SpoolEntry[];
   #sequence: number;
   #problem: string | undefined;
@@ -117,7 +117,7 @@ export class Spool {
 
   /** Waits for all pending file operations. */
   flush(): Promise<void> {
-    return this.#mutex.runExclusive(async () => {});
+    return this.#mutex.run(async () => {});
   }
 
   #removeChannel(channel: ChannelName, matches: (entry: SpoolEntry) => boolean): void {
@@ -149,7 +149,7 @@ export class Spool {
 
   /** A write error is only logged. The alert stays in memory and is still sent by this process. */
   #runFileOperation(work: () => Promise<void>): Promise<void> {
-    return this.#mutex.runExclusive(async () => {
+    return this.#mutex.run(async () => {
       const problem = await work().then(
         () => undefined,
         (error: Error) => `cannot save pending alerts to disk: ${error.message}`,

@@ -2,7 +2,9 @@
  * Builds the notify commands for one state change: first the state's own command, unchanged, then `any` with
  * keepalived's four arguments. Pure.
  */
+
 import type { Argv, NotifyConfig } from '../../../model/config/vrrp-instance.ts';
+import { toSingleLine } from '../../../model/single-line.ts';
 import type { Program } from '../../runtime/script-runner.ts';
 import type { NotifiedState, VrrpSubject } from '../vrrp-subject.ts';
 import type { AnyStateChange } from './change-queue.ts';
@@ -96,7 +98,7 @@ function buildEnvironment(
     LVS_FROM: from ?? '',
     LVS_PRIORITY: String(priority),
     // execve(2) does not allow NUL bytes, and scripts expect a single line.
-    LVS_CAUSE: cause.replace(/[\s\p{Cc}]+/gu, ' '),
+    LVS_CAUSE: toSingleLine(cause),
     LVS_TIME: new Date(at).toISOString(),
     LVS_VIPS: subject.vips.join(' '),
     ...(isServiceSubject(subject) ? { LVS_SERVICE: subject.service, LVS_REALSERVER: subject.realserver ?? '' } : {}),

@@ -1,4 +1,6 @@
 /** Formats log lines for the systemd journal: `<priority>message key=value …` on stdout (sd-daemon(3)). */
+import { toSingleLine } from '../../../model/single-line.ts';
+
 export type Level = 'error' | 'warning' | 'notice' | 'info' | 'debug';
 
 export type Fields = Readonly<Record<string, string | number | boolean | null>>;
@@ -10,15 +12,11 @@ const PRIORITIES: Readonly<Record<Level, number>> = { error: 3, warning: 4, noti
 
 export function formatLogLine(level: Level, message: string, fields: Fields = {}): string {
   const pairs = Object.entries(fields).map(([key, value]) => ` ${key}=${quoteIfNeeded(String(value))}`);
-  return `<${PRIORITIES[level]}>${oneLine(message)}${pairs.join('')}\n`;
+  return `<${PRIORITIES[level]}>${toSingleLine(message)}${pairs.join('')}\n`;
 }
 
 function quoteIfNeeded(value: string): string {
   return /^[\w.:/[\]+,-]+$/.test(value) ? value : JSON.stringify(value);
-}
-
-function oneLine(text: string): string {
-  return text.replace(/[\s\p{Cc}]+/gu, ' ');
 }
 
 /**

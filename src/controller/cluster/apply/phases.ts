@@ -48,13 +48,9 @@ export function listPhaseChanges(
   const isDirector = wanted.director !== null;
   if (isDirector !== (phase === 'agents' || phase === 'directors')) return [];
   const first = isDirector
-    ? allChanges.filter(isUpload)
+    ? allChanges.filter(({ code }) => code === 'release-upload')
     : planHostChanges(buildAddOnlyState(wanted, facts), facts, context).changes;
   if (phase === 'agents' || phase === 'realservers') return first;
   const done = new Set(first.map(({ sign, what }) => `${sign} ${what}`));
   return allChanges.filter(({ sign, what }) => !done.has(`${sign} ${what}`));
-}
-
-function isUpload({ sign, what }: Change): boolean {
-  return sign === '+' && what.startsWith('release ');
 }

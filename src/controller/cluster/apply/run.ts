@@ -3,7 +3,6 @@
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { AGENT_STEP } from '../../host/operations/agent-service.ts';
-import { HOST_ROUTE_LABEL } from '../../host/operations/default-route.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
 import type { Change } from '../../host/operations/operation.ts';
 import { setSysctls } from '../../host/operations/sysctls.ts';
@@ -160,8 +159,8 @@ function findUnappliedChanges(run: Run, host: HostRun, wanted: DesiredHost): str
   const withoutAgent = { ...wanted, director: null };
   const context = buildHostContext(host.facts, run.shared);
   const { changes } = planHostChanges(wanted.director ? wanted : withoutAgent, host.facts, context);
-  const deferred = wanted.director ? /^(configuration|lvs-agent|lvs-vrrp)/ : new RegExp(`^${HOST_ROUTE_LABEL}`);
-  const left = changes.filter(({ what }) => !deferred.test(what));
+  const deferredCodes = wanted.director ? ['agent-config', 'agent-unit'] : ['default-route'];
+  const left = changes.filter(({ code }) => code === undefined || !deferredCodes.includes(code));
   return left.length === 0
     ? null
     : `still not applied although all commands succeeded: ${left.map(({ what, why }) => `${what} (${why})`).join(', ')}; check whether another program manages these settings`;

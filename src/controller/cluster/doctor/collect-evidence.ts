@@ -4,7 +4,7 @@
  */
 import { resolve4, resolve6 } from 'node:dns/promises';
 import { connect as dial } from 'node:net';
-import type { Address } from '../../../model/address.ts';
+import { type Address, formatEndpoint } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { type AgentEvent, agentEvent } from '../../../model/status/event.ts';
 import { diagnosticsFact } from '../../host/facts/diagnostics.ts';
@@ -97,7 +97,7 @@ async function probeListeners({ services }: Config): Promise<ListenerProbe[]> {
   return Promise.all(
     listeners.slice(0, MAX_PROBED_LISTENERS).map(async ({ service, address, port }) => ({
       service,
-      listener: `${address.includes(':') ? `[${address}]` : address}:${port}`,
+      listener: formatEndpoint(address, port),
       error: await tryConnect(address, port),
     })),
   );

@@ -2,9 +2,9 @@
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { indexHostsByGroup, matchHosts, type PatternProblem } from '../../inventory/host-pattern.ts';
+import { type BatchSize, getBatchSize } from '../batch-size.ts';
 import { type DrainTarget, findDrainObjections, resolveDrainTargets, UnknownNamesError } from '../drain/drain-plan.ts';
 import { findMaintenanceDrains } from '../drain/ownership.ts';
-import { type BatchSize, getBatchSize } from './batch-size.ts';
 
 export interface MaintainedHost {
   readonly name: string;

@@ -4,10 +4,10 @@
  * failed stays drained. A host whose work never started is undrained.
  */
 import type { Config } from '../../../model/config/config.ts';
+import { type BatchSize, getBatchSize } from '../batch-size.ts';
 import { findMaintenanceDrains } from '../drain/ownership.ts';
 import { createHostFailure, type HostFailure, toHostFailure } from '../failure.ts';
 import type { PollClock } from '../poll-clock.ts';
-import { type BatchSize, getBatchSize } from './batch-size.ts';
 import { chooseNextBatch, listDrainTargets, type MaintainedHost, sortForMaintenance } from './batches.ts';
 import { type DirectorConnections, fetchAllStates } from './director-connections.ts';
 import { drainForMaintenance, undrainAfterMaintenance } from './drain-realservers.ts';

@@ -2,9 +2,9 @@
 
 import { Command } from 'commander';
 import { parseDuration } from '../../../model/config/duration.ts';
+import { type BatchSize, parseSerial } from '../../cluster/batch-size.ts';
 import { UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
 import { findMaintenanceDrains } from '../../cluster/drain/ownership.ts';
-import { type BatchSize, parseSerial } from '../../cluster/maintenance/batch-size.ts';
 import {
   type MaintainedHost,
   previewBatches,

@@ -22,7 +22,7 @@ export async function collectFileChanges(
   const changes = plans.map(async (plan) => {
     const reading = readings.find(({ target }) => target.wanted.host === plan.host);
     // Relies on the wording of the change that host/operations/agent-service.ts plans for a new configuration.
-    const hasConfigChange = plan.changes.some(({ what }) => what.startsWith('configuration,'));
+    const hasConfigChange = plan.changes.some(({ code }) => code === 'agent-config');
     const settings = hasConfigChange && reading !== undefined ? await fetchAgentConfigChanges(reading) : [];
     return [plan.host, [...plan.files, ...settings]] as const;
   });

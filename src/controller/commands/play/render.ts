@@ -6,6 +6,7 @@ import { createProgress, isLive } from '../../output/progress.ts';
 import { logRun } from '../../output/run-log.ts';
 import type { Style } from '../../output/style.ts';
 import type { FileDiff, ModuleResult } from '../../playbook/definition/module-result.ts';
+import { WOULD_RUN } from '../../playbook/host-scripts/run-command.ts';
 import type { PlayEvent, TaskStatus } from '../../playbook/run/play-events.ts';
 import type { PlaybookOutcome } from '../../playbook/run/run-playbook.ts';
 import { createHostsProgress, type HostsProgress } from '../../tui/hosts-progress.ts';
@@ -151,7 +152,7 @@ function formatResultDetails(status: TaskStatus, result: ModuleResult, verbosity
     return `: ${label} => ${escapeControlChars(messages.map(formatValue).join('\n  '))}`;
   }
   if (result.shown !== undefined) return ` => ${escapeControlChars(formatValue(result.shown))}`;
-  if (result.msg === 'would run') return ' (would run)';
+  if (result.msg === WOULD_RUN) return ' (would run)';
   return verbosity > 0 ? ` => ${escapeControlChars(JSON.stringify(result))}` : '';
 }
 

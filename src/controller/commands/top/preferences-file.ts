@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { getStateFolder } from '../../output/run-log.ts';
+import { getStateFolder } from '../../state-folder.ts';
 import { type Preferences, parsePreferences } from '../../tui/state/ui-state.ts';
 
 export function getPreferencesPath(cluster: string): string {

@@ -3,7 +3,7 @@
  * accept each other's advertisements, hold the same VIPs and balance the same services.
  */
 
-import type { Address } from '../../../model/address.ts';
+import { type Address, formatEndpoint } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import {
@@ -226,7 +226,6 @@ function compareServices(
 function listServiceKeys({ listen, mark }: ServiceConfig): string[] {
   if (mark !== null) return [`mark ${mark}`];
   return listen.map(
-    ({ address, port, protocol }) =>
-      `${address.includes(':') ? `[${address}]` : address}:${port}${protocol === 'tcp' ? '' : `/${protocol}`}`,
+    ({ address, port, protocol }) => `${formatEndpoint(address, port)}${protocol === 'tcp' ? '' : `/${protocol}`}`,
   );
 }

@@ -1,6 +1,6 @@
 /** Computes the desired state of a director: kernel modules, sysctls, inbound traffic and agent configuration. */
 
-import { type Family, getFamily } from '../../../model/address.ts';
+import { type Family, formatEndpoint, getFamily } from '../../../model/address.ts';
 import type { Config, DirectorConfig, VipConfig } from '../../../model/config/config.ts';
 import { listExecutedFiles } from '../../../model/config/executed-files.ts';
 import { getHmacWindowMs } from '../../../model/config/hmac-time-window.ts';
@@ -118,9 +118,7 @@ function listCheckScripts({
 
 function formatListeners({ mark, listen }: ServiceConfig): string[] {
   if (mark !== null) return [`fwm ${mark}`];
-  return listen.map(
-    ({ protocol, address, port }) => `${protocol} ${address.includes(':') ? `[${address}]` : address}:${port}`,
-  );
+  return listen.map(({ protocol, address, port }) => `${protocol} ${formatEndpoint(address, port)}`);
 }
 
 function listInstanceVips(instance: InstanceConfig): readonly VipConfig[] {

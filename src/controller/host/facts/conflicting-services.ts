@@ -1,6 +1,6 @@
 /** Detects other software on a director that manages interface addresses or has created IPVS services. */
 
-import { type Address, addressFromBytes, parseAddress } from '../../../model/address.ts';
+import { type Address, addressFromBytes, formatEndpoint, parseAddress } from '../../../model/address.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import { type Fact, splitNonEmptyLines } from './fact.ts';
 
@@ -90,8 +90,7 @@ function parseIpvsService(line: string): string | undefined {
     /^(TCP|UDP|SCTP) +(?:([0-9A-F]{8})|\[([0-9a-f:]+)\]):([0-9A-F]{4}) /.exec(line) ?? [];
   const address = four === undefined ? parseAddress(six ?? '') : parseHexAddress(four);
   if (protocol === undefined || address === undefined || port === undefined) return undefined;
-  const shown = address.includes(':') ? `[${address}]` : address;
-  return `${protocol.toLowerCase()} ${shown}:${Number.parseInt(port, 16)}`;
+  return `${protocol.toLowerCase()} ${formatEndpoint(address, Number.parseInt(port, 16))}`;
 }
 
 function parseHexAddress(digits: string): Address {

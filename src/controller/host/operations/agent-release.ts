@@ -71,7 +71,12 @@ export const agentReleaseOperation: Operation = {
     const changes: Change[] = [];
     const commands: Command[] = [];
     if (!agent.releases.includes(desired)) {
-      changes.push({ sign: '+', what: `release ${desired.slice(0, 12)}`, why: 'not uploaded yet' });
+      changes.push({
+        sign: '+',
+        what: `release ${desired.slice(0, 12)}`,
+        why: 'not uploaded yet',
+        code: 'release-upload',
+      });
     }
     if (agent.current !== desired) {
       const why = agent.current === null ? 'no release was active' : `was ${agent.current.slice(0, 12)}`;

@@ -24,14 +24,19 @@ export const agentOperation: Operation = {
     const vrrp = findVrrpRestartReason(desired, facts, context);
     const config = findConfigChangeReason(facts, context);
     const enabled = facts.units[AGENT_UNIT]?.enabled ?? false;
-    const changes: Change[] = [
-      ...(config === null
-        ? []
-        : [{ sign: '~', what: `configuration, generation ${context.generation}`, why: config } as const]),
-      ...(enabled ? [] : [{ sign: '+', what: `${AGENT_UNIT} enabled`, why: 'would not start at boot' } as const]),
-      ...(vrrp === null ? [] : [{ sign: '~', what: `${VRRP_UNIT} ${vrrp.verb}ed`, why: vrrp.why } as const]),
-      ...(start === null ? [] : [{ sign: '~', what: `${AGENT_UNIT} ${start.verb}ed`, why: start.why } as const]),
-    ];
+    const changes: Change[] = [];
+    const code = 'agent-unit';
+    if (config !== null) {
+      changes.push({
+        sign: '~',
+        what: `configuration, generation ${context.generation}`,
+        why: config,
+        code: 'agent-config',
+      });
+    }
+    if (!enabled) changes.push({ sign: '+', what: `${AGENT_UNIT} enabled`, why: 'would not start at boot', code });
+    if (vrrp !== null) changes.push({ sign: '~', what: `${VRRP_UNIT} ${vrrp.verb}ed`, why: vrrp.why, code });
+    if (start !== null) changes.push({ sign: '~', what: `${AGENT_UNIT} ${start.verb}ed`, why: start.why, code });
     const file = renderAgentConfigFile(desired.director.configText, context.configHash, context.generation);
     const commands: Command[] = [
       ...(start && config !== null ? [writeConfigCommand(file)] : []),

@@ -1,6 +1,7 @@
 /**
  * Warns about other software that may change a director's addresses or IPVS table. These warnings do not stop an apply.
  */
+import { formatEndpoint } from '../../../model/address.ts';
 import type { DesiredDirector, DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
@@ -59,7 +60,7 @@ function listForeignServices({ ipvs }: AgentState): string[] {
 
 function formatService({ protocol, address, port, mark }: ServiceState): string {
   if (protocol === 'fwm') return `fwm ${mark}`;
-  return `${protocol} ${address.includes(':') ? `[${address}]` : address}:${port}`;
+  return `${protocol} ${formatEndpoint(address, port)}`;
 }
 
 function formatShortList(names: readonly string[]): string {

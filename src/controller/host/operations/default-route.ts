@@ -10,16 +10,20 @@ import { MANAGED_PATHS } from '../desired/managed-file.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import { type Operation, runCommand, toOperationResult } from './operation.ts';
 
-/** The prefix that identifies this change, which has no commands here because apply performs it separately. */
 export const HOST_ROUTE_LABEL = 'default route';
 
+/** Adding the route has no commands here, because apply does it in a separate, confirmed step. */
 export const hostRouteOperation: Operation = {
   name: 'host route',
   decide(desired, facts) {
     const pending = findPendingHostRoute(desired, facts);
     if (pending !== null) {
       const why = `reverted after ${ROUTE_TRIAL_SECONDS} s unless a new SSH connection confirms that it works`;
-      return toOperationResult([{ sign: '+', what: `${HOST_ROUTE_LABEL} via ${pending.via}`, why }], [], '');
+      return toOperationResult(
+        [{ sign: '+', what: `${HOST_ROUTE_LABEL} via ${pending.via}`, why, code: 'default-route' }],
+        [],
+        '',
+      );
     }
     if (desired.placed.returnRoute?.hostWide) return { nothing: 'the route exists and is confirmed' };
     const obsolete = facts.placed.returnRoute?.hostWide ? facts.network.halfVias : [];
@@ -29,6 +33,7 @@ export const hostRouteOperation: Operation = {
         sign: '-',
         what: `${HOST_ROUTE_LABEL} via ${via}`,
         why: "no longer needed; the host's own default route applies again",
+        code: 'default-route',
       })),
       [
         ...obsolete.flatMap(buildRemoveCommands),

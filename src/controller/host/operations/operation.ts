@@ -15,6 +15,8 @@ export interface Change {
   readonly what: string;
   /** The reason for the change, as a short clause. */
   readonly why: string;
+  /** Identifies the changes that other code treats specially, so that none depends on the wording. */
+  readonly code?: 'release-upload' | 'agent-config' | 'agent-unit' | 'default-route';
 }
 
 export type OperationResult =

@@ -2,7 +2,9 @@
  * The parsed and validated playbook. All included files are loaded, and tasks carry the settings inherited from blocks
  * and imports.
  */
+
 import type { Position } from '../../../model/config/problem.ts';
+import { type BatchSize } from '../../cluster/batch-size.ts';
 import type { Module } from './module.ts';
 
 export interface SourcePosition extends Position {
@@ -105,9 +107,6 @@ export interface Meta extends PlayItemBase {
 }
 
 export type PlayItem = Task | Block | Include | Meta;
-
-/** The size of a `serial` batch: a number of hosts, or a fraction of all hosts. */
-export type BatchSize = { readonly hosts: number } | { readonly share: number };
 
 export interface Play {
   readonly place: SourcePosition;

@@ -48,7 +48,7 @@ export function toCommandResult({ exitCode, stdout, stderr }: StepResult): Modul
   if (stdout.startsWith(SKIPPED_MARKER)) {
     return { changed: false, rc: 0, stdout: '', stderr: '', msg: `not run: ${stdout.slice(SKIPPED_MARKER.length)}` };
   }
-  if (stdout === CHECK_MODE_MARKER) return { changed: true, rc: 0, stdout: '', stderr: '', msg: 'would run' };
+  if (stdout === CHECK_MODE_MARKER) return { changed: true, rc: 0, stdout: '', stderr: '', msg: WOULD_RUN };
   const result = {
     changed: true,
     rc: exitCode,
@@ -63,3 +63,6 @@ function quoteGlob(pattern: string): ShellText {
   const parts = pattern.split(/([*?]+|\[[^\]/]+\])/);
   return { shell: parts.map((part, index) => (index % 2 === 1 ? part : part && sh`${part}`.shell)).join('') };
 }
+
+/** The `msg` of a command that check mode did not run. Playbooks can register and compare it, so it must not change. */
+export const WOULD_RUN = 'would run';

@@ -1,18 +1,12 @@
 /** Parses the `serial` setting and splits hosts into batches. */
 
-import type { BatchSize, Play, Variables } from '../definition/playbook.ts';
+import { type BatchSize, parseBatchSize } from '../../cluster/batch-size.ts';
+import type { Play, Variables } from '../definition/playbook.ts';
 import { toText } from '../jinja/python-values.ts';
 import { expandTemplates } from '../jinja/template.ts';
 import { TemplateError } from '../jinja/template-error.ts';
 
 export const BATCH_SIZE_SYNTAX = 'a number of hosts such as 2, a percentage such as 25%, or a list of these';
-
-/** Parses a batch size such as `2` or `25%`. Returns null if the text is invalid. */
-export function parseBatchSize(text: string): BatchSize | null {
-  const [, number, percent] = /^([1-9]\d{0,6})(%?)$/.exec(text.trim()) ?? [];
-  if (number === undefined || (percent === '%' && Number(number) > 100)) return null;
-  return percent === '%' ? { share: Number(number) / 100 } : { hosts: Number(number) };
-}
 
 /**
  * Returns a play's batch sizes. Templates are expanded with the extra variables (-e) and the play's variables.
@@ -37,11 +31,14 @@ export function splitIntoBatches<Host>(sizes: readonly BatchSize[], hosts: reado
   if (sizes.length === 0 || hosts.length === 0) return [[...hosts]];
   const batches: Host[][] = [];
   for (let from = 0, round = 0; from < hosts.length; round += 1) {
-    const size = sizes[Math.min(round, sizes.length - 1)];
-    const count =
-      size === undefined ? hosts.length : 'hosts' in size ? size.hosts : Math.floor(hosts.length * size.share);
-    batches.push(hosts.slice(from, from + Math.max(1, count)));
-    from += Math.max(1, count);
+    const count = countHosts(sizes[Math.min(round, sizes.length - 1)] ?? { percent: 100 }, hosts.length);
+    batches.push(hosts.slice(from, from + count));
+    from += count;
   }
   return batches;
+}
+
+/** Divides before it multiplies, as Ansible does: floating-point rounding makes 29% of 100 hosts 28. */
+function countHosts(size: BatchSize, total: number): number {
+  return 'count' in size ? size.count : Math.max(1, Math.floor(total * (size.percent / 100)));
 }

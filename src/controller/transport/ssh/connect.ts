@@ -1,5 +1,6 @@
 /** The entry point of the SSH transport: connects, verifies the host key, logs in and returns the connection. */
 import type { Duplex } from 'node:stream';
+import { createSemaphore, type Semaphore } from '../../../model/semaphore.ts';
 import type { Connect, Connection, ConnectOptions, HostConnection } from './connection.ts';
 import { ConnectionFailure } from './connection-failure.ts';
 import { createConnectionFailure, type DialResult, dialProxy, dialTcp } from './dial.ts';
@@ -8,7 +9,6 @@ import { launch } from './launch-program.ts';
 import type { AskPassphrase, Keyring, Login } from './login.ts';
 import { createProgramStream } from './program-stream.ts';
 import { createRootShell } from './root-shell.ts';
-import { createSemaphore, type Semaphore } from './semaphore.ts';
 import type { Session } from './session.ts';
 import { upload } from './upload.ts';
 import { type WaitLimits, waitFor } from './wait-for.ts';

@@ -1,7 +1,9 @@
 /** Opens a byte stream to a host's sshd, over TCP or through a ProxyCommand. Jump hosts are handled in connect.ts. */
+
 import { spawn } from 'node:child_process';
 import { connect as connectTcp } from 'node:net';
 import { Duplex } from 'node:stream';
+import { formatEndpoint } from '../../../model/address.ts';
 import type { HostConnection } from './connection.ts';
 import { ConnectionFailure } from './connection-failure.ts';
 import type { ConnectionPhase, FailureReason } from './failure-details.ts';
@@ -13,7 +15,7 @@ export function createConnectionFailure(
   reason: FailureReason,
   cause?: unknown,
 ): ConnectionFailure {
-  const target = host.address.includes(':') ? `[${host.address}]:${host.port}` : `${host.address}:${host.port}`;
+  const target = formatEndpoint(host.address, host.port);
   return new ConnectionFailure({ host: host.name, target, become: host.become, phase, reason, cause });
 }
 

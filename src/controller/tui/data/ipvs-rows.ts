@@ -143,7 +143,3 @@ export function getRate(row: TableRow, counter: Counter): number | null {
 export function getRowTrend(row: TableRow): Float32Array {
   return getTrend(row.shown.director.history, row.shown.service, row.kind === 'service' ? 0 : row.index + 1);
 }
-
-export function formatEndpoint({ address, port }: { readonly address: string; readonly port: number }): string {
-  return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
-}

@@ -2,6 +2,7 @@
  * View 5: clients by connection count. The data is fetched only while the view is open, because it is expensive for a
  * director.
  */
+import { formatEndpoint } from '../../../model/address.ts';
 import type { ConnectionGroup } from '../../../model/status/connection-report.ts';
 import { createListing, type TableDefinition } from '../layout/listing.ts';
 import { formatCount } from '../layout/value-format.ts';
@@ -53,7 +54,7 @@ function findEndpoints(name: string, directors: ViewContext['cluster']['director
     ...(service.name === name ? [service] : []),
     ...service.destinations.filter((destination) => destination.name === name),
   ]);
-  return new Set(found.map(({ address, port }) => `${address.includes(':') ? `[${address}]` : address}:${port}`));
+  return new Set(found.map(({ address, port }) => formatEndpoint(address, port)));
 }
 
 function buildTable(context: ViewContext): TableDefinition<Row> {

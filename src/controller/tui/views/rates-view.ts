@@ -1,8 +1,8 @@
 /** View 2: traffic rates as in `ipvsadm -Ln --rate`, with a sparkline of recent values. */
+import { formatEndpoint } from '../../../model/address.ts';
 import {
   buildTableRows,
   type Counter,
-  formatEndpoint,
   formatPerspective,
   getRate,
   getRowKey,
@@ -33,7 +33,10 @@ function buildTable(context: ViewContext): TableDefinition<TableRow> {
     columns: [
       {
         title: '  -> RemoteAddress:Port',
-        text: (row) => (row.kind === 'service' ? formatServiceTitle(row) : `  -> ${formatEndpoint(row.destination)}`),
+        text: (row) =>
+          row.kind === 'service'
+            ? formatServiceTitle(row)
+            : `  -> ${formatEndpoint(row.destination.address, row.destination.port)}`,
       },
       createRateColumn('CPS', 'connections'),
       createRateColumn('InPPS', 'inPackets', 3),

@@ -1,4 +1,5 @@
 /** View 1: the IPVS table in the familiar layout of `ipvsadm -Ln`, with realserver names and health added. */
+import { formatEndpoint } from '../../../model/address.ts';
 import type { DestinationState } from '../../../model/status/agent-state.ts';
 import { FORWARD_LABELS, formatServiceLine } from '../../../model/status/status-tables.ts';
 import { getRealserverHealth, getServiceHealth, markStale } from '../data/health.ts';
@@ -6,7 +7,6 @@ import {
   buildTableRows,
   type DestinationRow,
   findDestination,
-  formatEndpoint,
   formatPerspective,
   getRowKey,
   type TableRow,
@@ -35,7 +35,8 @@ function buildTable(context: ViewContext): TableDefinition<TableRow> {
     columns: [
       {
         title: '  -> RemoteAddress:Port',
-        text: (row) => (row.kind === 'service' ? '' : `  -> ${formatEndpoint(row.destination)}`),
+        text: (row) =>
+          row.kind === 'service' ? '' : `  -> ${formatEndpoint(row.destination.address, row.destination.port)}`,
       },
       {
         title: 'Forward',

@@ -1,11 +1,11 @@
 /** Validation rules for listeners and firewall marks. Each may belong to only one service. */
-import { getFamily } from '../../address.ts';
+import { formatEndpoint, getFamily } from '../../address.ts';
 import { isProbeMark } from '../resolve/firewall-marks.ts';
 import type { Listener, ServiceConfig } from '../virtual-service.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
 export function formatListener({ address, port, protocol }: Listener): string {
-  return `${getFamily(address) === 6 ? `[${address}]` : address}:${port}/${protocol}`;
+  return `${formatEndpoint(address, port)}/${protocol}`;
 }
 
 function checkDuplicateListeners({ config, report }: RuleContext): void {

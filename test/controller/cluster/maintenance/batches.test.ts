@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { getBatchSize, parseSerial } from '../../../../src/controller/cluster/batch-size.ts';
 import {
   findMaintenanceDrains,
   formatMaintenanceReason,
   getDrainOwnership,
 } from '../../../../src/controller/cluster/drain/ownership.ts';
-import { getBatchSize, parseSerial } from '../../../../src/controller/cluster/maintenance/batch-size.ts';
 import { previewBatches, selectMaintenanceHosts } from '../../../../src/controller/cluster/maintenance/batches.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { buildDrainState } from '../drain/drain-state.ts';

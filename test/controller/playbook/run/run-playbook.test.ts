@@ -225,9 +225,9 @@ describe('plays', () => {
     const sizes = (serial: Parameters<typeof splitIntoBatches>[0]) =>
       splitIntoBatches(serial, hosts).map((item) => item.length);
     expect(sizes([])).toEqual([7]);
-    expect(sizes([{ hosts: 3 }])).toEqual([3, 3, 1]);
-    expect(sizes([{ hosts: 1 }, { share: 0.5 }])).toEqual([1, 3, 3]);
-    expect(sizes([{ share: 0.1 }])).toEqual([1, 1, 1, 1, 1, 1, 1]);
+    expect(sizes([{ count: 3 }])).toEqual([3, 3, 1]);
+    expect(sizes([{ count: 1 }, { percent: 50 }])).toEqual([1, 3, 3]);
+    expect(sizes([{ percent: 10 }])).toEqual([1, 1, 1, 1, 1, 1, 1]);
   });
 
   it('run only the tasks selected by tags, and include a different file per host', async () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { createSemaphore, mapSettledWithLimit } from '../../../../src/controller/transport/ssh/semaphore.ts';
 import { type WaitAbortReason, waitFor } from '../../../../src/controller/transport/ssh/wait-for.ts';
+import { createSemaphore, mapSettledWithLimit } from '../../../../src/model/semaphore.ts';
 
 const toError = (why: WaitAbortReason): Error => new Error(why.kind);
 

@@ -1,5 +1,5 @@
 /** Converts a `virtual_server … { … }` block (keepalived.conf(5), "LVS configuration"). */
-import { getFamily } from '../../../../model/address.ts';
+import { formatEndpoint } from '../../../../model/address.ts';
 import { areDraftsEqual, type Draft, type Entry, entry, map, type Origin, values } from '../../topology-draft.ts';
 import { chooseServiceName } from '../service-name.ts';
 import {
@@ -78,8 +78,7 @@ export function parseVirtualServer(
 }
 
 function formatListen({ address, port }: KeepalivedListener, protocol: string): string {
-  const host = address !== null && getFamily(address) === 6 ? `[${address}]` : address;
-  return `${host}:${port}${protocol === 'tcp' ? '' : `/${protocol}`}`;
+  return `${formatEndpoint(String(address), port)}${protocol === 'tcp' ? '' : `/${protocol}`}`;
 }
 
 function buildServiceContents(

@@ -1,4 +1,5 @@
-/** Limits how many tasks run at once. Other tasks wait in FIFO order. */
+/** Limits how many tasks run at once, in either program. Other tasks wait in FIFO order. A limit of 1 is a mutex. */
+
 export interface Semaphore {
   /** Runs `work` when a slot is free. Aborting the signal removes a waiting task from the queue. */
   run<T>(work: () => Promise<T>, signal?: AbortSignal): Promise<T>;

@@ -1,18 +1,19 @@
 /**
- * Parses `--serial`, the number of hosts per batch: `2`, `25%`, or a list such as `1,2,50%` whose last entry repeats.
- * Pure.
+ * The number of hosts per batch, for `maintain --serial` and a play's `serial`: `2`, `25%`, or a list such as `1,2,50%`
+ * whose last entry repeats. Pure.
  */
 
 export type BatchSize = { readonly count: number } | { readonly percent: number };
 
 /** Returns null if the text is invalid. */
 export function parseSerial(written: string): readonly BatchSize[] | null {
-  const sizes = written.split(',').map((item) => parseBatchSize(item.trim()));
+  const sizes = written.split(',').map((item) => parseBatchSize(item));
   return sizes.every((size) => size !== null) ? sizes : null;
 }
 
-function parseBatchSize(text: string): BatchSize | null {
-  const [, digits = '', percent] = /^(\d{1,6})(%?)$/.exec(text) ?? [];
+/** Returns null if the text is invalid. */
+export function parseBatchSize(text: string): BatchSize | null {
+  const [, digits = '', percent] = /^(\d{1,7})(%?)$/.exec(text.trim()) ?? [];
   const number = Number(digits);
   if (digits === '' || number === 0 || (percent === '%' && number > 100)) return null;
   return percent === '%' ? { percent: number } : { count: number };

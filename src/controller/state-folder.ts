@@ -1,0 +1,9 @@
+/** Where lvsctl keeps run history, run logs and preferences on the operator's machine. */
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+
+/** The XDG Base Directory Specification requires that a relative XDG_STATE_HOME is ignored. */
+export function getStateFolder(env: Readonly<Record<string, string | undefined>> = process.env): string {
+  const base = env['XDG_STATE_HOME'];
+  return join(base?.startsWith('/') ? base : join(homedir(), '.local/state'), 'lvsctl');
+}
