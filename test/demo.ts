@@ -1,6 +1,6 @@
 /**
- * `npm run demo [-- --keep]`: the whole story on real kernels, with the commands a user would type. Every figure is
- * counted or measured in this run; a figure that is not what it must be ends the demo with exit code 1.
+ * `npm run demo [-- --keep]`: deploys a cluster on the lab's virtual machines, sends traffic and powers off the MASTER,
+ * using the commands that a user would type. Every figure is measured in this run. Exits with code 1 if a check fails.
  */
 import { resolve } from 'node:path';
 import { execa } from 'execa';
@@ -15,7 +15,7 @@ const ROOT = resolve(import.meta.dirname, '..');
 const LAB = 'demo';
 const TOPOLOGY = 'inventory/topologies/dr.yaml';
 const VIP_URL = 'http://10.77.1.100/index.html';
-/** master_down of lb2 at 1 s advertisements and priority 100 (RFC 9568 section 6.1), and the tolerance promised on it. */
+/** The master_down interval of lb2, with 1 s advertisements and priority 100 (RFC 9568 section 6.1). */
 const MASTER_DOWN_MS = 3000 + ((256 - 100) / 256) * 1000;
 const TOLERANCE_MS = 50;
 
@@ -26,7 +26,7 @@ function printHeading(text: string): void {
   console.log(process.stdout.isTTY ? `\n\x1b[1m# ${text}\x1b[0m` : `\n# ${text}`);
 }
 
-/** Runs lvsctl before the reader's eyes and requires its exit code. */
+/** Prints the command line, runs lvsctl with its output on the terminal, and requires the expected exit code. */
 async function lvsctl(args: readonly string[], expected = 0): Promise<void> {
   console.log(
     `$ lvsctl ${args.join(' ')}`.replaceAll(place.inventory, '~/.local/state/lvsctl/lab/demo/inventory.yaml'),
@@ -66,7 +66,7 @@ async function measureFailover(lab: Lab): Promise<void> {
   check(longestGap.ms <= MASTER_DOWN_MS + TOLERANCE_MS, `the gap is at most master_down + ${TOLERANCE_MS} ms`);
 }
 
-/** SSH answers before the agent's unit has started. */
+/** Waits for lvs-agent on lb1. After a boot, SSH is available before the unit has started. */
 async function waitForAgent(lab: Lab): Promise<void> {
   const deadline = Date.now() + 60_000;
   while ((await tryRun(lab, 'lb1', ['systemctl', 'is-active', 'lvs-agent'])).exitCode !== 0) {

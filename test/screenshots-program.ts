@@ -1,6 +1,7 @@
 /**
- * Pictures of `lvsctl top` for README.md and docs: `node test/screenshots-program.ts TOPOLOGY INVENTORY FOLDER`. Looks at a cluster that
- * runs, in a real terminal; what that shows is drawn cell by cell. Needs tmux, rsvg-convert and DejaVu Sans Mono.
+ * Takes the screenshots of `lvsctl top` for README.md and docs: `node test/screenshots-program.ts TOPOLOGY INVENTORY
+ * FOLDER`. Runs `top` against a live cluster in a real terminal and renders the screen cell by cell. Requires tmux,
+ * rsvg-convert and DejaVu Sans Mono.
  */
 import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -10,7 +11,7 @@ import { Terminal } from './scenarios/terminal.ts';
 
 const SIZE = { columns: 108, rows: 24 };
 const CELL = { width: 8, height: 17 };
-/** The sixteen colours of the terminal that is drawn, dark as most are. */
+/** The palette of a typical dark terminal. The eight bright colours use the same values. */
 const COLORS = ['#1c1c1c', '#e06c75', '#98c379', '#e5c07b', '#61afef', '#c678dd', '#56b6c2', '#d0d0d0'];
 const [BACKGROUND, FOREGROUND, DIM] = ['#1c1c1c', '#d0d0d0', '#8a8a8a'];
 const VIEWS = { services: '1', rates: '2', realservers: '3', vrrp: '4' } as const;
@@ -21,7 +22,7 @@ try {
   await terminal.open(SIZE);
   await terminal.run(`${resolve(import.meta.dirname, '../bin/lvsctl')} top ${topology} -i ${inventory} --readonly`);
   while (!/ live /.test(await terminal.screen())) await pause(200);
-  // sparklines need a past
+  // Let the sparklines collect some history.
   await pause(25_000);
   for (const [name, key] of Object.entries(VIEWS)) {
     await terminal.press(key);

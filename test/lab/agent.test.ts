@@ -1,4 +1,7 @@
-/** The supervisor on real kernels: what it does when realservers, the kernel's table or it itself fail. */
+/**
+ * Tests the agent's supervisor on real kernels: realserver failures, a cleared IPVS table, and a crash of the
+ * supervisor itself.
+ */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,14 +17,14 @@ import { eventually, labForTests } from './lab-for-tests.ts';
 const lab = labForTests();
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
-/** Of the checks: the defaults in the full counts, and what is shorter in a quick run. */
+/** Health check timing: the defaults in a soak run, shorter values in a quick run. */
 const TIMING = inject('soak')
   ? { intervalMs: 5_000, timeoutMs: 2_000, retries: 2, retryDelayMs: 1_000 }
   : { intervalMs: 1_000, timeoutMs: 2_000, retries: 1, retryDelayMs: 500 };
-/** And a second for a busy machine. */
+/** The worst-case time to detect a failure, plus one second for a busy machine. */
 const DETECTION_MS =
   TIMING.intervalMs + (1 + TIMING.retries) * TIMING.timeoutMs + TIMING.retries * TIMING.retryDelayMs + 1_000;
-/** rise probes, an interval apart, the first at most an interval away. */
+/** Recovery takes two probes (`rise`), one interval apart. The first one starts within one interval. */
 const RECOVERY_MS = 2 * TIMING.intervalMs + 2_000;
 let folder = '';
 
@@ -30,7 +33,7 @@ async function readAgentState(machine: Machine) {
   return agentState.parse(JSON.parse(answer.slice(answer.indexOf('{'))));
 }
 
-/** `web1=1 web2=2`, as the kernel has it. */
+/** Returns the weights in the kernel's table: `1=1 2=2` means that web1 has weight 1 and web2 has weight 2. */
 async function readWeights(machine: Machine): Promise<string> {
   const lines = (await sh(lab(), machine, 'ipvsadm -Ln')).split('\n');
   const found = lines.flatMap((line) => /-> 10\.77\.1\.2(\d):80 +\w+ +(\d+)/.exec(line)?.slice(1, 3).join('=') ?? []);
@@ -44,7 +47,7 @@ const waitForWeights = (machine: Machine, expected: string, timeoutMs: number) =
     timeoutMs,
   );
 
-/** dr.yaml with this timing. */
+/** Applies dr.yaml with the health check timing of {@link TIMING}. */
 async function applyWithCheckTiming(): Promise<void> {
   const { intervalMs, timeoutMs, retries, retryDelayMs } = TIMING;
   const defaults = `check_defaults: { interval: ${intervalMs}ms, timeout: ${timeoutMs}ms, retries: ${retries}, retry_delay: ${retryDelayMs}ms }`;
@@ -63,12 +66,12 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
 describe('a realserver', () => {
-  // Another one each time: one that fails twice is damped, and comes back later.
+  // Each case uses a different realserver, because flap damping delays the recovery of one that fails twice.
   it.each([
     ['stopped', 1, 'systemctl stop nginx', 'systemctl start nginx'],
     ['hanging', 2, 'kill -STOP $(pgrep -x nginx)', 'kill -CONT $(pgrep -x nginx)'],
   ] as const)(
-    'that is %s gets no more requests in time, on both directors, and gets them back',
+    'that is %s is taken out of service in time on both directors, and returns when it recovers',
     async (_how, number, breakCommand, repairCommand) => {
       const web = `web${number}` as const;
       const [other, weightsWithout] = number === 1 ? ['web2', '1=0 2=2'] : ['web1', '1=1 2=0'];
@@ -92,27 +95,27 @@ describe('a realserver', () => {
 });
 
 describe('the agent', () => {
-  it('tells steady traffic as a steady rate, whenever it is asked', async () => {
+  it('reports a steady rate for steady traffic, whenever it is queried', async () => {
     const [master = 'lb1'] = await findVipOwners(lab(), VIP);
     const traffic = startRequests(lab(), URL, { intervalMs: 25, timeoutMs: 2_000, freshSource: true });
     onTestFinished(async () => void (await traffic.stop()));
     const rate = async () => collectRates((await readAgentState(master)).ipvs.services)[0]?.rates.connections ?? 0;
     await eventually(rate, (now) => now >= 30, 60_000);
     const seen: number[] = [];
-    // two of the kernel's turns
+    // Four seconds cover two updates of the kernel's rate estimator.
     for (const untilMs = performance.now() + 4_000; performance.now() < untilMs; ) seen.push(await rate());
     expect(seen.filter((candidate) => candidate < 20 || candidate > 60)).toEqual([]);
   });
 
-  it('puts the table back when somebody clears it', async () => {
+  it('restores the IPVS table after it is cleared', async () => {
     const cleared = performance.now();
     await sh(lab(), 'lb1', 'ipvsadm -C');
     await waitForWeights('lb1', '1=1 2=2', 5_000);
-    // What an SSH command takes is in it; the agent itself looks once a second.
+    // The limit includes the time for an SSH command. The agent checks the table at least once per second.
     expect(performance.now() - cleared).toBeLessThan(3_000);
   });
 
-  it('killed under load loses no request, no state of VRRP and no connection', async () => {
+  it('loses no request, VRRP state or connection when it is killed under load', async () => {
     // Earlier tests may have moved the role; only the MASTER has connections to lose.
     const [master = 'lb1'] = await findVipOwners(lab(), VIP);
     const before = await readAgentState(master);
@@ -130,10 +133,11 @@ describe('the agent', () => {
     expect(failed).toBe(0);
     const [oldInstance, newInstance] = [before.vrrp.instances[0], after?.vrrp.instances[0]];
     expect(newInstance?.state).toBe(oldInstance?.state);
-    // Told on the wall clock, kept on the monotonic one: a millisecond may lie between two readings.
+    // The time is stored on the monotonic clock and reported on the wall clock, so two readings can differ by a
+    // millisecond.
     expect(Math.abs((newInstance?.since ?? 0) - (oldInstance?.since ?? 0))).toBeLessThan(1_000);
     expect(after?.ipvs.services[0]?.destinations.map(({ connections }) => connections > 0)).toEqual([true, true]);
-    // The first start has made the table; the second finds it as it shall be.
+    // The first start created the table, so the restart must not change it.
     const journal = await tryRun(lab(), master, [
       'journalctl',
       '-u',
@@ -146,7 +150,7 @@ describe('the agent', () => {
     expect(journal.stdout.split('\n').filter((line) => line.includes('the agent has started'))).toEqual([]);
   });
 
-  it('keeps a drain when it is killed, and gives the realserver back when it is taken back', async () => {
+  it('keeps a drain after it is killed, and restores the weight on undrain', async () => {
     await sh(lab(), 'lb1', 'lvs-agent ctl drain web2 --reason test');
     expect(await readWeights('lb1')).toBe('1=1 2=0');
     const { startedAt } = await readAgentState('lb1');

@@ -1,6 +1,6 @@
 /**
- * The playbooks of test/scenarios/ansible on two machines of the lab, by sudo: once by ansible-playbook and once by lvsctl, from the
- * same beginning. And one for the modules that need systemd or a web server.
+ * Runs the playbooks of test/scenarios/ansible on two lab machines through sudo, once with ansible-playbook and once
+ * with lvsctl, from the same initial state. One more playbook covers the modules that need systemd or a web server.
  */
 import { cpSync, existsSync, globSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,10 +20,10 @@ const CASES = [
   ...readdirSync(SHARED).map((name) => [name, join(SHARED, name)] as const),
   ['services', resolve(import.meta.dirname, 'ansible')] as const,
 ];
-/** h1 and h2 of the cases. */
+/** The machines that the playbooks know as h1 and h2. */
 const MACHINES = ['web1', 'web2'] as const;
 
-/** Where the cases write; that they write nowhere else is held by test/scenarios. */
+/** The paths that the playbooks write to. The tests in test/scenarios check that they write nowhere else. */
 const WRITTEN_PATHS = `/etc/demo* /etc/proxy /etc/issue.net /opt/demo* /var/demo* /srv/demo /srv/app /srv/releases /srv/shared \
 /etc/systemd/system/demo* /etc/systemd/system/*.wants/demo*`;
 const RESET_SCRIPT = `[ ! -e /etc/systemd/system/demo.service ] || systemctl stop demo
@@ -40,7 +40,10 @@ afterAll(async () => {
   await runOnBoth(RESET_SCRIPT);
 });
 
-/** A folder with the inventory of a case, and how to reach its hosts. Names that end in .ini are not read in a folder. */
+/**
+ * Creates a folder with the inventory of a case and the connection variables for its hosts. The .ini suffix is removed,
+ * because Ansible ignores such files in an inventory folder.
+ */
 function createInventory(source: string): string {
   const inventoryFolder = mkdtempSync(join(folder, 'inventory-'));
   for (const part of [...globSync(['hosts', 'hosts.*', 'inventory.*'], { cwd: source }), 'group_vars', 'host_vars'])
@@ -62,7 +65,10 @@ function createInventory(source: string): string {
   return inventoryFolder;
 }
 
-/** Files, and PLAY RECAP but `ok`: one of the two gathers facts always, the other where they are spoken of. */
+/**
+ * Resets the hosts, runs a playbook, and returns the resulting files and the PLAY RECAP counts. `ok` is left out,
+ * because Ansible always gathers facts, while lvsctl does so only if the playbook uses them.
+ */
 async function captureOutcome(
   run: () => PromiseLike<{ exitCode?: number | undefined; stdout: string; stderr: string }>,
 ) {
@@ -77,7 +83,7 @@ async function captureOutcome(
   return { files, counts };
 }
 
-describe('lvsctl leaves what ansible-playbook leaves', { timeout: 900_000 }, () => {
+describe('lvsctl has the same effect as ansible-playbook', { timeout: 900_000 }, () => {
   it.each(CASES)('%s', async (_name, source) => {
     const args = [join(source, 'play.yml'), '-i', createInventory(source)];
     const env = {

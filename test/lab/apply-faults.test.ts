@@ -1,6 +1,7 @@
 /**
- * What can be wrong with hosts and connections when an apply meets them: each time one sentence with host, cause and next
- * step, the exit code that stands for it, nothing half done on the host, and an apply afterwards that makes it good.
+ * Tests `apply` against faulty hosts and connections. Each fault must give one error message with the host, the cause
+ * and the next step, and the matching exit code. It must leave no partial state on the host, and the next apply must
+ * succeed.
  */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -16,15 +17,15 @@ import { startLvsctl } from './lvsctl-process.ts';
 const lab = labForTests();
 const URL = 'http://10.77.1.100/';
 
-/** Cases that differ from one of the quick run only in where they happen, or take half a minute each: in the full counts. */
+/** For cases that run only in a soak run: they repeat a quick case at another point, or take half a minute each. */
 const soakOnly = it.runIf(inject('soak'));
 
 let folder = '';
 let variantCount = 0;
-/** What was applied last. */
+/** The topology file that was applied last. */
 let appliedPath = topologyPath('dr');
 
-/** dr.yaml with something to change on every director that has another edition. */
+/** Writes a variant of dr.yaml with a unique check interval, so that every director has something to change. */
 async function writeNextVariant(extra = ''): Promise<string> {
   variantCount += 1;
   const text = await readFile(topologyPath('dr'), 'utf8');
@@ -36,7 +37,7 @@ async function writeNextVariant(extra = ''): Promise<string> {
   return path;
 }
 
-/** The lab's inventory with something else in it. */
+/** Writes a copy of the lab's inventory with one text replaced. */
 async function writeInventory(name: string, from: string | RegExp, to: string): Promise<string> {
   const text = await readFile(lab().paths.inventory, 'utf8');
   const path = join(folder, `${name}.yaml`);
@@ -48,7 +49,7 @@ async function writeInventory(name: string, from: string | RegExp, to: string): 
 
 const startApply = (path: string, from?: string) => startLvsctl(lab(), ['apply', path, '--yes'], from);
 
-/** One message that has the host and all the words in it, in one piece with its next step. */
+/** Expects exactly one error message about the host. That message must match all the patterns. */
 function expectOneError(result: CommandResult, exitCode: number, host: Machine, ...patterns: RegExp[]): void {
   const messages = result.stderr.split(/\n(?! )/).filter((line) => /^error: |FAILED: /.test(line));
   expect(
@@ -61,7 +62,7 @@ function expectOneError(result: CommandResult, exitCode: number, host: Machine, 
   expect(result.exitCode).toBe(exitCode);
 }
 
-/** Nothing of ours that is neither old nor new; every release whole; nobody has the lock. */
+/** Expects no temporary files, no incomplete releases and no lock on the machines. */
 async function expectNoLeftovers(...machines: readonly Machine[]): Promise<void> {
   const findLeftovers = async (machine: Machine) => [
     machine,
@@ -75,7 +76,10 @@ async function expectNoLeftovers(...machines: readonly Machine[]): Promise<void>
   expect(await Promise.all(machines.map(findLeftovers))).toEqual(machines.map((machine) => [machine, '']));
 }
 
-/** The next apply makes it good, and a plan after it has nothing to do. What was refused before it began had nothing to do before. */
+/**
+ * Expects that the next apply succeeds and leaves nothing to change. If the failed apply changed nothing, pass no path:
+ * applying the previous topology must then be a no-op.
+ */
 async function expectConverges(path = appliedPath): Promise<void> {
   const result = await lvsctl(lab(), ['apply', path, '--yes']);
   expect(result.exitCode, result.stdout + result.stderr).toBe(0);
@@ -94,8 +98,8 @@ beforeAll(async () => {
 
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-describe('a host that cannot be reached', () => {
-  it('is a realserver: the rest is done, unless the directors would send it what it does not know', async () => {
+describe('an unreachable host', () => {
+  it('realserver: the other hosts are changed, unless the directors would send it traffic that it is not set up for', async () => {
     await cutLink(lab(), 'web2', 'mgmt');
     const path = await writeNextVariant();
     const another = await writeNextVariant(
@@ -112,7 +116,7 @@ describe('a host that cannot be reached', () => {
     await expectConverges(path);
   });
 
-  it('is a director: nothing is begun', async () => {
+  it('director: nothing is changed', async () => {
     const unreachable = await writeInventory('away', '10.77.0.12 }', '10.77.0.99 }');
     const result = await startApply(await writeNextVariant(), unreachable).ended;
     expectOneError(result, 4, 'lb2', /10\.77\.0\.99:22/, /No route|timed out/, /Check that it is up/);
@@ -121,8 +125,8 @@ describe('a host that cannot be reached', () => {
   });
 });
 
-describe('a host that does not let us in', () => {
-  it('refuses the key', async () => {
+describe('a host that denies access', () => {
+  it('rejects the SSH key', async () => {
     await runScript(lab(), 'web2', 'mv /home/ops/.ssh/authorized_keys /home/ops/.ssh/away');
     try {
       const result = await startApply(appliedPath).ended;
@@ -177,7 +181,7 @@ describe('a host that does not let us in', () => {
   });
 });
 
-describe('a host that is not fit to be a director', () => {
+describe('a host that does not meet the requirements for a director', () => {
   soakOnly('has no ip_vs: nothing is begun, and the other one serves on', async () => {
     await runScript(
       lab(),
@@ -203,7 +207,7 @@ describe('a host that is not fit to be a director', () => {
   it.each([
     ['riscv64', /this host is riscv64; choose another host as director/],
     ['aarch64', /Node for arm64 is not installed here, .*; run lvsctl on a machine of that architecture/],
-  ])('is of another architecture: %s', async (machine, patterns) => {
+  ])('has another architecture: %s', async (machine, patterns) => {
     await runScript(
       lab(),
       'lb2',
@@ -221,7 +225,7 @@ describe('a host that is not fit to be a director', () => {
 });
 
 describe('a director whose disk', () => {
-  /** The agent runs on from its own files; what is asked about is this file system. */
+  /** Mounts a small tmpfs over the agent's directory. The running agent keeps the files that it has already opened. */
   async function onSmallDisk(mebibytes: number, work: () => Promise<void>): Promise<void> {
     await runScript(lab(), 'lb2', `mount -t tmpfs -o mode=0755,size=${mebibytes}m tmpfs /opt/lvs-agent`);
     try {
@@ -231,7 +235,7 @@ describe('a director whose disk', () => {
     }
   }
 
-  it('is full: nothing is sent', async () => {
+  it('is full: nothing is uploaded', async () => {
     await onSmallDisk(8, async () => {
       const result = await startApply(appliedPath).ended;
       expectOneError(
@@ -244,8 +248,8 @@ describe('a director whose disk', () => {
     });
   });
 
-  it('fills up during the upload: what came is removed', async () => {
-    // just what is asked for: it is memory of a machine that has not much more
+  it('fills up during the upload: the partial upload is removed', async () => {
+    // Just enough to pass the free space check. A tmpfs uses memory, and the machine has little of it.
     await onSmallDisk(216, async () => {
       const filled = runScript(
         lab(),
@@ -269,7 +273,7 @@ describe('a director whose disk', () => {
 });
 
 describe('a connection that is cut in the middle of an apply', () => {
-  /** The last leaves most behind, and is in the quick run. */
+  /** The last case leaves the most partial state, so the quick run uses that one. */
   const cutPoints = [
     [
       'a realserver changes',
@@ -296,7 +300,7 @@ describe('a connection that is cut in the middle of an apply', () => {
     },
   );
 
-  /** What a host that loses its power in the middle of an upload cannot tidy up. */
+  /** Creates the files that a host leaves behind if it loses power during an upload. */
   async function simulateInterruptedUpload(): Promise<void> {
     await eventually(
       () => runScript(lab(), 'lb2', 'ls /opt/lvs-agent'),
@@ -317,7 +321,7 @@ describe('a connection that is cut in the middle of an apply', () => {
     await expectConverges(path);
   });
 
-  it('by the end of lvsctl itself, without a chance to tidy up', async () => {
+  it('when lvsctl is killed and cannot clean up', async () => {
     const path = await writeNextVariant();
     await runScript(lab(), 'lb2', 'systemctl stop lvs-agent');
     const running = startApply(path);

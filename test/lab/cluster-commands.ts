@@ -1,4 +1,4 @@
-/** What the tests of whole clusters share: lvsctl as a user runs it, and questions to the lab's machines. */
+/** Support for tests of whole clusters: runs lvsctl as a user would, and queries the lab's machines. */
 import { resolve } from 'node:path';
 import { execa } from 'execa';
 import { run, tryRun } from '../../vm-lab/exec.ts';
@@ -15,20 +15,20 @@ export interface CommandResult {
   readonly stderr: string;
 }
 
-/** A first apply sends the agent to two machines, which share what this one has to spare. */
+/** Generous, because the first apply uploads the agent to two virtual machines that share this machine's CPU. */
 const RUN_TIMEOUT_MS = 900_000;
 
-/** A path below inventory/topologies. */
+/** Returns the path of an example topology in inventory/topologies. */
 export function topologyPath(name: string): string {
   return resolve(ROOT, 'inventory/topologies', `${name}.yaml`);
 }
 
-/** Tests go from one topology to the next, whatever services that ends. */
+/** Adds `--allow-removals` to an apply, because tests switch between topologies that have different services. */
 export function withAllowRemovals(args: readonly string[]): readonly string[] {
   return args[0] === 'apply' && !args.includes('--allow-removals') ? [...args, '--allow-removals', '99'] : args;
 }
 
-/** Runs the built lvsctl against the lab, from a folder that is not the project's. */
+/** Runs the built lvsctl against the lab, from a directory outside the project. */
 export async function lvsctl(
   lab: Lab,
   args: readonly string[],
@@ -45,7 +45,7 @@ export async function lvsctl(
   return { exitCode: exitCode ?? -1, stdout, stderr };
 }
 
-/** Applies and requires success; what lvsctl said is in the error. */
+/** Applies an example topology. Throws with the output of lvsctl if it fails. */
 export async function apply(lab: Lab, name: string): Promise<CommandResult> {
   const result = await lvsctl(lab, ['apply', topologyPath(name), '--yes']);
   if (result.exitCode !== 0)
@@ -53,7 +53,9 @@ export async function apply(lab: Lab, name: string): Promise<CommandResult> {
   return result;
 }
 
-/** Counts per realserver of so many requests through `url`; failures by cause under their own names. */
+/**
+ * Sends `count` requests to `url`. Returns the number of responses per realserver and the number of failures per cause.
+ */
 export async function sendRequests(
   lab: Lab,
   url: string,
@@ -65,7 +67,7 @@ export async function sendRequests(
   return { ...Object.fromEntries(answered), ...causes };
 }
 
-/** Which of these machines have the address, on any interface but lo and those of tunnels. */
+/** Returns the machines that have the address on any interface other than lo and the tunnel interfaces. */
 export async function findVipOwners(
   lab: Lab,
   vip: string,
@@ -84,7 +86,7 @@ export async function findVipOwners(
   return found.flat();
 }
 
-/** Hardware addresses that answer ARP for an address, asked from the client's place on the front network. */
+/** Returns the MAC addresses that answer the client's ARP requests for an address on the front network. */
 export async function findArpResponders(lab: Lab, vip: string): Promise<string[]> {
   const { stdout } = await tryRun(lab, 'client', ['arping', '-c', '3', '-w', '3', '-I', 'eth1', vip]);
   return [
@@ -92,7 +94,7 @@ export async function findArpResponders(lab: Lab, vip: string): Promise<string[]
   ];
 }
 
-/** Every machine at once. */
+/** Reboots all machines at the same time. */
 export async function rebootAll(lab: Lab): Promise<void> {
   await Promise.all(MACHINES.map((machine) => reboot(lab, machine)));
 }
@@ -101,7 +103,10 @@ export async function sh(lab: Lab, host: Host, text: string): Promise<string> {
   return run(lab, host, ['sh', '-c', text]);
 }
 
-/** The VRRP process that works, of the two that the unit keeps: the one that listens on the link. Empty: none does. */
+/**
+ * Returns the PID of the active VRRP process, or '' if there is none. The unit runs two processes; the active one
+ * listens on the link socket.
+ */
 export async function findVrrpPid(lab: Lab, machine: Machine): Promise<string> {
   const listening = await sh(lab, machine, "ss -xlpH | grep '/run/lvs-agent/vrrp.sock' || :");
   return /pid=(\d+)/.exec(listening)?.[1] ?? '';

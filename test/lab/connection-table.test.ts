@@ -1,4 +1,7 @@
-/** The size of the connection table: asked for while IPVS runs with another one, told until a reboot, and there after it. */
+/**
+ * Tests a change of the connection table size while IPVS is loaded: lvsctl warns about it until a reboot makes it
+ * effective.
+ */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -25,7 +28,7 @@ async function runPlan(): Promise<string> {
 }
 
 describe('the connection table in the lab', () => {
-  it('keeps its size while IPVS runs, and plan says so', async () => {
+  it('keeps its size while IPVS is loaded, and plan warns about it', async () => {
     await apply(lab(), 'dr');
     const result = await lvsctl(lab(), ['apply', path, '--yes']);
     expect(result.exitCode, result.stdout + result.stderr).toBe(0);
@@ -36,14 +39,14 @@ describe('the connection table in the lab', () => {
     expect(await sh(lab(), 'lb2', 'ipvsadm -Ln | head -1')).toContain('(size=4096)');
   });
 
-  it('has the size that was asked for after a reboot', async () => {
+  it('has the configured size after a reboot', async () => {
     await reboot(lab(), 'lb2');
     const text = await eventually(runPlan, (output) => output.includes('Nothing to change'), 60_000);
     expect(text).not.toMatch(new RegExp(`lb2.*${WARNING.source}`));
     expect(await sh(lab(), 'lb2', 'ipvsadm -Ln | head -1')).toContain('(size=16384)');
   });
 
-  it('is left to the kernel again', async () => {
+  it("returns to the kernel's default when the setting is removed", async () => {
     await apply(lab(), 'dr');
     expect(await sh(lab(), 'lb2', 'ls /etc/modprobe.d/lvsctl.conf 2>&1 || :')).toContain('No such file');
   });

@@ -1,4 +1,7 @@
-/** What tells of a cluster, on a real one: doctor names what is broken, one thing after another; events, metrics and schemas hold. */
+/**
+ * Tests diagnostics on a real cluster: doctor finds each injected fault, and events, status and metrics match their
+ * schemas.
+ */
 import { expect, it } from 'vitest';
 import { buildDocumentSchema } from '../../src/model/status/json-schema.ts';
 import type { Machine } from '../../vm-lab/layout.ts';
@@ -37,7 +40,7 @@ const FAULTS: readonly (readonly [on: Machine, how: string, again: string, named
   ['lb1', `ipvsadm -d ${SERVICE} -r 10.77.1.21:80`, '', /^another program changes the IPVS table of lb1/],
 ];
 
-it('doctor names each of five things that break one after another, and nothing once they are mended', async () => {
+it('doctor reports each of five successive faults, and none after they are repaired', async () => {
   await apply(lab(), 'dr');
   await eventually(
     findProblems,
@@ -51,11 +54,11 @@ it('doctor names each of five things that break one after another, and nothing o
   expect((await lvsctl(lab(), ['doctor', DR])).exitCode).toBe(2);
   for (const [machine, , repairCommand] of FAULTS) if (repairCommand !== '') await sh(lab(), machine, repairCommand);
   await apply(lab(), 'dr');
-  // that somebody has changed the table is told for ten minutes
+  // doctor keeps reporting an external change of the IPVS table for ten minutes.
   await eventually(findProblems, (found) => found.every(({ what }) => /IPVS table of lb1/.test(what)), 60_000);
 });
 
-it('events, status and metrics say what they promise', async () => {
+it('events, status and metrics match their documented formats', async () => {
   const events = (await lvsctl(lab(), ['events', DR, '--json', '--since', 'all'])).stdout.split('\n');
   expect(events.length).toBeGreaterThan(5);
   const schema = (name: 'events' | 'status') => buildDocumentSchema(name) as Readonly<Record<string, unknown>>;
@@ -66,7 +69,7 @@ it('events, status and metrics say what they promise', async () => {
   expect([...(metrics.get('lvs_director_up')?.series.values() ?? [])].map(({ value }) => value)).toEqual([1, 1]);
 });
 
-it('ipvsadm -R takes what export writes, and says the same again', async () => {
+it('ipvsadm -R accepts the output of export, and ipvsadm -S prints the same rules', async () => {
   for (const name of ['nat', 'fwmark', 'ipv6']) {
     const { stdout } = await lvsctl(lab(), ['export', 'ipvsadm', topologyPath(name)]);
     const table = await sh(lab(), 'web3', `ipvsadm -C; ipvsadm -R <<'END'\n${stdout}\nEND\nipvsadm -Sn; ipvsadm -C`);

@@ -1,6 +1,7 @@
 /**
- * Drains under load: long downloads and keep-alive connections go on, and clients that use their source ports again and again
- * get to other realservers; also while the agent on the MASTER restarts and the other director loses its power.
+ * Tests drains under load. Long downloads and keep-alive connections continue, and clients that reuse their source
+ * ports move to other realservers. This also holds while the agent on the MASTER restarts and the other director loses
+ * power.
  */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -16,9 +17,12 @@ import { eventually, labForTests } from './lab-for-tests.ts';
 const lab = labForTests();
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
-/** A request that the realserver answers only when it is sent again; nothing of it is lost. */
+/** Long enough for a request that is answered only after a TCP retransmission. Such a request is not lost. */
 const REQUEST_TIMEOUT_MS = 5_000;
-/** Used again after two seconds, while the director remembers the ended connection for ten. */
+/**
+ * Each source port is reused after two seconds, while the director still remembers the closed connection (for ten
+ * seconds).
+ */
 const REUSED_PORTS = { first: 20_000, count: 100 };
 const SPACING_MS = 2_000 / REUSED_PORTS.count;
 const TCP_FIN = '10s';
@@ -31,15 +35,18 @@ interface Load {
 }
 
 const DOWNLOADS = inject('soak') ? 100 : 10;
-/** Of each download: all together no more than a small machine can send beside its other work. */
+/** The rate of each download. The total must fit what a small virtual machine can send alongside its other work. */
 const BYTES_PER_SECOND = 100_000;
 
 interface Variant {
   readonly title: string;
-  /** Lines of the service, in place of the scheduler's. */
+  /** Lines that replace the `scheduler` line of the service. */
   readonly lines: readonly string[];
   readonly isQuick?: true;
-  /** See {@link troubles}: the same with every scheduler, but persistence depends on a setting that must outlast the agent. */
+  /**
+   * Runs {@link injectFaults} during the drain. The result does not depend on the scheduler, but persistence relies on
+   * a setting that must survive a restart of the agent.
+   */
   readonly injectsFaults?: true;
 }
 
@@ -47,14 +54,14 @@ const SCHEDULERS = ['rr', 'lc', 'wlc', 'sed', 'nq', 'fo', 'lblc', 'lblcr'] as co
 const VARIANTS: readonly Variant[] = [
   { title: 'wrr', lines: ['scheduler: wrr'], isQuick: true, injectsFaults: true },
   ...SCHEDULERS.map((name) => ({ title: name, lines: [`scheduler: ${name}`] })),
-  // its weights are counts of connections, beyond which it refuses clients
+  // For ovf, a weight is a connection limit. Clients beyond the limit are refused.
   {
     title: 'ovf',
     lines: ['scheduler: ovf', 'realservers: [{ name: web1, weight: 500 }, { name: web2, weight: 1000 }]'],
   },
   { title: 'sh over ports', lines: ['scheduler: { name: sh, flags: [port] }'] },
   { title: 'mh over ports', lines: ['scheduler: { name: mh, flags: [port] }'] },
-  // downloads and requests come from two addresses of one network, and are to meet on one realserver
+  // Downloads and requests come from two addresses in one network and must reach the same realserver.
   {
     title: 'persistence, clients moved',
     lines: ['scheduler: wrr', 'persistence: { timeout: 5m, netmask: 24 }'],
@@ -64,7 +71,10 @@ const VARIANTS: readonly Variant[] = [
 
 let folder = '';
 let path = '';
-/** 1: a client's own stack uses a port again a second after a connection has ended, as a busy proxy's does; 2 is the kernel's choice. */
+/**
+ * Sets tcp_tw_reuse on the client. With 1, a port is reused one second after its connection closed, as on a busy proxy.
+ * 2 is the kernel's default.
+ */
 const setPortReuse = (mode: 1 | 2) => sh(lab(), 'client', `echo ${mode} >/proc/sys/net/ipv4/tcp_tw_reuse`);
 
 beforeAll(async () => {
@@ -76,7 +86,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-/** dr.yaml, with these lines in its service and ended connections forgotten soon. */
+/** Writes a variant of dr.yaml with these lines in its service and a short timeout for closed connections. */
 async function writeVariant(index: number, lines: readonly string[]): Promise<string> {
   const text = await readFile(topologyPath('dr'), 'utf8');
   const service = lines.map((line) => `    ${line}\n`).join('');
@@ -96,7 +106,7 @@ async function readAgentState(machine: Machine) {
   return agentState.parse(JSON.parse(answer.slice(answer.indexOf('{'))));
 }
 
-/** Its weight, and why. */
+/** Returns the weight of the realserver on a director, followed by the reasons of the overrides. */
 async function readWeightAndReason(machine: Machine, realserver: string): Promise<string> {
   const { ipvs, overrides } = await readAgentState(machine);
   const found = ipvs.services.flatMap(({ destinations }) => destinations).find(({ name }) => name === realserver);
@@ -116,7 +126,10 @@ async function waitForMaster(): Promise<Machine> {
   return owner;
 }
 
-/** All that is held has answered, and every reused port has been used three times. */
+/**
+ * Starts the load. Resolves when every held connection has had a response and every source port has been used three
+ * times.
+ */
 async function startLoad({ connections, downloads }: Load) {
   const plan = { connections, downloads, bytesASecond: BYTES_PER_SECOND, patienceMs: 20_000, freshSource: true };
   const held = startHeldConnections(lab(), URL, plan);
@@ -138,20 +151,23 @@ async function startLoad({ connections, downloads }: Load) {
 
 type RunningLoad = Awaited<ReturnType<typeof startLoad>>;
 
-/** Who serves most: with persistence it is the only one. */
+/** Returns the realserver with the most responses. With persistence, it is the only one that has any. */
 function findBusiestRealserver({ requests }: RunningLoad): string {
   const servers = Object.entries(requests.latest()?.servers ?? {});
   return servers.toSorted(([, a], [, b]) => b.count - a.count)[0]?.[0] ?? 'nobody';
 }
 
-/** Answers of a realserver, when those that were on their way have come. */
+/** Returns the number of responses from a realserver, after the requests in flight have completed. */
 async function countResponses({ requests }: RunningLoad, realserver: string): Promise<number> {
   const since = requests.latest()?.sent ?? 0;
   await requests.until(({ sent }) => sent > since + 100, 30_000);
   return requests.latest()?.servers[realserver]?.count ?? 0;
 }
 
-/** In the middle of a drain: an agent killed while the other director has no power; then that comes back. */
+/**
+ * During a drain: powers off the other director, kills the agent on the MASTER, then powers the other director on
+ * again.
+ */
 async function injectFaults(owner: Machine, realserver: string): Promise<void> {
   const other = owner === 'lb1' ? 'lb2' : 'lb1';
   const { startedAt } = await readAgentState(owner);
@@ -204,13 +220,13 @@ async function testDrainUnderLoad(load: Load, withFaults: boolean): Promise<void
   });
   expect(heldOnDrained).toBeGreaterThan(0);
   expect((await runJsonCommand('undrain', realserver)).document.realservers).toMatchObject([{ wasDrained: true }]);
-  // a port that the client's own kernel has not given back yet was not asked from
+  // EADDRNOTAVAIL means that the client's kernel had not released the source port yet, so no request was sent.
   const { EADDRNOTAVAIL: _own, ...failures } = (await traffic.requests.stop()).causes;
   expect(failures).toEqual({});
   expect(await readWeightAndReason(owner, realserver)).toMatch(/^[1-9]\d* $/);
 }
 
-// each takes a minute of load
+// Each variant runs a minute of load, so a quick run has only one.
 const SELECTED = VARIANTS.filter(({ isQuick = false }) => isQuick || inject('soak'));
 
 describe.each(SELECTED.map((variant, index) => [variant.title, index, variant] as const))(
@@ -226,19 +242,19 @@ describe.each(SELECTED.map((variant, index) => [variant.title, index, variant] a
       await lvsctl(lab(), ['undrain', 'web*', '-t', path]);
     });
 
-    it('a drain cuts nothing and adds nothing, and is kept over a restart and a loss of power', () =>
+    it('a drain cuts no connection, admits no new one, and survives an agent restart and a power loss', () =>
       testDrainUnderLoad({ connections: 20, downloads: DOWNLOADS }, variant.injectsFaults ?? false));
   },
 );
 
 describe('a realserver that has refused connections', () => {
-  it('gets none from their source ports once it is drained', async () => {
+  it('gets no connections from the same source ports after it is drained', async () => {
     path = await writeVariant(VARIANTS.length, ['scheduler: wrr']);
     const result = await lvsctl(lab(), ['apply', path, '--yes']);
     expect(result.exitCode, result.stdout + result.stderr).toBe(0);
     const owner = await waitForMaster();
     const plan = { count: 12, timeoutMs: REQUEST_TIMEOUT_MS, ports: { first: 21_000, count: 12 } };
-    // at the VIP only, so that its checks pass
+    // Reject only connections to the VIP, so that the health checks still pass.
     const rule = `INPUT -d ${VIP} -p tcp -j REJECT --reject-with tcp-reset`;
     await sh(lab(), 'web2', `iptables-legacy -A ${rule}`);
     const refused = await startRequests(lab(), URL, plan).report.finally(() =>
@@ -247,7 +263,7 @@ describe('a realserver that has refused connections', () => {
     expect(refused.causes['refused']).toBeGreaterThan(0);
     onTestFinished(async () => void (await runJsonCommand('undrain', 'web2')));
     expect((await runJsonCommand('drain', 'web2')).exitCode).toBe(0);
-    // the resets went past the director
+    // The resets bypassed the director, so its entries remain in SYN_RECV.
     expect(await sh(lab(), owner, 'ipvsadm -Lnc')).toMatch(/SYN_RECV +\S+:210\d\d .* 10\.77\.1\.22:80/);
     const { servers, causes } = await startRequests(lab(), URL, plan).report;
     expect({ servers: Object.keys(servers), causes }).toEqual({ servers: ['web1'], causes: {} });

@@ -1,6 +1,6 @@
 /**
- * What clients notice when something dies: the MASTER's machine, the agent's processes. Gaps are held to what
- * the timers say; the measuring program's own lateness is taken off them.
+ * Tests what clients notice when the MASTER's machine or one of the agent's processes dies. Service gaps are compared
+ * with the VRRP timers, allowing for the scheduling delay of the load generator.
  */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { runScript, tryRun } from '../../vm-lab/exec.ts';
@@ -19,7 +19,7 @@ import { eventually, labForTests } from './lab-for-tests.ts';
 
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
-/** lb2's, at 1 s advertisements and priority 100 (RFC 9568 section 6.1). */
+/** The master_down interval of lb2, with 1 s advertisements and priority 100 (RFC 9568 section 6.1). */
 const MASTER_DOWN_MS = 3000 + ((256 - 100) / 256) * 1000;
 const TOLERANCE_MS = 50;
 const lab = labForTests();
@@ -37,7 +37,7 @@ interface VrrpView {
   }[];
 }
 
-/** State and time of the last transition of the one instance, by director. */
+/** Returns the state and the time of the last transition of the only instance, by director. */
 async function readVrrpStates(): Promise<Record<string, string>> {
   const { stdout } = await lvsctl(lab(), ['status', topologyPath('dr'), '--json']);
   const view = JSON.parse(stdout) as VrrpView;
@@ -66,7 +66,7 @@ async function waitUntilStable(): Promise<void> {
 }
 
 describe('the MASTER', () => {
-  it('loses its power: the other takes over within master_down', async () => {
+  it('loses power: the BACKUP takes over within master_down', async () => {
     await waitUntilStable();
     const [master = 'lb1'] = await findVipOwners(lab(), VIP);
     const requests = startRequests(lab(), URL);
@@ -80,7 +80,7 @@ describe('the MASTER', () => {
 });
 
 describe('the agent on the MASTER', () => {
-  it('whose VRRP process is killed goes on: no failed request, no transition, no cut connection', async () => {
+  it('survives the death of its VRRP process: no failed request, no transition, no cut connection', async () => {
     await waitUntilStable();
     const before = await readVrrpStates();
     const [master = 'lb1'] = await findVipOwners(lab(), VIP);
@@ -95,7 +95,7 @@ describe('the agent on the MASTER', () => {
       (now) => now !== '' && now !== pid,
       20_000,
     );
-    // the other would have taken over by then
+    // If the BACKUP were going to take over, it would have done so by then.
     await requests.until(({ endedMs }) => endedMs > killedMs + MASTER_DOWN_MS + 1_000, 30_000);
     const report = await requests.stop();
     expect(report.causes).toEqual({});
@@ -107,10 +107,10 @@ describe('the agent on the MASTER', () => {
     );
   });
 
-  it('that never comes back leaves exactly one host answering ARP for the VIP', async () => {
+  it('leaves exactly one host answering ARP for the VIP if it cannot restart', async () => {
     await waitUntilStable();
     const [master = 'lb1'] = await findVipOwners(lab(), VIP);
-    // Without its release no restart succeeds, as after a broken upgrade.
+    // Without its release directory, every restart fails, as after a broken upgrade.
     await runScript(
       lab(),
       master,
@@ -133,7 +133,7 @@ describe('the agent on the MASTER', () => {
     expect(await findVipOwners(lab(), VIP)).not.toEqual([master]);
   });
 
-  it('gives scripts no capability', async () => {
+  it('runs scripts without capabilities', async () => {
     const output = await runScript(
       lab(),
       'lb1',
@@ -144,7 +144,7 @@ describe('the agent on the MASTER', () => {
     expect(output).not.toMatch(/Uid:\s+0\b/);
   });
 
-  it('goes on after malformed control requests and VRRP packets', async () => {
+  it('keeps running after malformed control requests and VRRP packets', async () => {
     await waitUntilStable();
     const pids = () => runScript(lab(), 'lb1', 'systemctl show -P MainPID lvs-agent lvs-vrrp');
     const before = await pids();

@@ -1,4 +1,4 @@
-/** Each fault is seen from the client's place, as a service would suffer from it. */
+/** Tests the lab's fault injection. Each fault is observed from the client. */
 import { expect, it } from 'vitest';
 import { run, runScript, tryRun } from '../../vm-lab/exec.ts';
 import { addDelay, addPacketLoss, cutLink, heal, powerOff, powerOn, reboot, stall } from '../../vm-lab/faults.ts';
@@ -15,7 +15,7 @@ async function answersPing(machine: Machine, network: Network): Promise<boolean>
   return (await tryRun(lab(), 'client', ping)).exitCode === 0;
 }
 
-/** The shortest round trip in ms, which a busy machine does not blur, and the percentage lost. */
+/** Returns the percentage of lost packets and the minimum round-trip time, which a busy machine affects least. */
 async function measurePing(machine: Machine, packets: number): Promise<{ rttMs: number; lost: number }> {
   const ping = ['ping', '-q', '-i', '0.02', '-W', '2', '-c', String(packets), getAddress(machine, 'front')];
   const { stdout } = await tryRun(lab(), 'client', ping);
@@ -28,7 +28,7 @@ async function measurePing(machine: Machine, packets: number): Promise<{ rttMs: 
 const getHostStatus = async (machine: Machine) =>
   (await readLabStatus(lab())).hosts.find(({ host }) => host === machine);
 
-it('cuts one network of one machine, and heals it', async () => {
+it('disconnects one machine from one network, and reconnects it', async () => {
   await cutLink(lab(), 'web1', 'front');
   expect(await answersPing('web1', 'front')).toBe(false);
   expect(await answersPing('web1', 'back')).toBe(true);
@@ -40,14 +40,14 @@ it('cuts one network of one machine, and heals it', async () => {
   expect((await getHostStatus('web1'))?.cut).toEqual([]);
 });
 
-it('cuts the client off from a network', async () => {
+it('disconnects the client from a network', async () => {
   await cutLink(lab(), 'client', 'front');
   expect(await answersPing('web1', 'front')).toBe(false);
   await heal(lab());
   await eventually(() => answersPing('web1', 'front'), Boolean);
 });
 
-it('delays packets each way, and heals', async () => {
+it('delays packets in both directions, and removes the delay', async () => {
   const before = await measurePing('web1', 10);
   await addDelay(lab(), 'web1', 'front', 50);
   const delayed = await measurePing('web1', 10);
@@ -57,7 +57,7 @@ it('delays packets each way, and heals', async () => {
   expect((await measurePing('web1', 10)).rttMs).toBeLessThan(before.rttMs + 50);
 });
 
-it('loses packets each way: of a ping 19 % when 10 % are lost, and adds to a delay', async () => {
+it('drops packets in both directions (10 % loss drops 19 % of pings), also in combination with a delay', async () => {
   await addDelay(lab(), 'web2', 'front', 20);
   await addPacketLoss(lab(), 'web2', 'front', 10);
   const { lost, rttMs } = await measurePing('web2', 250);
@@ -68,7 +68,7 @@ it('loses packets each way: of a ping 19 % when 10 % are lost, and adds to a del
   expect((await measurePing('web2', 50)).lost).toBe(0);
 });
 
-it('stalls a machine for as long as it was told to, and the machine goes on', async () => {
+it('stalls a machine for the given time, after which it continues', async () => {
   const before = await runScript(lab(), 'web1', 'cat /proc/sys/kernel/random/boot_id');
   const stalled = stall(lab(), 'web1', 4000);
   await eventually(
@@ -82,7 +82,7 @@ it('stalls a machine for as long as it was told to, and the machine goes on', as
   expect(await runScript(lab(), 'web1', 'cat /proc/sys/kernel/random/boot_id')).toBe(before);
 });
 
-it('takes the power from a machine, and gives it back with the disk as it was', async () => {
+it('powers a machine off and on again, keeping its disk', async () => {
   await runScript(lab(), 'web3', 'echo kept >/root/mark; sync');
   const traffic = startRequests(lab(), 'http://10.77.1.23/');
   await traffic.until(({ succeeded }) => succeeded > 20, 10_000);
@@ -100,14 +100,14 @@ it('takes the power from a machine, and gives it back with the disk as it was', 
   expect(longestGap.ms).toBeGreaterThan(1000);
 });
 
-it('reboots a machine in good order', async () => {
+it('reboots a machine cleanly', async () => {
   const before = await runScript(lab(), 'web2', 'cat /proc/sys/kernel/random/boot_id');
   await reboot(lab(), 'web2');
   expect(await runScript(lab(), 'web2', 'cat /proc/sys/kernel/random/boot_id')).not.toBe(before);
   expect(await run(lab(), 'client', ['curl', '-s', 'http://10.77.1.22/'])).toBe('web2');
 });
 
-it('sees which held connections were cut: those of the machine that died, and no others', async () => {
+it('reports as cut only the held connections to the machine that was powered off', async () => {
   const options = { connections: 5, everyMs: 200, downloads: 2, patienceMs: 1500 };
   const [dying, living] = [
     startHeldConnections(lab(), 'http://10.77.1.21/', options),

@@ -1,6 +1,6 @@
 /**
- * Planned hand-overs under load, as operators do them: nothing that is connected notices in DR and TUN, whatever happens to
- * the old MASTER afterwards; in NAT the command says beforehand what would be lost.
+ * Tests planned failovers under load. In DR and TUN mode, no connection is affected, whatever happens to the old MASTER
+ * afterwards. In NAT mode, the command reports in advance how many connections would be lost.
  */
 import { afterEach, beforeAll, describe, expect, inject, it } from 'vitest';
 import { tryRun } from '../../vm-lab/exec.ts';
@@ -10,12 +10,15 @@ import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { apply, findArpResponders, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
-/** Fresh: connections of clients that other tests have killed would be waited for. */
+/** Needs a fresh lab: lvsctl would wait for stale connections of clients that other tests have killed. */
 const lab = labForTests({ fresh: true });
-/** A busy machine needs more than the milliseconds of a quiet one; what it takes is printed, and measured by the benchmark. */
+/**
+ * The gap is a few milliseconds on an idle machine and longer on a busy one. The test prints it; the benchmark measures
+ * it.
+ */
 const MAX_GAP_MS = 1_000;
 const REQUEST_TIMEOUT_MS = 3_000;
-/** Each comes again after six seconds, as those of a proxy do. */
+/** Each source port is reused after six seconds, as on a proxy. */
 const PORTS = 600;
 
 interface Move {
@@ -34,7 +37,7 @@ async function failover(name: string, ...args: string[]) {
   return { ...result, moves: document.moves };
 }
 
-/** Both agents are well, one of them is MASTER, and it is known which. */
+/** Waits until both agents are healthy and exactly one director has the VIP. Returns that director. */
 async function waitForMaster(name: string, vip: string): Promise<Machine> {
   await eventually(
     async () => ({
@@ -48,7 +51,7 @@ async function waitForMaster(name: string, vip: string): Promise<Machine> {
   return owner;
 }
 
-/** Requests, held connections of which 25 are opened in each second, and downloads. */
+/** Starts short requests, long-lived connections (25 new ones per second) and downloads. */
 function startLoad(url: string) {
   const ports = { first: 20_000, count: PORTS };
   const requests = startRequests(lab(), url, { timeoutMs: REQUEST_TIMEOUT_MS, freshSource: true, ports });
@@ -58,9 +61,9 @@ function startLoad(url: string) {
   ];
   return {
     requests,
-    /** All ports have been used, so that the directors remember connections that have ended. */
+    /** Waits until all source ports have been used, so that the directors have entries for closed connections. */
     waitUntilWarm: () => requests.until(({ succeeded }) => succeeded > PORTS, 30_000),
-    /** Goes on for so long, then every connection must prove that it works. */
+    /** Continues for `afterMs`, then stops the load and verifies that every held connection still works. */
     async finish(afterMs: number) {
       const until = Date.now() + afterMs;
       await requests.until(({ endedMs }) => endedMs > until, afterMs + 30_000);
@@ -77,7 +80,10 @@ function startLoad(url: string) {
   };
 }
 
-/** A director that takes an ended connection for an open one keeps drains waiting, and `apply` as well, for a quarter of an hour. */
+/**
+ * Expects no ESTABLISHED entries. A closed connection that a director still counts as open blocks drains and `apply`
+ * for 15 minutes.
+ */
 async function expectNothingOpen(directors: readonly Machine[]): Promise<void> {
   await eventually(
     () =>
@@ -113,7 +119,7 @@ async function testRoundTripInDr(): Promise<void> {
   expect(back.moves, back.stderr).toMatchObject([{ from: other, to: owner, outcome: 'done', left: 0 }]);
   console.log(`taken after ${there.moves[0]?.seconds} s and ${back.moves[0]?.seconds} s`);
   await expectNothingLost(await traffic.finish(1_000));
-  // what was lent to the kernel is given back, and a plan finds nothing to change
+  // The temporary sysctl values are restored, so that plan finds nothing to change.
   await eventually(
     () => lvsctl(lab(), ['plan', topologyPath('dr')]),
     ({ exitCode }) => exitCode === 0,
@@ -130,7 +136,7 @@ async function testPowerOffInDr(): Promise<void> {
   await new Promise((resolve) => setTimeout(resolve, 5_000));
   await powerOff(lab(), 'lb1');
   await expectNothingLost(await traffic.finish(5_000), ['lb2']);
-  // it knows none of these when it comes back
+  // These connections open while lb1 is off, so it has no entries for them after it boots.
   const idle = startHeldConnections(lab(), DR.url, {
     connections: 40,
     everyMs: 2_000,
@@ -197,7 +203,10 @@ interface Case {
   readonly topology: string;
   readonly claim: string;
   readonly run: () => Promise<void>;
-  /** Goes the way that all the others share: silent addresses, relay, and connections that become the successor's own. */
+  /**
+   * Marks the case of the quick run. It covers the steps that all cases share: non-ARP addresses, relaying, and the
+   * adoption of connections by the new MASTER.
+   */
   readonly isQuick?: true;
 }
 
@@ -226,7 +235,7 @@ const CASES: readonly Case[] = [
   },
 ];
 
-// each takes a minute of load: a quick run has the one whose way the others share
+// Each case runs a minute of load, so a quick run has only one.
 const SELECTED = CASES.filter(({ isQuick = false }) => isQuick || inject('soak'));
 
 describe.each([...Map.groupBy(SELECTED, (item) => item.topology)])('in %s', (name, cases) => {

@@ -1,6 +1,7 @@
 /**
- * Clusters on hosts that someone else has closed: strict reverse-path filters, interfaces of systemd-networkd, and firewalls
- * that drop what LVS needs. lvsctl says what to open and does nothing, or opens exactly that when it is asked to; then all works.
+ * Tests apply on hardened hosts: strict reverse-path filtering, interfaces managed by systemd-networkd, and firewalls
+ * that drop LVS traffic. lvsctl either lists the rules to add and changes nothing, or, with `firewall: manage`, adds
+ * exactly those rules.
  */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -22,7 +23,7 @@ import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ profile: 'hostile' });
 
-/** Host → the commands that its message gives. */
+/** Returns the commands that the firewall errors suggest, by host. */
 function parseFirewallCommands({ stderr }: CommandResult): Map<string, string[]> {
   const messages = stderr.split(/\n(?! )/).map((message) => message.split('\n').map((line) => line.trim()));
   return new Map(
@@ -33,12 +34,12 @@ function parseFirewallCommands({ stderr }: CommandResult): Map<string, string[]>
   );
 }
 
-/** What a person does who reads the message: on each host what is said of it, and nothing else. */
+/** Runs the suggested commands on each host, and nothing else, as an operator would. */
 async function open(commands: Map<string, string[]>): Promise<void> {
   for (const [host, lines] of commands) if (isMachine(host)) await runScript(lab(), host, lines.join('\n'));
 }
 
-/** A topology of ours that has its firewalls opened, in a folder that is gone afterwards. */
+/** Writes a copy of an example topology with `firewall: manage` to a temporary folder. */
 async function writeManagedTopology(name: string): Promise<string> {
   folder = await mkdtemp(join(tmpdir(), 'lvsctl-hostile-'));
   const path = join(folder, `${name}.yaml`);
@@ -50,7 +51,7 @@ afterAll(() => rm(folder, { recursive: true, force: true }));
 
 const readRules = (machine: 'lb1' | 'lb2') => sh(lab(), machine, 'iptables-legacy -S');
 
-it('dr: says what to open before it begins, opens it when it is asked to, also for the next boot', async () => {
+it('dr: lists the missing firewall rules before any change, and adds them persistently with firewall: manage', async () => {
   const refused = await lvsctl(lab(), ['apply', topologyPath('dr'), '--yes']);
   expect(refused.exitCode).toBe(2);
   expect(refused.stderr).toMatch(
@@ -71,19 +72,19 @@ it('dr: says what to open before it begins, opens it when it is asked to, also f
     (rules) => rules === open,
     60_000,
   );
-  // A connection that is over must not be waited for when the next topology comes: 2 s instead of 2 minutes.
+  // Expire closed connections after 2 s instead of 2 minutes, so that the next apply does not wait for them.
   for (const director of ['lb1', 'lb2'] as const) await runScript(lab(), director, 'ipvsadm --set 900 2 300');
   expect(await sendRequests(lab(), 'http://10.77.1.100/', 30)).toEqual({ web1: 10, web2: 20 });
 });
 
-it('nat: works once a person has opened what it names, through reverse-path filters on both sides', async () => {
+it('nat: works with strict reverse-path filtering once the suggested firewall rules are added', async () => {
   const refused = await lvsctl(lab(), ['apply', topologyPath('nat'), '--yes']);
   expect(refused.exitCode).toBe(2);
   const commands = parseFirewallCommands(refused);
   expect([...commands.keys()].sort()).toEqual(['lb1', 'lb2']);
   await open(commands);
   await apply(lab(), 'nat');
-  // what was opened for dr has gone with it, to the last rule
+  // All rules that lvsctl added for dr.yaml have been removed.
   expect(await readRules('lb1')).not.toContain('lvsctl');
   const planned = await lvsctl(lab(), ['plan', topologyPath('nat')]);
   expect([planned.exitCode, planned.stdout]).toEqual([0, expect.stringMatching(/^Nothing to change$/m)]);

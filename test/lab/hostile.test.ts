@@ -1,4 +1,4 @@
-/** The hostile profile: what a host looks like that someone else has set up. */
+/** Tests the lab's `hostile` profile, which imitates hosts that were hardened by someone else. */
 import { expect, it } from 'vitest';
 import { run, runScript, tryRun } from '../../vm-lab/exec.ts';
 import { MACHINES } from '../../vm-lab/layout.ts';
@@ -9,14 +9,14 @@ const lab = labForTests({ profile: 'hostile' });
 const fromClient = (url: string) =>
   tryRun(lab(), 'client', ['curl', '-s', '-o', '/dev/null', '-w', '%{http_code}', '--max-time', '2', url]);
 
-it('filters by reverse path on every interface of every machine', async () => {
+it('has strict reverse-path filtering on every interface of every machine', async () => {
   for (const machine of MACHINES) {
     const values = await runScript(lab(), machine, 'cd /proc/sys/net/ipv4/conf; cat all/rp_filter eth[012]/rp_filter');
     expect(values).toBe('1\n1\n1\n1');
   }
 });
 
-it('lets nothing in but SSH from the management network, ping, and the web servers’ own ports', async () => {
+it('accepts only SSH from the management network, ping, and the ports of the web servers', async () => {
   const rules = await run(lab(), 'lb1', ['iptables-legacy', '-S', 'INPUT']);
   expect(rules).toContain('-P INPUT DROP');
   expect(rules).toContain('--ctstate INVALID -j DROP');
@@ -28,7 +28,7 @@ it('lets nothing in but SSH from the management network, ping, and the web serve
   ).not.toBe(0);
 });
 
-it('has its interfaces owned by systemd-networkd', async () => {
+it('has its interfaces managed by systemd-networkd', async () => {
   await eventually(
     () => run(lab(), 'lb2', ['networkctl', '--no-legend', 'list']),
     (listing) => (listing.match(/ eth\d +ether +routable +configured/g) ?? []).length === 3,

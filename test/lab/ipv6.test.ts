@@ -1,6 +1,6 @@
 /**
- * Services over IPv6 with real traffic: direct routing and NAT side by side, on directors whose `dip`s are IPv6 alone, so that
- * VRRP, connection sync, checks and hand-overs go over IPv6, too.
+ * Tests IPv6 services with real traffic, in DR and NAT mode side by side. The directors have only IPv6 `dip` addresses,
+ * so VRRP, connection sync, health checks and failovers use IPv6 too.
  */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -13,13 +13,13 @@ import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { apply, findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
-/** Fresh: other topologies hold other addresses, and their connections would be waited for. */
+/** Needs a fresh lab: other topologies use other addresses, and apply would wait for their connections to expire. */
 const lab = labForTests({ fresh: true });
 const VIP = 'fd77:1::100';
 const GATEWAY = 'fd77:2::1';
 const DR = `http://[${VIP}]/`;
 const NAT = 'http://[fd77:1::101]:8080/';
-/** A busy machine needs longer than the few seconds of a failover, and TCP then asks again later and later. */
+/** On a busy machine a failover takes longer than a few seconds, and TCP retransmits with exponential backoff. */
 const REQUEST_TIMEOUT_MS = 30_000;
 const BOOT_TIMEOUT_MS = 120_000;
 
@@ -32,7 +32,10 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-/** lvsctl deletes nothing that the kernel remembers, and the kernel remembers an ended connection for two minutes. */
+/**
+ * lvsctl removes a service only after its connection entries have expired. By default, a closed connection takes two
+ * minutes.
+ */
 async function shortenFinTimeout(): Promise<void> {
   for (const machine of ['lb1', 'lb2'] as const) await tryRun(lab(), machine, ['ipvsadm', '--set', '0', '2', '0']);
 }
@@ -59,7 +62,7 @@ async function expectNothingToChange(path: string): Promise<void> {
   expect(planned.stdout + planned.stderr).toContain('Nothing to change');
 }
 
-/** Who answered the client's neighbour solicitation for the VIP, asked anew. */
+/** Flushes the client's neighbour cache and returns the MAC address that answers the next solicitation for the VIP. */
 async function resolveVipMac(): Promise<string | undefined> {
   await sh(lab(), 'client', 'ip -6 neigh flush dev eth1');
   await sendRequests(lab(), DR, 1);
@@ -67,7 +70,7 @@ async function resolveVipMac(): Promise<string | undefined> {
   return /lladdr (\S+)/.exec(listing)?.[1];
 }
 
-/** Requests, keep-alive connections and downloads in direct routing. */
+/** Starts requests, keep-alive connections and downloads to the DR service. */
 function startLoad() {
   const requests = startRequests(lab(), DR, { timeoutMs: REQUEST_TIMEOUT_MS, freshSource: true });
   const held = startHeldConnections(lab(), DR, {
@@ -95,13 +98,13 @@ describe('IPv6 services', () => {
     expect(await findVipOwners(lab(), GATEWAY)).toEqual(['lb1']);
   });
 
-  it('serve by direct routing as weights say', async () => {
+  it('balance by weight in DR mode', async () => {
     const { web1 = 0, web2 = 0, ...others } = await sendRequests(lab(), DR, 39);
     expect(others).toEqual({});
     expect(Math.abs(web1 - 13) + Math.abs(web2 - 26)).toBeLessThanOrEqual(2);
   });
 
-  it('serve by NAT, with answers that come back through the director', async () => {
+  it('work in NAT mode, with responses routed back through the director', async () => {
     expect(await sendRequests(lab(), NAT, 20)).toEqual({ web3: 20 });
     expect(await sh(lab(), 'web3', 'ip -6 rule')).toContain('from fd77:2::23 lookup 19542');
     expect(await sh(lab(), 'web3', `ip -6 route get ${getAddress6('client', 'front')} from fd77:2::23`)).toContain(
@@ -110,7 +113,7 @@ describe('IPv6 services', () => {
     expect((await sh(lab(), 'lb1', 'sysctl -n net.ipv6.conf.all.forwarding')).trim()).toBe('1');
   });
 
-  it('are held silently by realservers: only the MASTER answers for the VIP, and none speaks from it', async () => {
+  it('have a hidden VIP on realservers: only the MASTER answers for it, and no realserver uses it as a source address', async () => {
     const answers = new Set<string | undefined>();
     for (let round = 0; round < 10; round++) answers.add(await resolveVipMac());
     expect([...answers]).toEqual([getMacAddress('lb1', 'front')]);
@@ -129,7 +132,7 @@ describe('IPv6 services', () => {
     expect(stdout).toMatch(/^ {2}-> \[fd77:2::23\]:80 +Masq +1 /m);
   });
 
-  it('lose a realserver that does not answer its check, and take it back', async () => {
+  it('remove a realserver that fails its check, and add it again when it recovers', async () => {
     await sh(lab(), 'web2', 'systemctl stop nginx');
     try {
       await eventually(
@@ -158,7 +161,10 @@ describe('IPv6 services', () => {
   });
 });
 
-/** The other director has as many established connections as the MASTER: a sync message that is not full waits for two seconds. */
+/**
+ * Waits until the BACKUP has as many established connections as the MASTER. The kernel holds a partly filled sync
+ * message for two seconds.
+ */
 async function waitForSync(owner: Machine): Promise<void> {
   const count = async (machine: Machine) =>
     Number(await sh(lab(), machine, "grep -c ' ESTABLISHED ' /proc/net/ip_vs_conn || :"));
@@ -169,7 +175,10 @@ async function waitForSync(owner: Machine): Promise<void> {
   );
 }
 
-/** A director that for a moment does not take the VIP for its own routes its packets on, and redirects clients to the other one. */
+/**
+ * Reads the ICMPv6 redirect counters. If a director briefly does not treat the VIP as local, it forwards the packets
+ * and redirects clients to the other director.
+ */
 function readRedirectCounters(): Promise<string[]> {
   return Promise.all(
     (['lb1', 'lb2'] as const).map((item) => sh(lab(), item, 'grep Icmp6OutRedirects /proc/net/snmp6')),
@@ -182,7 +191,7 @@ async function readJournals(): Promise<string> {
 }
 
 describe('IPv6 directors', () => {
-  it('hand over by plan, there and back, and nothing of direct routing is lost', async () => {
+  it('fail over and back without losing DR requests or connections', async () => {
     const owner = await waitForMaster();
     const other = owner === 'lb1' ? 'lb2' : 'lb1';
     const redirects = await readRedirectCounters();
@@ -210,7 +219,7 @@ describe('IPv6 directors', () => {
     ]);
   });
 
-  it('know the connections of one that has lost its power', async () => {
+  it('keep the connections of a MASTER that loses power', async () => {
     const owner = await waitForMaster();
     const held = [DR, NAT].map((url) =>
       startHeldConnections(lab(), url, {
@@ -231,7 +240,7 @@ describe('IPv6 directors', () => {
         60_000,
       );
     } finally {
-      // Each must prove that it works before it counts as held.
+      // stop() verifies that each connection still works.
       const cut = (await Promise.all(held.map((traffic) => traffic.stop()))).map(
         ({ cutConnections }) => cutConnections,
       );
@@ -241,7 +250,7 @@ describe('IPv6 directors', () => {
     await waitForMaster();
   });
 
-  it('and realservers are the same after a reboot', async () => {
+  it('and realservers keep their configuration after a reboot', async () => {
     await Promise.all((['lb1', 'lb2', 'web1', 'web3'] as const).map((machine) => reboot(lab(), machine)));
     await waitForMaster();
     await shortenFinTimeout();
@@ -254,9 +263,9 @@ describe('IPv6 directors', () => {
   });
 });
 
-describe('what goes with IPv6 services', () => {
-  it('a mark for two ports, persistence by prefix, and a local sorry server', async () => {
-    // What NAT has ended the kernel remembers for two minutes: its service stays.
+describe('features of IPv6 services', () => {
+  it('one fwmark for two ports, persistence by prefix, and a local sorry server', async () => {
+    // The NAT service stays in the topology, because its closed connections take two minutes to expire.
     await applyVariant(`  web:
     listen: ["[${VIP}]:80", "[${VIP}]:443"]
     fwmark: auto
@@ -267,7 +276,7 @@ describe('what goes with IPv6 services', () => {
     checks: [{ http: /, port: 80 }]
     sorry: local
 `);
-    // The same /120, then another one.
+    // Two clients in the same /120, and one in another.
     const clients = ['fd77:1::f:1', 'fd77:1::f:2', 'fd77:1::e:1'];
     const [first = ''] = clients;
     await sh(lab(), 'client', clients.map((client) => `ip addr add ${client}/64 dev eth1 nodad`).join('\n'));
@@ -289,7 +298,7 @@ describe('what goes with IPv6 services', () => {
     }
   });
 
-  it('tunnels of IPv6 in IPv6, to a realserver in another network, too', async () => {
+  it('IPv6-in-IPv6 tunnels, also to a realserver in another network', async () => {
     const service = `  http:
     listen: "[${VIP}]:80"
     mode: tun
@@ -307,10 +316,10 @@ describe('what goes with IPv6 services', () => {
     expect(await capture).toMatch(/fd77:1::254\.\d+ > fd77:1::100\.80/);
   });
 
-  it('is taken away with them', async () => {
+  it('are removed from realservers together with the services', async () => {
     const text = await readFile(topologyPath('dr'), 'utf8');
     const path = join(folder, 'dr.yaml');
-    // Still a realserver, with nothing of IPv6.
+    // web3 remains a realserver, but without IPv6.
     await writeFile(path, text.replace('\nvrrp:', '  web3: { rip: 10.77.1.23 }\n\nvrrp:'));
     await applyFile(path);
     for (const web of ['web1', 'web2', 'web3'] as const) {
@@ -323,7 +332,7 @@ describe('what goes with IPv6 services', () => {
   });
 });
 
-/** ipv6.yaml with another service in place of `http`, and nothing left to change. */
+/** Applies ipv6.yaml with another service in place of `http`, and expects that nothing is left to change. */
 async function applyVariant(service: string, change = (text: string) => text): Promise<void> {
   const text = await readFile(topologyPath('ipv6'), 'utf8');
   const path = join(folder, 'edition.yaml');
@@ -339,7 +348,7 @@ async function applyFile(path: string): Promise<void> {
   await expectNothingToChange(path);
 }
 
-/** Who answers four requests from an address of the client. */
+/** Returns the servers that answer four requests from one client address. */
 async function findRespondingServers(url: string, from = ''): Promise<string[]> {
   const { servers } = await startRequests(lab(), url, { count: 4, from, timeoutMs: 2_000 }).report;
   return Object.keys(servers);

@@ -13,13 +13,13 @@ interface Result {
   readonly speed: Record<string, number>;
 }
 
-describe('IPVS on a real kernel, as ipvsadm sees it', () => {
+describe('IPVS on a real kernel, verified with ipvsadm', () => {
   let result: Result;
   beforeAll(async () => {
     result = (await runInUml(new URL('uml/ipvs-program.ts', import.meta.url).pathname, 280_000)) as Result;
   }, 300_000);
 
-  it('makes services and destinations of every kind', () => {
+  it('creates services and destinations of every kind', () => {
     expect(result.kinds.ipvsadm.toSorted()).toEqual(
       [
         '-A -t 10.0.0.1:80 -s wrr',
@@ -37,7 +37,7 @@ describe('IPVS on a real kernel, as ipvsadm sees it', () => {
     );
   });
 
-  it('goes on after a refused change and says what was refused and why', () => {
+  it('continues after a rejected change, and reports the change and the cause', () => {
     const errors = result.kinds.errors.map((error, index) => [index, error]).filter(([, error]) => error !== null);
     expect(errors).toEqual([
       [
@@ -54,11 +54,11 @@ describe('IPVS on a real kernel, as ipvsadm sees it', () => {
     ]);
   });
 
-  it('is what the fake refuses, too', () => {
+  it('rejects the same changes as the fake', () => {
     expect(result.fakeErrors).toEqual(result.kinds.errors);
   });
 
-  it('finds every service in the listing of the table, and sees there what something else has changed', () => {
+  it('finds every service in the /proc listing, and reads a change made by another program', () => {
     expect(result.listed).toHaveLength(6);
     expect(result.listed.filter(([, isThere]) => !isThere)).toEqual([]);
     expect(result.edited).toContain(3);
@@ -100,7 +100,7 @@ describe('IPVS on a real kernel, as ipvsadm sees it', () => {
     });
   });
 
-  it('changes and deletes', () => {
+  it('changes and deletes services and destinations', () => {
     expect(result.changed.errors.filter((error) => error !== null)).toEqual([]);
     expect(result.changed.ipvsadm.toSorted()).toEqual([
       '-A -t 10.0.0.1:80 -s rr -p 60',
@@ -128,7 +128,7 @@ describe('IPVS on a real kernel, as ipvsadm sees it', () => {
     );
   });
 
-  it('marks packets by iptables-legacy where nf_tables cannot, beside the rules of others', () => {
+  it('marks packets with iptables-legacy if nf_tables cannot, and keeps foreign rules', () => {
     const other = '-A PREROUTING -p tcp -m tcp --dport 25 -j MARK --set-xmark 0x9/0xffffffff';
     const jump = '-A PREROUTING -j LVS-AGENT';
     const udp = '-A LVS-AGENT -d 10.0.0.1/32 -p udp -j MARK --set-xmark 0x4c560001/0xffffffff';
@@ -153,7 +153,7 @@ describe('IPVS on a real kernel, as ipvsadm sees it', () => {
     });
   });
 
-  it('programs 1,000 services of 10 at least ten times as fast as ipvsadm -R', () => {
+  it('programs 1,000 services with 10 destinations each at least ten times as fast as ipvsadm -R', () => {
     const { speed } = result;
     console.log(speed);
     expect(speed).toMatchObject({ failed: 0, services: 1000, destinations: 10_000, savedLines: 11_000 });
@@ -161,8 +161,8 @@ describe('IPVS on a real kernel, as ipvsadm sees it', () => {
   });
 });
 
-describe('connections that have ended', () => {
-  it('are forgotten by the kernel within the second that it takes, those to other VIPs are not', async () => {
+describe('closed connections', () => {
+  it('are expired for the given VIPs within a second, and kept for other VIPs', async () => {
     const program = new URL('uml/closed-program.ts', import.meta.url).pathname;
     const others = { '0A090965': 2 };
     expect(await runInUml(program, 280_000)).toEqual({
@@ -172,8 +172,8 @@ describe('connections that have ended', () => {
   });
 });
 
-describe('UDP that goes on from one port', () => {
-  it('goes on to a realserver at weight 0, and leaves one that is deleted', async () => {
+describe('a UDP flow with a fixed source port', () => {
+  it('stays on a realserver with weight 0, and moves when the realserver is deleted', async () => {
     const program = new URL('uml/udp-program.ts', import.meta.url).pathname;
     expect(await runInUml(program, 280_000)).toEqual({ staysAtWeight0: true, leavesWhenDeleted: true });
   });

@@ -1,4 +1,4 @@
-/** The lab that test files share: booted by the first that asks, mended after each test. */
+/** The lab that test files share. The first file boots it, and injected faults are cleared after each test. */
 import { afterEach, beforeAll } from 'vitest';
 import { heal, powerOn } from '../../vm-lab/faults.ts';
 import { type Lab, openLab } from '../../vm-lab/lab.ts';
@@ -7,20 +7,20 @@ import { readRecord } from '../../vm-lab/lab-record.ts';
 import { MACHINES, type Profile } from '../../vm-lab/layout.ts';
 import { startLab, stopLab } from '../../vm-lab/lifecycle.ts';
 
-/** Two runs side by side need a lab each: LVSCTL_TEST_LAB names another. */
+/** Concurrent test runs need one lab each. Set LVSCTL_TEST_LAB to choose another name. */
 export const TEST_LAB = process.env['LVSCTL_TEST_LAB'] ?? 'test';
 
-/** On a machine that has other things to do, too. */
+/** Generous, for a busy machine. */
 const BOOT_TIMEOUT_MS = 600_000;
 
 export interface LabOptions {
   /** @default 'default' */
   readonly profile?: Profile;
-  /** Machines as they come from the image, rather than as earlier test files left them. @default false */
+  /** Boots new machines from the image instead of reusing those of earlier test files. @default false */
   readonly fresh?: boolean;
 }
 
-/** Call it at the top of a test file; what it returns gives the lab inside tests and hooks. */
+/** Call this at the top of a test file. The returned function gives the lab inside tests and hooks. */
 export function labForTests({ profile = 'default', fresh = false }: LabOptions = {}): () => Lab {
   const place = getLabPaths(TEST_LAB);
   let lab: Lab | undefined;
@@ -41,7 +41,7 @@ export function labForTests({ profile = 'default', fresh = false }: LabOptions =
   return current;
 }
 
-/** Waits until something holds, asking again and again. @throws Error with the last answer when it does not in time. */
+/** Polls `read` until `isDone` accepts the value. @throws Error with the last value after `timeoutMs`. */
 export async function eventually<Value>(
   read: () => Promise<Value>,
   isDone: (value: Value) => boolean,

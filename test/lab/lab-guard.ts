@@ -1,4 +1,7 @@
-/** Outlives the test run, however that ends (^C, SIGKILL), to take its lab down: `node lab-guard.ts NAME`, until stdin ends. */
+/**
+ * `node lab-guard.ts NAME`: waits until stdin closes, then shuts the lab down. It outlives the test run, even after
+ * Ctrl-C or SIGKILL.
+ */
 import { getLabPaths } from '../../vm-lab/lab-paths.ts';
 import { stopLab } from '../../vm-lab/lifecycle.ts';
 

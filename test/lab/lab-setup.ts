@@ -1,6 +1,6 @@
 /**
- * Around all lab tests of a run: what a killed run left is removed first, and the lab that the tests booted afterwards,
- * whatever became of them. With LVSCTL_LAB_KEEP set it is left up and used again by the next run.
+ * Global setup for the lab tests. Removes a lab left by a killed run, and shuts the lab down afterwards, however the
+ * run ends. If LVSCTL_LAB_KEEP is set, the lab stays up for the next run.
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -25,7 +25,7 @@ export async function setup(): Promise<void> {
   };
 }
 
-/** A run that is killed does not come here; the guard sees its end all the same. */
+/** A killed run does not reach this function, but the guard still notices that its stdin has closed. */
 export async function teardown(): Promise<void> {
   await release();
 }

@@ -1,4 +1,7 @@
-/** Labs come and go without a trace: beside each other, interrupted, killed. */
+/**
+ * Tests that labs start and stop without leaving anything behind, also when they run side by side, are interrupted or
+ * are killed.
+ */
 import { spawn } from 'node:child_process';
 import { access, readdir, readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
@@ -18,7 +21,10 @@ afterEach(async () => {
   await stopLab(other);
 });
 
-/** Processes of this machine that speak of the lab's folder: machines, the keeper, kept connections. */
+/**
+ * Returns the command lines that mention the lab's folder: virtual machines, the namespace holder and persistent SSH
+ * connections.
+ */
 async function findProcessesUsing(folder: string): Promise<string[]> {
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
   const lines = await Promise.all(pids.map((pid) => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')));
@@ -56,7 +62,7 @@ it('runs two labs side by side, each with the same addresses and its own machine
   expect(await run(first(), 'client', ['curl', '-sf', 'http://10.77.1.21/'])).toBe('web1');
 });
 
-it('takes a lab down whose terminal was killed while it booted', async () => {
+it('shuts down a lab whose `lab up` was killed during boot', async () => {
   const booting = spawn(process.execPath, [CLI, 'lab', 'up', '--name', other.name], {
     stdio: ['ignore', 'ignore', 'pipe'],
   });
@@ -79,7 +85,7 @@ it('takes a lab down whose terminal was killed while it booted', async () => {
   await expectNothingLeft(pids);
 });
 
-it('takes away what it began when it is interrupted', async () => {
+it('removes a partly started lab when `lab up` is interrupted', async () => {
   const booting = spawn(process.execPath, [CLI, 'lab', 'up', '--name', other.name], { stdio: 'ignore' });
   await eventually(async () => await findNamespace(other), Boolean, 60_000);
   const ended = new Promise((done) => booting.on('close', done));
@@ -88,12 +94,12 @@ it('takes away what it began when it is interrupted', async () => {
   await expectNothingLeft([]);
 });
 
-it('says so when there is nothing to take down, and nothing to talk to', async () => {
+it('reports that a lab is not running', async () => {
   expect(await stopLab(other)).toBe(false);
   await expect(openLab(other.name)).rejects.toThrow(`the lab ${other.name} is not up`);
 });
 
-it('refuses another profile than the one that is up', async () => {
+it('refuses a profile that differs from that of the running lab', async () => {
   await expect(startLab(getLabPaths(TEST_LAB), { profile: 'hostile' })).rejects.toThrow(
     'is up with the profile default',
   );

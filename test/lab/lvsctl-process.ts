@@ -1,4 +1,4 @@
-/** lvsctl while it works on the lab, and the processes that its SSH connections go through. */
+/** Runs lvsctl in the background against the lab, so that a test can kill it or cut its SSH connections. */
 import { readdir, readFile } from 'node:fs/promises';
 import type { Lab } from '../../vm-lab/lab.ts';
 import { getAddress, type Machine } from '../../vm-lab/layout.ts';
@@ -6,11 +6,11 @@ import { type LvsctlProcess as Running, startBuiltLvsctl } from '../scenarios/lv
 import { withAllowRemovals } from './cluster-commands.ts';
 
 interface LvsctlProcess extends Running {
-  /** Ends the program that carries the connection to a machine, as a router that forgets it would. */
+  /** Kills the proxy process that carries the SSH connection to a machine, like a router that drops the connection. */
   cut(machine: Machine): Promise<void>;
 }
 
-/** @param inventory instead of the lab's own. */
+/** @param inventory - the inventory file; the default is the lab's own */
 export function startLvsctl(
   lab: Lab,
   args: readonly string[],
@@ -28,7 +28,7 @@ export function startLvsctl(
   };
 }
 
-/** Descendants of a process whose command line has the address. */
+/** Returns the descendants of a process whose command line contains the address. */
 async function findProxyPids(ancestor: number, address: string): Promise<number[]> {
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name)).map(Number);
   const parents = new Map(await Promise.all(pids.map(async (pid) => [pid, await readParentPid(pid)] as const)));

@@ -1,4 +1,4 @@
-/** The lab's machines as they come up: who they are, what they serve, how they are reached. */
+/** Tests the lab's machines after boot: their identity, their services and access to them. */
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { run, runScript, tryRun } from '../../vm-lab/exec.ts';
@@ -7,7 +7,7 @@ import { readLabStatus } from '../../vm-lab/status.ts';
 import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
-/** Prints the longest time, in seconds, that a block took to be on the disk. */
+/** Prints the longest time, in seconds, that it took to write and sync one block. */
 const SYNC_FOR_8_S = `
 import os, time
 file = os.open('/var/tmp/block', os.O_WRONLY | os.O_CREAT)
@@ -27,7 +27,7 @@ it('runs a command on every machine as root', async () => {
   expect(answers).toEqual(MACHINES.map((machine) => `${machine}\n0`));
 });
 
-it('has every address of the lab on its interface, the client included', async () => {
+it('configures every address on the right interface, including the client', async () => {
   for (const host of HOSTS) {
     const listing = await run(lab(), host, ['ip', '-4', '-br', 'address']);
     NETWORKS.forEach((network, index) => {
@@ -49,7 +49,7 @@ it('passes arguments, input and exit codes through unchanged', async () => {
   }
 });
 
-it('serves a page that names the host, over HTTP and HTTPS, on each of its addresses and on any other it gets', async () => {
+it('serves a page with the host name over HTTP and HTTPS, on all addresses, including ones added later', async () => {
   const get = (url: string) => run(lab(), 'client', ['curl', '-sk', '--max-time', '5', url]);
   for (const web of WEBS) {
     for (const network of ['front', 'back'] as const) {
@@ -57,7 +57,7 @@ it('serves a page that names the host, over HTTP and HTTPS, on each of its addre
       expect(await get(`https://${getAddress(web, network)}/index.html`)).toBe(web);
     }
   }
-  // On eth1: a realserver that was set up before is silent about what it has on lo.
+  // Use eth1: a realserver that an earlier test has configured does not answer ARP for addresses on lo.
   await run(lab(), 'web2', ['ip', 'address', 'add', '10.77.1.180/32', 'dev', 'eth1']);
   try {
     expect(await get('http://10.77.1.180/')).toBe('web2');
@@ -68,7 +68,7 @@ it('serves a page that names the host, over HTTP and HTTPS, on each of its addre
   expect(await get(`http://${getAddress('lb1', 'front')}/`)).toBe('lb1');
 });
 
-it('has on its directors a kernel with IPVS and its schedulers, and nginx for a script to watch', async () => {
+it('gives directors a kernel with IPVS and its schedulers, and an nginx for tracking scripts', async () => {
   await runScript(
     lab(),
     'lb1',
@@ -76,7 +76,7 @@ it('has on its directors a kernel with IPVS and its schedulers, and nginx for a 
   );
 });
 
-it('is reached by a sudo user with nothing but the inventory, and host keys are checked', async () => {
+it('is reachable as a sudo user with only the inventory settings, and verifies host keys', async () => {
   const args = (knownHosts: string) => [
     '-i',
     lab().paths.key,
@@ -99,18 +99,18 @@ it('is reached by a sudo user with nothing but the inventory, and host keys are 
   expect(unknown.stderr).toContain('Host key verification failed');
 });
 
-it('writes to its disk without a hang while the network is busy', async () => {
+it('writes to disk without stalling while the network is busy', async () => {
   const machines = ['lb1', 'lb2', 'web1'] as const;
   const floods = machines.map((machine) =>
     run(lab(), 'client', ['ping', '-q', '-i', '0.002', '-w', '10', getAddress(machine, 'front')]),
   );
   const longest = await Promise.all(machines.map((machine) => run(lab(), machine, ['python3', '-c', SYNC_FOR_8_S])));
   await Promise.all(floods);
-  // a request that is forgotten is found again by the kernel's own write-back, five seconds later
+  // A lost disk request would be picked up only by the kernel's write-back, five seconds later.
   for (const seconds of longest) expect(Number(seconds)).toBeLessThan(3);
 });
 
-it('tells what it is like', async () => {
+it('reports its status', async () => {
   const status = await readLabStatus(lab());
   expect(status.hosts.map(({ host, power, answers }) => [host, power, answers])).toEqual(
     HOSTS.map((host) => [host, 'on', true]),

@@ -1,5 +1,6 @@
 /**
- * Rolling maintenance under load: hosts are rebooted in turn, lvsctl is killed in the middle, and no client notices any of it.
+ * Tests rolling maintenance under load. Hosts are rebooted one by one and lvsctl is killed midway, without any effect
+ * on clients.
  */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -14,17 +15,17 @@ import { findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
-/** Fresh: connections of clients that other tests have killed would be waited for. */
+/** Needs a fresh lab: lvsctl would wait for stale connections of clients that other tests have killed. */
 const lab = labForTests({ fresh: true });
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 const REALSERVERS = ['web1', 'web2', 'web3'] as const;
 const REQUEST_TIMEOUT_MS = 5_000;
-/** From the start of a run to its death: into every phase of a host. */
+/** The longest delay before lvsctl is killed. It is long enough to reach every phase of a host's maintenance. */
 const MAX_KILL_DELAY_MS = 40_000;
-/** The same without a reboot and without load. */
+/** The longest delay before a host is powered off. Those runs have no reboot and no load, so they are shorter. */
 const MAX_POWER_OFF_DELAY_MS = 10_000;
-/** Twenty seconds each; three groups take turns, so that two of them are always at it. */
+/** Each download takes twenty seconds. Three groups are staggered, so that two are always active. */
 const DOWNLOAD = { bytes: '2M', rate: '100k', durationMs: 24_000, groups: 3 };
 
 let folder = '';
@@ -49,7 +50,10 @@ beforeAll(async () => {
 }, 600_000);
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-/** Short requests, connections that are kept and ask now and then, and never fewer than 50 downloads once it has begun. */
+/**
+ * Starts short requests, keep-alive connections with occasional requests, and at least 50 concurrent downloads after
+ * the ramp-up.
+ */
 async function startLoad(keepAlives: number) {
   const requests = startRequests(lab(), URL, { timeoutMs: REQUEST_TIMEOUT_MS, freshSource: true });
   const kept = startHeldConnections(lab(), URL, {
@@ -96,7 +100,10 @@ async function readBootIds(machines: readonly Machine[]): Promise<string[]> {
 
 const maintainArgs = (hosts: readonly string[]) => ['maintain', ...hosts, '-t', path, '--run', 'systemctl reboot'];
 
-/** A host that has lost its power twice while it served is rightly said to flap, for five minutes. */
+/**
+ * Waits until the cluster is healthy. Flap warnings are ignored: a host that lost power twice while serving correctly
+ * has one for five minutes.
+ */
 async function waitUntilStable(): Promise<void> {
   await eventually(
     async () => ({ owners: await findVipOwners(lab(), VIP), status: (await lvsctl(lab(), ['status', path])).stdout }),
@@ -106,7 +113,7 @@ async function waitUntilStable(): Promise<void> {
   );
 }
 
-/** What is drained is told by `status`. */
+/** Expects `status` to show every drained realserver with the drain reason of `lvsctl maintain`. */
 async function expectDrainsInStatus(): Promise<void> {
   const { stdout } = await lvsctl(lab(), ['status', path, '--json']);
   const { directors } = JSON.parse(stdout) as {
@@ -119,12 +126,12 @@ async function expectDrainsInStatus(): Promise<void> {
   for (const realserver of drained) expect(text).toMatch(new RegExp(`${realserver} .*lvsctl maintain: `));
 }
 
-/** By the seed of the run. */
+/** Returns random delays, derived from the seed of the test run. */
 function sampleDelays(count: number, latestMs: number): number[] {
   return fc.sample(fc.noBias(fc.nat(latestMs)), count);
 }
 
-/** Kills lvsctl at random moments, and lets the last run come to its end. */
+/** Kills `lvsctl maintain` at random times, then lets a final run complete. */
 async function maintainWithKills(hosts: readonly Machine[], kills: number): Promise<void> {
   const before = await readBootIds(hosts);
   for (const afterMs of sampleDelays(kills, MAX_KILL_DELAY_MS)) {
@@ -143,7 +150,9 @@ async function maintainWithKills(hosts: readonly Machine[], kills: number): Prom
   expect((await lvsctl(lab(), ['status', path])).stdout).not.toContain('lvsctl maintain');
 }
 
-/** The host that is worked on loses its power, and gets it back; whatever that run makes of it, the next one leaves the work done. */
+/**
+ * Power-cycles the host during its maintenance. Whatever the result of that run, the next run must complete the work.
+ */
 async function maintainWithPowerLoss(host: Machine, afterMs: number, markerFile: string): Promise<void> {
   const args = ['maintain', host, '-t', path, '--run', `sleep 2; touch ${markerFile}; sync`];
   const running = startLvsctl(lab(), args);
@@ -167,25 +176,25 @@ async function expectNoLossDuring(keepAlives: number, work: () => Promise<void>)
   expect(await traffic.finish()).toEqual({ causes: {}, cuts: [] });
 }
 
-// a reboot under load takes a minute
+// A reboot under load takes a minute, so a quick run has fewer of them.
 const isSoak = inject('soak');
 
 describe('lvsctl maintain', { timeout: isSoak ? 3_600_000 : 1_200_000 }, () => {
-  it('reboots realservers in turn without a failed request or a cut download, though it is killed in between', () =>
+  it('reboots realservers one by one without a failed request or a cut download, even if it is killed midway', () =>
     expectNoLossDuring(0, () => maintainWithKills(REALSERVERS, isSoak ? 5 : 1)));
 
-  it('reboots directors after handing their roles over, and cuts no idle connection', () =>
+  it('reboots directors after failing over, and cuts no idle connection', () =>
     expectNoLossDuring(40, async () => {
       const [master = 'lb1'] = await findVipOwners(lab(), VIP);
       await maintainWithKills(isSoak ? ['lb1', 'lb2'] : [master as Machine], 0);
       expect(await findVipOwners(lab(), VIP)).not.toEqual(isSoak ? [] : [master]);
     }));
 
-  it.runIf(isSoak)('converges after fifty deaths', () =>
+  it.runIf(isSoak)('converges after it is killed fifty times', () =>
     expectNoLossDuring(0, () => maintainWithKills([...REALSERVERS, 'lb1'], 50)),
   );
 
-  it('converges after a host has lost its power at any moment', async () => {
+  it('converges after a host loses power at a random time', async () => {
     await waitUntilStable();
     for (const [round, afterMs] of sampleDelays(isSoak ? 10 : 1, MAX_POWER_OFF_DELAY_MS).entries())
       await maintainWithPowerLoss(round % 3 === 2 ? 'lb1' : 'web1', afterMs, `/root/maintained-${round}`);

@@ -1,6 +1,7 @@
 /**
- * A keepalived pair changes hands under requests, director by director, and goes back: import, migrate the BACKUP, live as a mixed
- * pair, migrate the MASTER, and the ways back. Each phase tells how many requests failed and for how long none succeeded.
+ * Migrates a keepalived pair to lvsctl under load, one director at a time, and back: import, migrate the BACKUP, run as
+ * a mixed pair, migrate the MASTER, and revert both. Each phase prints the number of failed requests and the longest
+ * gap.
  */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -13,7 +14,10 @@ import { type CommandResult, findVipOwners, lvsctl, sh } from './cluster-command
 import { eventually, labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
-/** The MASTER's turn and the way back take three minutes more: the quick run ends with a pair of one keepalived and one agent. */
+/**
+ * Migrating the MASTER and reverting take three more minutes. A quick run ends with a mixed pair of keepalived and
+ * lvs-agent.
+ */
 const IS_SOAK = inject('soak');
 const lab = labForTests({ fresh: true });
 const CONF = resolve(import.meta.dirname, '../controller/convert/keepalived/cases/pair');
@@ -21,7 +25,7 @@ const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 const ENV = { VRRP_PASS_SHOP: 's3cret' };
 const DIRECTORS = ['lb1', 'lb2'] as const;
-/** Skew of lb2 (RFC 9568 section 6.1), and what a busy machine may add. */
+/** The skew time of lb2 after a priority-0 advertisement (RFC 9568 section 6.1), plus one second for a busy machine. */
 const MAX_HANDOVER_GAP_MS = ((256 - 100) / 256) * 1000 + 1000;
 
 let folder = '';
@@ -72,7 +76,7 @@ function expectSuccess(result: CommandResult): void {
 const readUnitState = (machine: Machine, unit: string): Promise<string> =>
   sh(lab(), machine, `systemctl is-active ${unit} || :; systemctl is-enabled ${unit} || :`);
 
-/** What clients notice while something happens. */
+/** Sends requests while `work` runs. Returns the number of failures and the longest gap. */
 async function measureDuring(what: string, work: () => Promise<void>): Promise<{ failed: number; gapMs: number }> {
   const requests = startRequests(lab(), URL, { timeoutMs: 1_000, freshSource: true });
   await requests.until(({ succeeded }) => succeeded > 50, 20_000);
@@ -87,8 +91,8 @@ async function measureDuring(what: string, work: () => Promise<void>): Promise<{
   return { failed, gapMs: longestGap.ms };
 }
 
-describe('a pair of keepalived', () => {
-  it('becomes a topology that the lab has', async () => {
+describe('a keepalived pair', () => {
+  it('is imported as a topology for the lab', async () => {
     const files = DIRECTORS.map((name) => join(CONF, `${name}.conf`));
     const names = ['--name', '10.77.1.21=web1', '--name', '10.77.1.22=web2', '--cluster', 'shop'];
     const result = await lvsctl(lab(), ['import', ...files, ...names]);
@@ -96,14 +100,14 @@ describe('a pair of keepalived', () => {
     await writeFile(topology, result.stdout);
   });
 
-  it('is not applied upon: that is what migrate is for', async () => {
+  it('is refused by apply, which suggests migrate', async () => {
     const result = await runOnTopology('apply', '--yes');
     expect(result.exitCode).toBe(2);
     expect(result.stderr).toContain('lvsctl migrate lb2');
     expect(await readUnitState('lb2', 'keepalived')).toBe('active\nenabled');
   });
 
-  it('is told where the topology does not say what keepalived says', async () => {
+  it('is not migrated if the topology differs from keepalived.conf', async () => {
     const other = join(folder, 'other.yaml');
     await writeFile(
       other,
@@ -116,7 +120,7 @@ describe('a pair of keepalived', () => {
     expect(await readUnitState('lb2', 'keepalived')).toBe('active\nenabled');
   });
 
-  it('changes hands on its BACKUP without a failed request', async () => {
+  it('has its BACKUP migrated without a failed request', async () => {
     const { failed } = await measureDuring('migrate lb2, BACKUP', async () =>
       expectSuccess(await runOnTopology('migrate', 'lb2', '--yes')),
     );
@@ -127,8 +131,8 @@ describe('a pair of keepalived', () => {
   });
 });
 
-describe('a keepalived and an lvs-agent', () => {
-  it('are shown as what they are', async () => {
+describe('a mixed pair of keepalived and lvs-agent', () => {
+  it('is shown by status', async () => {
     const { stdout, exitCode } = await runOnTopology('status');
     expect(exitCode).toBe(0);
     expect(stdout).toMatch(/lb1 +MASTER +110 .*keepalived \(not managed yet\)/);
@@ -136,7 +140,7 @@ describe('a keepalived and an lvs-agent', () => {
     expect(await runOnTopology('migrate', 'lb2', '--yes')).toMatchObject({ exitCode: 0 });
   });
 
-  it('fail over both ways', async () => {
+  it('fails over in both directions', async () => {
     const there = await measureDuring('keepalived stops on lb1', async () => {
       await runScript(lab(), 'lb1', 'systemctl stop keepalived');
       await waitForOwner('lb2');
@@ -149,22 +153,22 @@ describe('a keepalived and an lvs-agent', () => {
     expect(back.gapMs).toBeLessThan(MAX_HANDOVER_GAP_MS);
   });
 
-  it.runIf(IS_SOAK)('change hands on the MASTER, make before break', async () => {
+  it.runIf(IS_SOAK)('has its MASTER migrated, make before break', async () => {
     const { gapMs } = await measureDuring('migrate lb1, MASTER', async () =>
       expectSuccess(await runOnTopology('migrate', 'lb1', '--yes')),
     );
     expect(gapMs).toBeLessThan(MAX_HANDOVER_GAP_MS);
     expect(await readUnitState('lb1', 'keepalived')).toBe('inactive\ndisabled');
-    await waitForOwner('lb1'); // it pre-empts, as keepalived.conf has it
+    await waitForOwner('lb1'); // lb1 preempts, as keepalived.conf specifies.
     const plan = await runOnTopology('plan', '--limit', 'lb1,lb2');
-    // a lame duck tells of every packet for a while
+    // After a failover, a lame duck temporarily changes sync_threshold to sync every packet.
     const left = plan.stdout.split('\n').filter((line) => /^ +[-+~!] /.test(line) && !line.includes('sync_threshold'));
     expect(left).toEqual([]);
   });
 });
 
 describe.runIf(IS_SOAK)('a pair of lvs-agents', () => {
-  it('does not go back to a keepalived that the other one would not hear', async () => {
+  it('is not reverted to a keepalived that is incompatible with the other director', async () => {
     const other = join(folder, 'changed.yaml');
     await writeFile(other, (await readFile(topology, 'utf8')).replace('vrid: 51', 'vrid: 52'));
     const result = await lvsctl(lab(), ['migrate', 'lb1', '--back', '--yes', '-t', other], ENV);
@@ -173,7 +177,7 @@ describe.runIf(IS_SOAK)('a pair of lvs-agents', () => {
     expect(await readUnitState('lb1', 'lvs-agent')).toBe('active\nenabled');
   });
 
-  it('goes back on the MASTER: keepalived as it was', async () => {
+  it('has its MASTER reverted to the original keepalived setup', async () => {
     const { gapMs } = await measureDuring('migrate lb1 --back', async () => {
       expectSuccess(await runOnTopology('migrate', 'lb1', '--back', '--yes'));
       await waitForOwner('lb1');
@@ -187,13 +191,13 @@ describe.runIf(IS_SOAK)('a pair of lvs-agents', () => {
     );
     expect(left).not.toMatch(/lvs-agent\.service$|99-zz-lvsctl\.conf$/m);
     expect(await runScript(lab(), 'lb1', 'ipvsadm -Ln')).toMatch(/10\.77\.1\.21:80 +Route +1 /);
-    // keepalived made them itself: it found none of ours
+    // keepalived created the services and sync daemons itself: the agent left none behind.
     const journal = await runScript(lab(), 'lb1', 'journalctl -u keepalived --no-pager -o cat --since -3min');
     expect(journal).not.toMatch(/already (exists|run)/);
     expect(await runScript(lab(), 'lb1', 'ipvsadm -Ln --daemon')).toMatch(/^master sync daemon .*syncid=51/);
   });
 
-  it('goes back on both, also when lvsctl was killed in the middle', async () => {
+  it('is reverted on both directors, even if lvsctl is killed midway', async () => {
     for (const progressLine of [/files/, /lvs-agent ends/]) {
       const running = startLvsctl(lab(), ['migrate', 'lb2', '--back', '--yes', '-t', topology], undefined, ENV);
       await running.waitForStderr(progressLine);

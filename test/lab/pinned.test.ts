@@ -1,7 +1,7 @@
 /**
- * Changes that directors do not understand of each other, applied to a cluster that serves: they roll through a pinned BACKUP.
- * All the while requests are answered, one director alone has the VIP, and nobody else answers ARP for it; also when lvsctl is
- * killed between the two directors.
+ * Tests VRRP changes that make the directors temporarily incompatible. Apply pins the BACKUP while it rolls them out.
+ * Throughout, requests succeed and only one director has the VIP and answers ARP for it, even if lvsctl is killed
+ * between the two directors.
  */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -18,13 +18,16 @@ import { startVipMonitor } from './vip-monitor.ts';
 
 const lab = labForTests();
 const VIP = '10.77.1.100';
-/** master_down of version 3 and 2 at priority 100, and an interval on top: who is not held has become MASTER by then. */
+/**
+ * master_down for VRRP versions 2 and 3 at priority 100, plus one interval. A BACKUP that is not held has become MASTER
+ * by then.
+ */
 const MASTER_DOWN_MS = 3000 + ((256 - 100) / 256) * 1000 + 1000;
 
 let folder = '';
 let variantCount = 0;
 
-/** dr.yaml with other lines in its instance. */
+/** Writes a variant of dr.yaml with these lines in its VRRP instance. */
 async function writeVrrpVariant(...lines: readonly string[]): Promise<string> {
   variantCount += 1;
   const text = await readFile(topologyPath('dr'), 'utf8');
@@ -53,13 +56,13 @@ async function readStates(path: string): Promise<Record<string, AgentState & { r
   );
 }
 
-/** Asked on the machine itself. */
+/** Queries the agent directly on the machine, without lvsctl. */
 async function readAgentState(machine: Machine): Promise<AgentState> {
   const answer = await sh(lab(), machine, "printf 'GET /v1/state HTTP/1.0\\r\\n\\r\\n' | lvs-agent stdio");
   return agentState.parse(JSON.parse(answer.slice(answer.indexOf('{'))));
 }
 
-/** lb1 serves, lb2 hears it, and nobody is held. */
+/** Waits until lb1 is MASTER, lb2 receives its advertisements, and lb2 is not held. */
 async function waitUntilStable(path: string): Promise<void> {
   await eventually(
     () => readStates(path),
@@ -69,7 +72,7 @@ async function waitUntilStable(path: string): Promise<void> {
   );
 }
 
-/** What clients, kernels and ARP must not have noticed of `work`. */
+/** Expects that `work` causes no failed request, no move of the VIP and no ARP reply from another host. */
 async function expectNoDisruptionDuring(work: () => Promise<void>): Promise<void> {
   const monitor = await startVipMonitor(lab(), VIP);
   const requests = startRequests(lab(), `http://${VIP}/`, { timeoutMs: 2_000, freshSource: true });
@@ -95,8 +98,8 @@ beforeAll(async () => {
 
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-describe('a change that directors do not understand of each other', () => {
-  it('whose apply is killed between them leaves the BACKUP pinned, and the next apply goes on', async () => {
+describe('an incompatible VRRP change', () => {
+  it('leaves the BACKUP pinned if apply is killed between the directors, and the next apply completes it', async () => {
     const path = await writeVrrpVariant('vrid: 61');
     await expectNoDisruptionDuring(async () => {
       const { stdout: plan } = await lvsctl(lab(), ['plan', path]);
@@ -104,7 +107,7 @@ describe('a change that directors do not understand of each other', () => {
       expect(plan).toMatch(/^pinned: while its directors do not understand each other, /m);
       const running = startLvsctl(lab(), ['apply', path, '--yes']);
       await running.waitForStderr(/ lb2: held as BACKUP/);
-      await cutLink(lab(), 'lb1', 'mgmt'); // so that it cannot come as far as there
+      await cutLink(lab(), 'lb1', 'mgmt'); // Keeps apply from changing lb1.
       await running.waitForStderr(/ lb1: director/);
       running.kill();
       await running.ended;
@@ -118,7 +121,7 @@ describe('a change that directors do not understand of each other', () => {
       expect(halfApplied.alarms).toEqual([
         expect.stringMatching(/^lb1 has generation \d+ of the configuration, this director \d+$/),
       ]);
-      await heal(lab()); // what was on its way to lb1 may come there now
+      await heal(lab()); // Data that was already sent to lb1 may arrive now.
       const { stdout: status } = await lvsctl(lab(), ['status', path]);
       expect(status).toMatch(/^public +61 +lb2 +BACKUP .*waits for release by lvsctl apply \(VRID 51 → 61\)/m);
       expect(status).toMatch(
@@ -138,7 +141,7 @@ describe('a change that directors do not understand of each other', () => {
     ['another password', password('one'), password('two')],
     ['the transport', [], ['transport: multicast']],
     ['all of it at once', password('two'), ['vrid: 62', 'transport: multicast']],
-  ])('is noticed by nobody: %s', async (_what, before, after) => {
+  ])('causes no disruption: %s', async (_what, before, after) => {
     await applyFile(await writeVrrpVariant(...before));
     const path = await writeVrrpVariant(...after);
     await expectNoDisruptionDuring(async () => {

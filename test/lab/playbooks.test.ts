@@ -1,4 +1,4 @@
-/** Every playbook that comes with lvsctl, one after another on one cluster, most of them under load. */
+/** Runs every bundled playbook in sequence on one cluster, most of them under load. */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -9,16 +9,19 @@ import { findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster
 import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
-/** Fresh: web3 must be as it comes. */
+/** Needs a fresh lab, because web3 must be unconfigured. */
 const lab = labForTests({ fresh: true });
 const FOLDER = resolve(import.meta.dirname, '../../playbooks');
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
-/** What a package update leaves behind that wants a reboot. */
+/** Imitates a package update that requires a reboot. */
 const UPDATE = JSON.stringify({ update: 'touch /run/reboot-required' });
 
 let folder = '';
-/** The cluster of dr.yaml, and the same with a third realserver; ended connections are forgotten soon, not waited for. */
+/**
+ * Paths of dr.yaml and of a variant with a third realserver. Both expire closed connections quickly, to shorten the
+ * waits.
+ */
 let twoRealservers = '';
 let threeRealservers = '';
 
@@ -32,7 +35,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-/** Runs one and requires that every host is done. @returns what PLAY RECAP counts, by host */
+/** Runs a playbook and expects it to succeed on every host. @returns the PLAY RECAP counts, by host */
 async function play(name: string, path: string, ...args: string[]): Promise<Record<string, Record<string, number>>> {
   const result = await startLvsctl(lab(), ['play', join(FOLDER, `${name}.yaml`), '-t', path, ...args, '--json']).ended;
   expect(result.exitCode, `${result.stdout}\n${result.stderr}`).toBe(0);
@@ -40,7 +43,6 @@ async function play(name: string, path: string, ...args: string[]): Promise<Reco
   return Object.fromEntries(end.hosts.map((host: { host: string; counts: object }) => [host.host, host.counts]));
 }
 
-/** Nothing is left to do. */
 async function expectEmptyPlan(path: string): Promise<void> {
   const result = await lvsctl(lab(), ['plan', path]);
   expect(result.exitCode, result.stdout + result.stderr).toBe(0);
@@ -50,14 +52,17 @@ function readBootIds(machines: readonly Machine[]): Promise<string[]> {
   return Promise.all(machines.map((machine) => sh(lab(), machine, 'cat /proc/sys/kernel/random/boot_id')));
 }
 
-/** What clients hold meanwhile: a realserver is never empty while it has connections that do not end. */
+/**
+ * The connections that clients hold during a playbook. Tests that drain a realserver use downloads, because keep-alive
+ * connections never end.
+ */
 const HELD = {
   connections: { connections: 10, downloads: 0 },
-  /** Half a minute each. */
+  /** Each download takes half a minute. */
   downloads: { connections: 0, downloads: 3 },
 };
 
-/** While clients ask and hold connections: none may notice. */
+/** Runs `work` while clients send requests and hold connections, and expects that none fails. */
 async function expectNoLossDuring(kind: keyof typeof HELD, work: () => Promise<unknown>): Promise<void> {
   const requests = startRequests(lab(), URL, { timeoutMs: 5_000, intervalMs: 20, freshSource: true });
   const held = startHeldConnections(lab(), URL, { ...HELD[kind], patienceMs: 20_000, freshSource: true });
@@ -69,9 +74,9 @@ async function expectNoLossDuring(kind: keyof typeof HELD, work: () => Promise<u
   expect({ causes, cutConnections, cutDownloads }).toEqual({ causes: {}, cutConnections: 0, cutDownloads: 0 });
 }
 
-// machines that reboot in turn, each when it is empty
+// A long timeout, because machines are drained and rebooted one by one.
 describe('the playbook', { timeout: 1_200_000 }, () => {
-  it('site.yaml does all that apply does', async () => {
+  it('site.yaml does everything that apply does', async () => {
     await play('site', twoRealservers);
     await expectEmptyPlan(twoRealservers);
     expect(Object.keys(await sendRequests(lab(), URL, 20)).sort()).toEqual(['web1', 'web2']);
@@ -79,7 +84,7 @@ describe('the playbook', { timeout: 1_200_000 }, () => {
       expect(counts).toMatchObject({ changed: 0, failed: 0 });
   });
 
-  it('realserver.yaml and director.yaml bring the parts of it', async () => {
+  it('realserver.yaml and director.yaml each apply their part', async () => {
     expect(await play('realserver', threeRealservers, '--check')).toMatchObject({
       web1: { changed: 0 },
       web3: { changed: 1 },
@@ -88,13 +93,13 @@ describe('the playbook', { timeout: 1_200_000 }, () => {
     expect(await play('director', twoRealservers)).toMatchObject({ lb1: { changed: 0 }, lb2: { changed: 0 } });
   });
 
-  it('add-realserver.yaml takes a realserver into service', async () => {
+  it('add-realserver.yaml puts a realserver into service', async () => {
     await expectNoLossDuring('connections', () => play('add-realserver', threeRealservers, '-e', 'realservers=web3'));
     await expectEmptyPlan(threeRealservers);
     expect(Object.keys(await sendRequests(lab(), URL, 20))).toContain('web3');
   });
 
-  it('rolling-maintenance.yaml reboots realserver after realserver, and no client notices', async () => {
+  it('rolling-maintenance.yaml reboots the realservers one by one without affecting clients', async () => {
     const machines = ['web1', 'web2', 'web3'] as const;
     const before = await readBootIds(machines);
     await expectNoLossDuring('downloads', () => play('rolling-maintenance', threeRealservers, '-e', UPDATE));
@@ -102,21 +107,21 @@ describe('the playbook', { timeout: 1_200_000 }, () => {
     await expectEmptyPlan(threeRealservers);
   });
 
-  it('failover-and-patch-directors.yaml reboots both directors, and gives the roles back', async () => {
+  it('failover-and-patch-directors.yaml reboots both directors and restores their roles', async () => {
     const before = await readBootIds(['lb1', 'lb2']);
     await expectNoLossDuring('connections', () => play('failover-and-patch-directors', threeRealservers, '-e', UPDATE));
     for (const [at, id] of (await readBootIds(['lb1', 'lb2'])).entries()) expect(id).not.toBe(before[at]);
     expect(await findVipOwners(lab(), VIP)).toEqual(['lb1']);
   });
 
-  it('rolling-agent-upgrade.yaml finds nothing to do where the release is there', async () => {
+  it('rolling-agent-upgrade.yaml changes nothing if the release is already installed', async () => {
     expect(await play('rolling-agent-upgrade', threeRealservers)).toMatchObject({
       lb1: { changed: 0 },
       lb2: { changed: 0 },
     });
   });
 
-  it('emergency-stop.yaml takes the service off the air, and back', async () => {
+  it('emergency-stop.yaml stops a service and resumes it', async () => {
     await play('emergency-stop', threeRealservers, '-e', 'service=http');
     const refused = await sendRequests(lab(), URL, 10, 500);
     expect(Object.keys(refused).filter((name) => name.startsWith('web'))).toEqual([]);
@@ -124,7 +129,7 @@ describe('the playbook', { timeout: 1_200_000 }, () => {
     expect(Object.keys(await sendRequests(lab(), URL, 30)).sort()).toEqual(['web1', 'web2', 'web3']);
   });
 
-  it('remove-realserver.yaml empties one and leaves nothing there, and site.yaml then forgets it', async () => {
+  it('remove-realserver.yaml drains and cleans a realserver, and site.yaml then removes it from the directors', async () => {
     await expectNoLossDuring('downloads', () => play('remove-realserver', threeRealservers, '-e', 'realservers=web3'));
     expect(await sh(lab(), 'web3', `ip -o address show to ${VIP}; ls /etc/sysctl.d | grep lvsctl || :`)).toBe('');
     await play('site', twoRealservers);

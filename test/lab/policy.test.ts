@@ -1,4 +1,6 @@
-/** What a service does when its realservers fail, on real kernels: the sorry server's place, quorum, fail-open, slow start. */
+/**
+ * Tests how a service reacts to realserver failures on real kernels: sorry server, quorum, fail-open and slow start.
+ */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,11 +9,11 @@ import { startHeldConnections } from '../../vm-lab/traffic.ts';
 import { findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
-/** Fresh: a realserver makes way for the sorry server only when the connections of other tests are forgotten. */
+/** Needs a fresh lab: the sorry server replaces a realserver only after the connections of other tests have expired. */
 const lab = labForTests({ fresh: true });
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
-/** Checks every second, and what a busy machine needs. */
+/** Checks run every second. The rest is a margin for a busy machine. */
 const SETTLE_TIMEOUT_MS = 30_000;
 
 let folder = '';
@@ -20,7 +22,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-/** The cluster of dr.yaml with fast checks and more keys of its service. */
+/** Applies dr.yaml with fast checks and additional keys in its service. */
 async function applyWithServiceKeys(...lines: readonly string[]): Promise<void> {
   const text = await readFile(topologyPath('dr'), 'utf8');
   const path = join(folder, 'topology.yaml');
@@ -31,12 +33,15 @@ async function applyWithServiceKeys(...lines: readonly string[]): Promise<void> 
   await waitForWeights('1=1 2=2');
 }
 
-/** `1=1 2=2` for web1 and web2, `sorry=1` for a destination on the loopback; as lb1's kernel has it. */
+/**
+ * Returns the weights in lb1's kernel: `1=1 2=2` for web1 and web2, and `sorry=1` for a destination on the loopback
+ * address.
+ */
 async function readWeights(): Promise<string> {
   const lines = (await sh(lab(), 'lb1', 'ipvsadm -Ln')).split('\n');
   const found = lines.flatMap((line) => {
     const [, address, weight] = /-> ([\d.]+):80 +\w+ +(\d+)/.exec(line) ?? [];
-    // at weight 0 it only waits for its last connections to end
+    // A sorry server with weight 0 is only waiting for its last connections to close.
     if (address === undefined || (address === '127.0.0.1' && weight === '0')) return [];
     return [`${address === '127.0.0.1' ? 'sorry' : address.replace('10.77.1.2', '')}=${weight}`];
   });
@@ -47,8 +52,8 @@ const waitForWeights = (expected: string) => eventually(readWeights, (seen) => s
 const controlNginx = (action: 'start' | 'stop', ...machines: readonly ('web1' | 'web2')[]) =>
   Promise.all(machines.map((machine) => sh(lab(), machine, `systemctl ${action} nginx`)));
 
-describe('the sorry server of the director itself', () => {
-  it('has the place of the realservers while none lives, and gives it back', async () => {
+describe('a local sorry server', () => {
+  it('replaces the realservers while all are down, until they recover', async () => {
     await applyWithServiceKeys('sorry: local');
     const [master = 'lb1'] = await findVipOwners(lab(), VIP);
     try {
@@ -62,7 +67,7 @@ describe('the sorry server of the director itself', () => {
     expect(await sendRequests(lab(), URL, 30)).toEqual({ web1: 10, web2: 20 });
   });
 
-  it('gets what is new when the quorum is lost, and connections to a realserver that lives go on', async () => {
+  it('gets new connections when the quorum is lost, while existing connections to a healthy realserver continue', async () => {
     await applyWithServiceKeys('sorry: local', 'quorum: { weight: 3 }');
     const [master = 'lb1'] = await findVipOwners(lab(), VIP);
     const traffic = startHeldConnections(lab(), URL, { connections: 12, freshSource: true });
@@ -81,7 +86,7 @@ describe('the sorry server of the director itself', () => {
   });
 });
 
-it('fail-open keeps both realservers in the table when their checks fail at once', async () => {
+it('fail-open keeps both realservers in the table when their checks fail at the same time', async () => {
   await applyWithServiceKeys();
   try {
     await controlNginx('stop', 'web1', 'web2');

@@ -1,4 +1,7 @@
-/** The kernel's table against the configuration: whatever somebody changes behind the agent's back, and what a change of ours keeps. */
+/**
+ * Tests reconciliation of the kernel's IPVS table: external changes are reverted, and configuration changes keep
+ * connections.
+ */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,7 +15,7 @@ const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 const SERVICE = `-t ${VIP}:80`;
 const FOREIGN = '-t 10.77.1.99:99';
-/** The agent looks twice a second; the rest is for a machine that others use too. */
+/** The agent checks the table twice per second. The rest is a margin for a busy machine. */
 const REPAIR_TIMEOUT_MS = 5_000;
 const CLEAR_COUNT = inject('soak') ? 30 : 5;
 
@@ -23,7 +26,7 @@ let expectedTable = '';
 const readTable = async () => (await sh(lab(), 'lb1', 'ipvsadm -Sn | sort')).trim();
 const waitForRepair = () => eventually(readTable, (text) => text === expectedTable, REPAIR_TIMEOUT_MS);
 
-/** dr.yaml with one text in place of another. */
+/** Applies dr.yaml with one text replaced. */
 async function applyVariant(from = '', to = ''): Promise<CommandResult> {
   const text = await readFile(topologyPath('dr'), 'utf8');
   if (!text.includes(from)) throw new Error(`dr.yaml has no ${from}`);
@@ -44,8 +47,8 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-it('the table comes back after ipvsadm -C', async () => {
-  // on the director's own clock: what SSH takes is not in it
+it('the table is restored after ipvsadm -C', async () => {
+  // Measured on the director, so that SSH latency is not included.
   const script = `want=$(ipvsadm -Sn | sort)
 for time in $(seq ${CLEAR_COUNT}); do
   # anywhere between two looks
@@ -74,17 +77,17 @@ it.each([
   ['persistence added', `ipvsadm -E ${SERVICE} -s wrr -p 60`],
   ['thresholds added', `ipvsadm -e ${SERVICE} -r 10.77.1.21:80 -g -w 1 -x 5 -y 2`],
   ['a realserver added', `ipvsadm -a ${SERVICE} -r 10.77.1.23:80 -g`],
-])('%s by hand is set right', async (_what, command) => {
+])('%s manually is reverted', async (_what, command) => {
   await sh(lab(), 'lb1', command);
   await waitForRepair();
 });
 
-it('a service that is not ours is left alone', async () => {
+it('a service that lvsctl does not manage is left alone', async () => {
   await sh(lab(), 'lb1', `ipvsadm -A ${FOREIGN} -s lc && ipvsadm -a ${FOREIGN} -r 10.77.1.21:99 -g -w 5`);
   try {
     const withForeign = await readTable();
     expect(withForeign).toContain('10.77.1.99:99');
-    // ours is mended around it, by hand and by apply
+    // The managed service is repaired and then changed by apply, without affecting the foreign one.
     await sh(lab(), 'lb1', `ipvsadm -D ${SERVICE}`);
     await eventually(readTable, (text) => text === withForeign, REPAIR_TIMEOUT_MS);
     await expectApplied('weight: 2', 'weight: 3');
@@ -95,12 +98,15 @@ it('a service that is not ours is left alone', async () => {
   }
 });
 
-/** Not over a cleared table: a kernel without any service leaves packets to the director's own TCP, which resets what it does not know. */
-describe('connections that are held go on', () => {
+/**
+ * A cleared table is not among the cases: without any IPVS service, packets reach the director's own TCP stack, which
+ * resets them.
+ */
+describe('open connections survive', () => {
   it.each([
     ['another scheduler', () => expectApplied('scheduler: wrr', 'scheduler: { name: mh, flags: [port] }')],
     ['another weight', () => expectApplied('weight: 2', 'weight: 5')],
-  ])('over %s', async (_what, change) => {
+  ])('a change to %s', async (_what, change) => {
     expect(await findVipOwners(lab(), VIP)).toEqual(['lb1']);
     const traffic = startHeldConnections(lab(), URL, { connections: 20, downloads: 2, patienceMs: 20_000 });
     try {
@@ -119,7 +125,7 @@ describe('connections that are held go on', () => {
   });
 });
 
-describe('a scheduler that the kernel has no module for', () => {
+describe('a scheduler whose kernel module is missing', () => {
   const MODULES = '/lib/modules/$(uname -r)/kernel/net/netfilter/ipvs';
   const setModuleMissing = (isMissing: boolean) =>
     sh(
@@ -130,7 +136,7 @@ describe('a scheduler that the kernel has no module for', () => {
         : `mv /root/ip_vs_fo.ko ${MODULES}/ && depmod`,
     );
 
-  it('is named, with the command that brings it, and nothing is changed', async () => {
+  it('is reported with the command that installs it, and nothing is changed', async () => {
     await setModuleMissing(true);
     try {
       const result = await applyVariant('scheduler: wrr', 'scheduler: fo');

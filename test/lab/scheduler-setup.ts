@@ -1,20 +1,23 @@
-/** What the test of schedulers stands on: many clients in one namespace, realservers that answer on more ports, the kernel's own list. */
+/**
+ * Setup for the scheduler tests: many client addresses in one namespace, extra ports on the realservers, and a parser
+ * for the IPVS table.
+ */
 import type { Lab } from '../../vm-lab/lab.ts';
 import { getAddress, type Machine } from '../../vm-lab/layout.ts';
 import type { Packet, Server } from '../reference-schedulers/scheduler.ts';
 import { sh } from './cluster-commands.ts';
 
 const WEBS = ['web1', 'web2', 'web3'] as const;
-/** Where the clients live: behind the client's address on the front network. */
+/** The clients' address range, routed through the client host on the front network. */
 const CLIENTS = '10.99.0.0/16';
 
-/** 200 addresses in eight networks of 25: the first eight are one of each. */
+/** 200 addresses in eight networks of 25. The first eight addresses are all in different networks. */
 export const CLIENT_ADDRESSES: readonly string[] = Array.from(
   { length: 200 },
   (_, index) => `10.99.${index % 8}.${1 + Math.floor(index / 8)}`,
 );
 
-/** All addresses of the range are the client's own, and every machine knows the way there. */
+/** Makes the whole range local on the client host, and adds a route to it on every machine. */
 export async function addClients(lab: Lab): Promise<void> {
   await sh(lab, 'client', `ip route replace local ${CLIENTS} dev lo`);
   const machines: readonly Machine[] = ['lb1', 'lb2', ...WEBS];
@@ -34,7 +37,7 @@ const NGINX_PORTS_CONFIG = `server {
   location / { return 200 "$hostname\\n"; }
 }`;
 
-/** Answers each datagram with the machine's name, from the address that was asked. */
+/** Answers each datagram with the host name, from the address that it was sent to. */
 const UDP_ECHO_PROGRAM = `import select, socket, sys
 sockets = []
 for port in map(int, sys.argv[2:]):
@@ -46,7 +49,7 @@ while True:
         one.sendto(socket.gethostname().encode(), one.recvfrom(2048)[1])
 `;
 
-/** The script that has a machine answer on these ports, and no longer on earlier ones. */
+/** Returns a script that starts the UDP responder on these ports, replacing an earlier one. */
 export function buildUdpEchoScript(address: string, ports: readonly number[]): string {
   return `cat >/root/echo.py <<'END'
 ${UDP_ECHO_PROGRAM}
@@ -55,7 +58,7 @@ systemctl stop lab-echo 2>/dev/null || :
 systemd-run --quiet --collect --unit=lab-echo python3 /root/echo.py ${address} ${ports.join(' ')}`;
 }
 
-/** @param udpPorts of the VIP, which the realservers must have already */
+/** @param udpPorts - ports to open on the VIP, which must already be configured on the realservers */
 export async function openPorts(lab: Lab, vip: string, udpPorts: readonly number[]): Promise<void> {
   const script = `cat >/etc/nginx/conf.d/ports.conf <<'END'
 ${NGINX_PORTS_CONFIG}
@@ -71,10 +74,10 @@ export async function closePorts(lab: Lab): Promise<void> {
   await Promise.all(WEBS.map((machine) => sh(lab, machine, script)));
 }
 
-/** `TCP 10.77.1.100:80`, `FWM 1` → its servers, in the kernel's order. */
+/** Maps a service (`TCP 10.77.1.100:80`, `FWM 1`) to its servers, in the kernel's order. */
 export type IpvsTable = ReadonlyMap<string, readonly Server[]>;
 
-/** What `ipvsadm -Ln --nosort` prints. */
+/** Parses the output of `ipvsadm -Ln --nosort`. */
 export function parseIpvsTable(text: string): IpvsTable {
   const table = new Map<string, Server[]>();
   let servers: Server[] = [];

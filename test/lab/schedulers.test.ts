@@ -1,6 +1,7 @@
 /**
- * Every scheduler with its flags, persistence, marks, thresholds and both protocols, with real connections through a real
- * kernel: who answered is compared with what the algorithm is defined to choose (test/reference-schedulers).
+ * Tests every scheduler with its flags, and persistence, fwmarks, thresholds, TCP and UDP, with real connections
+ * through a real kernel. The responding realservers are compared with the reference implementations in
+ * test/reference-schedulers.
  */
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
@@ -32,9 +33,9 @@ const TOPOLOGY = resolve(import.meta.dirname, 'schedulers.yaml');
 const VIP = '10.77.1.100';
 const VIPS = [VIP, ...[110, 111, 112, 113, 114, 115].map((last) => `10.77.1.${last}`)];
 const [ONE_CLIENT = ''] = CLIENT_ADDRESSES;
-/** Checks every second, and what a busy machine needs. */
+/** Checks run every second. The rest is a margin for a busy machine. */
 const SETTLE_TIMEOUT_MS = 60_000;
-/** How often a client of each address asks. */
+/** The number of requests per client address. */
 const ROUNDS = inject('soak') ? 5 : 1;
 
 let master: Machine = 'lb1';
@@ -54,7 +55,7 @@ const allClientsGroup = (name: string, port: number): VisitGroup =>
   group(name, port, ROUNDS * CLIENT_ADDRESSES.length, { from: CLIENT_ADDRESSES });
 const HELD = { isHeld: true } as const;
 
-/** None of them disturbs another. */
+/** The groups are independent of each other. */
 const GROUPS: readonly VisitGroup[] = [
   group('rr', 8001, 30),
   group('wrr', 8002, 36),
@@ -77,7 +78,7 @@ const GROUPS: readonly VisitGroup[] = [
   group('one-packet', 8019, 12, { protocol: 'udp', ...HELD }),
   allClientsGroup('persistent', 8020),
   group('marked', 8022, 60, { from: CLIENT_ADDRESSES.slice(0, 60) }),
-  // the other way round: whichever port a client comes to first
+  // In reverse order, so that some clients reach this port first.
   group('marked too', 8023, 60, { from: CLIENT_ADDRESSES.slice(0, 60).toReversed() }),
 ];
 
@@ -109,7 +110,9 @@ const toSimulation =
   (servers, packets) =>
     simulate(algorithm, servers, packets);
 
-/** Each listener has a service of its own in the kernel. */
+/**
+ * Compares the responders with the reference scheduler, separately for each VIP, because each has its own IPVS service.
+ */
 function expectMatchesReference(
   made: readonly Visit[],
   port: number,
@@ -125,7 +128,7 @@ function expectMatchesReference(
   }
 }
 
-/** Of services that take turns, whose turn it is first is not known beforehand. */
+/** Expects the round-robin order, starting at any position, because the scheduler's current position is unknown. */
 function expectRotation(made: readonly Visit[] = [], listener: string, simulation: Simulation): void {
   const seen = listResponders(made);
   const packets = Array.from({ length: 4 * seen.length }, () => ANY_PACKET);
@@ -141,7 +144,7 @@ function countByName(names: readonly string[]): Record<string, number> {
   );
 }
 
-describe('takes turns', () => {
+describe('round-robin schedulers', () => {
   it('rr', () => {
     expectRotation(visits['rr'], `TCP ${VIP}:8001`, toSimulation(rr));
     expect(countByName(listResponders(visits['rr']))).toEqual({ web1: 10, web2: 10, web3: 10 });
@@ -169,17 +172,17 @@ it.each<readonly [string, number, Simulation]>([
   ['mh', 8013, toSimulation(mh({ port: false, fallback: true }))],
   ['mh-port', 8014, toSimulation(mh({ port: true, fallback: true }))],
   ['mh-refusing', 8015, toSimulation(mh({ port: false, fallback: false }))],
-])('%s chooses as it is defined', (name, port, simulation) => {
+])('%s matches the reference implementation', (name, port, simulation) => {
   const made = visits[name] ?? [];
   console.log(name, countByName(listResponders(made)));
   expectMatchesReference(made, port, simulation);
 });
 
-describe('a realserver drained out of a service that hashes', () => {
+describe('a realserver drained from a service with a hashing scheduler', () => {
   const DRAINED = ['sh', 'sh-refusing', 'mh', 'mh-refusing'] as const;
   const services = DRAINED.flatMap((name) => ['--service', name]);
 
-  it('has its clients taken over where there is a fallback, and refused where not; nobody else moves with mh', async () => {
+  it('has its clients moved with the fallback flag and refused without it; mh moves no other client', async () => {
     const result = await lvsctl(lab(), ['drain', 'web1', ...services, '--force', '-t', TOPOLOGY]);
     expect(result.exitCode, result.stderr).toBe(0);
     try {
@@ -217,7 +220,7 @@ describe('a realserver drained out of a service that hashes', () => {
 });
 
 describe('udp', () => {
-  it('schedules each flow, and keeps it where it is', async () => {
+  it('schedules each flow once and keeps it on that realserver', async () => {
     expectRotation(visits['udp'], `UDP ${VIP}:8018`, toSimulation(rr));
     const { flow } = await runVisits(
       group('flow', 8018, 12, { protocol: 'udp', ...HELD, from: CLIENT_ADDRESSES.slice(1, 2) }),
@@ -235,7 +238,7 @@ describe('udp', () => {
 });
 
 describe('persistence', () => {
-  it('keeps every network of its netmask on one realserver, the networks in turn', () => {
+  it('keeps each client network on one realserver, and assigns the networks round-robin', () => {
     const made = visits['persistent'] ?? [];
     const first = made.slice(0, 8);
     expectRotation(first, `TCP ${VIP}:8020`, toSimulation(rr));
@@ -245,7 +248,7 @@ describe('persistence', () => {
     expect(made.filter(({ from, server }) => server === undefined || server !== home.get(network(from)))).toEqual([]);
   });
 
-  it('is shared by the ports of a mark, whichever a client comes to first', () => {
+  it('is shared by the ports of an fwmark service, whichever port a client uses first', () => {
     const first = new Map((visits['marked'] ?? []).map(({ from, server }) => [from, server]));
     const second = new Map((visits['marked too'] ?? []).map(({ from, server }) => [from, server]));
     expect(second.size).toBe(60);
@@ -254,7 +257,7 @@ describe('persistence', () => {
   });
 });
 
-it('thresholds: full at the upper one, open again below the lower one', async () => {
+it('thresholds: a realserver is full at the upper threshold, and accepts connections again below the lower one', async () => {
   const url = `http://${VIP}:8021/`;
   const listener = `TCP ${VIP}:8021`;
   const counts = async () => (await readKernelTable()).get(listener)?.map(({ active, inactive }) => active + inactive);
@@ -281,7 +284,7 @@ it('thresholds: full at the upper one, open again below the lower one', async ()
   await rounds[2]?.stop();
 });
 
-it('timeouts are as the topology says on both directors, also after somebody has set others', async () => {
+it('timeouts match the topology on both directors, and are restored after an external change', async () => {
   const expected = 'Timeout (tcp tcpfin udp): 1200 2 40';
   await Promise.all(
     (['lb1', 'lb2'] as const).map(async (machine) => {

@@ -1,4 +1,7 @@
-/** SCTP with real associations, in direct routing and in TUN, from a machine whose kernel has it: the client's may not. */
+/**
+ * Tests SCTP with real associations in DR and TUN mode. web3 acts as the client, because the client host's kernel may
+ * lack SCTP.
+ */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,7 +24,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-/** What one association after the other is told. */
+/** Opens `count` associations in sequence and counts the responses per realserver. */
 async function countResponses(count: number): Promise<Record<string, number>> {
   const once = `timeout 5 socat -u SCTP-CONNECT:10.77.1.100:${PORT},connect-timeout=4 - 2>/dev/null || echo nobody`;
   const output = await sh(lab(), 'web3', `i=0; while [ $i -lt ${count} ]; do ${once}; i=$((i + 1)); done`);
@@ -32,7 +35,7 @@ async function countResponses(count: number): Promise<Record<string, number>> {
 }
 
 describe.each(['dr', 'tun'])('SCTP in %s', (mode) => {
-  it('is balanced over realservers by turns', async () => {
+  it('is balanced round-robin', async () => {
     const path = join(folder, `${mode}.yaml`);
     const text = await readFile(topologyPath('dr'), 'utf8');
     const service = `  sctp: { listen: 10.77.1.100:${PORT}/sctp, mode: ${mode}, scheduler: rr, checks: [ping] }\n`;

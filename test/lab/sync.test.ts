@@ -1,4 +1,4 @@
-/** Connection sync over a crash: what the other director knows when the MASTER loses its power without a word. */
+/** Tests connection sync: which connections the BACKUP can take over when the MASTER suddenly loses power. */
 import { beforeAll, expect, inject, it } from 'vitest';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { HeldConnection } from '../../vm-lab/load/connection-handle.ts';
@@ -6,22 +6,25 @@ import { startHeldConnections } from '../../vm-lab/traffic.ts';
 import { apply, findVipOwners, lvsctl, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
-/** Fresh: connections of clients that other tests have killed would be waited for. */
+/** Needs a fresh lab: lvsctl would wait for stale connections of clients that other tests have killed. */
 const lab = labForTests({ fresh: true });
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 const CONNECTIONS = 50;
 const DOWNLOADS = 10;
-/** The last ones are opened in the moment of the crash. */
+/** The interval between new connections. The last ones are opened just before the crash. */
 const SPACING_MS = 150;
-/** A request that waits while nobody holds the VIP, and is sent again as TCP does. */
+/** Long enough for a request that TCP retransmits while no director has the VIP. */
 const REQUEST_TIMEOUT_MS = 40_000;
 /**
- * The kernel tells of a connection at its second packet from the client, and holds a message that is not full for two
- * seconds (ip_vs_sync.c, IPVS_SYNC_FLUSH_TIME); a busy machine is a little late.
+ * The kernel syncs a connection at the client's second packet, and holds a partly filled sync message for two seconds
+ * (ip_vs_sync.c, IPVS_SYNC_FLUSH_TIME). One more second allows for a busy machine.
  */
 const SYNC_DELAY_MS = 3_000;
-/** Of those: what tells of them are datagrams, which nobody repeats while a connection is idle. Without sync all are lost. */
+/**
+ * The share of connections older than SYNC_DELAY_MS that may be lost. Sync messages are UDP datagrams and are not
+ * repeated for an idle connection. Without sync, all connections would be lost.
+ */
 const MAX_LOST_SHARE = 0.1;
 
 beforeAll(async () => {
@@ -30,7 +33,10 @@ beforeAll(async () => {
 
 const AGES = [1_000, 2_000, SYNC_DELAY_MS, Number.POSITIVE_INFINITY] as const;
 
-/** `up to 1 s: 2 of 7 lost, …`, by the age at a moment. */
+/**
+ * Groups lost connections by their age at `nowMs`, as in `up to 1 s: 2 of 7 lost, …`. `lostShare` is for the oldest
+ * group.
+ */
 function summarizeLossByAge(held: readonly HeldConnection[], nowMs: number): { words: string; lostShare: number } {
   const rows = AGES.map((most, index) => {
     const least = AGES[index - 1] ?? 0;
@@ -45,9 +51,9 @@ function summarizeLossByAge(held: readonly HeldConnection[], nowMs: number): { w
   return { words: words.join(', '), lostShare: lost / of };
 }
 
-// the full counts do it both ways
+// A soak run fails over in both directions.
 it.each(inject('soak') ? [1, 2] : [1])(
-  'idle connections and downloads go on over a crash of the MASTER (%i)',
+  'idle connections and downloads survive a crash of the MASTER (%i)',
   async () => {
     await eventually(
       async () => ({
@@ -64,7 +70,7 @@ it.each(inject('soak') ? [1, 2] : [1])(
       ({ held }) => held.length === DOWNLOADS && held.every(({ received }) => received > 1_000_000),
       60_000,
     );
-    // idle: each asks once when it is opened, and again only to prove itself
+    // Each idle connection sends one request when it opens, and one at the end to verify that it still works.
     const idle = startHeldConnections(lab(), URL, {
       ...plan,
       connections: CONNECTIONS,

@@ -1,4 +1,7 @@
-/** lvsctl top at a real cluster: what happens there is on the screen a second and the interval later, with the kernel's own figures. */
+/**
+ * Tests `lvsctl top` on a real cluster: changes appear within one refresh interval plus one second, and the figures
+ * match the kernel's.
+ */
 import { resolve } from 'node:path';
 import { afterEach, beforeAll, beforeEach, expect, it, onTestFailed } from 'vitest';
 import type { AgentState } from '../../src/model/status/agent-state.ts';
@@ -14,7 +17,7 @@ import { eventually, labForTests } from './lab-for-tests.ts';
 const lab = labForTests();
 const TOP = resolve(import.meta.dirname, '../../bin/lvsctl top');
 const VIP = '10.77.1.100';
-/** A second and the interval. */
+/** The refresh interval plus one second. */
 const MAX_DISPLAY_DELAY_MS = 2_000;
 const LIVE = /lb1 ● live {2}lb2 ● live/;
 const ALL_UP = /(?:web[12] +http +lb[12] +● up.*\n.*){4}/;
@@ -39,7 +42,10 @@ const waitForScreen = (pattern: RegExp, withinMs = 90_000) =>
     withinMs,
   );
 
-/** Epoch ms of the last look at a screen that did not have it yet: a pause of this test is not held against the screen. */
+/**
+ * Waits for the pattern, and returns the last time (epoch ms) at which it was absent. A pause of the test itself
+ * therefore does not count as display delay.
+ */
 async function findLastTimeAbsent(pattern: RegExp): Promise<number> {
   let missedAt = Number.NaN;
   await eventually(
@@ -55,7 +61,10 @@ async function findLastTimeAbsent(pattern: RegExp): Promise<number> {
   return missedAt;
 }
 
-/** When lb1 says that something happened, by the clock of this machine: the two are compared by the quickest of three answers. */
+/**
+ * Returns a time from lb1's state, converted to this machine's clock. The clock offset is taken from the fastest of
+ * three queries.
+ */
 async function readEventTime(
   selectTime: (state: Pick<AgentState, 'checks' | 'overrides'>) => number | undefined,
 ): Promise<number> {
@@ -75,13 +84,16 @@ function parseNumbers(text: string, pattern: string): number[] {
   return new RegExp(pattern, 'm').exec(text)?.slice(1).map(Number) ?? [];
 }
 
-/** {@link STATS} of a realserver, as `ipvsadm -Ln --stats` on a director has them. */
+/** Returns the {@link STATS} of a realserver from `ipvsadm -Ln --stats` on a director. */
 async function readStats(director: Machine, address: string): Promise<number[]> {
   const text = await sh(lab(), director, 'ipvsadm -Ln --stats --exact');
   return parseNumbers(text, `-> ${address}:80${' +(\\d+)'.repeat(STATS.length)}`);
 }
 
-/** Until the directors have told a state that was begun after now: the clock on the screen has gone on three times. */
+/**
+ * Waits until the screen shows a state that was collected after this call: the clock on the screen must advance three
+ * times.
+ */
 async function waitForFreshState(): Promise<void> {
   const times = new Set<string | undefined>();
   await eventually(
@@ -110,7 +122,7 @@ const VIEWS: readonly RegExp[] = [
   IDLE_RUN,
 ];
 
-it('has every key', async () => {
+it('responds to every key', async () => {
   for (const [keys, pattern] of TOUR) {
     await terminal.press(...keys);
     await waitForScreen(pattern);
@@ -120,7 +132,7 @@ it('has every key', async () => {
   expect(await terminal.modes()).toEqual({ isTaken: false, hasCursor: true });
 });
 
-it('has something to show in every view', async () => {
+it('shows data in every view', async () => {
   await lvsctl(lab(), ['play', writeIdlePlaybook(terminal.folder), '-t', topologyPath('dr')], {
     XDG_STATE_HOME: terminal.folder,
   });
@@ -132,7 +144,7 @@ it('has something to show in every view', async () => {
   await load.stop();
 });
 
-it('has figures between those of ipvsadm just before and just after', async () => {
+it('shows counters that lie between the ipvsadm readings before and after', async () => {
   const [serving] = await findRoles();
   const load = startRequests(lab(), `http://${VIP}/`, { intervalMs: 50, timeoutMs: 5_000 });
   for (const [row, name] of ['web1', 'web2'].entries()) {
@@ -156,7 +168,7 @@ it('has figures between those of ipvsadm just before and just after', async () =
   expect((await load.stop()).succeeded).toBeGreaterThan(0);
 });
 
-it('shows a realserver that is stopped soon after the verdict of its check', async () => {
+it('shows a stopped realserver as down soon after its check fails', async () => {
   await terminal.press('3');
   await waitForScreen(ALL_UP);
   try {
@@ -171,7 +183,7 @@ it('shows a realserver that is stopped soon after the verdict of its check', asy
   }
 });
 
-it('drains, which it shows soon, and gives a weight and takes it back', async () => {
+it('drains a realserver and shows it promptly, and sets and resets a weight', async () => {
   const waitForWeight = (weight: number) =>
     eventually(
       () => sh(lab(), 'lb1', 'ipvsadm -Ln'),
@@ -185,7 +197,7 @@ it('drains, which it shows soon, and gives a weight and takes it back', async ()
   };
   onTestFailed(async () => void (await lvsctl(lab(), ['undrain', 'web1', '-t', topologyPath('dr')])), 60_000);
   await terminal.press('3');
-  // at both: a drain that leaves one of them without a realserver is refused
+  // Wait for both directors, because a drain is refused if it leaves one of them without a realserver.
   await waitForScreen(ALL_UP);
   await terminal.press('D');
   await waitForScreen(/Drain web1\?[\s\S]*http: weight 2 of 3 stays[\s\S]*\[▶ Cancel\]/);
@@ -205,7 +217,7 @@ it('drains, which it shows soon, and gives a weight and takes it back', async ()
   await undrain();
 });
 
-it('hands over', async () => {
+it('starts a failover', async () => {
   const [master, backup] = await findRoles();
   await terminal.press('F', 'Right', 'Enter');
   await waitForScreen(/^failover public --no-wait: /m);
@@ -214,7 +226,7 @@ it('hands over', async () => {
   expect(await findVipOwners(lab(), VIP)).toContain(backup);
 });
 
-it('shows a MASTER without power soon, then the table of its successor, and has it back by itself', async () => {
+it('promptly shows a MASTER that lost power, switches to the new MASTER, and reconnects automatically', async () => {
   const [master, backup] = await findRoles();
   await waitForScreen(LIVE);
   const [missedAt, at] = await Promise.all([

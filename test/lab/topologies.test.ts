@@ -1,7 +1,6 @@
 /**
- * Every topology that is meant for the lab: applied one after another on the same hosts (so each also has to take away what
- * the one before left), serving real traffic in its mode, planned again with nothing to change, and all of it the same after
- * every machine was rebooted.
+ * Applies every example topology for the lab in sequence on the same hosts, so each must also remove what the previous
+ * one left. Each must serve real traffic, give an empty second plan, and survive a reboot of every machine.
  */
 import { readdirSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -13,13 +12,13 @@ import { eventually, labForTests } from './lab-for-tests.ts';
 
 interface Case {
   readonly name: string;
-  /** What each URL must be answered by, of 40 requests. */
+  /** The expected responses to 40 requests, by URL and server. */
   readonly traffic: Readonly<Record<string, Readonly<Record<string, number>>>>;
-  /** Who holds each VIP after the first apply. */
+  /** The director that has each VIP after the first apply. */
   readonly owners: Readonly<Record<string, Machine>>;
 }
 
-/** The cluster of most other files, which serve, plan and fail over: here it belongs to the full counts. */
+/** Most other lab tests already use dr.yaml, so here it is included only in a soak run. */
 const DR: readonly Case[] = inject('soak')
   ? [
       {
@@ -31,8 +30,8 @@ const DR: readonly Case[] = inject('soak')
   : [];
 
 /**
- * Those of NAT come last: the kernel remembers their ended connections for two minutes whatever it was told (TIME_WAIT
- * cannot be set), and whatever takes a NAT service away waits for that. The full counts do wait, and see `dr` come back.
+ * The NAT topologies come last. Their closed connections always take two minutes to expire (the TIME_WAIT timeout
+ * cannot be set), and an apply that removes a NAT service waits for that. A soak run does wait, and applies `dr` again.
  */
 const CASES: readonly Case[] = [
   {
@@ -64,16 +63,16 @@ const CASES: readonly Case[] = [
 ];
 
 /**
- * What is kept over a reboot: lo VIPs and a tunnel in TUN (DR has the first alone, made by the same unit), return routes in NAT. The
- * full counts reboot every topology.
+ * A quick run reboots only TUN (VIPs on lo and a tunnel; DR uses the same unit for its VIPs) and NAT (return routes). A
+ * soak run reboots every topology.
  */
 function isRebooted(name: string): boolean {
   return inject('soak') || name === 'nat' || name === 'tun';
 }
 
 /**
- * The kernel remembers an ended connection for two minutes, and lvsctl deletes nothing that the kernel remembers: two
- * minutes for each topology that takes another one away. In DR and TUN two seconds will do to see it wait.
+ * lvsctl removes a service only after its connection entries have expired, which takes two minutes by default. In DR
+ * and TUN mode, two seconds are enough to exercise the wait.
  */
 async function shortenFinTimeout(): Promise<void> {
   await Promise.all(
@@ -84,8 +83,8 @@ async function shortenFinTimeout(): Promise<void> {
 const lab = labForTests({ fresh: true });
 
 /**
- * Counts may differ by one where the scheduler does not begin at the first realserver; `one` is whichever
- * realserver answers all, `director` whichever director is MASTER.
+ * Counts may differ by one, because the scheduler may start at any realserver. The key `one` means that a single
+ * realserver answers all requests, and `director` means that the MASTER does.
  */
 function matchesDistribution(
   expected: Readonly<Record<string, number>>,
@@ -102,7 +101,7 @@ function matchesDistribution(
 }
 
 describe('topologies in the lab', () => {
-  it('has a case for every example but full.yaml, and that of IPv6, which has a file of its own', () => {
+  it('has a case for every example except full.yaml and ipv6.yaml, which has its own test file', () => {
     const elsewhere = ['full.yaml', 'ipv6.yaml'];
     const examples = readdirSync(dirname(topologyPath('dr'))).filter((file) => !elsewhere.includes(file));
     expect(new Set(['dr', ...CASES.map(({ name }) => name)].map((name) => `${name}.yaml`))).toEqual(new Set(examples));
@@ -117,7 +116,7 @@ describe('topologies in the lab', () => {
       expect(planned.exitCode).toBe(0);
     });
 
-    it('gives each VIP to the director that is preferred for it, and to it alone', async () => {
+    it('assigns each VIP to its preferred director only', async () => {
       for (const [vip, owner] of Object.entries(owners)) expect(await findVipOwners(lab(), vip)).toEqual([owner]);
     });
 
@@ -127,7 +126,7 @@ describe('topologies in the lab', () => {
     });
 
     if (name === 'tun') {
-      it('reaches the realserver as IPIP', async () => {
+      it('sends IPIP packets to the realserver', async () => {
         const capture = run(lab(), 'web1', ['timeout', '10', 'tcpdump', '-lnni', 'eth1', '-c', '1', 'ip proto 4']);
         await sendRequests(lab(), 'http://10.77.1.102/', 100);
         expect(await capture).toMatch(/10\.77\.1\.254\.\d+ > 10\.77\.1\.102\.80/);
@@ -135,7 +134,7 @@ describe('topologies in the lab', () => {
     }
 
     if (!isRebooted(name)) return;
-    it('is the same after a reboot of every machine, without another apply', async () => {
+    it('still works after a reboot of every machine, without another apply', async () => {
       await rebootAll(lab());
       await shortenFinTimeout();
       for (const [url, expected] of Object.entries(traffic)) {

@@ -1,7 +1,7 @@
 /**
- * What an operator relies on besides that it works: a saved plan is done exactly or not at all, nothing is taken away unasked, one
- * service changes alone, a run that is killed at any moment is made good by the next, and destroy leaves a host as it was before the
- * first apply.
+ * Tests the safety guarantees of apply and destroy. A saved plan is applied exactly or not at all. Nothing is removed
+ * without permission. One service can be changed alone. The next run repairs a run that was killed at any point.
+ * Destroy restores each host to its state before the first apply.
  */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -19,14 +19,14 @@ import { startVipMonitor } from './vip-monitor.ts';
 const lab = labForTests({ fresh: true });
 const HOSTS = ['lb1', 'lb2', 'web1', 'web2'] as const satisfies readonly Machine[];
 const URL = 'http://10.77.1.100/';
-/** All machines are looked at, and the agent goes to both directors. */
+/** The setup takes a snapshot of all hosts and uploads the agent to both directors. */
 const SETUP_TIMEOUT_MS = 900_000;
 
 let folder = '';
 let before: readonly (readonly string[])[] = [];
 let variantCount = 0;
 
-/** dr.yaml with something else in it. */
+/** Writes a variant of dr.yaml with one text replaced. */
 async function writeVariant(from: string | RegExp, to: string): Promise<string> {
   variantCount += 1;
   const path = join(folder, `dr-${variantCount}.yaml`);
@@ -39,8 +39,9 @@ const MEMORY_DEPENDENT_SYSCTLS =
   '(tcp|udp)_[rw]?mem |inet_peer_threshold|tcp_ehash_entries|tcp_max_(orphans|tw_buckets|syn_backlog)';
 
 /**
- * All that can be seen of a machine and that does not change by itself: files by name, kind, mode and size, sysctls, addresses,
- * routes, rules, links, units, users, firewall and IPVS. Modules stay loaded, with their sysctls and devices.
+ * Prints the state of a machine that does not change by itself: files (name, type, mode and size), sysctls, addresses,
+ * routes, rules, links, units, users, firewall and IPVS. The sysctls and devices of kernel modules are left out,
+ * because modules stay loaded.
  */
 const SNAPSHOT = `find /etc /opt /usr/local /usr/lib/systemd /var/lib /root /home -xdev -path /var/lib/dpkg -prune -o ! -path '/var/lib/systemd/*' ! -name '*-' ! -type d -printf '%p %y %m %s %l\\n' -o -type d -printf '%p %m\\n'
 find /run -maxdepth 1 -name 'lvs*'; find /var/log -name 'lvsctl*'
@@ -51,13 +52,13 @@ for try in 1 2 3 4 5; do systemctl list-unit-files --no-legend && break; done
 systemctl list-units --type=service --no-legend --plain --state=active | cut -d' ' -f1
 getent passwd; getent group; iptables-save 2>/dev/null | grep '^-A' || :; nft list ruleset 2>/dev/null || :; ipvsadm -Ln 2>/dev/null | grep '^[TUF]' || :`;
 
-/** It takes a busy machine longer than a connection is kept that says nothing: so it is begun, and fetched when it is there. */
+/** Runs the snapshot in the background. On a busy machine it takes longer than an idle SSH connection stays open. */
 const START_SNAPSHOT = `rm -f /tmp/seen; cat >/tmp/look
 setsid sh -c 'sh /tmp/look >/tmp/seen.new 2>/dev/null; mv /tmp/seen.new /tmp/seen' </dev/null >/dev/null 2>&1 &`;
 
 async function takeSnapshot(host: Machine): Promise<string> {
   await run(lab(), host, ['sh', '-c', START_SNAPSHOT], SNAPSHOT);
-  // Asked without a break, the machine would spend its one processor on the questions.
+  // The sleep keeps the polling from using up the machine's only CPU.
   const fetch = () => tryRun(lab(), host, ['sh', '-c', '[ -e /tmp/seen ] || sleep 3; cat /tmp/seen']);
   return (await eventually(fetch, ({ exitCode }) => exitCode === 0, 180_000)).stdout;
 }
@@ -76,7 +77,7 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
 describe('an apply', { timeout: 900_000 }, () => {
-  it('takes a saved plan, does exactly that, and refuses it when it is stale', async () => {
+  it('applies a saved plan exactly, and refuses it when it is stale', async () => {
     const file = join(folder, 'wlc.plan');
     const path = await writeVariant('scheduler: wrr', 'scheduler: wlc');
     const planned = await lvsctl(lab(), ['plan', path, '-o', file, '--diff']);
@@ -92,7 +93,7 @@ describe('an apply', { timeout: 900_000 }, () => {
     );
   });
 
-  it('ends no service that it was not told to end, and changes one alone', async () => {
+  it('removes no service without permission, and can change a single service', async () => {
     const gone = await lvsctl(lab(), [
       'apply',
       await writeVariant(/ {2}http:(\n.*):80/, '  https:$1:443'),
@@ -112,7 +113,7 @@ describe('an apply', { timeout: 900_000 }, () => {
   });
 });
 
-describe('a run that ends at any moment', { timeout: 900_000 }, () => {
+describe('an apply that is interrupted at a random time', { timeout: 900_000 }, () => {
   const interruptions = {
     'lvsctl is killed': async (running: ReturnType<typeof startLvsctl>) => running.kill(),
     'the connection is cut': async (running: ReturnType<typeof startLvsctl>) =>
@@ -127,12 +128,15 @@ describe('a run that ends at any moment', { timeout: 900_000 }, () => {
   const cases = rounds.flatMap((round) =>
     Object.keys(interruptions).map((interruption) => [interruption, round] as const),
   );
-  /** When, in thousandths of a whole run; by the seed. */
+  /** The time of each interruption, in thousandths of a full apply. Derived from the seed of the test run. */
   const moments = fc.sample(fc.noBias(fc.nat(1000)), cases.length);
-  /** As long as such an apply takes: measured by the first, which is let run. */
+  /** The duration of a full apply, measured on one that is not interrupted. */
   let applyDurationMs = 0;
 
-  /** Something to do on every host. What the sysctls were before lvsctl came is told by their file alone: those lines stay. */
+  /**
+   * Gives every host something to change. The lines of the sysctl file that record the original values must stay,
+   * because there is no other record of them.
+   */
   async function causeDrift(): Promise<string> {
     await Promise.all([
       ...(['web1', 'web2'] as const).map((host) =>
@@ -155,7 +159,7 @@ describe('a run that ends at any moment', { timeout: 900_000 }, () => {
   }, SETUP_TIMEOUT_MS);
 
   it.each(cases.map((item, at) => [...item, moments[at] ?? 0] as const))(
-    '%s (%i): the next one converges, and no file is torn',
+    '%s (%i): the next apply converges and leaves no partial files',
     async (interruption, _round, moment) => {
       const path = await causeDrift();
       const running = startLvsctl(lab(), ['apply', path, '--yes']);
@@ -165,13 +169,13 @@ describe('a run that ends at any moment', { timeout: 900_000 }, () => {
       const next = await lvsctl(lab(), ['apply', path, '--yes', '--lock-wait', '60s']);
       expect(next.exitCode, next.stderr).toBe(0);
       expect((await lvsctl(lab(), ['plan', path])).exitCode).toBe(0);
-      // One that had nothing left to do has not asked for the lock, which nobody holds any more.
+      // An apply with nothing to change does not take the lock, so the stale lock of the interrupted run may remain.
       expect((await lvsctl(lab(), ['lock', 'release', path])).exitCode).toBe(0);
       const findLeftovers = `find /etc /usr/local /run /opt -xdev -name '*.lvsctl-new' -o -path '/opt/*/incoming*' -o -name 'lvsctl.lock*'`;
       expect(await Promise.all(HOSTS.map((host) => runScript(lab(), host, findLeftovers)))).toEqual(
         HOSTS.map(() => ''),
       );
-      // One that has just come back is checked twice first.
+      // A realserver that has just booted must pass two checks first.
       const both = (answers: object) => String(Object.keys(answers).sort()) === 'web1,web2';
       await eventually(() => sendRequests(lab(), URL, 6), both, 60_000);
     },
@@ -179,7 +183,7 @@ describe('a run that ends at any moment', { timeout: 900_000 }, () => {
 });
 
 describe('destroy', () => {
-  it('leaves every host as it was before the first apply, and nobody answers for a VIP twice on the way', async () => {
+  it('restores every host to its state before the first apply, and only one host ever answers ARP for the VIP', async () => {
     const monitor = await startVipMonitor(lab(), '10.77.1.100');
     const result = await lvsctl(lab(), ['destroy', topologyPath('dr'), '--yes']);
     expect(result.exitCode, result.stderr).toBe(0);

@@ -1,6 +1,6 @@
 /**
- * Tunnels other than IPIP, with real traffic: packets reach the realservers in GUE and in GRE, a change from one to the other is
- * served all the way, a reboot changes nothing, and what was set up is taken away when it is no longer wanted.
+ * Tests GUE and GRE tunnels with real traffic: packets reach the realservers encapsulated, the tunnel type can change
+ * without an outage, the setup survives a reboot, and it is removed when it is no longer needed.
  */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -17,15 +17,18 @@ const URL = `http://${VIP}/`;
 const LBS = ['lb1', 'lb2'] as const;
 const WEBS = ['web1', 'web2'] as const;
 
-/** What tells a client that its packets are too large for a tunnel. */
+/** Drops the ICMP messages that tell a client that its packets are too large for the tunnel. */
 const DROP_FRAGMENTATION_NEEDED = 'OUTPUT -p icmp --icmp-type fragmentation-needed -j DROP';
 
 interface Variant {
   readonly title: string;
   readonly tunnel: string;
-  /** What tcpdump on a realserver takes for it: the checksum of UDP stands at byte 6, that of GRE is told by the first bit. */
+  /**
+   * The tcpdump filter on a realserver. The UDP checksum is at byte 6; the first bit of the GRE header shows whether it
+   * has a checksum.
+   */
   readonly filter: string;
-  /** On a realserver: what there must be, and nothing else of the kind. */
+  /** The complete expected output of `ip fou show` on a realserver. */
   readonly ports: string;
   readonly device: RegExp;
   readonly route: RegExp;
@@ -74,7 +77,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-/** tun.yaml with this tunnel. */
+/** Writes a variant of tun.yaml with this tunnel. */
 async function writeVariant(index: number, tunnel: string): Promise<string> {
   const text = await readFile(topologyPath('tun'), 'utf8');
   const written = join(folder, `tunnel-${index}.yaml`);
@@ -85,7 +88,7 @@ async function writeVariant(index: number, tunnel: string): Promise<string> {
 async function applyFile(path: string): Promise<void> {
   const result = await lvsctl(lab(), ['apply', path, '--yes']);
   expect(result.exitCode, result.stdout + result.stderr).toBe(0);
-  // Or what takes the service away would wait for ended connections.
+  // Otherwise the next apply that removes the service would wait for closed connections to expire.
   for (const name of LBS) await sh(lab(), name, 'ipvsadm --set 0 2 0');
 }
 
@@ -95,7 +98,7 @@ async function expectBalanced(): Promise<void> {
   for (const name of WEBS) expect(Math.abs((got[name] ?? 0) - 20)).toBeLessThanOrEqual(1);
 }
 
-/** As the realservers have it now. */
+/** Checks the tunnel configuration on the realservers. */
 async function expectTunnelSetup({ ports, device, route }: Pick<Variant, 'ports' | 'device' | 'route'>): Promise<void> {
   for (const name of WEBS) {
     expect(await sh(lab(), name, 'ip fou show 2>/dev/null || :')).toBe(ports);
@@ -117,13 +120,13 @@ describe('tunnels in the lab', () => {
       await expectTunnelSetup(variant);
     });
 
-    it('serves, and packets come in it as they should', async () => {
+    it('serves requests, and the packets have the expected encapsulation', async () => {
       const capture = sh(lab(), 'web1', `timeout 20 tcpdump -lnni eth1 -c 1 '${variant.filter}'`);
       await expectBalanced();
       expect(await capture).not.toBe('');
     });
 
-    it('carries more than fits into one packet, also where nobody hears of it', async () => {
+    it('carries an upload larger than one packet, even if ICMP fragmentation-needed is dropped', async () => {
       for (const name of LBS) await sh(lab(), name, `iptables-legacy -A ${DROP_FRAGMENTATION_NEEDED}`);
       const sent = await sh(
         lab(),
@@ -135,7 +138,7 @@ describe('tunnels in the lab', () => {
     });
   });
 
-  it('is the same after a reboot of a realserver, without another apply', async () => {
+  it('still works after a reboot of a realserver, without another apply', async () => {
     const path = await writeVariant(8, '{ type: gre }');
     await applyFile(path);
     await reboot(lab(), 'web1');
@@ -147,7 +150,7 @@ describe('tunnels in the lab', () => {
     expect((await lvsctl(lab(), ['plan', path])).exitCode).toBe(0);
   });
 
-  it('mends a tunnel that somebody has taken down, or made anew for himself', async () => {
+  it('repairs a tunnel interface that was brought down or recreated manually', async () => {
     const path = await writeVariant(8, '{ type: gre }');
     await sh(lab(), 'web1', 'ip link set lvs-gre down');
     expect((await lvsctl(lab(), ['plan', path])).stdout).toContain('interface lvs-gre up');
@@ -161,7 +164,7 @@ describe('tunnels in the lab', () => {
     await expectBalanced();
   });
 
-  it('serves all the way from one tunnel to another', async () => {
+  it('changes the tunnel type without a failed request', async () => {
     const requests = startRequests(lab(), URL, { timeoutMs: 5_000, intervalMs: 50 });
     await requests.until(({ succeeded }) => succeeded > 20, 20_000);
     await applyFile(await writeVariant(9, '{ type: gue, port: 6091 }'));
@@ -170,7 +173,7 @@ describe('tunnels in the lab', () => {
     expect(failed).toBe(0);
   });
 
-  it('takes away what it set up', async () => {
+  it('removes the tunnel setup when it is no longer needed', async () => {
     await apply(lab(), 'dr');
     await expectTunnelSetup({ ports: '', device: NO_DEVICE, route: /^(?!.*advmss)/s });
     for (const name of WEBS) expect(await sh(lab(), name, 'ip -o link show up dev tunl0')).toBe('');

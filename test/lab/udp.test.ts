@@ -1,4 +1,4 @@
-/** UDP from a client through NAT and TUN; direct routing has it among the schedulers. */
+/** Tests UDP in NAT and TUN mode. The scheduler tests cover UDP in DR mode. */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { buildUdpEchoScript } from './scheduler-setup.ts';
 
 const lab = labForTests({ fresh: true });
 const PORT = 9000;
-/** One each: a realserver has the VIP of TUN itself. */
+/** Each mode needs its own VIP, because in TUN mode the realservers have the VIP too. */
 const VIPS = { nat: '10.77.1.101', tun: '10.77.1.102' };
 
 beforeAll(async () => {
@@ -27,7 +27,7 @@ beforeAll(async () => {
   expect(result.exitCode, result.stdout + result.stderr).toBe(0);
 });
 
-it.each(Object.entries(VIPS))('UDP in %s is balanced over realservers by turns', async (mode, vip) => {
+it.each(Object.entries(VIPS))('UDP in %s mode is balanced round-robin', async (mode, vip) => {
   for (const web of ['web1', 'web2'] as const)
     await sh(lab(), web, buildUdpEchoScript(mode === 'nat' ? getAddress(web, 'back') : vip, [PORT]));
   const target = { protocol: 'udp', port: PORT, from: [getAddress('client', 'front')], to: [vip] } as const;

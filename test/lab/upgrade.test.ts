@@ -1,4 +1,7 @@
-/** Upgrades of the agent under load: no request is lost, nobody changes roles, and VRRP restarts only when it is another one. */
+/**
+ * Tests agent upgrades under load: no request fails, no director changes its role, and the VRRP process restarts only
+ * if its code changed.
+ */
 import { appendFile, cp, mkdtemp, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -21,7 +24,7 @@ beforeAll(async () => {
   await apply(lab(), 'dr');
 });
 
-/** A package like this one, but for these bundles. */
+/** Copies this package and modifies the given bundles, so that the copy counts as a new release. */
 async function buildNextVersion(changed: readonly string[]): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'lvsctl-next-'));
   folders.push(folder);

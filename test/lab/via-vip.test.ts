@@ -1,4 +1,7 @@
-/** Checks with `via: vip` on real kernels: what they find that a check of the realserver's own address does not, and whom they blame. */
+/**
+ * Tests `via: vip` checks on real kernels: they find faults that a check of the RIP misses, and they mark only the
+ * faulty realserver as down.
+ */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,13 +11,13 @@ import type { Machine } from '../../vm-lab/layout.ts';
 import { findVipOwners, lvsctl, sh } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
-/** Fresh: each apply would wait until what other tests connected to is forgotten. */
+/** Needs a fresh lab: each apply would wait for the connections of other tests to expire. */
 const lab = labForTests({ fresh: true });
 const VIP = '10.77.1.100';
 const DIRECTORS = ['lb1', 'lb2'] as const;
-/** A timeout or two at a check a second, and what a busy machine needs. */
+/** Covers one or two timeouts at one check per second, plus a margin for a busy machine. */
 const SETTLE_TIMEOUT_MS = 30_000;
-/** Of each director's probes while nobody but web1 fails. */
+/** The number of probes that each director must send while only web1 fails. */
 const PROBES = inject('soak') ? 1_000 : 250;
 
 let folder = '';
@@ -47,7 +50,10 @@ async function readAgentState(machine: Machine) {
   return agentState.parse(JSON.parse(answer.slice(answer.indexOf('{'))));
 }
 
-/** `web1 rip up, web1 vip down`: what both directors say of the service http, where they say the same. */
+/**
+ * Returns the check results for the service http, such as `web1 rip up, web1 vip down`. If the directors disagree,
+ * returns both, separated by `|`.
+ */
 async function readCheckResults(): Promise<string> {
   const summaries = await Promise.all(
     DIRECTORS.map(async (director) => {
@@ -68,7 +74,7 @@ const waitForCheckResults = (expected: string) =>
   eventually(readCheckResults, (seen) => seen === expected, SETTLE_TIMEOUT_MS);
 const ALL_UP = 'web1 rip up, web1 vip up, web2 rip up, web2 vip up';
 
-/** What a check by the VIP says of web1 on each director. */
+/** Returns the last error of web1's `via: vip` check on each director. */
 async function readVipCheckErrors(): Promise<(string | null)[]> {
   const states = await Promise.all(DIRECTORS.map(readAgentState));
   return states.flatMap(({ checks }) =>
@@ -78,7 +84,7 @@ async function readVipCheckErrors(): Promise<(string | null)[]> {
   );
 }
 
-/** Does it, looks, and always undoes it. */
+/** Runs a command that breaks web1, calls `verify`, and always runs `undo`. */
 async function withFault(text: string, undo: string, verify: () => Promise<void>): Promise<void> {
   await sh(lab(), 'web1', text);
   try {
@@ -111,7 +117,7 @@ describe('direct routing', () => {
     );
   });
 
-  it('passes on MASTER and BACKUP, and its means are hidden and no strangers', async () => {
+  it('passes on MASTER and BACKUP, and its fwmark services are neither shown nor reported as unmanaged', async () => {
     await sh(
       lab(),
       'web2',
@@ -136,7 +142,7 @@ describe('direct routing', () => {
     }
   });
 
-  it('finds a missing VIP on the loopback, which the other check does not', async () => {
+  it('detects a missing VIP on the loopback interface, which the RIP check does not', async () => {
     await withFault(`ip address del ${VIP}/32 dev lo`, `ip address add ${VIP}/32 dev lo`, async () => {
       await waitForCheckResults('web1 rip up, web1 vip down, web2 rip up, web2 vip up');
       const expectedError = expect.stringContaining(
@@ -147,7 +153,7 @@ describe('direct routing', () => {
     await waitForCheckResults(ALL_UP);
   });
 
-  it('finds an application that listens on its own address only', async () => {
+  it('detects an application that listens only on its RIP', async () => {
     const config = '/etc/nginx/conf.d/lab.conf';
     const bound = `cp ${config} /run/lab.conf && sed -i 's/listen 80 /listen 10.77.1.21:80 /; /listen \\[/d' ${config} && systemctl restart nginx`;
     await withFault(bound, `cp /run/lab.conf ${config} && systemctl restart nginx`, async () => {
@@ -158,7 +164,7 @@ describe('direct routing', () => {
     await waitForCheckResults(ALL_UP);
   });
 
-  it('a table that was emptied behind our back is blamed on nobody', async () => {
+  it('marks no realserver as down when the IPVS table is cleared externally', async () => {
     const since = await readClocks();
     for (let round = 0; round < 5; round++) {
       await Promise.all(DIRECTORS.map((director) => sh(lab(), director, 'ipvsadm -C; sleep 1.5')));
@@ -168,7 +174,7 @@ describe('direct routing', () => {
   });
 });
 
-it('a dead tunnel is found', async () => {
+it('detects a tunnel that is down', async () => {
   await applyWithDirectors(
     DEFAULTS,
     REALSERVERS,
@@ -183,7 +189,7 @@ it('a dead tunnel is found', async () => {
   await waitForCheckResults(ALL_UP);
 });
 
-it('NAT with another port is probed there and back on both directors', async () => {
+it('checks a NAT service with port mapping from both directors', async () => {
   await applyWithDirectors(
     DEFAULTS,
     'realservers:',
@@ -200,7 +206,7 @@ it('NAT with another port is probed there and back on both directors', async () 
   await waitForCheckResults(ALL_UP);
 });
 
-it('over IPv6 a missing VIP is found by direct routing, and NAT is probed there and back, on both directors', async () => {
+it('over IPv6, detects a missing VIP in DR mode and checks a NAT service, from both directors', async () => {
   const applyIpv6 = (mode: string, realservers: readonly string[]) =>
     applyTopology(
       'cluster: shop',
@@ -231,12 +237,12 @@ it('over IPv6 a missing VIP is found by direct routing, and NAT is probed there 
   await waitForCheckResults(ALL_UP);
 });
 
-/** Seconds of the directors' clocks. */
+/** Returns the current time of each director, in epoch seconds. */
 async function readClocks(): Promise<readonly string[]> {
   return Promise.all(DIRECTORS.map((director) => sh(lab(), director, 'date +%s.%N')));
 }
 
-/** Of both directors: who went down since then, and why. */
+/** Returns the log lines of both directors about realservers that went down after `since`. */
 async function readDownMessages(since: readonly string[]): Promise<string[]> {
   const journals = await Promise.all(
     DIRECTORS.map((director, index) =>
@@ -250,7 +256,7 @@ async function readDownMessages(since: readonly string[]): Promise<string[]> {
   return journals.flatMap((text) => text.split('\n').filter((line) => line !== ''));
 }
 
-/** Connections that a director's IPVS has made by marks, probes all of them. */
+/** Counts the connections of a director's fwmark services. All of them are probes. */
 async function countProbes(director: Machine): Promise<number> {
   const text = await sh(lab(), director, 'ipvsadm -Ln --stats --exact');
   const [, ...marked] = text.split(/^FWM /m);
@@ -258,7 +264,7 @@ async function countProbes(director: Machine): Promise<number> {
   return counts.reduce((sum, item) => sum + Number(item), 0);
 }
 
-it(`of ${PROBES} probes none blames the wrong realserver`, async () => {
+it(`none of ${PROBES} probes marks the wrong realserver as down`, async () => {
   const use = (name: string): string =>
     `      - { name: ${name}, checks: [{ http: /, body: "^${name}\\n", via: vip, interval: 100ms, retries: 0, rise: 1 }] }`;
   await applyWithDirectors(
@@ -274,7 +280,7 @@ it(`of ${PROBES} probes none blames the wrong realserver`, async () => {
   const since = await readClocks();
   const before = await Promise.all(DIRECTORS.map(countProbes));
   for (;;) {
-    // what it leaves behind: connections that nobody answered, and some that were refused
+    // These faults leave IPVS entries for unanswered and refused connections.
     await withFault(`ip address del ${VIP}/32 dev lo`, `ip address add ${VIP}/32 dev lo`, () =>
       waitForCheckResults('web1 vip down, web2 vip up, web3 vip up').then(() => {}),
     );
@@ -287,7 +293,7 @@ it(`of ${PROBES} probes none blames the wrong realserver`, async () => {
   await waitForCheckResults('web1 vip up, web2 vip up, web3 vip up');
   const downMessages = await readDownMessages(since);
   expect(downMessages.filter((line) => !line.includes('web1 is down'))).toEqual([]);
-  // nobody else answered for it
+  // No other realserver answered a probe that was meant for web1.
   expect(downMessages.filter((line) => line.includes('does not match'))).toEqual([]);
   expect(downMessages.length).toBeGreaterThanOrEqual(4);
 });

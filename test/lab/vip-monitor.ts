@@ -1,22 +1,24 @@
-/** Who has a VIP, seen from where it counts: the kernels of both directors, and a client that asks by ARP. */
+/**
+ * Watches which hosts have a VIP: through address events on the directors, and through ARP requests from the client.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { buildHostCommand } from '../../vm-lab/exec.ts';
 import type { Lab } from '../../vm-lab/lab.ts';
 import type { Host, Machine } from '../../vm-lab/layout.ts';
 import { eventually } from './lab-for-tests.ts';
 
-/** A run is shorter; what looks on ends by itself then, whatever becomes of the test. */
+/** Longer than any test. The monitoring commands exit after this time even if the test does not stop them. */
 const MAX_DURATION_SECONDS = '600';
 
 export interface VipMonitor {
-  /** How often the director's kernel was given the VIP (anew, or for longer) and how often it lost it. */
+  /** Counts how often the VIP was added or renewed on the director (`given`), and how often it was removed (`lost`). */
   countChanges(director: Machine): { readonly given: number; readonly lost: number };
-  /** Every hardware address that has answered ARP for it. */
+  /** Every MAC address that has answered ARP for the VIP. */
   readonly arpResponders: readonly string[];
   stop(): void;
 }
 
-/** Resolves when all of them look on: the one of `directors` that has the VIP has renewed it, and ARP was answered. */
+/** Resolves when monitoring works: the director that has the VIP has renewed it, and an ARP request was answered. */
 export async function startVipMonitor(
   lab: Lab,
   vip: string,

@@ -1,4 +1,7 @@
-/** One service through a virtual MAC: what apply prepares, what clients learn, what a failover and the way back leave. */
+/**
+ * Tests a service with a virtual MAC: what apply sets up, what clients learn through ARP, failover, and the return to
+ * normal MACs.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,7 +24,7 @@ import { eventually, labForTests } from './lab-for-tests.ts';
 const VIP = '10.77.1.100';
 const MAC = '00:00:5e:00:01:33';
 const URL = `http://${VIP}/`;
-/** lb2's, at 1 s advertisements and priority 100 (RFC 9568 section 6.1). */
+/** The master_down interval of lb2, with 1 s advertisements and priority 100 (RFC 9568 section 6.1). */
 const MASTER_DOWN_MS = 3000 + ((256 - 100) / 256) * 1000;
 const TOLERANCE_MS = 50;
 const lab = labForTests();
@@ -31,7 +34,7 @@ const file = join(folder, 'topology.yaml');
 beforeAll(async () => {
   const plain = readFileSync(topologyPath('dr'), 'utf8');
   writeFileSync(file, plain.replace('    vrid: 51\n', '    vrid: 51\n    virtual_mac: { enabled: true }\n'));
-  // as some distributions have it: udev sets it on every interface that comes
+  // As on some distributions: udev applies this setting to every new interface.
   for (const machine of ['lb1', 'lb2'] as const)
     await runScript(lab(), machine, "echo 'net.ipv4.conf.*.rp_filter = 1' >/etc/sysctl.d/50-strict.conf");
   const { exitCode, stdout, stderr } = await lvsctl(lab(), ['apply', file, '--yes']);
@@ -51,8 +54,8 @@ async function waitForMaster(): Promise<string> {
   return owners[0] ?? '';
 }
 
-describe('a service through a virtual MAC', () => {
-  it('is answered for by that MAC alone, and nothing is left to change', async () => {
+describe('a service with a virtual MAC', () => {
+  it('answers ARP only with that MAC, and a second plan has nothing to change', async () => {
     const master = await waitForMaster();
     expect(await findArpResponders(lab(), VIP)).toEqual([MAC]);
     expect(await sh(lab(), 'lb1', 'ip -o addr show dev vrrp.51')).toEqual(
@@ -74,7 +77,7 @@ describe('a service through a virtual MAC', () => {
     expect(status).toContain(`${VIP} (vrrp.51, ${MAC})`);
   });
 
-  it('whose VRRP process is killed goes on: no failed request, no cut connection', async () => {
+  it('survives the death of the VRRP process: no failed request, no cut connection', async () => {
     const master = (await waitForMaster()) as 'lb1' | 'lb2';
     const requests = startRequests(lab(), URL, { timeoutMs: 2000, freshSource: true });
     const held = startHeldConnections(lab(), URL, {
@@ -87,7 +90,7 @@ describe('a service through a virtual MAC', () => {
     const pid = await findVrrpPid(lab(), master);
     await runScript(lab(), master, `kill -9 ${pid}`);
     const killedMs = Date.now();
-    // the other would have taken over by then
+    // If the BACKUP were going to take over, it would have done so by then.
     await requests.until(({ endedMs }) => endedMs > killedMs + MASTER_DOWN_MS + 1_000, 30_000);
     expect((await requests.stop()).causes).toEqual({});
     const { cutConnections, cutDownloads } = await held.stop();
@@ -95,7 +98,7 @@ describe('a service through a virtual MAC', () => {
     expect(await findVipOwners(lab(), VIP)).toEqual([master]);
   });
 
-  it('moves within master_down when the MASTER loses its power, and clients keep the MAC that they have', async () => {
+  it('fails over within master_down when the MASTER loses power, and clients keep their ARP entry', async () => {
     const master = (await waitForMaster()) as 'lb1' | 'lb2';
     const requests = startRequests(lab(), URL, { freshSource: true });
     await requests.until(({ succeeded }) => succeeded > 100, 20_000);
@@ -110,14 +113,14 @@ describe('a service through a virtual MAC', () => {
     expect(await findArpResponders(lab(), VIP)).toEqual([MAC]);
   });
 
-  it('loses its interface when its director is stopped for good, and its settings with the wish', async () => {
+  it('removes its interface when the agent is stopped, and its sysctls when virtual_mac is disabled', async () => {
     const master = (await waitForMaster()) as 'lb1' | 'lb2';
     await runScript(lab(), master, 'systemctl stop lvs-agent');
     await eventually(
       () => sh(lab(), master, 'ip -o link show type macvlan'),
       (links) => links === '',
     );
-    // the other may have come back only just now, and waits for its first verdicts
+    // The other director may have just booted and still be waiting for its first check results.
     await eventually(
       () => findArpResponders(lab(), VIP),
       (macs) => macs.join() === MAC,

@@ -1,4 +1,7 @@
-/** One User-Mode Linux for one program: the lab's image as root, this machine's files below /host, no network but its own. */
+/**
+ * Boots User-Mode Linux to run one program. The root disk is the lab's image, this machine's files are under /host, and
+ * there is no external network.
+ */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
@@ -8,9 +11,10 @@ import { SILENT_PROGRESS } from '../../../vm-lab/progress.ts';
 const ROOT = resolve(import.meta.dirname, '../../..');
 
 /**
- * Runs a TypeScript program of this repository as root on a real IPVS kernel.
- * @param words - its arguments; a file of this machine is below /host there
- * @returns what it printed on lines that begin with `RESULT `, parsed. @throws Error with the console when there is none.
+ * Runs a TypeScript program of this repository as root on a kernel with IPVS.
+ * @param programArgs - its arguments; files of this machine are under /host
+ * @returns the parsed JSON of the output line that starts with `RESULT `
+ * @throws Error with the console output if there is no such line
  */
 export async function runInUml(
   program: string,

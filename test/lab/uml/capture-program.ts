@@ -1,10 +1,13 @@
-/** Runs inside User-Mode Linux: what ipvsadm and ip say to the kernel and what it answers, recorded by strace (this machine's). */
+/**
+ * Runs inside User-Mode Linux: records the netlink messages that ipvsadm and ip exchange with the kernel, using the
+ * host's strace.
+ */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 
 const LIBRARIES = '/host/usr/lib/x86_64-linux-gnu:/host/lib/x86_64-linux-gnu:/host/usr/lib/aarch64-linux-gnu';
 
-/** In this order: later ones need what the earlier made. */
+/** The order matters: later commands use what earlier ones created. */
 const COMMANDS = [
   'ipvsadm -A -t 10.0.0.1:80 -s wrr',
   'ipvsadm -A -t [2001:db8::1]:443 -s sh -b sh-fallback,sh-port -p 300 -M 64',
@@ -42,7 +45,7 @@ interface Exchange {
   readonly answers: string[];
 }
 
-/** Datagrams in hexadecimal; looks ahead (MSG_PEEK) are left out. */
+/** Extracts the datagrams as hexadecimal text. MSG_PEEK reads are skipped. */
 function parseExchanges(trace: string): Exchange[] {
   const found: Exchange[] = [];
   for (const call of trace.split(/\n(?=\w)/)) {
@@ -56,7 +59,10 @@ function parseExchanges(trace: string): Exchange[] {
   return found;
 }
 
-/** nlmsghdr's type is nlctrl (0x10): ipvsadm asks for the family's number three times a run; the first command keeps them. To rtnetlink it is RTM_NEWLINK. */
+/**
+ * Matches the nlmsghdr type nlctrl (0x10). ipvsadm looks up the family ID three times per run; only the first command's
+ * lookups are kept. In rtnetlink, the same number means RTM_NEWLINK.
+ */
 const isFamilyLookup = ({ request }: Exchange): boolean => request.slice(8, 12) === '1000';
 
 execFileSync('modprobe', ['-a', 'ip_vs', 'dummy', 'macvlan']);

@@ -1,4 +1,7 @@
-/** Runs inside User-Mode Linux: real connections end, and the kernel is told to forget some of them. Prints one RESULT line. */
+/**
+ * Runs inside User-Mode Linux: opens and closes real connections, then expires those of some VIPs. Prints one RESULT
+ * line.
+ */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -11,7 +14,7 @@ const ip = (text: string): Address => text as Address;
 const VIPS = ['10.9.9.100', '10.9.9.101', '[fd77::100]'] as const;
 const SYNC_GROUP = { id: 7, group: ip('224.0.0.81'), port: 8848 };
 
-/** How many connections IPVS knows, by the listener's address as the kernel writes it. */
+/** Counts the IPVS connection entries per VIP, written as in /proc/net/ip_vs_conn. */
 function countConnections(): Record<string, number> {
   const lines = readFileSync('/proc/net/ip_vs_conn', 'latin1').split('\n');
   const listeners = lines.filter((line) => line.startsWith('TCP')).map((line) => line.split(/\s+/)[3] ?? '');
@@ -30,7 +33,7 @@ for vip in ${VIPS.slice(0, 2).join(' ')}; do ipvsadm -A -t $vip:80 -s rr; ipvsad
 ipvsadm -A -t [fd77::100]:80 -s rr; ipvsadm -a -t [fd77::100]:80 -r [fd77::1]:80 -g`,
 ]);
 const ipvs = openIpvs(loadRawio());
-// as a director has it: with so short messages the kernel refuses long ones
+// The same settings as on a director. With such a small maxlen, the kernel rejects long sync messages.
 await ipvs.startDaemon({ ...SYNC_GROUP, interface: 'dummy0', maxlen: 64, ttl: 1, role: 'backup' });
 const server = createServer((_, answer) => answer.end('here'));
 await new Promise<void>((resolve) => server.listen(80, '::', resolve));

@@ -1,4 +1,7 @@
-/** Runs inside User-Mode Linux: drives the kernel's IPVS through our code and asks ipvsadm what it sees. Prints one RESULT line. */
+/**
+ * Runs inside User-Mode Linux: changes IPVS through the agent's code and reads the result with ipvsadm. Prints one
+ * RESULT line.
+ */
 import { execFileSync } from 'node:child_process';
 import { formatListedName, ListingReader } from '../../../src/agent/kernel/ipvs-proc-listing.ts';
 import { openIpvs } from '../../../src/agent/kernel/netlink-ipvs.ts';
@@ -149,7 +152,10 @@ async function testSettings(): Promise<void> {
   result['flushed'] = sh('ipvsadm -Sn');
 }
 
-/** This kernel has no nf_tables family that could mark, so the rules go by iptables-legacy; another's rule stays as it was. */
+/**
+ * This kernel has no nf_tables family that can mark packets, so iptables-legacy is used. A foreign rule must remain
+ * unchanged.
+ */
 async function testFirewall(): Promise<void> {
   const rules = [
     { address: ip('10.0.0.1'), protocol: 'tcp', port: 80, mark: 5 },
@@ -176,7 +182,10 @@ async function testFirewall(): Promise<void> {
   result['firewall'] = { ...full, disturbed, changed, removed };
 }
 
-/** 1,000 services of 10: as a batch, read without change, and ipvsadm's own way for comparison. */
+/**
+ * Times 1,000 services with 10 destinations each: adding them in one batch, reading them, and the same with ipvsadm for
+ * comparison.
+ */
 async function measureSpeed(): Promise<void> {
   const timed = async <T>(work: () => T | Promise<T>): Promise<[number, T]> => {
     const started = performance.now();
@@ -191,7 +200,7 @@ async function measureSpeed(): Promise<void> {
       changes.push({ op: 'new-destination', id, destination: buildIpvsDestination(`10.1.0.${host}`, 80) });
     }
   }
-  // The best of three: the machine is shared, and the first run is spent in V8's interpreter.
+  // Take the best of three runs: the machine is shared, and the first run executes in V8's interpreter.
   const tries: number[] = [];
   let errors: readonly unknown[] = [];
   for (let round = 0; round < 3; round++) {

@@ -1,4 +1,7 @@
-/** Runs inside User-Mode Linux: datagrams from one port, before and after the realserver that they went to has died. Prints one RESULT line. */
+/**
+ * Runs inside User-Mode Linux: sends datagrams from one source port, before and after their realserver is removed.
+ * Prints one RESULT line.
+ */
 import { execFileSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -25,7 +28,10 @@ const ipvs = openIpvs(loadRawio());
 const client = createSocket('udp4');
 await new Promise<void>((resolve) => client.bind(5009, '10.9.9.1', resolve));
 
-/** Where the kernel has sent it: the realserver of the only entry, as it writes it; undefined: nowhere. */
+/**
+ * Sends a datagram and returns the realserver of the only UDP entry, written as in /proc/net/ip_vs_conn, or undefined
+ * if there is none.
+ */
 async function sendDatagram(): Promise<string | undefined> {
   await new Promise((resolve) => client.send('x', PORT, VIP, resolve));
   const lines = readFileSync('/proc/net/ip_vs_conn', 'latin1').split('\n');
@@ -39,7 +45,7 @@ const atWeight0 = await sendDatagram();
 writeFileSync(EXPIRY, '1');
 await ipvs.apply([{ op: 'delete-destination', id, destination: dead }]);
 writeFileSync(EXPIRY, '0');
-// the kernel forgets in a moment of its own
+// The kernel expires the entry asynchronously.
 let deleted = await sendDatagram();
 for (let tries = 0; tries < 50 && deleted === first; tries++) {
   await new Promise((resolve) => setTimeout(resolve, 20));
