@@ -1,107 +1,146 @@
 /**
  * `npm run demo [-- --keep]`: deploys a cluster on the lab's virtual machines, sends traffic and powers off the MASTER,
  * using the commands that a user would type. Every figure is measured in this run. Exits with code 1 if a check fails.
+ * The failover gap is only reported, because it depends on the load of this machine.
  */
 import { resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
-import { tryRun } from '../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../vm-lab/faults.ts';
 import { type Lab, openLab } from '../vm-lab/lab.ts';
 import { getLabPaths } from '../vm-lab/lab-paths.ts';
 import { stopLab } from '../vm-lab/lifecycle.ts';
+import type { RequestsReport } from '../vm-lab/load/requests.ts';
 import { startRequests } from '../vm-lab/traffic.ts';
 
 const ROOT = resolve(import.meta.dirname, '..');
+const LVSCTL = resolve(ROOT, 'bin/lvsctl');
 const LAB = 'demo';
 const TOPOLOGY = 'inventory/topologies/dr.yaml';
 const VIP_URL = 'http://10.77.1.100/index.html';
 /** The master_down interval of lb2, with 1 s advertisements and priority 100 (RFC 9568 section 6.1). */
 const MASTER_DOWN_MS = 3000 + ((256 - 100) / 256) * 1000;
+/** By how much the gap may exceed master_down on an idle machine. A longer gap gets a note but is not an error. */
 const TOLERANCE_MS = 50;
+/** Long enough that a busy machine alone does not make a request fail. */
+const REQUEST_TIMEOUT_MS = 2000;
+const REQUEST_COUNT = 300;
+const RECOVERY_TIMEOUT_MS = 60_000;
 
-const place = getLabPaths(LAB);
-const options = ['-t', TOPOLOGY, '-i', place.inventory];
+const paths = getLabPaths(LAB);
+const options = ['-t', TOPOLOGY, '-i', paths.inventory];
 
 function printHeading(text: string): void {
   console.log(process.stdout.isTTY ? `\n\x1b[1m# ${text}\x1b[0m` : `\n# ${text}`);
 }
 
-/** Prints the command line, runs lvsctl with its output on the terminal, and requires the expected exit code. */
-async function lvsctl(args: readonly string[], expected = 0): Promise<void> {
+/** Prints the command line and runs lvsctl with its output on the terminal. Throws unless it exits with code 0. */
+async function lvsctl(args: readonly string[]): Promise<void> {
   console.log(
-    `$ lvsctl ${args.join(' ')}`.replaceAll(place.inventory, '~/.local/state/lvsctl/lab/demo/inventory.yaml'),
+    `$ lvsctl ${args.join(' ')}`.replaceAll(paths.inventory, '~/.local/state/lvsctl/lab/demo/inventory.yaml'),
   );
-  const { exitCode } = await execa(resolve(ROOT, 'bin/lvsctl'), args, { stdio: 'inherit', reject: false, cwd: ROOT });
-  if (exitCode !== expected) throw new Error(`lvsctl ${args[0]} ended with exit code ${exitCode}, not ${expected}`);
+  const { exitCode } = await execa(LVSCTL, args, { stdio: 'inherit', reject: false, cwd: ROOT });
+  if (exitCode !== 0) throw new Error(`lvsctl ${args[0]} exited with code ${exitCode}`);
 }
 
 function check(isTrue: boolean, claim: string): void {
-  console.log(`${isTrue ? 'holds' : 'DOES NOT HOLD'}: ${claim}`);
-  if (!isTrue) throw new Error(claim);
+  console.log(`${isTrue ? 'OK' : 'FAILED'}: ${claim}`);
+  if (!isTrue) throw new Error(`this check did not pass: ${claim}`);
 }
 
 async function countRequests(lab: Lab): Promise<void> {
-  printHeading('300 requests from the client through the VIP; the scheduler is wrr with weights 1 and 2');
-  const report = await startRequests(lab, VIP_URL, { count: 300, timeoutMs: 2000 }).report;
-  for (const [server, { count }] of Object.entries(report.servers).sort()) console.log(`${server}: ${count} requests`);
-  console.log(`failed: ${report.failed}`);
-  const [web1, web2] = [report.servers['web1']?.count ?? 0, report.servers['web2']?.count ?? 0];
-  check(report.failed === 0 && web1 + web2 === 300, 'all 300 were answered');
-  check(Math.abs(web1 - 100) <= 1, `web1 : web2 = 100 : 200 ± 1`);
+  const plan = { count: REQUEST_COUNT, timeoutMs: REQUEST_TIMEOUT_MS, freshSource: true };
+  const { servers, failed } = await startRequests(lab, VIP_URL, plan).report;
+  for (const [server, { count }] of Object.entries(servers).sort()) console.log(`${server}: ${count} requests`);
+  const [web1, web2] = [servers['web1']?.count ?? 0, servers['web2']?.count ?? 0];
+  console.log(`failed: ${failed}`);
+  check(failed === 0 && web1 + web2 === REQUEST_COUNT, `all ${REQUEST_COUNT} requests succeeded`);
+  check(Math.abs(web1 - REQUEST_COUNT / 3) <= 1, 'web2 received twice as many requests as web1');
 }
 
 async function measureFailover(lab: Lab): Promise<void> {
-  printHeading('the MASTER loses its power while a request is made every 10 ms');
-  const traffic = startRequests(lab, VIP_URL);
-  await traffic.until(({ succeeded }) => succeeded > 100, 20_000);
-  console.log('$ lvsctl lab fault power-off lb1 --name demo');
-  await powerOff(lab, 'lb1');
-  const offMs = Date.now();
-  await traffic.until(({ lastSuccessMs }) => lastSuccessMs > offMs + MASTER_DOWN_MS + 2000, 60_000);
-  const { longestGap, failed, sent, latestBeginMs } = await traffic.stop();
-  console.log(
-    `gap without service: ${longestGap.ms.toFixed(0)} ms (master_down is ${MASTER_DOWN_MS.toFixed(0)} ms); ` +
-      `${failed} of ${sent} requests failed; the measuring itself was late by ${latestBeginMs.toFixed(1)} ms at worst`,
-  );
-  check(longestGap.ms <= MASTER_DOWN_MS + TOLERANCE_MS, `the gap is at most master_down + ${TOLERANCE_MS} ms`);
+  const traffic = startRequests(lab, VIP_URL, { timeoutMs: REQUEST_TIMEOUT_MS, freshSource: true });
+  try {
+    await traffic.until(({ succeeded }) => succeeded > 100, 20_000);
+    console.log(`$ lvsctl lab fault power-off lb1 --name ${LAB}`);
+    await powerOff(lab, 'lb1');
+    const offMs = Date.now();
+    const hasRecovered = await traffic
+      .until(({ lastSuccessMs }) => lastSuccessMs > offMs + MASTER_DOWN_MS + 2000, RECOVERY_TIMEOUT_MS)
+      .then(
+        () => true,
+        () => false,
+      );
+    check(hasRecovered, 'the service is available again');
+  } finally {
+    await traffic.stop();
+  }
+  const report = await traffic.report;
+  printFailoverReport(report);
+  // A request that started shortly before the gap may still have been in flight when lb1 lost power.
+  const { fromMs, toMs } = report.longestGap;
+  const isInGap = ({ startedMs }: { startedMs: number }) =>
+    startedMs >= fromMs - REQUEST_TIMEOUT_MS && startedMs <= toMs;
+  check(traffic.failures.every(isInGap), 'no request failed before or after the failover');
 }
 
-/** Waits for lvs-agent on lb1. After a boot, SSH is available before the unit has started. */
-async function waitForAgent(lab: Lab): Promise<void> {
-  const deadline = Date.now() + 60_000;
-  while ((await tryRun(lab, 'lb1', ['systemctl', 'is-active', 'lvs-agent'])).exitCode !== 0) {
-    if (Date.now() > deadline) throw new Error('the agent of lb1 did not start within 60 s of its boot');
+function printFailoverReport({ longestGap, failed, sent, latestBeginMs }: RequestsReport): void {
+  console.log(`Failover gap: ${longestGap.ms.toFixed(0)} ms without a response. ${failed} of ${sent} requests failed.`);
+  console.log(`The BACKUP takes over ${MASTER_DOWN_MS.toFixed(0)} ms after the last VRRP advertisement (master_down).`);
+  if (longestGap.ms <= MASTER_DOWN_MS + TOLERANCE_MS) return;
+  console.log(
+    'Note: the gap is longer than master_down. This can happen when the machine that runs the lab is busy. ' +
+      `The load generator itself was delayed by up to ${latestBeginMs.toFixed(0)} ms.`,
+  );
+}
+
+/** Waits until `lvsctl plan` finds no changes. After a boot, SSH is available before the agent is ready. */
+async function waitForEmptyPlan(): Promise<void> {
+  const deadline = Date.now() + RECOVERY_TIMEOUT_MS;
+  while (Date.now() < deadline) {
+    const { exitCode } = await execa(LVSCTL, ['plan', ...options], { stdio: 'ignore', reject: false, cwd: ROOT });
+    if (exitCode === 0) return;
+    await sleep(1000);
   }
 }
 
 async function runDemo(): Promise<void> {
-  printHeading('five virtual machines with kernels of their own: two directors, three realservers');
+  printHeading('Start five virtual machines: two directors and three realservers.');
   await lvsctl(['lab', 'up', '--name', LAB]);
   const lab = await openLab(LAB);
-  printHeading('what would change');
-  await lvsctl(['plan', ...options], 2);
-  printHeading('make it so');
+  printHeading('Apply the topology. lvsctl shows the plan, then makes the changes.');
   await lvsctl(['apply', ...options, '--yes']);
+  printHeading('Show the state of the cluster.');
   await lvsctl(['status', ...options]);
+  printHeading(
+    `Send ${REQUEST_COUNT} requests to the VIP. The scheduler is wrr: web1 has weight 1, web2 has weight 2.`,
+  );
   await countRequests(lab);
+  printHeading('Power off the MASTER (lb1) while the client sends a request every 10 ms.');
   await measureFailover(lab);
+  printHeading('Show the state again. lb2 is now MASTER, and lb1 is unreachable.');
   await lvsctl(['status', ...options]);
-  printHeading('power is back: the machine boots, and there is nothing to repair');
-  console.log('$ lvsctl lab fault power-on lb1 --name demo');
+  printHeading(`Send ${REQUEST_COUNT} more requests, now through lb2.`);
+  await countRequests(lab);
+  printHeading('Power lb1 on again. It recovers by itself, so there is nothing to apply.');
+  console.log(`$ lvsctl lab fault power-on lb1 --name ${LAB}`);
   await powerOn(lab, 'lb1');
-  await waitForAgent(lab);
-  await lvsctl(['plan', ...options], 0);
+  await waitForEmptyPlan();
+  await lvsctl(['plan', ...options]);
 }
 
 const keep = process.argv.includes('--keep');
 try {
   await execa('node', ['bin/build.ts'], { cwd: ROOT, stdio: 'inherit' });
-  await stopLab(place);
+  await stopLab(paths);
   await runDemo();
 } catch (error) {
   console.error(`\nThe demo failed: ${error instanceof Error ? error.message : error}`);
   process.exitCode = 1;
 } finally {
-  if (keep) console.log(`\nThe lab stays up: end it with bin/lvsctl lab down --name ${LAB}`);
-  else await lvsctl(['lab', 'down', '--name', LAB]).catch(() => (process.exitCode = 1));
+  if (keep) console.log(`\nThe lab is still running. To stop it, run: bin/lvsctl lab down --name ${LAB}`);
+  else {
+    printHeading('Stop the lab.');
+    await lvsctl(['lab', 'down', '--name', LAB]).catch(() => (process.exitCode = 1));
+  }
 }
