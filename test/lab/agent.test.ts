@@ -55,7 +55,7 @@ async function applyWithCheckTiming(): Promise<void> {
   const path = join(folder, 'timed.yaml');
   await writeFile(path, `${await readFile(topologyPath('dr'), 'utf8')}\n${defaults}\n`);
   const { exitCode, stdout, stderr } = await lvsctl(lab(), ['apply', path, '--yes']);
-  if (exitCode !== 0) throw new Error(`apply ended with ${exitCode}\n${stdout}\n${stderr}`);
+  if (exitCode !== 0) throw new Error(`apply exited with code ${exitCode}\n${stdout}\n${stderr}`);
 }
 
 beforeAll(async () => {

@@ -106,11 +106,13 @@ describe('an unreachable host', () => {
       '  other:\n    listen: 10.77.1.100:443\n    mode: dr\n    checks: [{ tcp: 443 }]\n    realservers: [web2]\n',
     );
     const [result, refused] = await Promise.all([startApply(path).ended, startApply(another).ended]);
-    expectOneError(result, 4, 'web2', /10\.77\.0\.22:22/, /timed out|No route/, /Check that it is up/);
+    expectOneError(result, 4, 'web2', /10\.77\.0\.22:22/, /timed out|No route/, /Check that the host is up/);
     expect(result.stdout).toMatch(/^web2 +: ok=0 +changed=0 +unreachable=1 +failed=0/m);
     expect(result.stdout).toMatch(/^lb1 +: ok=\d+ +changed=[1-9]/m);
     expect(refused.exitCode).toBe(4);
-    expect(refused.stderr).toMatch(/error: web2: the directors would send it requests of other.*; bring it back/);
+    expect(refused.stderr).toMatch(
+      /error: web2: .* the directors would start sending it traffic for other.*; make it reachable/,
+    );
     expect(refused.stdout).toMatch(/^lb1 +: ok=1 +changed=0/m);
     await heal(lab());
     await expectConverges(path);
@@ -119,7 +121,7 @@ describe('an unreachable host', () => {
   it('director: nothing is changed', async () => {
     const unreachable = await writeInventory('away', '10.77.0.12 }', '10.77.0.99 }');
     const result = await startApply(await writeNextVariant(), unreachable).ended;
-    expectOneError(result, 4, 'lb2', /10\.77\.0\.99:22/, /No route|timed out/, /Check that it is up/);
+    expectOneError(result, 4, 'lb2', /10\.77\.0\.99:22/, /No route|timed out/, /Check that the host is up/);
     expect(result.stdout).toMatch(/^lb1 +: ok=1 +changed=0/m);
     await expectConverges();
   });
@@ -134,9 +136,9 @@ describe('a host that denies access', () => {
         result,
         7,
         'web2',
-        /login as ops was refused/,
+        /SSH login as ops was rejected/,
         /place.key|key/,
-        /Add your key to ops's authorized_keys/,
+        /Add your public key to ops's authorized_keys/,
       );
     } finally {
       await runScript(lab(), 'web2', 'mv /home/ops/.ssh/away /home/ops/.ssh/authorized_keys');
@@ -145,12 +147,12 @@ describe('a host that denies access', () => {
 
   it.each([
     [
-      'shows another host key',
+      'presents a changed host key',
       true,
-      /host key has changed: it shows ssh-ed25519 SHA256:\S+/,
+      /host key has changed: the host sent ssh-ed25519 SHA256:\S+/,
       /ssh-keygen -R 10\.77\.0\.22 -f \S+/,
     ],
-    ['shows a host key that nobody knows', false, /host key is not known/, /compare the fingerprint/],
+    ['presents an unknown host key', false, /unknown host key/, /verify the fingerprint/],
   ] as const)('%s', async (_what, isOther, cause, step) => {
     const lines = (await readFile(lab().paths.knownHosts, 'utf8'))
       .split('\n')
@@ -168,11 +170,11 @@ describe('a host that denies access', () => {
     expectOneError(result, 7, 'web2', cause, step);
   });
 
-  it('has a sudo that asks for a password', async () => {
+  it('requires a password for sudo', async () => {
     await runScript(lab(), 'lb2', "echo 'ops ALL=(ALL) ALL' >/etc/sudoers.d/ops");
     try {
       const result = await startApply(await writeNextVariant()).ended;
-      expectOneError(result, 7, 'lb2', /sudo asks for a password/, /NOPASSWD in sudoers.*ansible_become_password/);
+      expectOneError(result, 7, 'lb2', /sudo requires a password/, /NOPASSWD in sudoers.*ansible_become_password/);
       expect(result.stdout).toMatch(/^lb1 +: ok=1 +changed=0/m);
     } finally {
       await runScript(lab(), 'lb2', "echo 'ops ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/ops");
@@ -182,7 +184,7 @@ describe('a host that denies access', () => {
 });
 
 describe('a host that does not meet the requirements for a director', () => {
-  soakOnly('has no ip_vs: nothing is begun, and the other one serves on', async () => {
+  soakOnly('has no ip_vs module: nothing is changed, and the other director keeps serving', async () => {
     await runScript(
       lab(),
       'lb2',
@@ -192,8 +194,8 @@ describe('a host that does not meet the requirements for a director', () => {
     const path = await writeNextVariant();
     try {
       const result = await startApply(path).ended;
-      expect(result.stderr).toMatch(/error: lb2: the kernel has no module ip_vs; install it: apt-get install /);
-      expect(result.stderr).toMatch(/error: lb2: the kernel has no module ip_vs_wrr;/);
+      expect(result.stderr).toMatch(/error: lb2: kernel module ip_vs is missing; install it: apt-get install /);
+      expect(result.stderr).toMatch(/error: lb2: kernel module ip_vs_wrr is missing;/);
       expect(result.stdout).toMatch(/^lb2 +: ok=1 +changed=0 +unreachable=0 +failed=1/m);
       expect(result.exitCode).toBe(2);
       expect(await sendRequests(lab(), URL, 9)).toEqual({ web1: 3, web2: 6 });
@@ -205,8 +207,8 @@ describe('a host that does not meet the requirements for a director', () => {
   });
 
   it.each([
-    ['riscv64', /this host is riscv64; choose another host as director/],
-    ['aarch64', /Node for arm64 is not installed here, .*; run lvsctl on a machine of that architecture/],
+    ['riscv64', /this host is riscv64\. Use a different host as director/],
+    ['aarch64', /Node for arm64 is not installed on this machine; run lvsctl on a machine with that architecture/],
   ])('has another architecture: %s', async (machine, patterns) => {
     await runScript(
       lab(),
@@ -242,7 +244,7 @@ describe('a director whose disk', () => {
         result,
         2,
         'lb2',
-        /no room for the agent: \/opt\/lvs-agent has \d+ MiB free and \d+ MiB are needed; Free some space/,
+        /not enough disk space for the agent: \/opt\/lvs-agent has \d+ MiB free, but \d+ MiB are needed; Free disk space/,
       );
       await expectNoLeftovers('lb1', 'lb2');
     });
@@ -262,9 +264,9 @@ describe('a director whose disk', () => {
         result,
         2,
         'lb2',
-        /could not be uploaded|unpacking/,
+        /cannot upload|unpacking/,
         /No space left on device/,
-        /Free some space there/,
+        /Free some disk space on the host/,
       );
       await expectNoLeftovers('lb1', 'lb2');
     });
@@ -276,13 +278,13 @@ describe('a connection that is cut in the middle of an apply', () => {
   /** The last case leaves the most partial state, so the quick run uses that one. */
   const cutPoints = [
     [
-      'a realserver changes',
+      'a realserver is being changed',
       'web2',
       /web2: realserver\n/,
       'rm /etc/sysctl.d/99-zz-lvsctl.conf; ip addr del 10.77.1.100/32 dev lo',
     ],
-    ['a director changes', 'lb2', /lb2: director\n/, 'systemctl stop lvs-agent'],
-    ['the agent is sent', 'lb2', /lb2: sending the agent\n/, 'rm /opt/lvs-agent/releases/*/stamp'],
+    ['a director is being changed', 'lb2', /lb2: director\n/, 'systemctl stop lvs-agent'],
+    ['the agent is uploaded', 'lb2', /lb2: uploading the agent\n/, 'rm /opt/lvs-agent/releases/*/stamp'],
   ] as const;
   it.each(inject('soak') ? cutPoints : cutPoints.slice(-1))(
     'while %s',
@@ -293,9 +295,14 @@ describe('a connection that is cut in the middle of an apply', () => {
       await running.waitForStderr(progressLine);
       await running.cut(machine);
       const result = await running.ended;
-      expectOneError(result, 2, machine, /the connection was lost; Check the network, and that the host is still up/);
-      expect(result.stderr).toMatch(/^failed: what was done stands, and the next apply goes on from there$/m);
-      if (/sending/.test(progressLine.source)) await simulateInterruptedUpload();
+      expectOneError(
+        result,
+        2,
+        machine,
+        /the SSH connection was lost; Check the network, and that the host is still up/,
+      );
+      expect(result.stderr).toMatch(/^apply failed: completed changes are kept; run lvsctl apply again to continue$/m);
+      if (/uploading/.test(progressLine.source)) await simulateInterruptedUpload();
       await expectConverges(path);
     },
   );
@@ -309,14 +316,14 @@ describe('a connection that is cut in the middle of an apply', () => {
     await runScript(lab(), 'lb2', 'cd /opt/lvs-agent; mkdir incoming; echo half | tee incoming/node incoming.tar.gz');
   }
 
-  soakOnly('by a cable that is pulled and put back', async () => {
+  soakOnly('when the cable is unplugged and plugged in again', async () => {
     const path = await writeNextVariant();
     await runScript(lab(), 'lb2', 'systemctl stop lvs-agent');
     const running = startApply(path);
     await running.waitForStderr(/lb2: director\n/);
     await cutLink(lab(), 'lb2', 'mgmt');
     const result = await running.ended;
-    expectOneError(result, 2, 'lb2', /the connection was lost; Check the network/);
+    expectOneError(result, 2, 'lb2', /the SSH connection was lost; Check the network/);
     await heal(lab());
     await expectConverges(path);
   });

@@ -49,7 +49,7 @@ export async function lvsctl(
 export async function apply(lab: Lab, name: string): Promise<CommandResult> {
   const result = await lvsctl(lab, ['apply', topologyPath(name), '--yes']);
   if (result.exitCode !== 0)
-    throw new Error(`apply ${name} ended with ${result.exitCode}\n${result.stdout}\n${result.stderr}`);
+    throw new Error(`apply ${name} exited with code ${result.exitCode}\n${result.stdout}\n${result.stderr}`);
   return result;
 }
 

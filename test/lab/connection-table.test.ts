@@ -11,7 +11,7 @@ import { apply, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
-const WARNING = /IPVS runs with a connection table of 2\^12 buckets, and the topology asks for 2\^14/;
+const WARNING = /the IPVS connection table has 2\^12 buckets, but the topology sets 2\^14/;
 let folder = '';
 let path = '';
 

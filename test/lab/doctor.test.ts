@@ -17,7 +17,6 @@ const SERVICE = '-t 10.77.1.100:80';
 interface Finding {
   readonly severity: string;
   readonly what: string;
-  readonly mend: readonly string[];
 }
 
 async function findProblems(): Promise<readonly Finding[]> {
@@ -30,14 +29,17 @@ const hasFinding = (pattern: RegExp) => (findings: readonly Finding[]) =>
   findings.some(({ what }) => pattern.test(what));
 
 const FAULTS: readonly (readonly [on: Machine, how: string, again: string, named: RegExp])[] = [
-  ['web1', 'ip address del 10.77.1.100/32 dev lo', '', /^web1 .* lacks VIP 10\.77\.1\.100\/32 on lo/],
+  ['web1', 'ip address del 10.77.1.100/32 dev lo', '', /^web1 .* needs VIP 10\.77\.1\.100\/32 on lo/],
   ['web2', 'sysctl -qw net.ipv4.conf.all.arp_ignore=0', '', /^web2 .* sysctl net\.ipv4\.conf\.all\.arp_ignore/],
-  ['web2', 'systemctl stop nginx', 'systemctl start nginx', /^nothing listens on 10\.77\.1\.100 port 80 of web2$/],
+  ['web2', 'systemctl stop nginx', 'systemctl start nginx', /^nothing is listening on 10\.77\.1\.100 port 80 on web2$/],
   [
     ...(['web1', 'iptables-legacy -I INPUT -p tcp --dport 80 -j DROP'] as const),
-    ...(['iptables-legacy -D INPUT -p tcp --dport 80 -j DROP', /^web1: its firewall .* drops what it needs$/] as const),
+    ...([
+      'iptables-legacy -D INPUT -p tcp --dport 80 -j DROP',
+      /^web1: the firewall .* blocks required traffic$/,
+    ] as const),
   ],
-  ['lb1', `ipvsadm -d ${SERVICE} -r 10.77.1.21:80`, '', /^another program changes the IPVS table of lb1/],
+  ['lb1', `ipvsadm -d ${SERVICE} -r 10.77.1.21:80`, '', /^another program changed the IPVS table on lb1/],
 ];
 
 it('doctor reports each of five successive faults, and none after they are repaired', async () => {
@@ -55,7 +57,7 @@ it('doctor reports each of five successive faults, and none after they are repai
   for (const [machine, , repairCommand] of FAULTS) if (repairCommand !== '') await sh(lab(), machine, repairCommand);
   await apply(lab(), 'dr');
   // doctor keeps reporting an external change of the IPVS table for ten minutes.
-  await eventually(findProblems, (found) => found.every(({ what }) => /IPVS table of lb1/.test(what)), 60_000);
+  await eventually(findProblems, (found) => found.every(({ what }) => /IPVS table on lb1/.test(what)), 60_000);
 });
 
 it('events, status and metrics match their documented formats', async () => {

@@ -119,7 +119,7 @@ async function waitForMaster(): Promise<Machine> {
       owners: await findVipOwners(lab(), VIP),
       status: (await lvsctl(lab(), ['status', path])).stdout,
     }),
-    ({ owners, status }) => owners.length === 1 && /BACKUP/.test(status) && !/waits for|! /.test(status),
+    ({ owners, status }) => owners.length === 1 && /BACKUP/.test(status) && !/waiting for|! /.test(status),
     60_000,
   );
   const [owner = 'lb1'] = await findVipOwners(lab(), VIP);
@@ -154,7 +154,7 @@ type RunningLoad = Awaited<ReturnType<typeof startLoad>>;
 /** Returns the realserver with the most responses. With persistence, it is the only one that has any. */
 function findBusiestRealserver({ requests }: RunningLoad): string {
   const servers = Object.entries(requests.latest()?.servers ?? {});
-  return servers.toSorted(([, a], [, b]) => b.count - a.count)[0]?.[0] ?? 'nobody';
+  return servers.toSorted(([, a], [, b]) => b.count - a.count)[0]?.[0] ?? 'none';
 }
 
 /** Returns the number of responses from a realserver, after the requests in flight have completed. */
@@ -194,7 +194,7 @@ async function testDrainUnderLoad(load: Load, withFaults: boolean): Promise<void
   const realserver = findBusiestRealserver(traffic);
   const all = await runJsonCommand('drain', 'web1', 'web2');
   expect([all.exitCode, all.stdout]).toEqual([3, '']);
-  expect(all.stderr).toMatch(/http would keep weight 0 of \d+, and its quorum is 1/);
+  expect(all.stderr).toMatch(/service http would lose its quorum: .* from \d+ to 0, but the quorum is 1/);
   const now = await runJsonCommand('drain', realserver, '--reason', 'new kernel');
   expect(now.exitCode, now.stderr).toBe(0);
   expect(now.document.directors).toMatchObject([{ outcome: 'done' }, { outcome: 'done' }]);

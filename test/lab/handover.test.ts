@@ -44,7 +44,7 @@ async function waitForMaster(name: string, vip: string): Promise<Machine> {
       owners: await findVipOwners(lab(), vip),
       status: (await lvsctl(lab(), ['status', topologyPath(name)])).stdout,
     }),
-    ({ owners, status }) => owners.length === 1 && /BACKUP/.test(status) && !/waits for|! /.test(status),
+    ({ owners, status }) => owners.length === 1 && /BACKUP/.test(status) && !/waiting for|! /.test(status),
     60_000,
   );
   const [owner = 'lb1'] = await findVipOwners(lab(), vip);
@@ -72,7 +72,7 @@ function startLoad(url: string) {
       const cuts = reports.flatMap((report) => report.held.filter(({ cut }) => cut !== undefined));
       const count = reports.reduce((sum, report) => sum + report.held.length, 0);
       console.log(
-        `${succeeded} requests, longest gap ${longestGap.ms.toFixed(0)} ms (own lateness ${latestBeginMs.toFixed(0)} ms), ` +
+        `${succeeded} requests, longest gap ${longestGap.ms.toFixed(0)} ms (load generator lag ${latestBeginMs.toFixed(0)} ms), ` +
           `${count} held, ${cuts.length} cut, failures ${JSON.stringify(causes)}`,
       );
       return { causes, cuts, gapMs: longestGap.ms - latestBeginMs };
@@ -117,7 +117,7 @@ async function testRoundTripInDr(): Promise<void> {
   expect((await failover('dr', '--to', other)).moves).toEqual([]);
   const back = await failover('dr', '--to', owner);
   expect(back.moves, back.stderr).toMatchObject([{ from: other, to: owner, outcome: 'done', left: 0 }]);
-  console.log(`taken after ${there.moves[0]?.seconds} s and ${back.moves[0]?.seconds} s`);
+  console.log(`failover took ${there.moves[0]?.seconds} s and ${back.moves[0]?.seconds} s`);
   await expectNothingLost(await traffic.finish(1_000));
   // The temporary sysctl values are restored, so that plan finds nothing to change.
   await eventually(
@@ -195,7 +195,7 @@ async function testLossWarningInNat(): Promise<void> {
   expect(confirmed.moves, confirmed.stderr).toMatchObject([{ outcome: 'done' }]);
   const { cutConnections } = await held.stop();
   const predicted = (cautious.moves[0]?.lost ?? 0) + (confirmed.moves[0]?.lost ?? 0);
-  console.log(`NAT: ${cutConnections} cut, ${predicted} told beforehand`);
+  console.log(`NAT: ${cutConnections} cut, ${predicted} predicted`);
   expect(cutConnections).toBeLessThanOrEqual(predicted);
 }
 
@@ -213,24 +213,25 @@ interface Case {
 const CASES: readonly Case[] = [
   {
     topology: 'dr',
-    claim: 'failover --to and back lose nothing, and one host answers for the VIP',
+    claim: 'a failover and a failback lose nothing, and only one host answers ARP for the VIP',
     run: testRoundTripInDr,
     isQuick: true,
   },
   {
     topology: 'dr',
-    claim: 'the old MASTER may lose its power five seconds later; rebooted, it gets the role back without a loss',
+    claim:
+      'nothing is lost if the old MASTER loses power five seconds later, or when it takes the role back after booting',
     run: testPowerOffInDr,
   },
   {
     topology: 'dr',
-    claim: 'systemctl stop on the MASTER loses nothing, and leaves its silent addresses to the kernel',
+    claim: 'systemctl stop on the MASTER loses nothing, and leaves the VIP on lo until it expires',
     run: testAgentStopInDr,
   },
-  { topology: 'tun', claim: 'failover there and back loses nothing', run: testRoundTripInTun },
+  { topology: 'tun', claim: 'a failover and a failback lose nothing', run: testRoundTripInTun },
   {
     topology: 'nat',
-    claim: 'failover says what would be lost, does nothing without a yes, and loses no more than it said',
+    claim: 'failover predicts the lost connections, requires confirmation, and loses no more than predicted',
     run: testLossWarningInNat,
   },
 ];
@@ -238,9 +239,9 @@ const CASES: readonly Case[] = [
 // Each case runs a minute of load, so a quick run has only one.
 const SELECTED = CASES.filter(({ isQuick = false }) => isQuick || inject('soak'));
 
-describe.each([...Map.groupBy(SELECTED, (item) => item.topology)])('in %s', (name, cases) => {
+describe.each([...Map.groupBy(SELECTED, (testCase) => testCase.topology)])('in %s', (name, cases) => {
   beforeAll(() => apply(lab(), name));
-  it.each(cases.map((item) => [item.claim, item] as const))('%s', (_claim, { run }) => run());
+  it.each(cases.map((testCase) => [testCase.claim, testCase] as const))('%s', (_claim, { run }) => run());
   afterEach(async () => {
     await powerOn(lab(), 'lb1');
     for (const machine of ['lb1', 'lb2'] as const) await sh(lab(), machine, 'systemctl start lvs-agent');

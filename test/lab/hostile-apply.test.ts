@@ -28,7 +28,7 @@ function parseFirewallCommands({ stderr }: CommandResult): Map<string, string[]>
   const messages = stderr.split(/\n(?! )/).map((message) => message.split('\n').map((line) => line.trim()));
   return new Map(
     messages.flatMap(([sentence = '', ...commands]) => {
-      const host = /^error: (\w+): its firewall .*\.$/.exec(sentence)?.[1];
+      const host = /^error: (\w+): the firewall .*\.$/.exec(sentence)?.[1];
       return host === undefined ? [] : [[host, commands.filter((line) => line !== '')]];
     }),
   );
@@ -55,7 +55,7 @@ it('dr: lists the missing firewall rules before any change, and adds them persis
   const refused = await lvsctl(lab(), ['apply', topologyPath('dr'), '--yes']);
   expect(refused.exitCode).toBe(2);
   expect(refused.stderr).toMatch(
-    /error: lb1: its firewall .* drops what it needs; open protocol 112 \(VRRP\), tcp port 80/,
+    /error: lb1: the firewall .* blocks required traffic\. Allow protocol 112 \(VRRP\), tcp port 80/,
   );
   expect(refused.stdout).toMatch(/^web1 +: ok=1 +changed=0/m);
   const path = await writeManagedTopology('dr');

@@ -46,7 +46,7 @@ async function waitForMaster(): Promise<Machine> {
       owners: await findVipOwners(lab(), VIP),
       status: (await lvsctl(lab(), ['status', topologyPath('ipv6')])).stdout,
     }),
-    ({ owners, status }) => owners.length === 1 && /BACKUP/.test(status) && !/waits for|! /.test(status),
+    ({ owners, status }) => owners.length === 1 && /BACKUP/.test(status) && !/waiting for|! /.test(status),
     BOOT_TIMEOUT_MS,
   );
   const [owner = 'lb1'] = await findVipOwners(lab(), VIP);
@@ -181,13 +181,13 @@ async function waitForSync(owner: Machine): Promise<void> {
  */
 function readRedirectCounters(): Promise<string[]> {
   return Promise.all(
-    (['lb1', 'lb2'] as const).map((item) => sh(lab(), item, 'grep Icmp6OutRedirects /proc/net/snmp6')),
+    (['lb1', 'lb2'] as const).map((director) => sh(lab(), director, 'grep Icmp6OutRedirects /proc/net/snmp6')),
   );
 }
 
 async function readJournals(): Promise<string> {
   const read = "journalctl -u 'lvs-agent*' -n 40 -o short-precise --no-pager";
-  return (await Promise.all((['lb1', 'lb2'] as const).map((item) => sh(lab(), item, read)))).join('\n');
+  return (await Promise.all((['lb1', 'lb2'] as const).map((director) => sh(lab(), director, read)))).join('\n');
 }
 
 describe('IPv6 directors', () => {
@@ -335,7 +335,7 @@ describe('features of IPv6 services', () => {
 /** Applies ipv6.yaml with another service in place of `http`, and expects that nothing is left to change. */
 async function applyVariant(service: string, change = (text: string) => text): Promise<void> {
   const text = await readFile(topologyPath('ipv6'), 'utf8');
-  const path = join(folder, 'edition.yaml');
+  const path = join(folder, 'variant.yaml');
   const [before, after] = [text.indexOf('  http:\n'), text.indexOf('  app:\n')];
   await writeFile(path, change(text.slice(0, before) + service + text.slice(after)));
   await applyFile(path);

@@ -42,15 +42,15 @@ describe('IPVS on a real kernel, verified with ipvsadm', () => {
     expect(errors).toEqual([
       [
         10,
-        'cannot add service tcp 10.0.0.2:80: the kernel has no scheduler nonesuch; load it: modprobe ip_vs_nonesuch (ENOENT)',
+        'cannot add service tcp 10.0.0.2:80: scheduler nonesuch is not available in the kernel; run: modprobe ip_vs_nonesuch (ENOENT)',
       ],
-      [11, 'cannot change destination tcp 10.0.0.9:80 → 10.0.0.21:80: the service is not there (ESRCH)'],
-      [13, 'cannot add service tcp 10.0.0.3:80: it is there already (EEXIST)'],
-      [14, 'cannot change service tcp 10.0.0.4:80: the service is not there (ESRCH)'],
-      [15, 'cannot delete service tcp 10.0.0.4:80: the service is not there (ESRCH)'],
-      [16, 'cannot add destination tcp 10.0.0.1:80 → 10.0.0.21:80: it is there already (EEXIST)'],
-      [17, 'cannot change destination tcp 10.0.0.1:80 → 10.0.0.99:80: the destination is not there (ENOENT)'],
-      [18, 'cannot delete destination tcp 10.0.0.1:80 → 10.0.0.99:80: the destination is not there (ENOENT)'],
+      [11, 'cannot change destination tcp 10.0.0.9:80 → 10.0.0.21:80: the service does not exist (ESRCH)'],
+      [13, 'cannot add service tcp 10.0.0.3:80: it already exists (EEXIST)'],
+      [14, 'cannot change service tcp 10.0.0.4:80: the service does not exist (ESRCH)'],
+      [15, 'cannot delete service tcp 10.0.0.4:80: the service does not exist (ESRCH)'],
+      [16, 'cannot add destination tcp 10.0.0.1:80 → 10.0.0.21:80: it already exists (EEXIST)'],
+      [17, 'cannot change destination tcp 10.0.0.1:80 → 10.0.0.99:80: the destination does not exist (ENOENT)'],
+      [18, 'cannot delete destination tcp 10.0.0.1:80 → 10.0.0.99:80: the destination does not exist (ENOENT)'],
     ]);
   });
 

@@ -25,7 +25,7 @@ export function labForTests({ profile = 'default', fresh = false }: LabOptions =
   const place = getLabPaths(TEST_LAB);
   let lab: Lab | undefined;
   const current = (): Lab => {
-    if (lab === undefined) throw new Error('the lab is there in tests and hooks only');
+    if (lab === undefined) throw new Error('the lab is available only inside tests and hooks');
     return lab;
   };
   beforeAll(async () => {
@@ -51,7 +51,8 @@ export async function eventually<Value>(
   for (;;) {
     const value = await read();
     if (isDone(value)) return value;
-    if (performance.now() > deadline) throw new Error(`still ${JSON.stringify(value)} after ${timeoutMs} ms`);
+    if (performance.now() > deadline)
+      throw new Error(`timed out after ${timeoutMs} ms; last value: ${JSON.stringify(value)}`);
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }

@@ -2,10 +2,10 @@
 import { readdir, readFile } from 'node:fs/promises';
 import type { Lab } from '../../vm-lab/lab.ts';
 import { getAddress, type Machine } from '../../vm-lab/layout.ts';
-import { type LvsctlProcess as Running, startBuiltLvsctl } from '../scenarios/lvsctl-process.ts';
+import { type LvsctlProcess, startBuiltLvsctl } from '../scenarios/lvsctl-process.ts';
 import { withAllowRemovals } from './cluster-commands.ts';
 
-interface LvsctlProcess extends Running {
+interface LabLvsctlProcess extends LvsctlProcess {
   /** Kills the proxy process that carries the SSH connection to a machine, like a router that drops the connection. */
   cut(machine: Machine): Promise<void>;
 }
@@ -16,7 +16,7 @@ export function startLvsctl(
   args: readonly string[],
   inventory = lab.paths.inventory,
   env: Record<string, string> = {},
-): LvsctlProcess {
+): LabLvsctlProcess {
   const running = startBuiltLvsctl([...withAllowRemovals(args), '-i', inventory], env);
   return {
     ...running,

@@ -108,7 +108,9 @@ async function waitUntilStable(): Promise<void> {
   await eventually(
     async () => ({ owners: await findVipOwners(lab(), VIP), status: (await lvsctl(lab(), ['status', path])).stdout }),
     ({ owners, status }) =>
-      owners.length === 1 && /BACKUP/.test(status) && !/waits for|! (?!.* flaps: )|lvsctl maintain/.test(status),
+      owners.length === 1 &&
+      /BACKUP/.test(status) &&
+      !/waiting for|! (?!.* is flapping: )|lvsctl maintain/.test(status),
     60_000,
   );
 }

@@ -115,8 +115,8 @@ describe('a keepalived pair', () => {
     );
     const result = await lvsctl(lab(), ['migrate', 'lb2', '--yes', '-t', other], ENV);
     expect(result.exitCode).toBe(2);
-    expect(result.stderr).toContain('lb2: keepalived runs VRID 51 (shop), and the topology has no such instance');
-    expect(result.stderr).toContain('lb2: keepalived balances 10.77.1.100:80, and the topology has no such service');
+    expect(result.stderr).toContain('lb2: keepalived runs VRID 51 (shop), but the topology has no such instance');
+    expect(result.stderr).toContain('lb2: keepalived balances 10.77.1.100:80, but the topology has no such service');
     expect(await readUnitState('lb2', 'keepalived')).toBe('active\nenabled');
   });
 
@@ -146,7 +146,7 @@ describe('a mixed pair of keepalived and lvs-agent', () => {
       await waitForOwner('lb2');
     });
     expect(there.gapMs).toBeLessThan(MAX_HANDOVER_GAP_MS);
-    const back = await measureDuring('keepalived starts on lb1 and pre-empts', async () => {
+    const back = await measureDuring('keepalived starts on lb1 and preempts', async () => {
       await runScript(lab(), 'lb1', 'systemctl start keepalived');
       await waitForOwner('lb1');
     });
@@ -173,7 +173,7 @@ describe.runIf(IS_SOAK)('a pair of lvs-agents', () => {
     await writeFile(other, (await readFile(topology, 'utf8')).replace('vrid: 51', 'vrid: 52'));
     const result = await lvsctl(lab(), ['migrate', 'lb1', '--back', '--yes', '-t', other], ENV);
     expect(result.exitCode).toBe(2);
-    expect(result.stderr).toContain('lb1: keepalived runs VRID 51 (shop), and the topology has no such instance');
+    expect(result.stderr).toContain('lb1: keepalived runs VRID 51 (shop), but the topology has no such instance');
     expect(await readUnitState('lb1', 'lvs-agent')).toBe('active\nenabled');
   });
 
@@ -198,7 +198,7 @@ describe.runIf(IS_SOAK)('a pair of lvs-agents', () => {
   });
 
   it('is reverted on both directors, even if lvsctl is killed midway', async () => {
-    for (const progressLine of [/files/, /lvs-agent ends/]) {
+    for (const progressLine of [/files/, /stopping lvs-agent and starting keepalived/]) {
       const running = startLvsctl(lab(), ['migrate', 'lb2', '--back', '--yes', '-t', topology], undefined, ENV);
       await running.waitForStderr(progressLine);
       running.kill();

@@ -32,7 +32,7 @@ async function writeVrrpVariant(...lines: readonly string[]): Promise<string> {
   variantCount += 1;
   const text = await readFile(topologyPath('dr'), 'utf8');
   const vrid = lines.some((line) => line.startsWith('vrid:')) ? '' : '    vrid: 51\n';
-  const path = join(folder, `speaking-${variantCount}.yaml`);
+  const path = join(folder, `variant-${variantCount}.yaml`);
   await writeFile(path, text.replace('    vrid: 51\n', `${vrid}${lines.map((line) => `    ${line}\n`).join('')}`));
   return path;
 }
@@ -103,8 +103,12 @@ describe('an incompatible VRRP change', () => {
     const path = await writeVrrpVariant('vrid: 61');
     await expectNoDisruptionDuring(async () => {
       const { stdout: plan } = await lvsctl(lab(), ['plan', path]);
-      expect(plan.match(/! VRRP public: VRID 51 → 61 +\(rolls through a pinned BACKUP\)/g)).toHaveLength(2);
-      expect(plan).toMatch(/^pinned: while its directors do not understand each other, /m);
+      expect(
+        plan.match(
+          /! VRRP public: VRID 51 → 61 +\(incompatible change: BACKUPs are held until all directors are updated\)/g,
+        ),
+      ).toHaveLength(2);
+      expect(plan).toMatch(/^pinned: forced to stay BACKUP while the directors have incompatible VRRP settings; /m);
       const running = startLvsctl(lab(), ['apply', path, '--yes']);
       await running.waitForStderr(/ lb2: held as BACKUP/);
       await cutLink(lab(), 'lb1', 'mgmt'); // Keeps apply from changing lb1.
@@ -119,13 +123,15 @@ describe('an incompatible VRRP change', () => {
       );
       expect(halfApplied.vrrp.instances).toMatchObject([{ vrid: 61, state: 'BACKUP' }]);
       expect(halfApplied.alarms).toEqual([
-        expect.stringMatching(/^lb1 has generation \d+ of the configuration, this director \d+$/),
+        expect.stringMatching(/^lb1 has configuration generation \d+, but this director has \d+; run `lvsctl apply`$/),
       ]);
       await heal(lab()); // Data that was already sent to lb1 may arrive now.
       const { stdout: status } = await lvsctl(lab(), ['status', path]);
-      expect(status).toMatch(/^public +61 +lb2 +BACKUP .*waits for release by lvsctl apply \(VRID 51 → 61\)/m);
       expect(status).toMatch(
-        /^! lb2: public is held as BACKUP by lvsctl apply \(VRID 51 → 61\), as long as .*, apply again$/m,
+        /^public +61 +lb2 +BACKUP .*waiting for lvsctl apply to release the hold \(VRID 51 → 61\)/m,
+      );
+      expect(status).toMatch(
+        /^! lb2: public is held as BACKUP by lvsctl apply \(VRID 51 → 61\) while another director is MASTER; .*, run lvsctl apply again$/m,
       );
       await applyFile(path);
       await waitUntilStable(path);
@@ -140,7 +146,7 @@ describe('an incompatible VRRP change', () => {
     ['the first password', version2, password('one')],
     ['another password', password('one'), password('two')],
     ['the transport', [], ['transport: multicast']],
-    ['all of it at once', password('two'), ['vrid: 62', 'transport: multicast']],
+    ['several settings at once', password('two'), ['vrid: 62', 'transport: multicast']],
   ])('causes no disruption: %s', async (_what, before, after) => {
     await applyFile(await writeVrrpVariant(...before));
     const path = await writeVrrpVariant(...after);

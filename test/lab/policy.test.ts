@@ -29,7 +29,7 @@ async function applyWithServiceKeys(...lines: readonly string[]): Promise<void> 
   const checks = 'check_defaults: { interval: 1s, timeout: 1s, retries: 1, retry_delay: 200ms, rise: 2 }\n';
   await writeFile(path, `${checks}${text}${lines.map((line) => `    ${line}\n`).join('')}`);
   const { exitCode, stdout, stderr } = await lvsctl(lab(), ['apply', path, '--yes']);
-  if (exitCode !== 0) throw new Error(`apply ended with ${exitCode}\n${stdout}\n${stderr}`);
+  if (exitCode !== 0) throw new Error(`apply exited with code ${exitCode}\n${stdout}\n${stderr}`);
   await waitForWeights('1=1 2=2');
 }
 
@@ -92,7 +92,7 @@ it('fail-open keeps both realservers in the table when their checks fail at the 
     await controlNginx('stop', 'web1', 'web2');
     await eventually(
       () => sh(lab(), 'lb1', 'lvs-agent ctl status'),
-      (state) => state.includes('http fails open since'),
+      (state) => /service http: .*\(fail_open since /.test(state),
       SETTLE_TIMEOUT_MS,
     );
     await waitForWeights('1=1 2=2');

@@ -30,7 +30,7 @@ const waitForRepair = () => eventually(readTable, (text) => text === expectedTab
 async function applyVariant(from = '', to = ''): Promise<CommandResult> {
   const text = await readFile(topologyPath('dr'), 'utf8');
   if (!text.includes(from)) throw new Error(`dr.yaml has no ${from}`);
-  const path = join(folder, `edition-${variantCount++}.yaml`);
+  const path = join(folder, `variant-${variantCount++}.yaml`);
   await writeFile(path, text.replace(from, to));
   return lvsctl(lab(), ['apply', path, '--yes']);
 }
@@ -51,7 +51,7 @@ it('the table is restored after ipvsadm -C', async () => {
   // Measured on the director, so that SSH latency is not included.
   const script = `want=$(ipvsadm -Sn | sort)
 for time in $(seq ${CLEAR_COUNT}); do
-  # anywhere between two looks
+  # Vary the delay, to hit different points between two of the agent's checks.
   sleep 0.$(( time * 37 % 90 + 10 ))
   began=$(date +%s%N)
   ipvsadm -C
@@ -63,7 +63,7 @@ for time in $(seq ${CLEAR_COUNT}); do
   echo $(( ($(date +%s%N) - began) / 1000000 ))
 done`;
   const tookMs = (await sh(lab(), 'lb1', script)).trim().split('\n').map(Number);
-  console.log(`mended after ${tookMs.join(', ')} ms`);
+  console.log(`repaired after ${tookMs.join(', ')} ms`);
   expect(tookMs).toHaveLength(CLEAR_COUNT);
   expect(Math.max(...tookMs)).toBeLessThan(REPAIR_TIMEOUT_MS);
 });
@@ -104,8 +104,8 @@ it('a service that lvsctl does not manage is left alone', async () => {
  */
 describe('open connections survive', () => {
   it.each([
-    ['another scheduler', () => expectApplied('scheduler: wrr', 'scheduler: { name: mh, flags: [port] }')],
-    ['another weight', () => expectApplied('weight: 2', 'weight: 5')],
+    ['the scheduler', () => expectApplied('scheduler: wrr', 'scheduler: { name: mh, flags: [port] }')],
+    ['a weight', () => expectApplied('weight: 2', 'weight: 5')],
   ])('a change to %s', async (_what, change) => {
     expect(await findVipOwners(lab(), VIP)).toEqual(['lb1']);
     const traffic = startHeldConnections(lab(), URL, { connections: 20, downloads: 2, patienceMs: 20_000 });
@@ -141,7 +141,7 @@ describe('a scheduler whose kernel module is missing', () => {
     try {
       const result = await applyVariant('scheduler: wrr', 'scheduler: fo');
       expect(result.exitCode).toBe(2);
-      expect(result.stderr).toMatch(/error: lb2: the kernel has no module ip_vs_fo; install it: apt-get install /);
+      expect(result.stderr).toMatch(/error: lb2: kernel module ip_vs_fo is missing; install it: apt-get install /);
       expect(await readTable()).toBe(expectedTable);
     } finally {
       await setModuleMissing(false);

@@ -85,13 +85,16 @@ const GROUPS: readonly VisitGroup[] = [
 beforeAll(async () => {
   await addClients(lab());
   const result = await lvsctl(lab(), ['apply', TOPOLOGY, '--yes']);
-  if (result.exitCode !== 0) throw new Error(`apply ended with ${result.exitCode}\n${result.stdout}\n${result.stderr}`);
+  if (result.exitCode !== 0)
+    throw new Error(`apply exited with code ${result.exitCode}\n${result.stdout}\n${result.stderr}`);
   await openPorts(lab(), VIP, [8018, 8019]);
   await eventually(
     async () => [await findVipOwners(lab(), VIP), await readKernelTable('lb1'), await readKernelTable('lb2')] as const,
     ([owners, ...tables]) =>
       owners.length === 1 &&
-      tables.every((item) => item.size >= 28 && [...item.values()].flat().every(({ weight }) => weight > 0)),
+      tables.every(
+        (services) => services.size >= 28 && [...services.values()].flat().every(({ weight }) => weight > 0),
+      ),
     SETTLE_TIMEOUT_MS,
   );
   [master = 'lb1'] = await findVipOwners(lab(), VIP);
@@ -199,7 +202,7 @@ describe('a realserver drained from a service with a hashing scheduler', () => {
         allClientsGroup('mh-refusing', 8015),
       );
       expect(listResponders(Object.values(made).flat())).not.toContain('web1');
-      expect([made['sh'], made['mh']].flatMap((item) => listResponders(item))).not.toContain('refused');
+      expect([made['sh'], made['mh']].flatMap((groupVisits) => listResponders(groupVisits))).not.toContain('refused');
       expectMatchesReference(made['sh'] ?? [], 8007, toSimulation(sourceHash({ port: false, fallback: true })), now);
       expectMatchesReference(
         made['sh-refusing'] ?? [],

@@ -1,5 +1,5 @@
-# A service for every scheduler and its flags, for what persists, and for what has limits. The VIP, the realservers and the
-# service `http` are those of dr.yaml; web1 to web3 answer on ports 8001 to 8029 too. The next topology waits for no connection.
+# One service for each scheduler and its flags, for persistence, and for thresholds. The VIP, the realservers and the service `http`
+# match dr.yaml; web1 to web3 also listen on ports 8001 to 8029. The next topology does not have to wait for connections to expire.
 cluster: shop
 
 directors:

@@ -26,7 +26,7 @@ afterAll(() => rm(folder, { recursive: true, force: true }));
 
 /** Opens `count` associations in sequence and counts the responses per realserver. */
 async function countResponses(count: number): Promise<Record<string, number>> {
-  const once = `timeout 5 socat -u SCTP-CONNECT:10.77.1.100:${PORT},connect-timeout=4 - 2>/dev/null || echo nobody`;
+  const once = `timeout 5 socat -u SCTP-CONNECT:10.77.1.100:${PORT},connect-timeout=4 - 2>/dev/null || echo failed`;
   const output = await sh(lab(), 'web3', `i=0; while [ $i -lt ${count} ]; do ${once}; i=$((i + 1)); done`);
   const names = output.trim().split('\n');
   return Object.fromEntries(

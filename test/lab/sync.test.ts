@@ -60,7 +60,7 @@ it.each(inject('soak') ? [1, 2] : [1])(
         owners: await findVipOwners(lab(), VIP),
         status: (await lvsctl(lab(), ['status', topologyPath('dr')])).stdout,
       }),
-      ({ owners, status }) => owners.length === 1 && /BACKUP/.test(status) && !/waits for|! /.test(status),
+      ({ owners, status }) => owners.length === 1 && /BACKUP/.test(status) && !/waiting for|! /.test(status),
       60_000,
     );
     const [master = 'lb1'] = await findVipOwners(lab(), VIP);

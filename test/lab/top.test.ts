@@ -129,7 +129,7 @@ it('responds to every key', async () => {
   }
   await terminal.press('q');
   await waitForScreen(/ready>$/);
-  expect(await terminal.modes()).toEqual({ isTaken: false, hasCursor: true });
+  expect(await terminal.modes()).toEqual({ isAlternateScreen: false, hasCursor: true });
 });
 
 it('shows data in every view', async () => {
@@ -157,7 +157,7 @@ it('shows counters that lie between the ipvsadm readings before and after', asyn
     const after = await readStats(serving, address);
     const shown = parseNumbers(
       screen,
-      `^${serving} .* (\\d+) in all\n +InPkts (\\d+), OutPkts (\\d+), InBytes (\\d+), OutBytes (\\d+)`,
+      `^${serving} .* (\\d+) total\n +InPkts (\\d+), OutPkts (\\d+), InBytes (\\d+), OutBytes (\\d+)`,
     );
     for (const [index, figure] of STATS.entries()) {
       expect(shown[index], figure).toBeGreaterThanOrEqual(before[index] ?? Number.NaN);
@@ -200,7 +200,7 @@ it('drains a realserver and shows it promptly, and sets and resets a weight', as
   // Wait for both directors, because a drain is refused if it leaves one of them without a realserver.
   await waitForScreen(ALL_UP);
   await terminal.press('D');
-  await waitForScreen(/Drain web1\?[\s\S]*http: weight 2 of 3 stays[\s\S]*\[▶ Cancel\]/);
+  await waitForScreen(/Drain web1\?[\s\S]*http: weight 2 of 3 remains[\s\S]*\[▶ Cancel\]/);
   const [missedAt] = await Promise.all([
     findLastTimeAbsent(/web1 +http +lb1 +drained/),
     terminal.press('Right', 'Enter'),

@@ -47,7 +47,7 @@ const SNAPSHOT = `find /etc /opt /usr/local /usr/lib/systemd /var/lib /root /hom
 find /run -maxdepth 1 -name 'lvs*'; find /var/log -name 'lvsctl*'
 sysctl -a -r '^net[.]ipv[46][.]' 2>/dev/null | grep -v '[.]vs[.]\\|[.]neigh[.]\\|tunl0\\|_stats\\|ipfrag' | grep -Ev '${MEMORY_DEPENDENT_SYSCTLS}'
 ip -o address show | grep -v tunl0 | sed 's/valid_lft.*//'; ip rule; ip -6 rule; ip route show table all | grep -v ' expires '
-# on a busy machine systemd takes longer than systemctl waits
+# Retry, because systemctl can time out on a busy machine.
 for try in 1 2 3 4 5; do systemctl list-unit-files --no-legend && break; done
 systemctl list-units --type=service --no-legend --plain --state=active | cut -d' ' -f1
 getent passwd; getent group; iptables-save 2>/dev/null | grep '^-A' || :; nft list ruleset 2>/dev/null || :; ipvsadm -Ln 2>/dev/null | grep '^[TUF]' || :`;
@@ -86,7 +86,9 @@ describe('an apply', { timeout: 900_000 }, () => {
     const applied = await lvsctl(lab(), ['apply', file]);
     expect(applied.exitCode, applied.stderr).toBe(0);
     const stale = await lvsctl(lab(), ['apply', file]);
-    expect(stale.stderr).toMatch(/things have moved since this plan was made .*\n.*lb1: .*no longer ~ configuration/s);
+    expect(stale.stderr).toMatch(
+      /the plan is out of date\. Changes since it was saved .*\n.*lb1: .*no longer needed: ~ configuration/s,
+    );
     expect(stale.exitCode).toBe(5);
     expect(await runScript(lab(), 'lb1', 'tail -1 /var/log/lvsctl.log')).toMatch(
       /: apply of shop: ~ configuration, gen/,
@@ -101,7 +103,9 @@ describe('an apply', { timeout: 900_000 }, () => {
       '--allow-removals',
       '0',
     ]);
-    expect(gone.stderr).toMatch(/clients would lose what they have now.*\n\s+service http\n.*--allow-removals 1/s);
+    expect(gone.stderr).toMatch(
+      /would remove services that clients can use now.*\n\s+service http\n.*--allow-removals 1/s,
+    );
     expect(gone.exitCode).toBe(3);
     const both = await writeVariant('scheduler: wrr', 'scheduler: rr');
     await writeFile(both, (await readFile(both, 'utf8')).replace('vrid: 51', 'vrid: 52'));
@@ -158,7 +162,7 @@ describe('an apply that is interrupted at a random time', { timeout: 900_000 }, 
     applyDurationMs = Date.now() - startedMs;
   }, SETUP_TIMEOUT_MS);
 
-  it.each(cases.map((item, at) => [...item, moments[at] ?? 0] as const))(
+  it.each(cases.map((testCase, index) => [...testCase, moments[index] ?? 0] as const))(
     '%s (%i): the next apply converges and leaves no partial files',
     async (interruption, _round, moment) => {
       const path = await causeDrift();
@@ -187,7 +191,7 @@ describe('destroy', () => {
     const monitor = await startVipMonitor(lab(), '10.77.1.100');
     const result = await lvsctl(lab(), ['destroy', topologyPath('dr'), '--yes']);
     expect(result.exitCode, result.stderr).toBe(0);
-    expect(result.stderr).toMatch(/modules stay loaded until the next boot: ip_vs/);
+    expect(result.stderr).toMatch(/modules stay loaded until the next reboot: ip_vs/);
     expect(monitor.arpResponders).toHaveLength(1);
     monitor.stop();
     const after = await snapshotAllHosts();

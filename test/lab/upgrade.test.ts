@@ -45,12 +45,12 @@ async function readAgentSummary(machine: Machine) {
 
 it.each([
   [
-    'only the agent, by its playbook,',
+    'only the agent (with the playbook)',
     ['agent.mjs'],
     false,
     ['play', join(ROOT, 'playbooks/rolling-agent-upgrade.yaml')],
   ],
-  ['the VRRP process too', ['agent.mjs', 'vrrp.mjs'], true, ['apply', '--yes']],
+  ['the agent and the VRRP process', ['agent.mjs', 'vrrp.mjs'], true, ['apply', '--yes']],
 ])('an upgrade of %s loses no request', async (_what, changed, isVrrpNew, command) => {
   const folder = await buildNextVersion(changed);
   const before = await Promise.all(DIRECTORS.map(readAgentSummary));

@@ -42,7 +42,7 @@ async function applyTopology(...parts: readonly string[]): Promise<void> {
   const path = join(folder, 'topology.yaml');
   await writeFile(path, `${parts.join('\n')}\n`);
   const { exitCode, stdout, stderr } = await lvsctl(lab(), ['apply', path, '--yes']);
-  if (exitCode !== 0) throw new Error(`apply ended with ${exitCode}\n${stdout}\n${stderr}`);
+  if (exitCode !== 0) throw new Error(`apply exited with code ${exitCode}\n${stdout}\n${stderr}`);
 }
 
 async function readAgentState(machine: Machine) {
@@ -261,7 +261,7 @@ async function countProbes(director: Machine): Promise<number> {
   const text = await sh(lab(), director, 'ipvsadm -Ln --stats --exact');
   const [, ...marked] = text.split(/^FWM /m);
   const counts = marked.flatMap((block) => /-> [\d.]+:\d+ +(\d+)/.exec(block)?.slice(1, 2) ?? []);
-  return counts.reduce((sum, item) => sum + Number(item), 0);
+  return counts.reduce((sum, count) => sum + Number(count), 0);
 }
 
 it(`none of ${PROBES} probes marks the wrong realserver as down`, async () => {

@@ -38,7 +38,7 @@ beforeAll(async () => {
   for (const machine of ['lb1', 'lb2'] as const)
     await runScript(lab(), machine, "echo 'net.ipv4.conf.*.rp_filter = 1' >/etc/sysctl.d/50-strict.conf");
   const { exitCode, stdout, stderr } = await lvsctl(lab(), ['apply', file, '--yes']);
-  if (exitCode !== 0) throw new Error(`apply ended with ${exitCode}\n${stdout}\n${stderr}`);
+  if (exitCode !== 0) throw new Error(`apply exited with code ${exitCode}\n${stdout}\n${stderr}`);
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 

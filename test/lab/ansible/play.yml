@@ -1,4 +1,4 @@
-# A service of one's own: installed, started, found running, restarted; and a look at the web server.
+# Installs a systemd service, starts it twice, restarts it through a handler, and queries the web server.
 - hosts: all
   gather_facts: false
   tasks:

@@ -60,7 +60,7 @@ export async function runInUml(
       env: { TMPDIR: '/dev/shm' },
     });
     const result = /^RESULT (.*)$/m.exec(all.replaceAll('\r', ''))?.[1];
-    if (result === undefined) throw new Error(`no RESULT on the console of the virtual machine:\n${all}`);
+    if (result === undefined) throw new Error(`the virtual machine printed no RESULT line; console output:\n${all}`);
     return JSON.parse(result);
   } finally {
     await rm(folder, { recursive: true, force: true });

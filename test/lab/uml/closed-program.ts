@@ -19,7 +19,7 @@ function countConnections(): Record<string, number> {
   const lines = readFileSync('/proc/net/ip_vs_conn', 'latin1').split('\n');
   const listeners = lines.filter((line) => line.startsWith('TCP')).map((line) => line.split(/\s+/)[3] ?? '');
   return Object.fromEntries(
-    [...Map.groupBy(listeners, (item) => item)].map(([listener, all]) => [listener, all.length]),
+    [...Map.groupBy(listeners, (listener) => listener)].map(([listener, all]) => [listener, all.length]),
   );
 }
 
