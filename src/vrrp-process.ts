@@ -4,7 +4,7 @@
  * [--in-turn]`.
  *
  * --protections is the HMAC key rotation state. --record starts a recording at once, in recordings/ next to the
- * configuration. With --in-turn the process is a standby (src/native/twin.c): it changes nothing until it is activated
+ * configuration. With --in-turn the process is a standby (agent/native/twin.c): it changes nothing until it is activated
  * on standard input.
  *
  * SIGTERM and SIGINT stop the process. If the --handover marker file exists, it first hands over its MASTER roles (at
@@ -50,6 +50,8 @@ process.on('uncaughtException', (error) => {
 });
 
 const rawio = loadRawio();
+// The unit compiles the whole bundle at start (--no-lazy). That leaves megabytes of free memory, which malloc would keep.
+rawio.trimHeap();
 if (values['in-turn']) {
   const twin = new Socket({ fd: 0, readable: true, writable: true });
   await waitForActivation(twin, () => process.exit(0));

@@ -51,6 +51,8 @@ export interface Rawio {
    * @returns the number of pairs
    */
   epollWait(epoll: number, into: Int32Array): number;
+  /** Returns free pages of the C heap to the kernel. The result is 1 if any were returned, otherwise 0. */
+  trimHeap(): number;
 }
 
 /** Indices into the `meta` array of {@link Rawio.recvmsg}. A field that the kernel did not supply is −1. */

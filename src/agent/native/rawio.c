@@ -316,6 +316,14 @@ CALL(rawio_epoll_wait)
   return syscall_result(env, found);
 END
 
+/* Only glibc has malloc_trim(3). The weak symbol is null with any other libc. */
+extern int malloc_trim(size_t pad) __attribute__((weak));
+
+/* trimHeap(): returns the C heap's free pages to the kernel */
+CALL(rawio_trim_heap)
+  return to_number(env, malloc_trim ? malloc_trim(0) : 0);
+END
+
 NAPI_MODULE_INIT() {
   static const struct {
     const char *name;
@@ -327,6 +335,7 @@ NAPI_MODULE_INIT() {
       {"ifIndex", rawio_if_index},      {"poll", rawio_poll},       {"pollUpdate", rawio_poll_update},
       {"pollStop", rawio_poll_stop},   {"pollRef", rawio_poll_ref},  {"epoll", rawio_epoll},
       {"epollAdd", rawio_epoll_add},   {"epollWait", rawio_epoll_wait}, {"ifMac", rawio_if_mac},
+      {"trimHeap", rawio_trim_heap},
   };
   for (size_t index = 0; index < sizeof calls / sizeof *calls; index++) {
     napi_value function;
