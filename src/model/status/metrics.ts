@@ -46,18 +46,20 @@ export function formatClusterMetrics(
     families.set(family.name, { ...family, samples: [...before, ...samples] });
   };
   for (const { director, state } of views) {
-    add(
-      director,
-      gauge('lvs_director_up', '1 if the agent on the director responded, otherwise 0.', [
-        { labels: {}, value: Number(state !== null) },
-      ]),
-    );
+    add(director, buildDirectorUpFamily(state !== null));
     for (const family of state === null ? [] : buildFamilies(state)) add(director, family);
   }
   return formatExposition([...families.values()]);
 }
 
-function buildFamilies(fullState: AgentState, usage?: ProcessUsage): MetricFamily[] {
+export function buildDirectorUpFamily(isUp: boolean): MetricFamily {
+  return gauge('lvs_director_up', '1 if the agent on the director responded, otherwise 0.', [
+    { labels: {}, value: Number(isUp) },
+  ]);
+}
+
+/** Returns every metric of an agent, including those that have no samples in this state. */
+export function buildFamilies(fullState: AgentState, usage?: ProcessUsage): MetricFamily[] {
   const state = limitDestinations(fullState);
   const instances = state.vrrp.instances.map((instance) => ({
     item: instance,

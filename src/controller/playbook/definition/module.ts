@@ -10,6 +10,8 @@
  *
  * Each module has a file in `modules/` and is listed in `modules/module-registry.ts`. The engine handles everything
  * else: templates, types, defaults, loops, become, environment, retries, `stdout_lines` and no_log.
+ *
+ * `npm run docs` copies the header comment of a module's file, and the comments on its arguments, into the manual.
  */
 import type { ShellText } from '../../transport/shell/sh-template.ts';
 import type { StepResult } from '../../transport/shell/step.ts';

@@ -1,4 +1,4 @@
-/** The `package` module installs or removes packages with the host's package manager. */
+/** The `package` module installs or removes packages with apt, dnf, yum, zypper, apk or pacman. */
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
 import { defineHostModule } from '../definition/module.ts';
 import { parseStepOutput } from '../host-scripts/shell-functions.ts';

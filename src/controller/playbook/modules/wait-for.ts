@@ -15,6 +15,7 @@ export const waitFor = defineHostModule({
     port: { type: 'int' },
     path: { type: 'str' },
     search_regex: { type: 'regex' },
+    /** `drained` waits until the port has no connections. It requires `ss` on the host. */
     state: { type: 'str', choices: ['started', 'present', 'stopped', 'absent', 'drained'], default: 'started' },
     delay: { type: 'int', default: 0 },
     sleep: { type: 'int', default: 1 },

@@ -94,7 +94,7 @@ function parseTask(
   ];
 }
 
-const META_ACTIONS = [
+export const META_ACTIONS = [
   'flush_handlers',
   'end_host',
   'end_play',

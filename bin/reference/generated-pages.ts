@@ -1,0 +1,14 @@
+/** The generated pages of the manual, by path. test/docs.test.ts fails if a file differs from its generator's output. */
+import { renderCliPage } from './cli-page.ts';
+import { renderEventsPage } from './events-page.ts';
+import { renderMetricsPage } from './metrics-page.ts';
+import { renderModulesPage } from './modules-page.ts';
+import { renderTopologyPage } from './topology-page.ts';
+
+export const GENERATED_PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
+  'docs/reference/topology.md': renderTopologyPage,
+  'docs/reference/cli.md': renderCliPage,
+  'docs/reference/metrics.md': renderMetricsPage,
+  'docs/reference/events.md': renderEventsPage,
+  'docs/reference/playbook-modules.md': renderModulesPage,
+};

@@ -1,0 +1,41 @@
+/** The root command of lvsctl, with the global options. It imports no other command, so that `--help` stays fast. */
+import { Command, Option } from 'commander';
+
+const EXAMPLES = `
+Examples:
+  lvsctl init my-cluster                 create an example topology
+  lvsctl validate topology.yaml          report all errors, with file:line:column
+  lvsctl plan topology.yaml              show the changes for each host (exit code 2 if there are any)
+  lvsctl apply topology.yaml --yes       apply the changes
+  lvsctl status topology.yaml            show the VRRP states and IPVS tables of all directors
+  lvsctl COMMAND --help                  show the options and examples of a command
+
+Exit codes:
+  0    success
+  1    unexpected error
+  2    changes found (plan), or a host failed
+  3    stopped by a safety check
+  4    hosts unreachable
+  5    invalid input or usage
+  6    another run holds the cluster lock
+  7    host key or authentication refused
+  130  interrupted`;
+
+export function rootCommand(): Command {
+  return new Command('lvsctl')
+    .description('Deploys and operates a Linux Virtual Server cluster over SSH, from one YAML topology file.')
+    .version(process.env['LVSCTL_VERSION'] ?? 'development', '--version')
+    .option('-t, --topology <file>', 'topology file (default: $LVSCTL_TOPOLOGY, then ./topology.yaml)')
+    .option('-i, --inventory <file>', 'Ansible inventory with the SSH settings of the hosts')
+    .option('--json', 'print JSON on stdout (one object per line for streams)')
+    .option('--no-color', 'disable colours (same as setting NO_COLOR)')
+    .addOption(
+      new Option('-v, --verbose', 'print more detail; -vv adds stack traces')
+        .argParser((_, n: number) => n + 1)
+        .default(0, '0'),
+    )
+    .option('-q, --quiet', 'do not print progress or notes')
+    .addHelpText('after', EXAMPLES)
+    .showSuggestionAfterError()
+    .exitOverride();
+}
