@@ -1,9 +1,10 @@
 /**
- * Captures VRRP packets of a real keepalived and a real FRR vrrpd into test/golden/vrrp.json, the way to make them anew:
- *   bin/run node test/golden/capture.ts        (root; keepalived, frr, tcpdump and iproute2 installed)
- * Each daemon runs in a network namespace of its own, tcpdump listens at the other end of its veth. What a packet should say
- * is taken from the configuration that the daemon was given, never from our own codec. Version 3 without the pseudo-header is
- * not among them: neither keepalived 2.2.7 nor FRR 8.4 can be told to send it.
+ * Captures VRRP packets from a real keepalived and a real FRR vrrpd into test/golden/vrrp.json. To regenerate the file,
+ * run `bin/run node test/golden/capture.ts` as root, with keepalived, frr, tcpdump and iproute2 installed.
+ *
+ * Each daemon runs in its own network namespace, and tcpdump listens at the other end of its veth pair. The expected
+ * field values come from the daemon's configuration, never from our own codec. Version 3 without the pseudo-header is
+ * missing because neither keepalived 2.2.7 nor FRR 8.4 can be configured to send it.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -106,7 +107,7 @@ async function startDaemon(captureCase: CaptureCase, dir: string): Promise<Stop>
     writeFileSync(conf, renderKeepalivedConf(captureCase));
     return start('keepalived', '-n', '-P', '-f', conf, '-p', join(dir, 'ka.pid'), '-r', join(dir, 'vrrp.pid'));
   }
-  run('chown', 'frr', dir); // vrrpd gives up root, and its sockets lie there
+  run('chown', 'frr', dir); // vrrpd drops root privileges and creates its sockets here.
   const family = isV6(captureCase) ? '02' : '01';
   ip(`-n ${INSIDE} link add vrrp link veth0 type macvlan mode bridge`);
   ip(`-n ${INSIDE} link set vrrp address 00:00:5e:00:${family}:${captureCase.vrid.toString(16).padStart(2, '0')}`);
@@ -127,7 +128,7 @@ async function startDaemon(captureCase: CaptureCase, dir: string): Promise<Stop>
   };
 }
 
-/** Frames of a pcap file (pcap-savefile(5)). */
+/** Reads the frames of a pcap file (pcap-savefile(5)). */
 function readFrames(file: string): Buffer[] {
   const bytes = readFileSync(file);
   const frames: Buffer[] = [];
@@ -139,7 +140,7 @@ function readFrames(file: string): Buffer[] {
   return frames;
 }
 
-/** The VRRP packets among them. */
+/** Reads the VRRP packets of a pcap file. */
 function readPackets(file: string): Packet[] {
   const packets: Packet[] = [];
   for (const frame of readFrames(file)) {
@@ -160,7 +161,7 @@ function parseIpv6Packet(header: Buffer): Packet {
   return { source: text(8), destination: text(24), ttl: header.readUInt8(7), payload };
 }
 
-/** ARP: whoever has the address asks for it, and is told by nobody. IPv6: a neighbour advertisement of it to all nodes. */
+/** Returns the gratuitous ARP frames (IPv4) or all-nodes neighbour advertisements (IPv6) for an address, in hex. */
 function findAnnouncements(file: string, address: string): string[] {
   const wanted = Buffer.from(ipaddr.parse(address).toByteArray());
   const isAnnouncement = (frame: Buffer): boolean =>

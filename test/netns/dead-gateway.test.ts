@@ -1,6 +1,7 @@
 /**
- * `gateway.scope: host` with a gateway that leads nowhere, seen from a controller that is behind a router: SSH is lost for as long as
- * the trial lasts, and back by itself. Real sshd, real routes; only systemd-run is stood in for, since no systemd runs in a namespace.
+ * Tests `gateway.scope: host` with an unreachable gateway, from a controller behind a router. SSH is lost during the
+ * trial period and recovers without intervention. sshd and the routes are real. Only systemd-run is faked, because the
+ * namespace has no systemd.
  */
 import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -19,7 +20,7 @@ import { startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
 
 const RETURN_ROUTE = { rip: '10.9.0.2' as Address, via: '10.9.0.99' as Address, direct: [], hostWide: true as const };
 
-/** What the realserver is: its sshd, and a router beside it with the controller's address behind. */
+/** Returns a script that sets up the realserver: its sshd, and a router with the controller's address behind it. */
 function buildSetupScript(folder: string): string {
   return `mount -t tmpfs none /run; mkdir /run/sshd
 mount -t tmpfs none /usr/local/lib; mkdir /usr/local/lib/lvsctl
@@ -39,7 +40,7 @@ echo $router >${folder}/router
 wait`;
 }
 
-it('gives SSH back within a minute', { timeout: 240_000 }, async () => {
+it('restores SSH access within a minute after a switch to an unreachable gateway', { timeout: 240_000 }, async () => {
   expect(ROUTE_TRIAL_SECONDS).toBeLessThan(55);
   const sshd = await startSshd();
   writeFileSync(
@@ -84,7 +85,7 @@ it('gives SSH back within a minute', { timeout: 240_000 }, async () => {
     );
     expect(isMoved).toBe(false);
     expect(hostRun.failure?.message).toMatch(/nobody could reach it while its default route went by 10\.9\.0\.99/);
-    // By itself, whatever the controller does: the trial is over by now, or about to be.
+    // The host reverts the route without the controller. The trial period has ended by now, or is about to.
     const newConnection = await vi.waitFor(() => connect(target, { connectTimeoutMs: 3_000 }), {
       timeout: 60_000,
       interval: 200,

@@ -1,4 +1,7 @@
-/** What `export keepalived` writes is what a real keepalived takes: `keepalived -t` on a host that has the topology's interfaces. */
+/**
+ * Validates the output of `export keepalived` with a real `keepalived -t`, on a host that has the topology's
+ * interfaces.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -11,7 +14,10 @@ const TOPOLOGIES = resolve(import.meta.dirname, '../../inventory/topologies');
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-export-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** A session of its own: where a script is tracked, keepalived 2.2 ends its own group by SIGTERM after all is read. */
+/**
+ * Uses setsid because keepalived 2.2 sends SIGTERM to its own process group after it parses a configuration that tracks
+ * a script.
+ */
 const CHECK_SCRIPT = `for i in 0 1 2; do ip link add eth$i type veth peer name peer$i; ip link set eth$i up; done
 ip address add 192.0.2.11/24 dev eth0
 exec setsid -w keepalived -t -f "$1"`;
@@ -32,20 +38,20 @@ it.each(['dr', 'nat', 'tun', 'ipv6', 'fwmark', 'dual-master', 'vrrp-only', 'one-
   '%s.yaml',
   async (name) => {
     const written = readFileSync(resolve(TOPOLOGIES, `${name}.yaml`), 'utf8')
-      // a program that every machine has
+      // Use a program that exists on every machine.
       .replaceAll(/\/usr\/local\/bin\/[a-z-]+/g, '/usr/bin/true')
-      // `keepalived -t` makes no interfaces, and refuses a virtual MAC without them
+      // `keepalived -t` creates no interfaces, and rejects a virtual MAC without them.
       .replace(/^ *virtual_mac:.*\n/m, '');
     const loaded = loadTopology(written, `${name}.yaml`, TOPOLOGIES);
     if ('problems' in loaded) throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
     const { files } = exportKeepalived(loaded.config, 'left out');
     expect(files.length).toBeGreaterThan(0);
-    // as it has this user
+    // Run scripts as `nobody`, a user that exists on every machine.
     for (const { director, text } of files)
       expect([director, await getConfigErrors(text.replaceAll('lvs-script', 'nobody'))]).toEqual([director, '']);
   },
 );
 
-it('a keyword that it does not know is a complaint', async () => {
+it('reports an unknown keyword as an error', async () => {
   expect(await getConfigErrors('vrrp_instance a {\n  interface eth0\n  frobnicate 1\n}\n')).toContain('frobnicate');
 });

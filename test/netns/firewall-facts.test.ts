@@ -1,4 +1,7 @@
-/** The firewall fact and its verdicts on real tables of nftables: what it says to open is open when a person has done it. */
+/**
+ * Tests the firewall fact and its analysis against real nftables rulesets: the suggested commands must open the blocked
+ * traffic.
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,7 +28,7 @@ const REQUIRED_TRAFFIC: readonly InboundTraffic[] = [
   { family: 4, protocol: 'udp', port: 8848, purpose: 'connection sync' },
 ];
 
-/** What the fact prints in a network namespace of its own that has this ruleset, after these commands. */
+/** Loads the ruleset in a new network namespace, runs the commands, and returns the output of the fact script. */
 function runFactScript(ruleset: string, commands: readonly string[] = []): string {
   const text = `nft -f - <<'END'\n${ruleset}\nEND\n${commands.join('\n')}\n${firewallFact.script(null)}`;
   return execFileSync('unshare', ['-n', 'sh', '-euc', text], { encoding: 'utf8', timeout: 20_000 });
@@ -60,7 +63,7 @@ describe('nftables', () => {
     ],
     ['ip', ['protocol 112 (VRRP)', 'tcp port 80 (service http) before the rule that drops INVALID']],
     ['ip6', ['protocol 112 (VRRP)', 'ICMPv6 type 135 (neighbours)']],
-  ])('of family %s', (family, expected) => {
+  ])('finds and opens blocked traffic in a table of family %s', (family, expected) => {
     const ruleset = buildClosedRuleset(family);
     const [filter, ...others] = firewallFact.parse(runFactScript(ruleset)).filters;
     expect(others).toEqual([]);
@@ -70,7 +73,7 @@ describe('nftables', () => {
     expect(opened.flatMap((packetFilter) => findBlockedTraffic(packetFilter, REQUIRED_TRAFFIC))).toEqual([]);
   });
 
-  it('without a chain for what comes in is not asked further', () => {
+  it('prints nothing for a ruleset without an IP input chain', () => {
     expect(
       runFactScript('table bridge b {\n  chain in {\n    type filter hook input priority 0; policy drop;\n  }\n}'),
     ).toBe('');
@@ -79,7 +82,7 @@ describe('nftables', () => {
     ).toBe('');
   });
 
-  it('is opened by our script as often as it is asked, and closed again to the last rule', () => {
+  it('is opened idempotently by the firewall script, and restored exactly on stop', () => {
     const ruleset = `${buildClosedRuleset('inet')}
 table ip nat {
   chain through {

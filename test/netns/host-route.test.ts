@@ -1,6 +1,6 @@
 /**
- * A realserver whose default route goes to a new gateway, reached from abroad by that very route: a dead gateway loses it for as long
- * as the trial lasts, and a good one is kept once somebody who came by it has said so.
+ * Tests moving a realserver's default route to a new gateway while a remote client depends on that route. With an
+ * unreachable gateway, the host is cut off until the trial period ends. A working gateway is kept once it is confirmed.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,10 @@ import type { Address } from '../../src/model/address.ts';
 const folder = mkdtempSync(join(tmpdir(), 'host-route-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** A host 10.9.0.2, and behind the routers .1 and .3 (one machine) somebody with 198.51.100.1, as whom `asks` reaches it. */
+/**
+ * Sets up host 10.9.0.2 and one router with the addresses .1 and .3. `check_ping` pings the host from 198.51.100.1,
+ * behind the router.
+ */
 const SETUP_SCRIPT = `mount -t tmpfs none /run
 mount -t tmpfs none /usr/local/lib
 mkdir /usr/local/lib/lvsctl
@@ -54,7 +57,7 @@ function runOnHost(text: string): string[] {
   return stdout.trim().split('\n');
 }
 
-it('a dead gateway is given up by the host itself, and a boot does not try it again', () => {
+it('reverts an unreachable gateway automatically, and does not retry it at boot', () => {
   const dead = writeScript('10.9.0.99');
   const output = runOnHost(`asks before
 ${dead} trial 3 &
@@ -68,7 +71,7 @@ abroad`);
   expect(output).toEqual(['before: reached', 'meanwhile: lost', 'after: reached', '10.9.0.1']);
 });
 
-it('a good one that is confirmed stays, also over a boot, until it is taken away', () => {
+it('keeps a confirmed gateway, also across a reboot, until the script is stopped', () => {
   const good = writeScript('10.9.0.3');
   const output = runOnHost(`${good} confirm && echo 'confirmed too early'
 ${good} trial 1 &

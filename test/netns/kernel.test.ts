@@ -33,11 +33,11 @@ describe('links and addresses', () => {
     expect(result['shownByIp']).toMatch(/inet 10\.1\.1\.100\/32 brd 10\.1\.1\.255 scope global dynamic v0:vip/);
   });
 
-  it('stamps it within a second of our clock', () => {
+  it('reports an address timestamp within a second of the system clock', () => {
     expect(Math.abs(result['stampAgeMs'] as number)).toBeLessThan(1000);
   });
 
-  it('keeps it while refreshed, renewing the stamp only of the refresh, and loses it after its lifetime', () => {
+  it('keeps an address while it is refreshed, preserves its creation time, and loses it after its lifetime', () => {
     expect(result['kept']).toBe(true);
     expect(result['renewedMs']).toBeGreaterThan(3000);
     expect(result['createdUnchanged']).toBe(true);
@@ -45,7 +45,7 @@ describe('links and addresses', () => {
     expect(result['livedAfterLastRefreshMs']).toBeLessThan(5000);
   });
 
-  it('adds IPv6 usable at once and for ever; removing what is gone is no error', () => {
+  it('adds a permanent IPv6 address that is usable immediately, and removes it idempotently', () => {
     expect(result['v6']).toEqual([
       null,
       expect.objectContaining({ address: '2001:db8::100', tentative: false, validSeconds: null }),
@@ -54,21 +54,21 @@ describe('links and addresses', () => {
     expect(result['removedAgain']).toBeNull();
   });
 
-  it('finds the local route of an IPv6 address that was waited for, with its interface', () => {
+  it('finds the local route and interface of an IPv6 address once it is usable', () => {
     const { index } = result['link'] as { index: number };
     expect(result['localRoutes']).toContainEqual({ address: '2001:db8::100', ifindex: index });
   });
 
-  it('does not wait without end for an address that stays tentative', () => {
+  it('stops waiting for an address that stays tentative', () => {
     expect(result['givenUp']).toMatchObject({ tentative: true });
   });
 
-  it('says why an address was refused', () => {
+  it('reports why the kernel rejected an address', () => {
     expect(result['noInterface']).toBe('cannot add address 10.1.1.100/32 dev nope: no such interface (ENODEV)');
     expect(result['badPrefix']).toMatch(/^cannot add address 10\.1\.1\.100\/33 dev v0: .*EINVAL/);
   });
 
-  it('tells every change', () => {
+  it('reports every link and address change', () => {
     expect(result['events']).toEqual(
       expect.arrayContaining([
         'link new v0 running',
@@ -82,14 +82,14 @@ describe('links and addresses', () => {
     expect(result['events']).not.toContain('lost');
   });
 
-  it('reads IPVS, or says that ip_vs is not loaded and how to load it', () => {
+  it('reads the IPVS table, or explains how to load ip_vs', () => {
     expect([
       'loaded',
       'IpvsNotLoadedError: cannot read IPVS table: ip_vs is not loaded; load it: modprobe ip_vs',
     ]).toContain(result['ipvs']);
   });
 
-  it('marks by a table of its own that is replaced as a whole, and leaves others alone', () => {
+  it('sets marks in its own nftables table, replaces that table as a whole, and leaves other tables alone', () => {
     expect(result['firewall']).toMatchObject({
       before: [],
       applied: [null, null],
@@ -108,8 +108,8 @@ describe('links and addresses', () => {
   });
 });
 
-describe('events beyond what a socket holds', () => {
-  it('are told to be lost, everything can be read again, and later ones arrive', async () => {
+describe('netlink socket overflow', () => {
+  it('reports the loss, allows a full reread, and delivers later events', async () => {
     expect(await runInNamespace('flood-program.ts')).toEqual({
       lost: 1,
       hasMissedSome: true,
@@ -136,12 +136,12 @@ describe('VRRP sockets between two namespaces', () => {
     expect(packet.ifindex).toBeGreaterThan(0);
   });
 
-  it('hears neither itself nor a group that it did not join', () => {
+  it('receives neither its own packets nor those of a group that it did not join', () => {
     expect(result['heardMyself']).toBe(0);
     expect(result['unicastHeardMulticast']).toBe(false);
   });
 
-  it('opens when the interface comes, survives its going down, and opens again when it was recreated', () => {
+  it('opens when the interface appears, survives link down, and reopens when the interface is recreated', () => {
     expect(result['beforeInterface']).toMatch(/^cannot send VRRP packet to 224\.0\.0\.18 dev eth1: ENODEV/);
     expect(result['errorsBefore']).toContain('cannot open VRRP socket dev eth1: no such interface (ENODEV)');
     expect(['ENETDOWN', 'ENETUNREACH']).toContain(result['whileDown']);

@@ -1,4 +1,4 @@
-/** Probes whose packets carry a mark, against the kernel. */
+/** Tests probes that set a firewall mark against the real kernel. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { runInNamespace } from './kernel/namespace.ts';
 
@@ -8,13 +8,13 @@ describe('probes with a mark', () => {
     result = await runInNamespace('streams-program.ts', 60_000);
   });
 
-  it('carry it in all that they send, by TCP, UDP and echo', () => {
+  it('set the mark on all TCP, UDP and ICMP echo packets', () => {
     expect([result['passed'], result['tcp'], result['ping']]).toEqual(['passed', 'passed', 'passed']);
     expect(result['udp']).toMatch(/ECONNREFUSED/);
     expect(result['wrongMark']).toBe('10.1.1.1:80 did not answer within 300 ms (while connecting)');
   });
 
-  it('hear what a server makes of them', () => {
+  it('handle refused, unanswered, concurrent and large requests', () => {
     expect(result['refused']).toBe('10.1.1.1:82 refused the connection');
     expect(result['silent']).toBe(
       '10.1.1.1:81 did not answer within 300 ms (the connection was accepted, but nothing came)',
@@ -24,17 +24,17 @@ describe('probes with a mark', () => {
     expect(result['pattern']).toMatch(/sent a body of 8000000 bytes on which .* cannot be tried: /);
   });
 
-  it('come from the port that is given, again at once, and to two listeners at a time', () => {
+  it('use the configured source port, reuse it immediately, and share it between two targets', () => {
     expect(result['port']).toEqual(['passed', '10.1.1.9:61000']);
     expect(result['again']).toEqual(['passed', '10.1.1.9:61000']);
     expect(result['otherListener']).toEqual(['passed', 'passed']);
   });
 
-  it('tell what was never sent', () => {
+  it('report a probe that could not be sent', () => {
     expect(result['noSource']).toMatch(/^unsent: 10\.1\.1\.1:80 cannot be asked from the address .*EADDRNOTAVAIL/);
   });
 
-  it('end when they are stopped, and leave no descriptor open', () => {
+  it('end when aborted, and leak no file descriptors', () => {
     expect(result['stopped']).toEqual(['the probe was stopped', 'the probe was stopped']);
     expect(result['leftOpen']).toBe(0);
   });

@@ -1,4 +1,4 @@
-/** Once before all namespace tests, which run beside one another: the native parts that agents need. */
+/** Builds the native components once, before the namespace tests start in parallel. */
 import { buildNative } from '../../bin/build-native.ts';
 
 export const setup = buildNative;

@@ -1,4 +1,7 @@
-/** Two directors, both of their processes real: what notify runs on each through a fault, a failover and a stop for good. */
+/**
+ * Tests the notify scripts on two directors, each with a real supervisor and VRRP process, through a fault, a failover
+ * and a permanent stop.
+ */
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -18,7 +21,7 @@ beforeEach(() => {
 });
 afterEach(() => lan.close());
 
-/** A supervisor beside the VRRP process of a host, with a folder of its own. */
+/** The supervisor and the VRRP process of one host, with their own state folder. */
 class Director {
   readonly vrrp: VrrpAgent;
   readonly #lan: VrrpLan;
@@ -41,7 +44,7 @@ class Director {
     this.vrrp = new VrrpAgent(on, host, config);
   }
 
-  /** The supervisor first: so it sees the first transition, too. */
+  /** Starts the supervisor first, so that it also sees the first transition. */
   async start(): Promise<this> {
     this.startSupervisor();
     await this.vrrp.start().connect();
@@ -83,12 +86,12 @@ class Director {
   }
 }
 
-it('tells of a failover in order on both directors, and once across a restart of the supervisor', async () => {
+it('notifies of a failover in order on both directors, and only once across a supervisor restart', async () => {
   const a = await new Director(lan, 'a').start();
   const b = await new Director(lan, 'b').start();
   await a.waitForNotifications('>BACKUP', 'BACKUP>MASTER');
   await b.waitForNotifications('>BACKUP');
-  // The supervisor of b is away while b takes over.
+  // The supervisor of b is down while b takes over.
   await b.stopSupervisor('SIGKILL');
   lan.ip('lan', 'link set aeth1 down');
   await a.waitForNotifications('>BACKUP', 'BACKUP>MASTER', 'MASTER>FAULT');

@@ -1,31 +1,31 @@
-/** TCP probes against the kernel, in the ways that hosts refuse. */
+/** Tests TCP probes against the real kernel, including the ways in which hosts reject them. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { runInNamespace } from './kernel/namespace.ts';
 
-describe('probes by TCP', () => {
+describe('TCP probes', () => {
   let result: Record<string, unknown>;
   beforeAll(async () => {
     result = await runInNamespace('tcp-probes-program.ts', 60_000);
   });
 
-  it('pass where somebody accepts, over IPv4 and IPv6, many at once', () => {
+  it('pass when the connection is accepted, over IPv4 and IPv6, and concurrently', () => {
     expect(result['accepted']).toEqual(['passed', 'passed', 'passed']);
     expect(result['together']).toBe(500);
   });
 
-  it('hear of a closed port, of no route, and of silence', () => {
+  it('report a closed port, a missing route and a timeout', () => {
     expect(result['closed']).toEqual(['10.1.1.1:1 refused the connection', '[fd01::1]:1 refused the connection']);
     expect(result['noRoute']).toMatch(/^10\.9\.1\.1:80 is unreachable: .*\(EHOSTUNREACH\)$/);
     expect(result['silent']).toBe('10.2.2.99:80 did not answer within 200 ms (while connecting)');
   });
 
-  it('ask from the address and port that are given', () => {
+  it('use the configured source address and port', () => {
     const timedOut = '10.1.1.3:80 did not answer within 200 ms (while connecting)';
     expect(result['from']).toEqual(['passed', 'passed', timedOut]);
     expect(result['fromNowhere']).toMatch(/^10\.1\.1\.1:80 cannot be asked from the address .*EADDRNOTAVAIL/);
   });
 
-  it('end with a reset, leave nothing in TIME_WAIT and no descriptor open', () => {
+  it('close with a reset, leave no socket in TIME_WAIT, and leak no file descriptors', () => {
     expect(result['ends']).toEqual(['ECONNRESET']);
     expect(result['timeWaits']).toBe(0);
     expect(result['stopped']).toBe('the probe was stopped');

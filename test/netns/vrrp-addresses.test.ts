@@ -1,4 +1,7 @@
-/** Virtual addresses of both families as the kernel has them: where they are, what they are not used for, and how they come back. */
+/**
+ * Tests IPv4 and IPv6 VIPs in the real kernel: their placement, source address selection, and restoration after
+ * removal.
+ */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { address, configuration, instance, instance6, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
@@ -25,7 +28,7 @@ async function startMaster(config: InstanceConfig): Promise<VrrpAgent> {
   return a;
 }
 
-/** The line of `ip addr` about an address of host a. */
+/** Returns the `ip addr` line for an address of host a. */
 function showAddress(text: string): string {
   const lines = lan.ip('a', '-o addr show').split('\n');
   return lines.find((line) => line.includes(` ${text}/`)) ?? 'not there';
@@ -53,14 +56,14 @@ describe.each([
   const buildInstance = (overrides: Partial<InstanceConfig> = {}): InstanceConfig =>
     make({ ...QUICK, vips: vips.map((text) => vip(text)), extraVips: [vip(extra)], ...overrides });
 
-  it('VIPs are there with a lifetime, usable at once, and none is the source of the host', async () => {
+  it('adds VIPs with a lifetime, usable immediately, and never selected as the source address', async () => {
     await startMaster(buildInstance());
     for (const text of all) expect(showAddress(text)).toMatch(/ valid_lft [1-3]sec /);
     for (const text of all) expect(showAddress(text)).not.toContain('tentative');
     expect(lan.ip('a', `route get ${elsewhere}`)).toContain(` src ${own} `);
   });
 
-  it('extra VIPs are where their network is, announced there and not advertised', async () => {
+  it('places and announces extra VIPs on the interface of their network, and does not advertise them', async () => {
     const eth2Capture = await lan.startCapture({ on: 'eth2' });
     await startMaster(buildInstance());
     expect(showAddress(extra)).toMatch(/^\d+: eth2 /);
@@ -78,7 +81,7 @@ describe.each([
     expect(new Set(adverts)).toEqual(new Set([vips.join()]));
   });
 
-  it('VIPs deleted behind our back come back within 100 ms, and are announced', async () => {
+  it('restores and announces externally deleted VIPs within 100 ms', async () => {
     await startMaster(buildInstance());
     for (const [text, on] of [
       [vips[1], 'eth1'],
@@ -94,7 +97,7 @@ describe.each([
     }
   });
 
-  it('the own address goes for a moment, as when a manager configures the interface anew, and nobody takes over', async () => {
+  it("does not fail over when a network manager briefly removes the director's own address", async () => {
     const a = await startMaster(buildInstance());
     const b = await new VrrpAgent(lan, 'b', configuration([buildInstance()])).start().connect();
     await b.waitForState('BACKUP');
@@ -102,7 +105,7 @@ describe.each([
     const restoreCommand = `ip addr add ${own}/${prefix} dev eth1${overrides}`;
     for (const text of [own, vips[1], own]) {
       const line = showAddress(`${text}`).split(/\s+/)[3];
-      // the moment shall stay one where others want the processor, too
+      // Real-time priority keeps the gap short on a loaded machine.
       const script = `ip addr del ${line} dev eth1; sleep 0.05; ${text === own ? restoreCommand : ':'}`;
       lan.exec('a', 'chrt', '--rr', '20', 'sh', '-c', script);
       await capture.next(own, Date.now());
@@ -115,7 +118,7 @@ describe.each([
     await b.waitForState('MASTER');
   });
 
-  it('VIPs on another interface come back when it was down', async () => {
+  it('restores VIPs on another interface after that interface was down', async () => {
     const a = await startMaster(buildInstance());
     lan.ip('a', 'link set eth2 down');
     lan.ip('a', 'link set eth2 up');
@@ -124,7 +127,7 @@ describe.each([
     expect([a.instance()?.state, lan.hasAddress('a', extra)]).toEqual(['MASTER', true]);
   });
 
-  it('VIPs stay over a restart, and nobody notices', async () => {
+  it('keeps the VIPs across a process restart, without a failover', async () => {
     const a = await startMaster(buildInstance({ advertIntervalMs: 1000 }));
     const b = await new VrrpAgent(lan, 'b', configuration([buildInstance({ advertIntervalMs: 1000 })]))
       .start()
@@ -141,7 +144,7 @@ describe.each([
     for (const text of all) expect(lan.hasAddress('a', text)).toBe(true);
   });
 
-  it('a neighbour that had the old MASTER for the VIP has the new one after a take-over', async () => {
+  it("updates a neighbour's cache entry for the VIP after a failover", async () => {
     lan.addHost('c', { eth1: [elsewhere] });
     const text = vips[1] ?? '';
     const config = configuration([buildInstance()]);
@@ -160,8 +163,8 @@ describe.each([
   });
 });
 
-describe('settings of a VIP', () => {
-  it('label, scope, broadcast, prefix and interface are as written', async () => {
+describe('VIP settings', () => {
+  it('applies the configured label, scope, broadcast, prefix and interface', async () => {
     const vips = [
       vip('10.9.0.100', { label: 'eth1:web' }),
       vip('10.9.0.101', { scope: 'link', broadcast: address('10.9.0.255') }),
@@ -175,7 +178,7 @@ describe('settings of a VIP', () => {
     expect(showAddress('192.0.2.1')).toMatch(/lo .*\/32 scope host dynamic lo/);
   });
 
-  it('IPv6: without duplicate address detection and deprecated, on the interface that is named', async () => {
+  it('adds IPv6 VIPs as nodad and deprecated, on the configured interface', async () => {
     lan.exec('a', 'sysctl', '-qw', 'net.ipv6.conf.all.accept_dad=1', 'net.ipv6.conf.eth2.accept_dad=1');
     await startMaster(instance6({ ...QUICK, vips: [vip('fd09::100', { interface: 'eth2' }), vip('fd09::101', { prefixLength: 64 })] })); // biome-ignore format: short
     expect(showAddress('fd09::100')).toMatch(/eth2 .*\/128 scope global nodad deprecated dynamic .*preferred_lft 0sec/);
@@ -183,13 +186,13 @@ describe('settings of a VIP', () => {
   });
 });
 
-describe('IPv6 over multicast on a director that has a link-local address only', () => {
+describe('IPv6 multicast on a director with only a link-local address', () => {
   beforeEach(() => {
     for (const host of ['a', 'b']) lan.ip(host, `addr del fd09::${host === 'a' ? 1 : 2}/64 dev eth1`);
   });
   const config = configuration([instance6({ ...QUICK, transport: 'multicast' })]);
 
-  it('elects, hands over, and speaks from nothing else', async () => {
+  it('elects a MASTER, hands over, and advertises only from link-local addresses', async () => {
     const a = await new VrrpAgent(lan, 'a', config).start().connect();
     await a.waitForState('MASTER');
     const b = await new VrrpAgent(lan, 'b', config).start().connect();
@@ -204,13 +207,13 @@ describe('IPv6 over multicast on a director that has a link-local address only',
     );
   });
 
-  it('takes the address up when it appears, and is in FAULT without', async () => {
+  it('is in FAULT without a link-local address, and uses one when it appears', async () => {
     lan.ip('a', `addr del ${lan.linkLocal('a')}/64 dev eth1`);
     const a = await new VrrpAgent(lan, 'a', config).start().connect();
     const fault = await a.waitForState('FAULT');
     expect(fault.cause).toBe('interface eth1 has no link-local IPv6 address');
     lan.exec('a', 'sysctl', '-qw', 'net.ipv6.conf.eth1.accept_dad=1', 'net.ipv6.conf.all.accept_dad=1');
-    lan.ip('a', 'addr add fe80::77/64 dev eth1'); // tentative for a while
+    lan.ip('a', 'addr add fe80::77/64 dev eth1'); // The address is tentative at first.
     await a.waitForState('MASTER');
     await capture.next('fe80::77', 0);
     expect(lan.hasAddress('a', 'fd09::100')).toBe(true);
@@ -219,7 +222,7 @@ describe('IPv6 over multicast on a director that has a link-local address only',
     await waitUntil('the VIP is gone', () => !lan.hasAddress('a', 'fd09::100'));
   });
 
-  it('goes on after its interface was down, when the kernel has made it a link-local address again', async () => {
+  it('recovers after link down, once the kernel has recreated the link-local address', async () => {
     const a = await new VrrpAgent(lan, 'a', config).start().connect();
     await a.waitForState('MASTER');
     lan.ip('a', 'link set eth1 down');

@@ -1,4 +1,7 @@
-/** Gratuitous ARP and neighbour advertisements on the wire: how many, how far apart, when again, and never for what is not ours. */
+/**
+ * Tests gratuitous ARP and neighbour advertisements on the wire: their count, spacing and repetition, and that only a
+ * MASTER sends them.
+ */
 import { afterEach, beforeEach, describe, expect, inject, it } from 'vitest';
 import type { GarpConfig, InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { configuration, GARP, instance, instance6, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
@@ -31,7 +34,7 @@ const findAnnouncements = (mac: string, text?: string): CapturedAnnouncement[] =
   );
 
 describe('a new MASTER', () => {
-  it('announces so often at once, again after a while, and regularly', async () => {
+  it('sends the configured number of announcements immediately, after a delay, and at each refresh', async () => {
     const often = garp({ count: 3, againAfterMs: 700, again: 2, refreshMs: 1500, refreshCount: 4 });
     await (await start('a', instance({ advertIntervalMs: 100, garp: often }))).waitForState('MASTER');
     await waitUntil('the refresh', () => findAnnouncements(A.mac, VIP).length >= 9);
@@ -42,7 +45,7 @@ describe('a new MASTER', () => {
     for (const tenths of after.slice(4, 8)) expect(tenths).toBeGreaterThanOrEqual(15);
   });
 
-  it('keeps the least time between two on an interface, whichever instance and family they are of', async () => {
+  it('keeps the minimum interval between announcements on an interface, across instances and families', async () => {
     const paced = { advertIntervalMs: 100, garp: garp({ count: 3, intervalMs: 200 }) };
     const four = instance({ ...paced, vips: [vip(VIP), vip('10.9.0.101')] });
     const a = await start('a', four, instance6({ ...paced, name: 'six' }));
@@ -50,12 +53,12 @@ describe('a new MASTER', () => {
     await a.waitForState('MASTER', 'six');
     await waitUntil('three rounds of three', () => findAnnouncements(A.mac).length >= 9);
     const times = findAnnouncements(A.mac).map(({ atMs }) => atMs);
-    // what the sender spaced by 200 ms a busy machine may bring nearer together
+    // The sender spaces them by 200 ms, but a loaded machine can deliver them closer together.
     for (const [index, atMs] of times.slice(1).entries()) expect(atMs - (times[index] ?? atMs)).toBeGreaterThan(100);
     for (const text of [VIP, '10.9.0.101', 'fd09::100']) expect(findAnnouncements(A.mac, text).length).toBe(3);
   });
 
-  it('of 600 VIPs announces each five times, and its advertisements keep coming', async () => {
+  it('announces each of 600 VIPs five times while it keeps advertising', async () => {
     const extraVips = Array.from({ length: 599 }, (_, index) => vip(`10.9.${4 + (index >> 8)}.${index & 255}`));
     const a = await start('a', instance({ advertIntervalMs: 100, extraVips, garp: garp({ count: 5 }) }));
     await a.waitForState('MASTER');
@@ -77,7 +80,7 @@ describe('a split brain', () => {
     advertIntervalMs: 500,
     garp: garp({ count: 1, lowerPriority: { count: 3, afterMs: 800 } }),
   });
-  /** Each is MASTER on its side of a cut cable; then it is mended. */
+  /** Disconnects b until both directors are MASTER, then reconnects it. */
   async function healSplitBrain(): Promise<{ readonly a: VrrpAgent; readonly b: VrrpAgent; readonly atMs: number }> {
     const a = await start('a', config);
     await a.waitForState('MASTER');
@@ -91,7 +94,7 @@ describe('a split brain', () => {
     return { a, b, atMs };
   }
 
-  it('that heals: the winner announces at once, and again when the loser has been silent for a while', async () => {
+  it('makes the winner announce as soon as it heals, and again after the loser has stopped advertising', async () => {
     const { atMs } = await healSplitBrain();
     const since = (): CapturedAnnouncement[] =>
       findAnnouncements(A.mac, VIP).filter((announcement) => announcement.atMs > atMs);
@@ -103,7 +106,7 @@ describe('a split brain', () => {
     expect([lan.hasAddress('a', VIP), lan.hasAddress('b', VIP)]).toEqual([true, false]);
   });
 
-  it('that heals again and again: every time the winner is told that there were two', async () => {
+  it('makes the winner announce every time it heals', async () => {
     const a = await start('a', config);
     await a.waitForState('MASTER');
     const b = await start('b', config);
@@ -122,7 +125,7 @@ describe('a split brain', () => {
 });
 
 describe('a MASTER that has lost the role', () => {
-  it('in a stall announces nothing any more, though rounds were waiting', async () => {
+  it('drops its queued announcements after a stall', async () => {
     const paced = instance({ advertIntervalMs: 250, garp: garp({ count: 100, intervalMs: 100 }) });
     const a = await start('a', paced);
     await a.waitForState('MASTER');
@@ -138,9 +141,9 @@ describe('a MASTER that has lost the role', () => {
   });
 });
 
-describe('the checksum of version 3 over IPv4', () => {
+describe('the VRRPv3 checksum over IPv4', () => {
   it.each(['pseudo-header', 'plain'] as const)(
-    '%s: is sent as configured, and believed by one that sends the other',
+    '%s: is sent as configured, and accepted by a director that sends the other form',
     async (checksum) => {
       const other = checksum === 'plain' ? 'pseudo-header' : 'plain';
       const a = await start('a', instance({ advertIntervalMs: 250, checksum }));

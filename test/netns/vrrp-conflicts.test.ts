@@ -1,4 +1,7 @@
-/** Who else has a VIP, asked with real packets (RFC 5227, RFC 4862 section 5.4), and who else speaks for our VRID. */
+/**
+ * Tests, with real packets, the detection of other hosts that hold a VIP (RFC 5227, RFC 4862 section 5.4) or advertise
+ * our VRID.
+ */
 import { resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Config } from '../../src/model/config/config.ts';
@@ -14,7 +17,7 @@ let lan: VrrpLan;
 let capture: PacketCapture;
 const VIP = '10.9.0.100';
 const VIP6 = 'fd09::100';
-/** Of the third host. */
+/** The MAC of host f. */
 const FOREIGN_MAC = '02:00:00:00:01:03';
 
 beforeEach(async () => {
@@ -30,8 +33,8 @@ const start = (host: string, config: InstanceConfig, overrides: Partial<Config> 
   new VrrpAgent(lan, host, configuration([config], overrides)).start().connect();
 const quick = instance({ advertIntervalMs: 100 });
 
-describe('a foreign owner of the VIP', () => {
-  it('is found by its answer to the probe: FAULT with its MAC, nothing is sent; when it goes, all is well', async () => {
+describe('VIP conflict detection', () => {
+  it('enters FAULT with the MAC of the conflicting host, sends no advertisements, and recovers when the conflict ends', async () => {
     lan.ip('f', `addr add ${VIP}/32 dev eth1`);
     const a = await start('a', quick);
     const { cause } = await a.waitForState('FAULT');
@@ -42,7 +45,7 @@ describe('a foreign owner of the VIP', () => {
     expect(a.transitions.map(({ to }) => to)).toEqual(['BACKUP', 'FAULT', 'BACKUP', 'MASTER'].slice(-a.transitions.length)); // biome-ignore format: short
   });
 
-  it('of an IPv6 address is found by duplicate address detection', async () => {
+  it('finds an IPv6 conflict by duplicate address detection', async () => {
     lan.ip('f', `addr add ${VIP6}/128 dev eth1 nodad`);
     const a = await start('a', instance6({ advertIntervalMs: 100 }));
     expect((await a.waitForState('FAULT')).cause).toContain(`${VIP6} on eth1 is in use by ${FOREIGN_MAC}`);
@@ -51,7 +54,7 @@ describe('a foreign owner of the VIP', () => {
     expect(lan.hasAddress('a', VIP6)).toBe(true);
   });
 
-  it('is a realserver that answers for the VIP on its loopback, and none where arp_ignore is 1', async () => {
+  it('reports a realserver that answers ARP for the VIP on its loopback, until arp_ignore is 1', async () => {
     lan.ip('f', `addr add ${VIP}/32 dev lo`);
     const a = await start('a', quick);
     expect((await a.waitForState('FAULT')).cause).toContain(FOREIGN_MAC);
@@ -59,14 +62,14 @@ describe('a foreign owner of the VIP', () => {
     await a.waitForState('MASTER');
   });
 
-  it('is not a director that still has the address, without advertising it', async () => {
+  it('ignores a peer director that still has the VIP but does not advertise it', async () => {
     lan.ip('b', `addr add ${VIP}/32 dev eth1`);
     const a = await start('a', quick);
     await a.waitForState('MASTER');
     expect(a.transitions.map(({ to }) => to)).not.toContain('FAULT');
   });
 
-  it('is not a router that answers for every address', async () => {
+  it('ignores a router that answers ARP for every address', async () => {
     const output: string[] = [];
     const program = resolve(import.meta.dirname, 'vrrp/proxy-arp-program.ts');
     const proxy = lan.spawn('f', [process.execPath, program, FOREIGN_MAC]);
@@ -82,7 +85,7 @@ describe('a foreign owner of the VIP', () => {
     expect(a.transitions.map(({ to }) => to)).not.toContain('FAULT');
   });
 
-  it('is not a second interface of our own in the same network', async () => {
+  it('ignores a second local interface on the same network', async () => {
     lan.ip('a', `link add eth9 link eth1 type macvlan mode bridge`);
     lan.ip('a', `addr add ${VIP}/32 dev eth9`);
     lan.ip('a', 'link set eth9 up');
@@ -93,7 +96,7 @@ describe('a foreign owner of the VIP', () => {
 });
 
 describe('directors', () => {
-  it('that start at once both probe, and one is MASTER', async () => {
+  it('elect one MASTER without a FAULT when both start and probe at the same time', async () => {
     const agents = await Promise.all([start('a', quick), start('b', quick)]);
     const states = (): string =>
       agents
@@ -104,7 +107,7 @@ describe('directors', () => {
     expect(agents.flatMap(({ transitions }) => transitions.map(({ to }) => to))).not.toContain('FAULT');
   });
 
-  it('that start beside a keepalived that is MASTER take its answer for what it is, and wait for nobody when it dies', async () => {
+  it('do not treat a keepalived MASTER as a conflict, and take over when it crashes', async () => {
     const conf = { version: 3, family: 4, transport: 'unicast', priority: 200, preempt: false, intervalMs: 1000, vips: [VIP], password: null, peer: '10.9.0.1' } as const; // biome-ignore format: short
     const peer = createKeepalivedRouter(lan, 'b', conf);
     await peer.start();
@@ -124,7 +127,7 @@ describe('a foreign keepalived with our VRID and other addresses', () => {
     { version: 3, ours: 'unicast', why: 'transport' },
     { version: 2, ours: 'multicast', why: 'version-mismatch' },
   ] as const)(
-    'of version $version is named where we speak by $ours, and changes nothing',
+    'is reported without a state change (its version: $version, our transport: $ours)',
     async ({ version, ours, why }) => {
       const a = await start('a', { ...quick, transport: ours });
       await a.waitForState('MASTER');

@@ -1,4 +1,7 @@
-/** VRRP processes of ours on a segment: who is MASTER, and how the role moves. The witness is tcpdump, not our own log. */
+/**
+ * Tests MASTER election and failover between real VRRP processes. The evidence comes from tcpdump rather than from
+ * their logs.
+ */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { masterDownMs } from '../../src/agent/vrrp/protocol/timer-intervals.ts';
 import type { Config } from '../../src/model/config/config.ts';
@@ -23,7 +26,7 @@ beforeEach(async () => {
 });
 afterEach(() => lan.close());
 
-/** a first: nobody is pre-empted, so whoever starts first keeps the role. */
+/** Starts a first. Without preemption, the director that starts first keeps the MASTER role. */
 async function startPair(config: Config): Promise<{ a: VrrpAgent; b: VrrpAgent }> {
   const a = await new VrrpAgent(lan, 'a', config).start().connect();
   const b = await new VrrpAgent(lan, 'b', config).start().connect();
@@ -52,14 +55,14 @@ describe('two VRRP processes', () => {
       'version 2, multicast, password',
       { version: 2, transport: 'multicast', authentication: { pass: { source: 'literal', value: 's3cret' } } },
     ],
-  ])('elect the higher priority, which alone has the VIP: %s', async (_name, overrides) => {
+  ])('elect the director with the higher priority, and only it holds the VIP: %s', async (_name, overrides) => {
     await electMaster(overrides);
     await waitUntil('one owner', () => listVipHolders().join() === 'a');
     expect(capture.last(B)).toBeUndefined();
     expect(lan.ip('a', '-o -4 addr show dev eth1')).toMatch(/10\.9\.0\.100\/32 .* valid_lft \d+sec/);
   });
 
-  it('hand over after a crash within master_down + 50 ms; the dead one loses the VIP', async () => {
+  it('fail over within master_down + 50 ms after a crash, and the crashed director loses the VIP', async () => {
     const { a, b } = await electMaster();
     await a.signal('SIGKILL');
     const takeover = await capture.next(B, 0);
@@ -72,7 +75,7 @@ describe('two VRRP processes', () => {
     await waitUntil('the VIP leaves the dead one', () => listVipHolders().join() === 'b');
   });
 
-  it('hand over a stop for good with priority 0, within the skew', async () => {
+  it('hand over with priority 0 within the skew time on a permanent stop', async () => {
     const { a } = await electMaster();
     await a.stopPermanently();
     const zero = await waitUntil('priority 0', () => capture.adverts.find(({ priority }) => priority === 0));
@@ -82,7 +85,7 @@ describe('two VRRP processes', () => {
     await waitUntil('one owner', () => listVipHolders().join() === 'b');
   });
 
-  it.each(['SIGKILL', 'SIGTERM'] as const)('notice nothing of a restart after %s', async (signal) => {
+  it.each(['SIGKILL', 'SIGTERM'] as const)('do not fail over on a restart after %s', async (signal) => {
     const { a, b } = await electMaster();
     const fromMs = getLastAdvertMs(A);
     await a.signal(signal);
@@ -98,7 +101,7 @@ describe('two VRRP processes', () => {
     expect(b.transitions.map(({ to }) => to)).not.toContain('MASTER');
   });
 
-  it('notice nothing at 100 ms either of one that dies and has a twin, nor of a renewal', async () => {
+  it('do not fail over at a 100 ms interval when the standby process replaces a killed or reloaded one', async () => {
     const quick = { advertIntervalMs: 100 };
     const config = configuration([instance(quick)]);
     const a = await new VrrpAgent(lan, 'a', config).start('in turn').connect();
@@ -122,7 +125,7 @@ describe('two VRRP processes', () => {
     expect(b.transitions.map(({ to }) => to)).not.toContain('MASTER');
   });
 
-  it('do not fight after a stall: the stalled MASTER steps down before it sends', async () => {
+  it('do not compete after a stall: the stalled MASTER steps down before it advertises', async () => {
     const { a, b } = await electMaster();
     await a.signal('SIGSTOP');
     await b.waitForState('MASTER');
@@ -139,7 +142,7 @@ describe('two VRRP processes', () => {
     expect(listVipHolders()).toEqual(['b']);
   });
 
-  it.each([false, true])('yield on request, and do not pre-empt back (preempt: %s)', async (preempt) => {
+  it.each([false, true])('step down on request, and do not preempt afterwards (preempt: %s)', async (preempt) => {
     const { a, b } = await electMaster({ preempt, ...QUICK });
     a.send({ type: 'yield', instance: 'public' });
     await b.waitForState('MASTER');
@@ -148,7 +151,7 @@ describe('two VRRP processes', () => {
     expect(listVipHolders()).toEqual(['b']);
   });
 
-  it.each([false, true])('let a returning director pre-empt only when asked (preempt: %s)', async (preempt) => {
+  it.each([false, true])('let a returning director preempt only if configured (preempt: %s)', async (preempt) => {
     const config = configuration([instance({ preempt, advertIntervalMs: 200 })]);
     const b = await new VrrpAgent(lan, 'b', config).start().connect();
     await b.waitForState('MASTER');
@@ -157,13 +160,13 @@ describe('two VRRP processes', () => {
     await waitUntil('one owner', () => listVipHolders().join() === (preempt ? 'a' : 'b'));
   });
 
-  it('put a deleted VIP back within 100 ms', async () => {
+  it('restore a deleted VIP within 100 ms', async () => {
     await electMaster(QUICK);
     lan.ip('a', `addr del ${VIP}/32 dev eth1`);
     await waitUntil('the VIP is back', () => lan.hasAddress('a', VIP), 100);
   });
 
-  it('follow the link: down is FAULT, up is BACKUP', async () => {
+  it('enter FAULT on link down and BACKUP on link up', async () => {
     const { a, b } = await electMaster(QUICK);
     lan.unplug('a');
     await a.waitForState('FAULT');

@@ -1,4 +1,7 @@
-/** `node vrrp-flood-program.ts SOURCE TARGET`: 40,000 VRRP packets that TARGET must not believe, the same ones every time, half of them by multicast. */
+/**
+ * Usage: `node vrrp-flood-program.ts SOURCE TARGET`. Sends a fixed sequence of 40,000 VRRP packets that TARGET must
+ * reject, half of them by multicast.
+ */
 import { systemClock as clock } from '../../src/agent/kernel/clock.ts';
 import { openVrrpNetwork } from '../../src/agent/kernel/raw-vrrp-socket.ts';
 import { loadRawio } from '../../src/agent/kernel/rawio.ts';

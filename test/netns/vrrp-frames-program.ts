@@ -1,4 +1,7 @@
-/** `node vrrp-frames-program.ts INTERFACE FILE`: sends frames, one a line in hex, as they stand there, whoever they say they are of. */
+/**
+ * Usage: `node vrrp-frames-program.ts INTERFACE FILE`. Sends the Ethernet frames in FILE (one per line, in hex)
+ * unchanged, including their source addresses.
+ */
 import { readFileSync } from 'node:fs';
 import { openFrameSender } from '../../src/agent/kernel/packet-frame-sender.ts';
 import { loadRawio } from '../../src/agent/kernel/rawio.ts';

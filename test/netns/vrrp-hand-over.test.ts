@@ -1,4 +1,7 @@
-/** The planned hand-over between our VRRP processes: the kernel tells the order of things, a third host what clients notice. */
+/**
+ * Tests the planned hand-over between two VRRP processes. Kernel events show the order of the steps, and a third host
+ * acts as a client.
+ */
 import type { ChildProcess } from 'node:child_process';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
@@ -12,21 +15,21 @@ let lan: VrrpLan;
 let capture: PacketCapture;
 const [A, B, VIP] = ['10.9.0.1', '10.9.0.2', '10.9.0.100'];
 const YIELD = { type: 'yield', instance: 'public' } as const;
-/** A busy machine needs more than the ten milliseconds of a quiet one. */
+/** A reply takes under 10 ms on an idle machine, but much longer on a loaded one. */
 const PING_TIMEOUT_SECONDS = 5;
 
 beforeEach(async () => {
   lan = new VrrpLan();
   for (const [host, address] of [['a', A], ['b', B], ['c', '10.9.0.9']] as const) {
     lan.addHost(host, { eth1: address });
-    // as on every director
+    // The same sysctls as on a real director.
     lan.exec(host, 'sysctl', '-qw', 'net.ipv4.conf.all.arp_ignore=1', 'net.ipv4.conf.all.arp_announce=2');
   } // biome-ignore format: a table
   capture = await lan.startCapture();
 });
 afterEach(() => lan.close());
 
-/** a is MASTER. */
+/** Starts both directors, with a as MASTER. */
 async function electMaster(more: Partial<InstanceConfig> = {}): Promise<{ a: VrrpAgent; b: VrrpAgent }> {
   const config = configuration([instance(more)]);
   const a = await new VrrpAgent(lan, 'a', config).start().connect();
@@ -44,7 +47,7 @@ interface VipEvent {
   readonly what: string;
 }
 
-/** What the kernel of a host says of the VIP, as it happens. */
+/** Collects the kernel's address events for the VIP on a host. The returned array grows as events arrive. */
 function monitorVip(host: string): VipEvent[] {
   const events: VipEvent[] = [];
   let rest = '';
@@ -59,7 +62,7 @@ function monitorVip(host: string): VipEvent[] {
   return events;
 }
 
-/** Who answers for the VIP when a host that does not know it asks. */
+/** Returns the MACs that answer an ARP request for the VIP. */
 function listArpResponders(): string[] {
   const answers = lan.exec('c', 'sh', '-c', `arping -c 3 -w 3 -I eth1 ${VIP} || :`);
   return [...new Set([...answers.matchAll(/\[?((?:[0-9a-f]{2}:){5}[0-9a-f]{2})/gi)].map(([, mac = '']) => mac.toLowerCase()))]; // biome-ignore format: one expression
@@ -69,7 +72,10 @@ function getMac(host: string): string {
   return /link\/ether (\S+)/.exec(lan.ip(host, 'link show dev eth1'))?.[1] ?? '';
 }
 
-/** Pings of the VIP from the third host, ten milliseconds apart. @returns ends them and gives the lost ones. */
+/**
+ * Pings the VIP from host c every 10 ms.
+ * @returns a function that stops the ping and returns the sent and lost counts
+ */
 async function startPing(): Promise<() => Promise<{ sent: number; lost: number }>> {
   const child: ChildProcess = lan.spawn('c', ['ping', '-i', '0.01', '-W', String(PING_TIMEOUT_SECONDS), VIP]);
   let text = '';
@@ -85,17 +91,17 @@ async function startPing(): Promise<() => Promise<{ sent: number; lost: number }
     child.kill('SIGINT');
     await ended;
     const [, sent = '0', received = '0'] = /(\d+) packets transmitted, (\d+) received/.exec(text) ?? [];
-    // the last one may be on its way
+    // The last reply may still be in flight.
     return { sent: Number(sent), lost: Math.max(0, Number(sent) - Number(received) - 1) };
   };
 }
 
 describe('a hand-over on request', () => {
-  it('is make before break: no ping is lost, and afterwards the successor alone answers', async () => {
+  it('is make-before-break: no ping is lost, and afterwards only the successor answers ARP', async () => {
     const { a, b } = await electMaster();
     const [eventsOnA, eventsOnB] = [monitorVip('a'), monitorVip('b')];
     const stop = await startPing();
-    await waitUntil('the kernel talks', () => eventsOnA.length > 0); // it renews a lifetime with each advertisement
+    await waitUntil('the kernel talks', () => eventsOnA.length > 0); // Each advertisement renews the lifetime.
     a.send(YIELD);
     await b.waitForState('MASTER');
     await a.waitForState('BACKUP');
@@ -113,7 +119,7 @@ describe('a hand-over on request', () => {
     await waitUntil('the loopback is free', () => lan.getLoopbackLifetime('a', VIP) === undefined);
   });
 
-  it('waits for the relay of the successor, three seconds at most', async () => {
+  it("waits at most three seconds for the successor's relay", async () => {
     const { a, b } = await electMaster({ advertIntervalMs: 200 });
     b.answersRelays = false;
     a.send(YIELD);
@@ -124,7 +130,7 @@ describe('a hand-over on request', () => {
     await waitUntil('one owner', () => listVipHolders() === 'b');
   });
 
-  it('costs an interval when the first priority 0 is lost, and no moment without an owner', async () => {
+  it('takes one more interval if the first priority-0 advertisement is lost, and the VIP always has a holder', async () => {
     const { a, b } = await electMaster();
     const [eventsOnA, eventsOnB] = [monitorVip('a'), monitorVip('b')];
     await waitUntil('the kernel talks', () => eventsOnA.length > 0);
@@ -136,11 +142,11 @@ describe('a hand-over on request', () => {
     await waitUntil('one owner', () => listVipHolders() === 'b');
     const lost = await waitUntil('eth1 of a loses it', () => eventsOnA.find(({ what }) => what === 'eth1 lost'));
     const taken = await waitUntil('eth1 of b has it', () => eventsOnB.find(({ what }) => what === 'eth1 has'));
-    // the monitor stamps what it reads, a moment after it happened; without an owner it would be the skew of b, 609 ms
+    // The monitor timestamps events slightly late. A real gap would last as long as b's skew time, 609 ms.
     expect(taken.atMs).toBeLessThan(lost.atMs + 200);
   });
 
-  it('that nobody takes leaves everything as it was', async () => {
+  it('changes nothing if no director takes over', async () => {
     const a = await new VrrpAgent(lan, 'a', configuration([instance({ advertIntervalMs: 250 })])).start().connect();
     await a.waitForState('MASTER');
     const stop = await startPing();
@@ -157,8 +163,8 @@ describe('a hand-over on request', () => {
   });
 });
 
-describe('a stop for good', () => {
-  it('loses no ping, and leaves a lame duck to the kernel for a minute at most', async () => {
+describe('a permanent stop', () => {
+  it('loses no ping, and leaves the VIP on the loopback (lame duck) for at most a minute', async () => {
     const { a, b } = await electMaster();
     const stop = await startPing();
     await a.stopPermanently();
@@ -169,7 +175,7 @@ describe('a stop for good', () => {
     expect(listArpResponders()).toEqual([getMac('b')]);
   });
 
-  it('lets go in time when nobody takes it', async () => {
+  it('releases the VIP in time if no director takes over', async () => {
     const a = await new VrrpAgent(lan, 'a', configuration([instance({ advertIntervalMs: 250 })])).start().connect();
     await a.waitForState('MASTER');
     await a.stopPermanently();
@@ -178,7 +184,7 @@ describe('a stop for good', () => {
 });
 
 describe('a lame duck', () => {
-  it('that is killed stays silent; the next process knows of it, and takes over with it when it must', async () => {
+  it('keeps the VIP on the loopback when killed, and the next process adopts it and can take over', async () => {
     const { a, b } = await electMaster({ advertIntervalMs: 250 });
     a.send(YIELD);
     await b.waitForState('MASTER');

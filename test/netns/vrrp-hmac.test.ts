@@ -1,4 +1,7 @@
-/** Directors that sign, in namespaces: each packet is checked by the witness, and strangers send what they have overheard or made up. */
+/**
+ * Tests HMAC-signed advertisements. Each captured packet is verified independently, and a third host sends replayed and
+ * forged packets.
+ */
 import { createHmac } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
@@ -38,17 +41,17 @@ const isSignedWith = ({ signature }: CapturedAdvert, hex: string): boolean =>
   signature !== null &&
   createHmac('sha256', Buffer.from(hex, 'hex')).update(signature.covers).digest().subarray(0, 16).equals(signature.mac);
 
-/** From the stranger's interface. */
+/** Sends raw frames from the intruder's interface. */
 function send(frames: readonly Buffer[]): void {
   const file = join(lan.dir, 'frames');
   writeFileSync(file, frames.map((frame) => frame.toString('hex')).join('\n'));
   lan.exec('stranger', process.execPath, FRAMES_PROGRAM, 'eth1', file);
 }
 
-/** A frame of `source`, with other VRRP bytes, no trailer and a right checksum: version 3 over IPv4. */
+/** Rewrites a VRRPv3 IPv4 frame with the given source and priority, no HMAC trailer, and valid checksums. */
 function buildUnsignedFrame(frame: Buffer, source: string, priority: number): Buffer {
   const bytes = Buffer.from(frame.subarray(0, 14 + 20 + 12));
-  bytes.set([2, 0, 0, 0, 1, 3], 6); // the stranger's own: the bridge shall not look for a's there
+  bytes.set([2, 0, 0, 0, 1, 3], 6); // The intruder's own MAC, so that the bridge does not learn a's MAC on this port.
   bytes.writeUInt16BE(32, 16);
   bytes.set(source.split('.').map(Number), 26);
   bytes.writeUInt16BE(0, 24);
@@ -76,14 +79,14 @@ async function electMaster(overrides: Partial<InstanceConfig>): Promise<{ a: Vrr
   return { a, b };
 }
 
-describe('two directors that sign', () => {
+describe('two directors with HMAC', () => {
   it.each<[string, Partial<InstanceConfig>, CapturedAdvert['checksum']]>([
     ['IPv4 by unicast', {}, 'pseudo-header'],
     ['IPv4 by multicast, plain checksum', { transport: 'multicast', checksum: 'plain' }, 'plain'],
     ['version 2', { version: 2, advertIntervalMs: 1000 }, 'plain'],
     ['IPv6 by unicast', instance6(), 'pseudo-header'],
     ['IPv6 by multicast', instance6({ transport: 'multicast' }), 'pseudo-header'],
-  ])('%s: elect one, every packet is signed, and a dead one is replaced', async (_name, overrides, checksum) => {
+  ])('%s: elect a MASTER, sign every packet, and fail over after a crash', async (_name, overrides, checksum) => {
     const { a, b } = await electMaster({
       ...overrides,
       advertIntervalMs: overrides.version === 2 ? 1000 : INTERVAL,
@@ -100,7 +103,7 @@ describe('two directors that sign', () => {
     }
   });
 
-  it("a restart of the MASTER's process is believed at once, and of a BACKUP's it believes at once", async () => {
+  it("accept each other's packets immediately after either process restarts", async () => {
     const { a, b } = await electMaster(hmac(KEY, 5));
     for (const agent of [a, b]) {
       await agent.signal('SIGTERM');
@@ -114,8 +117,8 @@ describe('two directors that sign', () => {
   });
 });
 
-describe('a stranger on the segment', () => {
-  it('that says priority 255 or 0 in the name of either, unsigned, changes nothing', async () => {
+describe('an intruder on the segment', () => {
+  it('changes nothing by forging unsigned priority 255 or 0 from either director', async () => {
     const { a, b } = await electMaster(hmac(KEY, 5));
     const getStates = (): unknown[] =>
       [a, b].map((vrrpAgent) => [vrrpAgent.instance()?.state, vrrpAgent.instance()?.transitions]);
@@ -137,7 +140,7 @@ describe('a stranger on the segment', () => {
     expect([lan.hasAddress('a', VIP), lan.hasAddress('b', VIP)]).toEqual([true, false]);
   });
 
-  it('that repeats what the MASTER said, while it lives and when it is dead, changes nothing', async () => {
+  it("changes nothing by replaying the MASTER's packets, before or after the MASTER crashes", async () => {
     const { a, b } = await electMaster(hmac(KEY, 5));
     await waitUntil('ten of a', () => capture.frames.length > 10);
     send(capture.frames);
@@ -153,7 +156,7 @@ describe('a stranger on the segment', () => {
   });
 });
 
-/** Both processes of a director, real, with a folder of its own. */
+/** A real supervisor and VRRP process, with their own state folder. */
 class Director {
   readonly vrrp: VrrpAgent;
   readonly #host: string;
@@ -185,7 +188,7 @@ class Director {
     return this;
   }
 
-  /** As apply gives it. */
+  /** Sends a configuration through the agent API, as `apply` does, and returns the HTTP status. */
   putConfig(generation: number, overrides: Partial<InstanceConfig>): Promise<number> {
     const { promise, resolve: done, reject } = Promise.withResolvers<number>();
     const put = request(
@@ -205,8 +208,8 @@ class Director {
   }
 }
 
-describe('two whole directors', () => {
-  it('change from unsigned to a key, to another and back, one after the other, and lose no advertisement', async () => {
+describe('two directors with supervisors', () => {
+  it('enable, rotate and disable the key one director at a time, and lose no advertisement', async () => {
     const a = await new Director('a', {}).start();
     await a.vrrp.waitForState('MASTER');
     const b = await new Director('b', {}).start();

@@ -1,4 +1,4 @@
-/** What must not stop the VRRP process, nor move a role: packets, link messages and configurations that are wrong. */
+/** Tests that invalid packets, link messages and configurations neither stop the VRRP process nor change its state. */
 import { resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { address, configuration, instance, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
@@ -22,7 +22,7 @@ afterEach(() => lan.close());
 const FLOOD_PROGRAM = resolve(import.meta.dirname, 'vrrp-flood-program.ts');
 
 describe('the VRRP process', () => {
-  it('survives 40,000 packets that it must not believe, counts them, and stays MASTER without a gap', async () => {
+  it('counts and drops 40,000 invalid packets, and stays MASTER without a gap', async () => {
     const config = configuration([instance({ transport: 'multicast' })]);
     const a = await new VrrpAgent(lan, 'a', config).start().connect();
     await a.waitForState('MASTER');
@@ -42,7 +42,7 @@ describe('the VRRP process', () => {
     expect(a.lines.length).toBeLessThan(30);
   });
 
-  it('refuses a broken configuration by name and goes on with the old one', async () => {
+  it('logs and rejects an invalid configuration, and keeps the previous one', async () => {
     const a = await new VrrpAgent(lan, 'a', configuration([instance({ advertIntervalMs: 250 })])).start().connect();
     await a.waitForState('MASTER');
     a.writeConfig({ cluster: 'broken' } as never);
@@ -54,7 +54,7 @@ describe('the VRRP process', () => {
     expect(a.transitions.filter(({ from }) => from === 'MASTER')).toEqual([]);
   });
 
-  it('starts without a configuration, and takes the first one that comes', async () => {
+  it('starts without a configuration, and applies the first one that arrives', async () => {
     const a = new VrrpAgent(lan, 'a', configuration([instance({ advertIntervalMs: 250 })]));
     a.removeConfig();
     await a.start().connect();
@@ -64,7 +64,7 @@ describe('the VRRP process', () => {
     await a.waitForState('MASTER');
   });
 
-  it('holds the addresses of a director without VRRP, each where its network is, and takes them out when it stops', async () => {
+  it('holds the VIPs of a director without VRRP on the interfaces of their networks, and removes them on stop', async () => {
     const held = ['10.9.0.106', '10.9.1.2', 'fd19::2'];
     const dips = [{ interface: 'eth1', address: address(A) }];
     const directors = [{ name: 'a', dips, vips: held.map((text) => vip(text)), ssh: {}, sysctl: {} }];

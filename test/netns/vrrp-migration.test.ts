@@ -1,6 +1,6 @@
 /**
- * A mixed pair from one pair of files: a real keepalived with its keepalived.conf, and one of our VRRP processes with what
- * `lvsctl import` makes of both. Who owns the VIP is seen on the hosts, what was said by tcpdump.
+ * Tests a mixed pair built from two keepalived.conf files: a real keepalived runs one file, and our VRRP process runs
+ * the result of `lvsctl import` on both. The VIP holder is read from the hosts, and the advertisements from tcpdump.
  */
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -45,7 +45,8 @@ function importConfig(change: (text: string) => string): Config {
     cluster: 'shop',
     secrets: 'text',
   });
-  // IPVS and its sync are not in a namespace of every kernel; here it is about VRRP. lb1 runs keepalived.
+  // Drop the services: this test covers only VRRP, and not every kernel supports IPVS and its sync daemon in a
+  // namespace. lb1 runs keepalived.
   return buildMixedConfig({ ...topology!.config, services: [] }, ['lb1']);
 }
 
@@ -75,7 +76,7 @@ class Keepalived {
     return this;
   }
 
-  /** @returns when it has ended: one that starts before says that it runs already */
+  /** Waits for the exit, because a new keepalived refuses to start while the old one is running. */
   async stop(): Promise<void> {
     const child = this.#child;
     const ended = new Promise((done) => child?.on('exit', done));
@@ -89,7 +90,7 @@ const waitForSoleHolder = (by: Name): Promise<unknown> =>
   waitUntil(`${by} alone has the VIP, not ${listVipHolders()}`, () => listVipHolders() === by, 20_000, 50);
 const getLastAdvertMs = (name: Name): number => capture.last(ADDRESS[name])?.atMs ?? 0;
 
-/** Version 2 as the files are, and version 3 as they might be. */
+/** The files as they are (version 2), and edited variants. */
 const VARIANTS: [string, (text: string) => string][] = [
   ['version 2, unicast, password', (text) => text],
   ['version 3, unicast', (text) => text.replace('advert_int 1', 'version 3\n    advert_int 0.5')],
@@ -104,20 +105,20 @@ const VARIANTS: [string, (text: string) => string][] = [
   ],
 ];
 
-/** A quick run has one of them. */
+/** A quick run tests only one variant. */
 const CHOSEN = inject('soak') ? VARIANTS : [VARIANTS[inject('seed') % VARIANTS.length]!];
 
-describe.each(CHOSEN)('a keepalived and one of ours: %s', (_name, change) => {
+describe.each(CHOSEN)('keepalived paired with our VRRP process: %s', (_name, change) => {
   const preempts = !change(readConf('lb1')).includes('nopreempt');
 
-  it('are a pair: each takes over from the other, and gives way', async () => {
+  it('fails over in both directions', async () => {
     const keepalived = await new Keepalived('lb1', change).start();
     await waitForSoleHolder('lb1');
     const config = importConfig(change);
     const agent = await new VrrpAgent(lan, 'lb2', config).start().connect();
     expect((await agent.waitForState('BACKUP', 'shop')).priority).toBe(100);
     await waitUntil('it hears keepalived', () => agent.instance('shop')?.master === ADDRESS.lb1);
-    // the farewell of keepalived, and its return
+    // keepalived stops with priority 0, then returns.
     await keepalived.stop();
     await waitForSoleHolder('lb2');
     await keepalived.start();
@@ -133,7 +134,7 @@ describe.each(CHOSEN)('a keepalived and one of ours: %s', (_name, change) => {
     expect(capture.adverts.every(({ vrid }) => vrid === 51)).toBe(true);
   });
 
-  it('change roles make before break when ours is raised, and as they were when it is not', async () => {
+  it('switches roles make-before-break when our priority is raised, and switches back when it is restored', async () => {
     const keepalived = await new Keepalived('lb1', change).start();
     await waitForSoleHolder('lb1');
     const config = importConfig(change);
@@ -144,7 +145,7 @@ describe.each(CHOSEN)('a keepalived and one of ours: %s', (_name, change) => {
     agent.writeConfig(raised);
     agent.send({ type: 'config', config: raised });
     await waitForSoleHolder('lb2');
-    // keepalived let go because it heard the other: it has sent no farewell
+    // keepalived stepped down because of the higher priority, so it sent no priority-0 advertisement.
     expect(capture.adverts.filter(({ priority }) => priority === 0)).toEqual([]);
     const advertsBefore = capture.adverts.length;
     await keepalived.stop();
@@ -155,7 +156,7 @@ describe.each(CHOSEN)('a keepalived and one of ours: %s', (_name, change) => {
     agent.writeConfig(config);
     agent.send({ type: 'config', config });
     await waitUntil('it has its own priority', () => capture.last(ADDRESS.lb2)?.priority === 100);
-    // the way back
+    // Roll back to keepalived.
     await keepalived.start();
     if (!preempts) agent.send({ type: 'yield', instance: 'shop' });
     await waitForSoleHolder('lb1');

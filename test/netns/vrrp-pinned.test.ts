@@ -1,4 +1,7 @@
-/** Changes that directors do not understand of each other, rolled as an apply rolls them: never two MASTERs, no ping lost. */
+/**
+ * Rolls out incompatible VRRP changes in the same order as `apply`. There must never be two MASTERs, and no ping may be
+ * lost.
+ */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { configuration, instance } from '../agent/vrrp/protocol/config-fixtures.ts';
@@ -18,7 +21,7 @@ beforeEach(() => {
 });
 afterEach(() => lan.close());
 
-/** A ping every 20 ms, and what became of them. */
+/** Pings the VIP every 20 ms. The returned function stops the ping and returns its counts. */
 function startPing(): () => Promise<{ sent: number; received: number }> {
   const ping = lan.spawn('client', ['ping', '-n', '-q', '-i', '0.02', '-W', '1', VIP]);
   let text = '';
@@ -35,7 +38,7 @@ function startPing(): () => Promise<{ sent: number; received: number }> {
   };
 }
 
-/** What the kernel says of the VIP in a host from now on: it comes, or is renewed, or goes. */
+/** Collects the kernel's add, renew and delete events for the VIP on a host. */
 function monitorVip(host: string): string[] {
   const monitor = lan.spawn(host, ['ip', '-o', 'monitor', 'address']);
   const lines: string[] = [];
@@ -68,13 +71,13 @@ const withPassword = (value: string): Partial<InstanceConfig> => ({
   authentication: { pass: { source: 'literal', value } },
 });
 
-describe('a pinned change', () => {
+describe('a change with the MASTER pinned', () => {
   it.each<[string, Partial<InstanceConfig>, Partial<InstanceConfig>]>([
     ['VRRP version', {}, { version: 2, advertIntervalMs: 1000 }],
     ['VRID', {}, { vrid: 52 }],
     ['transport', {}, { transport: 'multicast' }],
     ['password', withPassword('one'), withPassword('two')],
-  ])('of the %s', async (_what, before, after) => {
+  ])('keeps one MASTER and loses no ping when the %s changes', async (_what, before, after) => {
     const config = configuration([instance({ advertIntervalMs: INTERVAL, ...before })]);
     const a = await new VrrpAgent(lan, 'a', config).start().connect();
     await a.waitForState('MASTER');
@@ -88,7 +91,7 @@ describe('a pinned change', () => {
     await waitUntil('b is held', () => b.instance()?.waitingFor === 'x');
     applyConfig(b, after);
     await waitUntil('b has changed', () => b.instance()?.state === 'BACKUP' && b.instance()?.master === null);
-    // longer than any master_down of these: without the hold b would be MASTER by now
+    // Wait longer than master_down in any of these cases. Without the hold, b would become MASTER.
     const changedMs = Date.now();
     await waitUntil('time has passed', () => Date.now() - changedMs > 5_000);
     expect(b.instance()).toMatchObject({ state: 'BACKUP', waitingFor: 'x' });
@@ -103,7 +106,7 @@ describe('a pinned change', () => {
     expect(onB).toEqual([]);
     expect(onA.filter((line) => line.startsWith('Deleted'))).toEqual([]);
     expect(b.transitions.map(({ to }) => to)).not.toContain('MASTER');
-    // what it was for: b takes over when a is gone
+    // Failover must still work with the new settings.
     await a.signal('SIGKILL');
     await b.waitForState('MASTER');
     await waitUntil('b alone has the VIP', () => !lan.hasAddress('a', VIP) && lan.hasAddress('b', VIP));

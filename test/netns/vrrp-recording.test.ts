@@ -1,4 +1,7 @@
-/** Recordings of a real election, a failover and a yield: played again through the pure router, the same comes out, bit for bit. */
+/**
+ * Records a real election, failover and step-down, and checks that a replay through the pure state machine gives
+ * identical results.
+ */
 import { readFileSync, statSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { configuration, instance } from '../agent/vrrp/protocol/config-fixtures.ts';
@@ -19,7 +22,7 @@ const read = (path: string): Recording => readRecording(readFileSync(path, 'utf8
 const listStates = ({ steps }: Recording): string[] =>
   steps.flatMap(({ effects }) => effects).flatMap((effect) => (effect.type === 'transition' ? effect.to : []));
 
-/** The file of a process that records from its start, as it says. */
+/** Waits until a process started with `--record` logs its recording path. `count` is 0 for the first start. */
 const waitForRecordingPath = (agent: VrrpAgent, count: number): Promise<string> =>
   waitUntil('the recording', () => {
     const paths = agent.lines.flatMap((line) => /^<5>recording path=(\S+)/.exec(line)?.[1] ?? []);

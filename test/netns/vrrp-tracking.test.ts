@@ -1,6 +1,6 @@
 /**
- * What instances track, end to end: the real supervisor and the real VRRP process of each director, files, links, scripts and
- * realservers that are there or not. Who holds the VIP is asked of the kernel.
+ * Tests tracking of files, links, scripts and services end to end, with a real supervisor and VRRP process on each
+ * director. The VIP holder is read from the kernel.
  */
 import { type ChildProcess, execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, rmSync, writeFileSync } from 'node:fs';
@@ -24,7 +24,7 @@ beforeEach(() => {
 });
 afterEach(() => lan.close());
 
-/** One director: both processes, started as their units do. */
+/** The two processes of a director, started as their systemd units start them. */
 class Director {
   readonly host: string;
   readonly vrrp: VrrpAgent;
@@ -47,7 +47,7 @@ class Director {
     return this;
   }
 
-  /** Until it answers. */
+  /** Resolves once the control socket exists. */
   async startSupervisor(): Promise<void> {
     const paths = {
       config: this.#config,
@@ -88,7 +88,10 @@ class Director {
   }
 }
 
-/** The VIP's instance in short intervals; `more` are its other keys, `top` other sections. */
+/**
+ * Builds a topology with one instance and a short advertisement interval. `more` adds instance keys, and `top` adds
+ * top-level sections.
+ */
 function config(more: string, top = ''): Config {
   const text = `cluster: test
 directors: { a: { dip: { eth1: 10.9.0.1, eth2: 10.9.1.1 } }, b: { dip: { eth1: 10.9.0.2, eth2: 10.9.1.2 } } }
@@ -108,7 +111,7 @@ async function startPair(directorConfig: Config): Promise<{ a: Director; b: Dire
   return { a, b: await new Director('b', directorConfig).start() };
 }
 
-/** Answers TCP on port 8080 of the realservers' host. */
+/** Accepts TCP connections on port 8080 of the realserver host. */
 function startListener(address: string): ChildProcess {
   const program = `require('node:net').createServer((socket) => socket.destroy()).listen(8080, '${address}')`;
   return lan.spawn('w', [process.execPath, '-e', program]);
@@ -120,13 +123,13 @@ const waitForSoleHolder = (host: string): Promise<unknown> =>
     () => ['a', 'b'].filter((candidate) => lan.hasAddress(candidate, VIP)).join() === host,
   );
 
-describe('the VIP moves', () => {
+describe('the VIP', () => {
   it.each([
     ['FAULT: who is back is not preferred', '0', false, 'FAULT'],
     ['a weight: and comes back', '-20', true, 'BACKUP'],
-  ])('while a file exists, with %s', async (_name, weight, preempt, state) => {
+  ])('moves while a tracked file exists, with %s', async (_name, weight, preempt, state) => {
     const hold = join(lan.dir, 'hold');
-    // Each director looks at a file of its own: only a's is made.
+    // Each director tracks its own file, and only a's file is created.
     const directorConfig = (path: string) =>
       config(`preempt: ${preempt}, track: { files: [{ path: ${path}, weight: ${weight} }] }`);
     const a = await new Director('a', directorConfig(hold)).start();
@@ -147,7 +150,7 @@ describe('the VIP moves', () => {
     await waitUntil('the journal says it', () => a.lines.join('').includes(`file ${hold} is gone`));
   });
 
-  it('when a tracked interface goes down, and back with it', async () => {
+  it('moves when a tracked interface goes down, and returns when it comes up', async () => {
     const { a } = await startPair(config('preempt: true, track: { interfaces: [{ name: eth2, weight: -20 }] }'));
     lan.ip('lan', 'link set aeth2 down');
     await waitForSoleHolder('b');
@@ -156,7 +159,7 @@ describe('the VIP moves', () => {
     await waitForSoleHolder('a');
   });
 
-  it('when too few realservers of a service live, on the director that does not reach them', async () => {
+  it('leaves a director that reaches too few realservers of a tracked service', async () => {
     lan.addHost('w', { eth2: '10.9.1.3' });
     lan.ip('w', 'addr add 10.9.1.4/24 dev eth2');
     const [web1, web2] = ['10.9.1.3', '10.9.1.4'].map((address) => startListener(address));
@@ -183,7 +186,7 @@ services: { http: { listen: "${VIP}:80", mode: dr, checks: [{ tcp: 8080 }] } }`;
     expect(web2?.exitCode).toBeNull();
   });
 
-  it('when a script fails, which runs as nobody; a restart of the agent that knows nothing yet moves nothing', async () => {
+  it('moves when a script that runs as nobody fails, but not when the supervisor restarts without a script result', async () => {
     const [script, flag] = [join(lan.dir, 'check.sh'), join(lan.dir, 'flag')];
     chmodSync(lan.dir, 0o755);
     const onB = 'ip -4 -o addr show dev eth1 | grep -q 10.9.0.2';
@@ -204,12 +207,12 @@ services: { http: { listen: "${VIP}:80", mode: dr, checks: [{ tcp: 8080 }] } }`;
     await waitUntil('the new supervisor knows the script', () => a.lines.join('').includes('script own is up'));
     const now = a.vrrp.instance();
     expect(now?.state).toBe('MASTER');
-    // told on the wall clock, kept on the monotonic one: a millisecond may lie between two readings
+    // `since` is converted from the monotonic clock to wall time, so two readings can differ by a millisecond.
     expect(Math.abs((now?.since ?? 0) - since)).toBeLessThan(100);
     expect(a.vrrp.transitions.at(-1)?.to).toBe('MASTER');
   });
 
-  it('not before preempt_delay is over', async () => {
+  it('does not move until preempt_delay has passed', async () => {
     const hold = join(lan.dir, 'hold');
     const directorConfig = (path: string) =>
       config(`preempt: true, preempt_delay: 3s, track: { files: [{ path: ${path}, weight: -20 }] }`);
@@ -223,7 +226,7 @@ services: { http: { listen: "${VIP}:80", mode: dr, checks: [{ tcp: 8080 }] } }`;
     expect(performance.now() - startedMs).toBeGreaterThan(3000);
   });
 
-  it('never to where a script of root is for others to change: it is refused, and the state says why', async () => {
+  it('is not taken while a root script is writable by other users, and the state gives the reason', async () => {
     const script = join(lan.dir, 'root.sh');
     chmodSync(lan.dir, 0o755);
     writeFileSync(script, '#!/bin/sh\nexit 0\n');

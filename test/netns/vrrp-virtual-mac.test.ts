@@ -1,4 +1,4 @@
-/** Virtual MAC addresses on real interfaces: what neighbours learn, and what is left when things go. */
+/** Tests virtual MAC addresses on real interfaces: what neighbours learn, and what remains after failures and stops. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -47,7 +47,7 @@ beforeEach(async () => {
 });
 afterEach(() => lan.close());
 
-/** A director as `apply` prepares it. */
+/** Sets the sysctls that `apply` would set, and returns the VRRP process, not yet started. */
 function prepareDirector(host: string, config: InstanceConfig): VrrpAgent {
   const sysctls = buildBaseInterfaceSysctls([{ instance: config, speaker: { interface: 'eth1' } }]);
   lan.exec(host, 'sysctl', '-qw', ...Object.entries(sysctls).map(([key, value]) => `${key}=${value}`));
@@ -67,7 +67,7 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
   const buildInstance = (overrides: Partial<InstanceConfig> = {}): InstanceConfig =>
     make({ ...QUICK, virtualMac: BASE, vips: [vip(text)], ...overrides });
 
-  /** One answer, or none. */
+  /** Returns whether the VIP answers a single ping. */
   const answersPing = (): boolean => {
     try {
       return lan.exec('c', ...ping, '-c', '1', '-W', '1', text).includes('1 received');
@@ -76,7 +76,7 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
     }
   };
 
-  it('a neighbour has the virtual MAC, and keeps it over a failover', async () => {
+  it('gives neighbours the virtual MAC, which does not change on failover', async () => {
     const [a, b] = [prepareDirector('a', buildInstance()), prepareDirector('b', buildInstance())];
     await (await a.start().connect()).waitForState('MASTER');
     await (await b.start().connect()).waitForState('BACKUP');
@@ -91,7 +91,7 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
     await a.signal('SIGKILL');
     await b.waitForState('MASTER');
     await waitUntil('b answers', answersPing);
-    // a director that asks for the neighbour does not do so in the name of the VIP
+    // The director's own neighbour requests must not use the VIP as their source.
     lan.ip('b', 'neigh flush dev eth1');
     await waitUntil('b answers still', answersPing);
     expect(showNeighbour()).toContain(` lladdr ${mac} `);
@@ -100,7 +100,7 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
     expect(new Set(announcements.map((announcement) => announcement.mac))).toEqual(new Set([mac]));
   });
 
-  it('keeps what the interface needs, and answers for its own addresses only', async () => {
+  it('sets the sysctls of the virtual interface, which answers only for its own addresses', async () => {
     const a = prepareDirector('a', buildInstance());
     for (const key of ['rp_filter', 'arp_filter']) lan.exec('a', 'sysctl', '-qw', `net.ipv4.conf.default.${key}=1`);
     await (await a.start().connect()).waitForState('MASTER');
@@ -118,7 +118,7 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
   it.each([
     ['base', '02:00:00:00:01:01'],
     ['virtual', mac],
-  ] as const)('adverts come from the %s MAC, the farewell too', async (transmitFrom, from) => {
+  ] as const)('sends advertisements from the %s MAC, including priority 0', async (transmitFrom, from) => {
     const config = buildInstance({
       transport: 'multicast',
       virtualMac: { enabled: true, transmitFrom },
@@ -142,7 +142,7 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
     expect(showLink('a', device)).toBe('');
   });
 
-  it('two MASTERs that speak from the one MAC hear each other, and one lets go', async () => {
+  it('resolves a split brain between two MASTERs that advertise from the same MAC', async () => {
     const config = buildInstance({ transport: 'multicast', virtualMac: VIRTUAL, ...withMulticastSources(make) });
     const [a, b] = [prepareDirector('a', config), prepareDirector('b', config)];
     await (await a.start().connect()).waitForState('MASTER');
@@ -156,7 +156,7 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
     await waitUntil('it answers', answersPing);
   });
 
-  it('what is deleted or set down behind our back is back at once, and answers', async () => {
+  it('restores the interface immediately when it is externally deleted, set down or changed', async () => {
     const a = prepareDirector('a', buildInstance());
     await (await a.start().connect()).waitForState('MASTER');
     lan.ip('a', `link del ${device}`);
@@ -172,7 +172,7 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
     expect(a.transitions.map(({ to }) => to)).toEqual(['MASTER']);
   });
 
-  it('stays over a restart, and no answer is lost', async () => {
+  it('keeps the interface across a restart, and loses no ping', async () => {
     const slow = buildInstance({ advertIntervalMs: 1000 });
     const [a, b] = [prepareDirector('a', slow), prepareDirector('b', slow)];
     await (await a.start().connect()).waitForState('MASTER');
@@ -190,7 +190,7 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
     expect(b.transitions.map(({ to }) => to)).not.toContain('MASTER');
   });
 
-  it('a process that dies for good leaves an interface without addresses; the next one takes away what it does not want', async () => {
+  it('leaves an interface without addresses after a crash, and the next process removes it if it is not configured', async () => {
     const a = prepareDirector('a', buildInstance());
     await (await a.start().connect()).waitForState('MASTER');
     await a.signal('SIGKILL');
@@ -204,7 +204,7 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
     expect(showNeighbour()).toContain(' lladdr 02:00:00:00:01:01 ');
   });
 
-  it('comes and goes with the configuration, while the MASTER stays', async () => {
+  it('adds and removes the interface on configuration changes while staying MASTER', async () => {
     const plain = buildInstance({ virtualMac: { enabled: false, transmitFrom: 'base' } });
     const a = prepareDirector('a', buildInstance());
     a.writeConfig(configuration([plain]));
@@ -231,7 +231,7 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
     await waitUntil('neighbours know the first', () => answersPing() && showNeighbour().includes('02:00:00:00:01:01'));
   });
 
-  it('is in FAULT where the name or the MAC is taken, touches nothing, and goes on when it is free', async () => {
+  it('stays in FAULT while another interface has the name or the MAC, leaves it alone, and then recovers', async () => {
     const a = prepareDirector('a', buildInstance());
     lan.ip('a', `link add link eth1 name ${device} address 02:00:00:00:09:09 type macvlan mode private`);
     await (await a.start().connect()).waitForState('FAULT');
@@ -247,7 +247,7 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
     await waitUntil('it answers', answersPing);
   });
 
-  it('goes when its base goes, and comes back with it', async () => {
+  it('follows the base interface down and up', async () => {
     const a = prepareDirector('a', buildInstance());
     await (await a.start().connect()).waitForState('MASTER');
     lan.ip('a', 'link set eth1 down');
@@ -260,17 +260,17 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
   });
 });
 
-/** IPv6 by multicast is sent from the link-local address. */
+/** IPv6 multicast is sent from the link-local address, so the configured source is cleared. */
 function withMulticastSources(make: typeof instance): Partial<InstanceConfig> {
   const { speakers, family } = make();
   return family === 4 ? {} : { speakers: speakers.map((speaker) => ({ ...speaker, source: null })) };
 }
 
 describe('a pair with keepalived', () => {
-  it('takes over from it and gives back, and the neighbour notices nothing', async () => {
+  it('fails over in both directions without changing the MAC that the neighbour sees', async () => {
     const config = instance({ ...QUICK, advertIntervalMs: 1000, transport: 'multicast', virtualMac: VIRTUAL });
     const agent = prepareDirector('a', config);
-    prepareDirector('b', config); // keepalived does not keep its base from asking in the name of the VIP (arp_announce)
+    prepareDirector('b', config); // keepalived does not set arp_announce on its base interface, which would send ARP requests from the VIP.
     const path = join(lan.dir, 'keepalived.conf');
     writeFileSync(
       path,

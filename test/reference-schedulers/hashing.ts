@@ -1,7 +1,7 @@
-/** sh and dh: a table of 256 places, filled from the list of servers (net/netfilter/ipvs/ip_vs_sh.c, ip_vs_dh.c). */
+/** sh and dh: a table of 256 buckets, filled from the list of servers (net/netfilter/ipvs/ip_vs_sh.c, ip_vs_dh.c). */
 import { type Algorithm, isAvailableAt, memoryless, type Server } from './scheduler.ts';
 
-/** CONFIG_IP_VS_SH_TAB_BITS and CONFIG_IP_VS_DH_TAB_BITS, as distributions leave them. */
+/** CONFIG_IP_VS_SH_TAB_BITS and CONFIG_IP_VS_DH_TAB_BITS, at the default that distributions use. */
 const TABLE_BITS = 8;
 const TABLE_SIZE = 1 << TABLE_BITS;
 /** GOLDEN_RATIO_32 of include/linux/hash.h. */
@@ -12,19 +12,22 @@ function hash(value: number): number {
   return Math.imul(value, GOLDEN_RATIO) >>> (32 - TABLE_BITS);
 }
 
-/** IPv4 as a number, the first byte the greatest. */
+/** Converts an IPv4 address to a number, with the first byte most significant. */
 export function ipv4ToNumber(address: string): number {
   return address.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0);
 }
 
 export interface HashFlags {
-  /** The source port counts too. */
+  /** Include the source port in the hash. */
   readonly port: boolean;
-  /** Clients of a server that is not available get another one. */
+  /** Reassign the clients of an unavailable server. */
   readonly fallback: boolean;
 }
 
-/** sh: each server has as many places as its weight, one after another (at weight 0 one, that refuses), again and again. */
+/**
+ * sh: each server gets as many consecutive buckets as its weight, repeated until the table is full. A server with
+ * weight 0 gets one bucket per round, which refuses connections.
+ */
 export function sh({ port, fallback }: HashFlags): Algorithm<undefined> {
   return memoryless((servers, { source, sourcePort }) => {
     const table = buildTable(servers, ({ weight }) => Math.max(1, weight));
@@ -35,13 +38,13 @@ export function sh({ port, fallback }: HashFlags): Algorithm<undefined> {
   });
 }
 
-/** dh: by the destination address; every server has as many places as any other. */
+/** dh: hashes the destination address. The servers share the buckets equally. */
 export const dh: Algorithm<undefined> = memoryless((servers, { destination }) => {
   const index = buildTable(servers, () => 1)[hash(ipv4ToNumber(destination))];
   return isAvailableAt(servers, index) ? index : undefined;
 });
 
-/** For each place of the table the index of its server. */
+/** Returns the server index for each bucket. */
 function buildTable(servers: readonly Server[], countBuckets: (server: Server) => number): number[] {
   const round = servers.flatMap((server, index) => new Array<number>(countBuckets(server)).fill(index));
   return Array.from({ length: round.length === 0 ? 0 : TABLE_SIZE }, (_, bucket) => round[bucket % round.length] ?? 0);

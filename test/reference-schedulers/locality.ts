@@ -1,16 +1,27 @@
-/** lblc and lblcr: what goes to one destination address stays on one server, or a set (net/netfilter/ipvs/ip_vs_lblc.c, ip_vs_lblcr.c). */
+/**
+ * lblc and lblcr: traffic to one destination address stays on one server or set of servers
+ * (net/netfilter/ipvs/ip_vs_lblc.c, ip_vs_lblcr.c).
+ */
 import { findLeastLoaded } from './least-connection.ts';
 import type { Algorithm, Server } from './scheduler.ts';
 
-/** Servers of a destination address, as indexes. An entry lives six minutes at the least, longer than anything compared here. */
+/**
+ * Server indexes by destination address. Expiry is not modelled: kernel entries last at least six minutes, longer than
+ * any test.
+ */
 type ByDestination<Entry> = Readonly<Record<string, Entry>>;
 
-/** More connections than its weight, while another has fewer than half of its own weight. */
+/**
+ * A server is overloaded if its connections exceed its weight while some server has fewer than half of its own weight.
+ */
 function isOverloaded(server: Server, servers: readonly Server[]): boolean {
   return server.active > server.weight && servers.some(({ active, weight }) => active * 2 < weight);
 }
 
-/** lblc: the server that the address had before, unless it is quiesced or overloaded; else by wlc, and remembered. */
+/**
+ * lblc: reuses the destination's server unless it is quiesced or overloaded. Otherwise selects one by wlc and caches
+ * it.
+ */
 export const lblc: Algorithm<ByDestination<number>> = {
   initialMemory: {},
   choose(memory, servers, { destination }) {
@@ -22,7 +33,10 @@ export const lblc: Algorithm<ByDestination<number>> = {
   },
 };
 
-/** lblcr: by wlc among the servers that the address had before; when the best of them is overloaded, another joins them. */
+/**
+ * lblcr: selects by wlc from the destination's server set. If the best member is overloaded, adds another server to the
+ * set.
+ */
 export const lblcr: Algorithm<ByDestination<readonly number[]>> = {
   initialMemory: {},
   choose(memory, servers, { destination }) {
@@ -37,7 +51,7 @@ export const lblcr: Algorithm<ByDestination<readonly number[]>> = {
   },
 };
 
-/** The newest member is first, so ties are its. */
+/** The newest member is first in the set, so it wins ties. */
 function findLeastLoadedInSet(servers: readonly Server[], set: readonly number[]): number | undefined {
   const members = set.flatMap((index) => servers[index] ?? []);
   const position = findLeastLoaded(members);

@@ -6,11 +6,13 @@ import { type HashFlags, ipv4ToNumber } from './hashing.ts';
 import { type Algorithm, isAvailableAt, memoryless, type Server } from './scheduler.ts';
 import { sipHash13 } from './siphash.ts';
 
-/** The fifth of the kernel's primes: CONFIG_IP_VS_MH_TAB_INDEX is 12, as distributions leave it. */
+/**
+ * The fifth prime in the kernel's list, selected by CONFIG_IP_VS_MH_TAB_INDEX = 12, the default that distributions use.
+ */
 const TABLE_SIZE = 4093;
-/** Half of that index: weights are shifted to as many bits. */
+/** Half of CONFIG_IP_VS_MH_TAB_INDEX. Weights are scaled down to this many bits. */
 const WEIGHT_BITS = 6;
-/** Both halves of the two keys. */
+/** The kernel's two hash keys. Each value fills both halves of its key. */
 const FIRST_KEY = 2_654_435_761n;
 const SECOND_KEY = 2_654_446_892n;
 
@@ -23,7 +25,7 @@ export function mh({ port, fallback }: HashFlags): Algorithm<undefined> {
     const sum = ipv4ToNumber(source) + (port ? sourcePort : 0);
     const start = hash(sum, FIRST_KEY) % TABLE_SIZE;
     for (let offset = -1; offset < (fallback ? TABLE_SIZE : 0); offset += 1) {
-      // first where it belongs; then on from there, each offset hashed again
+      // Try the client's own slot first. Fallback then hashes each following offset.
       const slot = offset < 0 ? start : hash(sum + ((start + offset) % TABLE_SIZE), FIRST_KEY) % TABLE_SIZE;
       const index = table[slot];
       if (isAvailableAt(servers, index)) return index;
@@ -32,7 +34,10 @@ export function mh({ port, fallback }: HashFlags): Algorithm<undefined> {
   });
 }
 
-/** The lookup table: servers take turns to claim the next free place of their own permutation, as many as their weight at a turn. */
+/**
+ * Builds the lookup table. In each round, every server claims as many free slots from its permutation as its scaled
+ * weight.
+ */
 function populate(servers: readonly Server[]): number[] {
   const table: (number | undefined)[] = new Array(TABLE_SIZE).fill(undefined);
   const permutations = servers.map(createPermutation);
@@ -50,7 +55,7 @@ function populate(servers: readonly Server[]): number[] {
   return table.flatMap((index) => (index === undefined ? [] : [index]));
 }
 
-/** The places that a server would like, one after another. */
+/** Returns a function that yields the server's preferred slots in order. */
 function createPermutation({ address, port }: Server): () => number {
   const sum = ipv4ToNumber(address) + port;
   const skip = (hash(sum, SECOND_KEY) % (TABLE_SIZE - 1)) + 1;
@@ -62,7 +67,10 @@ function createPermutation({ address, port }: Server): () => number {
   };
 }
 
-/** Weights divided by their greatest common divisor, shifted so that the greatest has no more than six bits; 1 at the least. */
+/**
+ * Divides the weights by their greatest common divisor and shifts them until the highest fits in six bits. A non-zero
+ * weight stays at least 1.
+ */
 function scaleWeights(weights: readonly number[]): number[] {
   const divisor = weights.reduce(gcd, 0);
   if (divisor === 0) return weights.map(() => 0);
@@ -74,7 +82,7 @@ function getLastWeight({ weight, lastWeight = weight }: Pick<Server, 'weight' | 
   return weight > 0 ? weight : lastWeight;
 }
 
-/** The sum as an unsigned 32-bit number in the machine's order (hsiphash of four bytes on a 64-bit kernel). */
+/** Hashes the sum as an unsigned 32-bit little-endian number, like hsiphash of four bytes on a 64-bit kernel. */
 function hash(sum: number, key: bigint): number {
   const bytes = new Uint8Array(4);
   new DataView(bytes.buffer).setUint32(0, sum % 2 ** 32, true);

@@ -1,7 +1,7 @@
-/** rr and wrr: in turn (net/netfilter/ipvs/ip_vs_rr.c, ip_vs_wrr.c). */
+/** rr and wrr: round robin (net/netfilter/ipvs/ip_vs_rr.c, ip_vs_wrr.c). */
 import { type Algorithm, isAvailable, type Server } from './scheduler.ts';
 
-/** rr: the next in the list that is available, after the last one; it remembers the last one's place. */
+/** rr: the next available server in the list. Its memory is the index of the last selected server. */
 export const rr: Algorithm<number> = {
   initialMemory: -1,
   choose(last, servers) {
@@ -15,15 +15,15 @@ export const rr: Algorithm<number> = {
 };
 
 interface WrrMark {
-  /** Place of the last one; -1: the head of the list. */
+  /** The index of the last selected server, or -1 at the start of a pass. */
   readonly last: number;
-  /** What a weight must have in this pass; 0: the first pass has not begun. */
+  /** The minimum weight for the current pass, or 0 before the first pass. */
   readonly level: number;
 }
 
 /**
- * wrr: passes over the list, each taking the servers whose weight is at least the pass's level; the level falls from the
- * greatest weight to 1, by the greatest common divisor of all weights, and begins again.
+ * wrr: each pass over the list selects the servers whose weight is at least the current level. The level falls from the
+ * highest weight to 1, in steps of the greatest common divisor of all weights, and then restarts.
  */
 export const wrr: Algorithm<WrrMark> = {
   initialMemory: { last: -1, level: 0 },
@@ -32,7 +32,7 @@ export const wrr: Algorithm<WrrMark> = {
     const step = Math.max(1, weights.reduce(gcd, 0));
     const top = Math.max(...weights) - (step - 1);
     let { last, level } = { ...mark, level: mark.level || top };
-    // a pass from where it stands, one at each level, and the rest of the first
+    // Search the rest of the current pass, one pass at each other level, and the start of the current pass.
     for (let passes = 0; passes <= top / step + 1; passes += 1) {
       const found = servers.findIndex((server, index) => index > last && isEligible(server, level));
       if (found >= 0) return { chosen: found, memory: { last: found, level } };

@@ -1,22 +1,22 @@
 /**
- * What the kernel's IPVS schedulers are defined to do, as pure functions: what real answers are compared with. One file for
- * each family; every algorithm names the kernel file that defines it.
+ * Pure reference implementations of the kernel's IPVS schedulers, which the lab tests compare with real traffic. Each
+ * family has one file, which names the kernel source that defines it.
  */
 
-/** A destination of a service (struct ip_vs_dest), as far as schedulers look at it. */
+/** The fields of an IPVS destination (struct ip_vs_dest) that schedulers read. */
 export interface Server {
   readonly name: string;
   readonly address: string;
   readonly port: number;
-  /** 0: quiesced. */
+  /** 0 means that the server is quiesced. */
   readonly weight: number;
-  /** The last weight above 0 that it had; what mh builds its table with. @default weight */
+  /** The last non-zero weight, which mh uses to build its table. Defaults to `weight`. */
   readonly lastWeight?: number;
   /** Connections that are established. */
   readonly active: number;
   /** Connections in any other state. */
   readonly inactive: number;
-  /** It has reached its upper threshold, and not come down to its lower one since. */
+  /** Set when the server reaches its upper connection threshold, and cleared when it falls to the lower one. */
   readonly isOverloaded: boolean;
 }
 
@@ -27,10 +27,14 @@ export interface Packet {
   readonly destination: string;
 }
 
-/** An algorithm and what it remembers between two connections. */
+/** A scheduler. `Memory` is the state that it keeps between connections. */
 export interface Algorithm<Memory> {
   readonly initialMemory: Memory;
-  /** @param servers in the kernel's order; @returns the index of the chosen one, undefined when the connection is refused */
+  /**
+   * Selects a server for a new connection.
+   * @param servers - in the kernel's order
+   * @returns the server's index (undefined if the connection is refused) and the new state
+   */
   choose(
     memory: Memory,
     servers: readonly Server[],
@@ -38,7 +42,7 @@ export interface Algorithm<Memory> {
   ): { readonly chosen: number | undefined; readonly memory: Memory };
 }
 
-/** One that remembers nothing. */
+/** Builds a stateless scheduler. */
 export function memoryless(
   choose: (servers: readonly Server[], packet: Packet) => number | undefined,
 ): Algorithm<undefined> {
@@ -48,18 +52,18 @@ export function memoryless(
   };
 }
 
-/** Takes new connections at all. */
+/** Returns whether the server accepts new connections. */
 export function isAvailable({ weight, isOverloaded }: Server): boolean {
   return weight > 0 && !isOverloaded;
 }
 
-/** Whether there is such a server, and it is available. */
+/** Returns whether the server at `index` exists and is available. */
 export function isAvailableAt(servers: readonly Server[], index: number | undefined): boolean {
   const server = index === undefined ? undefined : servers[index];
   return server !== undefined && isAvailable(server);
 }
 
-/** The first of the least by `isLess`, among those that pass; ties go to the first in the list. */
+/** Returns the index of the candidate that is lowest according to `isLess`. The first one in the list wins ties. */
 export function findBest(
   servers: readonly Server[],
   isCandidate: (server: Server, index: number) => boolean,
@@ -74,7 +78,7 @@ export function findBest(
   return best;
 }
 
-/** Names of the chosen servers (`refused` where there is none), each connection staying established until the end. */
+/** Returns the name of the server selected for each packet, or `refused`. All connections stay established. */
 export function simulate<Memory>(
   algorithm: Algorithm<Memory>,
   servers: readonly Server[],

@@ -1,7 +1,7 @@
 /** Servers and packets for tests of the algorithms. */
 import type { Packet, Server } from './scheduler.ts';
 
-/** `servers(3, 1)`: a with weight 3 and b with weight 1, both idle. */
+/** Builds idle servers from weights: `servers(3, 1)` returns a with weight 3 and b with weight 1. */
 export function servers(...weights: readonly number[]): Server[] {
   return weights.map((weight, index) => ({
     name: 'abcdefgh'[index] ?? 'z',
@@ -14,7 +14,7 @@ export function servers(...weights: readonly number[]): Server[] {
   }));
 }
 
-/** So many packets of one client to one address. */
+/** Builds `count` packets from one client to one address, each from a different port. */
 export function packets(count: number): Packet[] {
   return Array.from({ length: count }, (_, index) => ({
     source: '10.77.1.254',
@@ -23,7 +23,7 @@ export function packets(count: number): Packet[] {
   }));
 }
 
-/** One packet from each of so many addresses. */
+/** Builds one packet from each of `count` client addresses. */
 export function clients(count: number): Packet[] {
   return Array.from({ length: count }, (_, index) => ({
     source: `10.99.${index >> 8}.${index & 255}`,

@@ -1,11 +1,14 @@
-/** SipHash-1-3 (Aumasson and Bernstein, "SipHash: a fast short-input PRF", 2012, with one round a block and three at the end). */
+/**
+ * SipHash-1-3: one round per block and three final rounds (Aumasson and Bernstein, "SipHash: a fast short-input PRF",
+ * 2012).
+ */
 
 type State = readonly [bigint, bigint, bigint, bigint];
 
 const word = (value: bigint): bigint => BigInt.asUintN(64, value);
 const rotateLeft = (value: bigint, bits: bigint): bigint => word((value << bits) | (value >> (64n - bits)));
 
-/** @param key its two halves, each read as a little-endian number */
+/** @param key - the two halves of the key, each read as a little-endian number */
 export function sipHash13(bytes: Uint8Array, [low, high]: readonly [bigint, bigint]): bigint {
   let state: State = [
     low ^ 0x736f_6d65_7073_6575n,
@@ -21,7 +24,7 @@ export function sipHash13(bytes: Uint8Array, [low, high]: readonly [bigint, bigi
   return a ^ b ^ c ^ d;
 }
 
-/** Eight bytes each, little-endian; the last has the length in its highest byte. */
+/** Splits the input into 8-byte little-endian blocks. The highest byte of the last block holds the length. */
 function splitBlocks(bytes: Uint8Array): bigint[] {
   const padded = new Uint8Array((Math.floor(bytes.length / 8) + 1) * 8);
   padded.set(bytes);

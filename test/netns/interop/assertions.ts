@@ -1,9 +1,9 @@
-/** What is asserted of a stage, each waited for where it takes its time. */
+/** Assertions on a router pair. The asynchronous ones wait for their condition. */
 import { expect } from 'vitest';
 import { waitUntil } from '../vrrp/wait-until.ts';
 import type { PairMember, RouterPair } from './router-pair.ts';
 
-/** Every advertisement of both was what its sender was configured for, as the other's side received it. */
+/** Checks that every captured advertisement came from one of the two routers and matches its configuration. */
 export function expectValidAdverts({ capture, first, second }: RouterPair): void {
   for (const member of [first, second])
     for (const advert of capture.adverts.filter(({ source }) => source === member.router.source))
@@ -25,18 +25,18 @@ function buildExpectedAdvert({ isUs, conf }: PairMember) {
     password,
     destination: transport === 'multicast' ? group : peer,
     checksum: checksum ?? (version === 2 ? 'plain' : 'pseudo-header'),
-    // keepalived leaves IPv6 unicast at the kernel's 64: there no receiver may ask for 255
+    // keepalived sends IPv6 unicast with the kernel's default hop limit of 64, so receivers cannot require 255 there.
     ...(isUs || transport === 'multicast' ? { ttl: 255 } : {}),
   };
 }
 
-/** Who answers for which addresses in the end. */
+/** Waits until the router holds all or none of its VIPs. */
 export async function expectHeldVips({ router, conf }: PairMember, which: 'all' | 'none'): Promise<void> {
   const isRight = (): boolean => conf.vips.every((vip) => router.holds(vip) === (which === 'all'));
   await waitUntil(`${router.source} holds ${which} of ${conf.vips.join()}`, isRight, 15_000, 200);
 }
 
-/** The second tells every neighbour that it has the addresses. */
+/** Waits until the router has announced each of its VIPs after `sinceMs`. */
 export async function expectAnnounced(
   { capture }: RouterPair,
   { conf, router }: PairMember,
@@ -51,7 +51,7 @@ export async function expectAnnounced(
     );
 }
 
-/** Nothing is heard of it any more, while the other speaks three times. */
+/** Checks that `member` sends no advertisement while `other` sends three. */
 export async function expectSilent(
   { capture }: RouterPair,
   member: PairMember,
@@ -64,7 +64,10 @@ export async function expectSilent(
   expect(adverts).toEqual([]);
 }
 
-/** It speaks so often, and more than once means: after the second has begun to. */
+/**
+ * Waits for `times` advertisements from the router. If `times` is above 1, counting starts at the second router's first
+ * advertisement.
+ */
 export async function expectAdverts(
   { capture, second }: RouterPair,
   { router }: PairMember,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { waitUntil } from '../vrrp/wait-until.ts';
 import { getHostAddress, type RouterConf, type RouterFactory } from './router.ts';
 
-/** The macvlan that FRR wants, with the virtual MAC and the virtual addresses; FRR lets its carrier go while it is no MASTER. */
+/** FRR requires a macvlan with the virtual MAC and the VIPs. It turns the carrier off while it is not MASTER. */
 const MACVLAN = 'vrrp';
 
 export const createFrrRouter: RouterFactory = (lan, host, conf) => {
@@ -19,17 +19,17 @@ export const createFrrRouter: RouterFactory = (lan, host, conf) => {
     return lan.spawn(host, [`/usr/lib/frr/${name}`, '-f', file(`${name}.conf`), ...common, ...options]);
   };
   return {
-    // IPv6: from the macvlan's own link-local address, made of the virtual MAC
+    // IPv6 is sent from the macvlan's link-local address, which derives from the virtual MAC.
     source: conf.family === 4 ? getHostAddress(host, 4) : 'fe80::200:5eff:fe00:233',
     start: async () => {
-      execFileSync('chown', ['frr', lan.dir]); // it gives up root, and its sockets lie there
+      execFileSync('chown', ['frr', lan.dir]); // FRR drops root privileges and creates its sockets here.
       lan.ip(host, `link add ${MACVLAN} link eth1 address ${mac} type macvlan mode bridge`);
       for (const vip of conf.vips) lan.ip(host, `addr add ${vip}/${conf.family === 4 ? 24 : 64} dev ${MACVLAN}`);
       lan.ip(host, `link set ${MACVLAN} up`);
       writeFileSync(file('zebra.conf'), '');
       writeFileSync(file('vrrpd.conf'), renderConf(conf));
       start('zebra');
-      // a vrrpd that does not find zebra tries again much later only
+      // If vrrpd cannot connect to zebra, it waits a long time before it retries.
       await waitUntil('zebra listens', () => existsSync(file('zserv.api')));
       vrrpd = start('vrrpd');
       const runningPattern = new RegExp(`Status \\(v${conf.family}\\) +(Backup|Master)`);

@@ -22,10 +22,10 @@ export const createKeepalivedRouter: RouterFactory = (lan, host, conf) => {
         () => output.join('').includes('Entering BACKUP STATE'),
       );
     },
-    // a tracked file's number is added to the priority
+    // keepalived adds the number in a tracked file to the priority.
     setPriority: (priority) => writeFileSync(file('weight'), `${priority - conf.priority}\n`),
     stop: () => void child?.kill('SIGTERM'),
-    // the child first and the parent stopped: alone, either tells the other, which would then say farewell or start anew
+    // Stop the parent before killing the child. Otherwise the survivor would send priority 0 or restart the child.
     crash: async () => {
       const parent = child;
       const ended = new Promise<void>((done) => parent?.on('exit', () => done()));

@@ -26,7 +26,7 @@ export const createLvsRouter: RouterFactory = (lan, host, conf) => {
   };
 };
 
-/** The foreign router is told as one. */
+/** Builds a one-director configuration. With unicast, the other router is listed in `foreignPeers`. */
 function buildConfig(host: string, conf: RouterConf): Config {
   const { version, family, transport, priority, preempt, intervalMs, vips, password, checksum, peer } = conf;
   const source = family === 6 && transport === 'multicast' ? null : address(getHostAddress(host, family));

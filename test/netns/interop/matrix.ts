@@ -1,4 +1,4 @@
-/** The matrix as data: every combination of the axes, with the reason where there is no such thing. */
+/** The interoperability matrix: every combination of the axes, and the reasons for excluding impossible ones. */
 import type { Family } from '../../../src/model/address.ts';
 
 export const AXES = {
@@ -23,12 +23,12 @@ export interface InteropCase {
   readonly version: 2 | 3;
   readonly family: Family;
   readonly transport: 'multicast' | 'unicast';
-  /** Who is MASTER when the scenario begins. */
+  /** The side that is MASTER when the scenario begins. */
   readonly master: 'us' | 'them';
   readonly scenario: (typeof AXES)['scenario'][number];
 }
 
-/** Why a combination is not run; the first that applies is told. */
+/** Reasons for not running a combination. The first one that applies is reported. */
 const EXCLUSIONS: readonly (readonly [why: string, applies: (testCase: InteropCase) => boolean])[] = [
   ['version 2 carries IPv4 only (RFC 3768 section 5.3.9)', ({ version, family }) => version === 2 && family === 6],
   ['FRR speaks by multicast only', ({ peer, transport }) => peer === 'FRR' && transport === 'unicast'],
@@ -62,7 +62,7 @@ export const INTEROP_CASES: readonly InteropCase[] = ALL_COMBINATIONS.filter(
   (testCase) => findExclusionReason(testCase) === undefined,
 );
 
-/** The others, with the reason. */
+/** The combinations that are not run, each with its reason. */
 export const EXCLUDED_CASES: readonly (readonly [cell: InteropCase, why: string])[] = ALL_COMBINATIONS.flatMap(
   (testCase) => {
     const reason = findExclusionReason(testCase);
@@ -70,7 +70,10 @@ export const EXCLUDED_CASES: readonly (readonly [cell: InteropCase, why: string]
   },
 );
 
-/** Every scenario from both sides once, in ways of speaking that change from one to the next. @param turn where it begins with them */
+/**
+ * Picks one case for each scenario and initial MASTER, rotating through the peers and protocol settings.
+ * @param seed - the starting offset of the rotation
+ */
 export function sampleCases(seed: number): InteropCase[] {
   const kinds = AXES.scenario.flatMap((scenario) => AXES.master.map((master) => ({ scenario, master })));
   return kinds.flatMap(({ scenario, master }, index) => {

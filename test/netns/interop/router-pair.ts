@@ -1,4 +1,6 @@
-/** A segment with us and a peer on it, one of them MASTER, and a witness at the peer's side. */
+/**
+ * Sets up a segment with our VRRP process and a peer, one of them MASTER, and a packet capture on the peer's interface.
+ */
 import { masterDownMs, skewMs } from '../../../src/agent/vrrp/protocol/timer-intervals.ts';
 import { VrrpLan } from '../vrrp/lan.ts';
 import type { PacketCapture } from '../vrrp/packet-capture.ts';
@@ -9,9 +11,9 @@ import { createLvsRouter } from './lvs-vrrp.ts';
 import type { InteropCase } from './matrix.ts';
 import { getHostAddress, type InteropRouter, type RouterConf } from './router.ts';
 
-/** What a machine that others share may take longer than a quiet one. */
+/** Extra time allowed for a loaded machine. */
 export const TOLERANCE_MS = 2000;
-/** As short as the versions allow a busy machine: version 2 counts whole seconds. */
+/** The shortest intervals that are reliable on a loaded machine. Version 2 supports only whole seconds. */
 const INTERVAL_MS = { 2: 1000, 3: 500 } as const;
 
 export interface PairMember {
@@ -28,13 +30,13 @@ export interface RouterPair {
   readonly second: PairMember;
 }
 
-/** What a scenario changes of the two; the rest is as the cell says. */
+/** The settings that a scenario overrides for each router. The rest comes from the test case. */
 export interface PairOverrides {
   readonly first?: Partial<RouterConf>;
   readonly second?: Partial<RouterConf>;
 }
 
-/** RFC 9568 section 5.2.9 wants the link-local address first. */
+/** RFC 9568 section 5.2.9 requires the link-local address first. */
 export function getVips({ family }: InteropCase, number = 100): string[] {
   return family === 4 ? [`10.9.0.${number}`] : [`fe80::${number}`, `fd09::${number}`];
 }
@@ -54,14 +56,17 @@ function buildRouterConf(
     preempt: false,
     intervalMs: INTERVAL_MS[version],
     vips: getVips(cell),
-    // the right password by multicast, none by unicast
+    // Cover both variants: a matching password with multicast, and no password with unicast.
     password: version === 2 && peer === 'keepalived' && transport === 'multicast' ? 's3cret' : null,
     peer: getHostAddress(isUs ? 'them' : 'us', family),
     ...change,
   };
 }
 
-/** Sets the stage, plays, and takes everything away. @param play the first is MASTER, the second not started */
+/**
+ * Sets up the pair, runs the scenario, and cleans up.
+ * @param play - called when the first router is MASTER and the second is not yet started
+ */
 export async function withRouterPair(
   cell: InteropCase,
   overrides: PairOverrides,
@@ -93,14 +98,14 @@ export async function withRouterPair(
   }
 }
 
-/** The second starts, and has heard the first since. */
+/** Starts the second router and waits until the first has advertised twice. */
 export async function startSecond({ capture, first, second }: RouterPair): Promise<void> {
   await second.router.start();
   const sinceMs = Date.now();
   await capture.next(first.router.source, (await capture.next(first.router.source, sinceMs)).atMs);
 }
 
-/** Three intervals and a skew after the last word of the first. */
+/** Returns the second router's master_down time: three intervals plus the skew time. */
 export function getMasterDownMs({ first, second }: RouterPair): number {
   const { version, priority } = second.conf;
   return masterDownMs(version, priority, version === 3 ? first.conf.intervalMs : second.conf.intervalMs);

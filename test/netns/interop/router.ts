@@ -1,4 +1,4 @@
-/** One router of a virtual router pair, whoever wrote it: started, changed and ended the same way by the scenarios. */
+/** The interface through which the scenarios control any VRRP implementation: ours, keepalived or FRR. */
 import type { Family } from '../../../src/model/address.ts';
 import type { VrrpLan } from '../vrrp/lan.ts';
 
@@ -12,22 +12,22 @@ export interface RouterConf {
   readonly vips: readonly string[];
   /** Version 2 only. */
   readonly password: string | null;
-  /** Ours only: what version 3 over IPv4 is sent with. */
+  /** The checksum form for version 3 over IPv4. Only our implementation supports this setting. */
   readonly checksum?: 'pseudo-header' | 'plain';
-  /** The other one, as it is configured for unicast. */
+  /** The other router's address, used for unicast. */
   readonly peer: string;
 }
 
 export interface InteropRouter {
-  /** Of its advertisements. */
+  /** The source address of its advertisements. */
   readonly source: string;
-  /** @returns when it is a BACKUP (or more): from then on it hears the other. */
+  /** Resolves once the router is BACKUP or MASTER, and so receives advertisements. */
   start(): Promise<void>;
-  /** While it runs. */
+  /** Changes the priority of the running router. */
   setPriority(priority: number): void;
-  /** Ends it in the ordinary way. */
+  /** Stops the router cleanly. */
   stop(): void;
-  /** Ends it as a fault of the program does: without a word. */
+  /** Kills the router, so that it sends no priority-0 advertisement. */
   crash(): Promise<void>;
   /** Whether its host answers for the address. */
   holds(address: string): boolean;
@@ -35,13 +35,15 @@ export interface InteropRouter {
 
 export type RouterFactory = (lan: VrrpLan, host: string, conf: RouterConf) => InteropRouter;
 
-/** Unicast speaks from the configured address, IPv6 multicast from the link-local one (RFC 9568 section 5.1.2.1). */
+/**
+ * Unicast is sent from the configured address, and IPv6 multicast from the link-local one (RFC 9568 section 5.1.2.1).
+ */
 export function getAdvertSource(lan: VrrpLan, host: string, { family, transport }: RouterConf): string {
   if (family === 6 && transport === 'multicast') return lan.linkLocal(host);
   return getHostAddress(host, family);
 }
 
-/** `us` is 10.9.0.1 and fd09::1, `them` 10.9.0.2 and fd09::2. */
+/** Host `us` has 10.9.0.1 and fd09::1. Host `them` has 10.9.0.2 and fd09::2. */
 export function getHostAddress(host: string, family: Family): string {
   return `${family === 4 ? '10.9.0.' : 'fd09::'}${host === 'us' ? 1 : 2}`;
 }

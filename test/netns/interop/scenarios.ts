@@ -1,6 +1,7 @@
 /**
- * What happens to the pair, and who owns the addresses in the end. Where a peer does otherwise than we do, a comment says who is
- * right by the RFC; what it does is asserted all the same, so that a release that does better is noticed.
+ * The interoperability scenarios, and which router holds the VIPs after each. Where a peer behaves differently from
+ * ours, a comment states what the RFC requires. The peer's actual behaviour is still asserted, so that a change in a
+ * new release is noticed.
  */
 import { expect } from 'vitest';
 import { waitUntil } from '../vrrp/wait-until.ts';
@@ -19,8 +20,8 @@ import {
 } from './router-pair.ts';
 
 /**
- * Version 3 over IPv4 as RFC 9568 section 5.2.8 has it. keepalived 2.2.7 and FRR 8.4 go by RFC 5798, and discard it: the form that
- * is sent must be theirs (`checksum: pseudo-header`, the default); we read both.
+ * Sends the VRRPv3 IPv4 checksum of RFC 9568 section 5.2.8. keepalived 2.2.7 and FRR 8.4 follow RFC 5798 and discard
+ * such packets. That is why `checksum: pseudo-header` is the default. Our process accepts both forms.
  */
 export async function runPlainChecksumCase(peer: InteropCase['peer']): Promise<void> {
   const cell = { peer, version: 3, family: 4, transport: 'multicast', master: 'us', scenario: 'crash' } as const;
@@ -48,8 +49,9 @@ const SCENARIOS: Readonly<Record<InteropCase['scenario'], Scenario>> = {
 }; // biome-ignore format: a table
 
 /**
- * FRR sends its first advertisement into its macvlan while that has no carrier yet, where it is lost: the next one comes an
- * interval later. RFC 9568 section 6.4.2 (and keepalived, and we) send it at once. The announcements go out in time.
+ * FRR sends its first advertisement while its macvlan has no carrier, so it is lost and the next one follows an
+ * interval later. RFC 9568 section 6.4.2 requires it immediately, as keepalived and our process send it. FRR's
+ * announcements are on time.
  */
 function getFirstAdvertDelayMs({ testCase }: RouterPair, { isUs, conf }: PairMember): number {
   return !isUs && testCase.peer === 'FRR' ? conf.intervalMs : 0;
@@ -67,13 +69,13 @@ async function crash(pair: RouterPair): Promise<void> {
   expect(waitedMs).toBeLessThan(getMasterDownMs(pair) + getFirstAdvertDelayMs(pair, second) + TOLERANCE_MS);
   await expectAnnounced(pair, second, lastMs);
   await expectHeldVips(second, 'all');
-  // Our addresses have a lifetime in the kernel; those of a keepalived or FRR that was killed stay until the machine is gone.
+  // Our VIPs have a kernel lifetime and expire. Those of a killed keepalived or FRR stay until the machine goes down.
   await expectHeldVips(first, first.isUs ? 'none' : 'all');
   await expectSilent(pair, first, second, takeover.atMs);
   expect(capture.adverts.filter(({ priority }) => priority === 0)).toEqual([]);
 }
 
-/** RFC 9568 section 6.4.3, Shutdown: priority 0, and the other waits its skew only. */
+/** RFC 9568 section 6.4.3, Shutdown: the MASTER sends priority 0, and the BACKUP waits only for its skew time. */
 async function cleanStop(pair: RouterPair): Promise<void> {
   const { capture, first, second } = pair;
   await startSecond(pair);
@@ -89,7 +91,7 @@ async function cleanStop(pair: RouterPair): Promise<void> {
   await expectSilent(pair, first, second, takeover.atMs);
 }
 
-/** RFC 9568 section 6.4.2: a lower priority is discarded by whoever may pre-empt, and the Active_Down_Timer runs on. */
+/** RFC 9568 section 6.4.2: a BACKUP that may preempt discards a lower priority, so its Active_Down_Timer expires. */
 async function priorityChange(pair: RouterPair): Promise<void> {
   const { capture, first, second } = pair;
   await startSecond(pair);
@@ -112,7 +114,10 @@ async function preemption(pair: RouterPair): Promise<void> {
   await expectFirstStepsDown(pair, takeover.atMs);
 }
 
-/** RFC 9568 section 6.4.3: a higher priority wins, without a word; ours is one last advertisement of its own (src/agent/vrrp/protocol/master-state.ts). */
+/**
+ * RFC 9568 section 6.4.3: a MASTER steps down silently for a higher priority. Ours sends one last advertisement
+ * (src/agent/vrrp/protocol/master-state.ts).
+ */
 async function expectFirstStepsDown(pair: RouterPair, takeoverMs: number): Promise<void> {
   const { capture, first, second } = pair;
   await expectAnnounced(pair, second, takeoverMs - getFirstAdvertDelayMs(pair, second) - second.conf.intervalMs);
@@ -123,7 +128,7 @@ async function expectFirstStepsDown(pair: RouterPair, takeoverMs: number): Promi
   expect(capture.adverts.filter(({ priority }) => priority === 0)).toEqual([]);
 }
 
-/** Each discards what the other says, so each is MASTER (RFC 3768 section 7.1: MUST discard). */
+/** Each router discards the other's advertisements, so both become MASTER (RFC 3768 section 7.1: MUST discard). */
 async function expectTwoMasters(pair: RouterPair): Promise<void> {
   const { first, second, testCase } = pair;
   const sinceMs = Date.now();
@@ -139,8 +144,8 @@ async function expectTwoMasters(pair: RouterPair): Promise<void> {
 }
 
 /**
- * Ours: before it serves for the first time it asks who has its addresses (RFC 5227), and one that answers and is no peer that we
- * know of has them: no second MASTER.
+ * Our process probes for its VIPs before it first becomes MASTER (RFC 5227). A reply from a host that is not a known
+ * peer counts as a conflict, so it does not become a second MASTER.
  */
 async function expectSecondStaysOut({ capture, first, second }: RouterPair, sinceMs: number): Promise<void> {
   for (const after of [3, 5]) await capture.next(first.router.source, sinceMs + after * first.conf.intervalMs);
@@ -150,19 +155,20 @@ async function expectSecondStaysOut({ capture, first, second }: RouterPair, sinc
 }
 
 /**
- * keepalived 2.2.7 as MASTER sets its advertisement timer anew with every packet that it discards: one that comes more often
- * than its own interval keeps it from advertising at all, though it goes on holding the addresses. By the RFCs a discarded packet
- * changes nothing.
+ * As MASTER, keepalived 2.2.7 restarts its advertisement timer for every packet that it discards. Packets that arrive
+ * faster than its interval stop it from advertising, although it keeps the VIPs. According to the RFCs, a discarded
+ * packet has no effect.
  */
 function isSilencedByDiscards({ peer }: InteropCase, { isUs }: PairMember): boolean {
   return !isUs && peer === 'keepalived';
 }
 
 /**
- * Another router with our VRID and other addresses. RFC 9568 section 7.1 lets a receiver compare the lists (MAY), to log what it
- * finds; RFC 3768 section 7.1 has one that compares discard the packet, unless its sender is the owner. We log, and believe
- * it: two directors whose lists differ for the time of a change must not both be MASTER. So do FRR and keepalived since 2.3.3;
- * Debian's 2.2.7 discards in both versions, and becomes MASTER of its own addresses.
+ * Another router uses our VRID with different addresses. RFC 9568 section 7.1 lets a receiver compare the lists (MAY)
+ * and log a mismatch. RFC 3768 section 7.1 makes a receiver that compares them discard the packet, unless the sender is
+ * the address owner. We log and accept it, because two directors whose lists differ during a change must not both
+ * become MASTER. FRR, and keepalived since 2.3.3, do the same. Debian's keepalived 2.2.7 discards it in both versions
+ * and becomes MASTER for its own addresses.
  */
 async function vridClash(pair: RouterPair): Promise<void> {
   const { capture, first, second, testCase } = pair;
@@ -179,7 +185,10 @@ async function vridClash(pair: RouterPair): Promise<void> {
   await expectHeldVips(second, 'none');
 }
 
-/** Version 2 discards another interval (RFC 3768 section 7.1), version 3 learns that of the MASTER (RFC 9568 section 6.1). */
+/**
+ * Version 2 discards advertisements with a different interval (RFC 3768 section 7.1). Version 3 adopts the MASTER's
+ * interval (RFC 9568 section 6.1).
+ */
 async function intervalMismatch(pair: RouterPair): Promise<void> {
   const { capture, first, second, testCase } = pair;
   if (testCase.version === 2) {
@@ -188,8 +197,8 @@ async function intervalMismatch(pair: RouterPair): Promise<void> {
   }
   await second.router.start();
   const advert = await capture.next(first.router.source, Date.now());
-  // By its own interval, a quarter of the MASTER's, it would give the MASTER up between any two advertisements; it may have done
-  // so once, before it heard the first, and then gives way at once.
+  // With its own interval, a quarter of the MASTER's, the BACKUP would time out between any two advertisements. That
+  // may happen once, before it receives the first one, and then it steps down immediately.
   await expectSilent(pair, second, first, advert.atMs + second.conf.intervalMs);
   await expectHeldVips(first, 'all');
   await expectHeldVips(second, 'none');

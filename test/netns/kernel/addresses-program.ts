@@ -1,4 +1,4 @@
-/** Links, addresses, lifetimes and events, on the kernel that runs this; alone in a network namespace. */
+/** Exercises links, addresses, lifetimes and netlink events on the real kernel. Runs in its own network namespace. */
 import { execFileSync } from 'node:child_process';
 import type { AddressRequest } from '../../../src/agent/kernel/addresses.ts';
 import { systemClock } from '../../../src/agent/kernel/clock.ts';
@@ -64,7 +64,7 @@ await waitUntil('the VIP is gone', () => find(vip.address) === undefined);
 result['livedAfterLastRefreshMs'] = systemClock.now() - addedAtMs - 3500;
 await waitUntil('its end is told', () => events.includes('address deleted 10.1.1.100/32'));
 
-// IPv6, for ever, removal
+// A permanent IPv6 address, and removal
 const v6 = {
   ...vip,
   address: '2001:db8::100' as Address,
@@ -85,20 +85,20 @@ await waitUntil('it is told', () => events.includes('address new 2001:db8::100/1
 result['removed'] = [addresses.remove(v6)?.message ?? null, find(v6.address) === undefined];
 result['removedAgain'] = addresses.remove(v6)?.message ?? null;
 
-// One that stays tentative, on a link that is down, is not waited for without end.
+// An address on a link that is down stays tentative. The wait for it must time out.
 ip('link add w0 type veth peer name w1');
 ip('address add 2001:db8::101/128 dev w0');
 addresses.awaitUsable([{ address: '2001:db8::101' as Address }]);
 result['givenUp'] = find('2001:db8::101');
 
-// Refusals
+// Errors
 result['noInterface'] = addresses.add({ ...vip, interface: 'nope' })?.message;
 result['badPrefix'] = addresses.add({ ...vip, prefixLength: 33 })?.message;
 ip('link del v0');
 await waitUntil('the end of v0 is told', () => events.includes('link deleted v0 down'));
 result['events'] = events;
 
-// This machine's kernel may lack ip_vs: then the error says so; the lab has it for certain.
+// This kernel may lack ip_vs, and then the error must explain that. The lab tests always have it.
 result['ipvs'] = await openIpvs(rawio)
   .read()
   .then(

@@ -1,4 +1,4 @@
-/** More events than a socket holds, while nobody reads: the loss is told, and events go on. */
+/** Overflows the netlink socket with unread events. The loss must be reported, and later events must arrive. */
 import { execFileSync } from 'node:child_process';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { openAddresses } from '../../../src/agent/kernel/rtnetlink-addresses.ts';
@@ -18,12 +18,12 @@ addresses.watch({
   },
   onLost: () => {
     lost += 1;
-    // What a consumer does; from here on no event may be missing.
+    // Reread the state, as a real consumer does. No event may be lost from here on.
     mtu = addresses.links().find(({ name }) => name === 'v0')?.mtu ?? 0;
   },
 });
 const batch = Array.from({ length: COUNT }, (_, index) => `link set v0 mtu ${1300 + (index % 100)}\n`).join('');
-// Synchronous: the loop stands still while the kernel tells.
+// A synchronous call blocks the event loop while the kernel sends the events.
 execFileSync('ip', ['-batch', '-'], { input: batch });
 await waitUntil('the loss is told', () => lost > 0);
 ip('address add 192.0.2.1/32 dev v0');

@@ -1,4 +1,7 @@
-/** Connections with a mark against this kernel: what routes, counts and refuses by mark; alone in a network namespace. */
+/**
+ * Runs probes with a firewall mark on the real kernel, with a rule that filters by mark. Runs in its own network
+ * namespace.
+ */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -18,7 +21,7 @@ const createProbe = createProbeFactory({
   runScript: () => Promise.resolve({ exitCode: null, problem: 'no scripts here' }),
 });
 
-const MARK = 0xfedc_ba98; // beyond 31 bits: marks are unsigned
+const MARK = 0xfedc_ba98; // Above 2^31, because marks are unsigned.
 const withMark = (check: CheckConfig, port = 0, mark = MARK): CheckConfig =>
   ({ ...check, target: { ...check.target, mark, from: { address: '10.1.1.9', port } } }) as CheckConfig;
 const http = buildCheck({ kind: 'http', path: '/' }, { timeoutMs: 5_000 });
@@ -30,7 +33,7 @@ async function probe(check: CheckConfig, port: number, signal = new AbortControl
 
 ip('link set lo up');
 for (const address of ['10.1.1.1', '10.1.1.2', '10.1.1.9']) ip(`addr add ${address}/32 dev lo`);
-// What has another mark is dropped, so that only what is marked right is answered.
+// Drop packets with any other mark, so that only correctly marked probes get a reply.
 execFileSync('nft', ['-f', '-'], {
   input: `table inet f {
   chain output {
@@ -48,7 +51,7 @@ const server = createServer((socket) => {
 });
 server.listen(80, '0.0.0.0');
 const silent = createServer((socket) => void socket.on('error', () => {})).listen(81, '0.0.0.0');
-/** Hears a request that no socket holds at once, and answers as much. */
+/** The size of a request and a response that do not fit in a socket buffer. */
 const BULK_BYTES = 8_000_000;
 const LONG_TIMEOUT = { timeoutMs: 30_000 };
 const bulk = createServer((socket) => {
@@ -74,7 +77,7 @@ const result: Record<string, unknown> = {
   udp: await probe(withMark(buildCheck({ kind: 'udp', sendHex: '30', expectHex: null }, { timeoutMs: 5_000 })), 82),
   ping: await probe(withMark(buildCheck({ kind: 'ping' }, { timeoutMs: 5_000 })), 0),
   port: [await probe(withMark(http, 61_000), 80), clients.at(-1)],
-  // the same again at once: nothing of the first is left behind
+  // Reuse the port immediately: the first probe must leave no socket behind.
   again: [await probe(withMark(http, 61_000), 80), clients.at(-1)],
   otherListener: await Promise.all([
     probe(withMark(http, 61_001), 80),
@@ -84,7 +87,7 @@ const result: Record<string, unknown> = {
 const page = createHash('sha256').update('x'.repeat(BULK_BYTES)).digest('hex');
 const large = { kind: 'http', path: '/', headers: { large: 'x'.repeat(BULK_BYTES) } } as const;
 result['large'] = await probe(withMark(buildCheck({ ...large, sha256: page }, LONG_TIMEOUT)), 83);
-// more than V8 can remember of its tries
+// This pattern overflows V8's backtracking stack.
 result['pattern'] = await probe(withMark(buildCheck({ ...large, body: '^(x|y)*$' }, LONG_TIMEOUT)), 83);
 const foreign = { ...http, target: { ...http.target, mark: MARK, from: { address: '10.1.1.99', port: 0 } } };
 result['noSource'] = await probe(foreign as CheckConfig, 80);
@@ -96,7 +99,7 @@ connecting.abort();
 setTimeout(() => connected.abort(), 100);
 result['stopped'] = await Promise.all(stopped);
 const leftOpen = () => listOpenSockets().filter((name) => !before.has(name));
-for (let attempt = 0; attempt < 500 && leftOpen().length > 0; attempt++) await sleep(10); // closed in a later turn of the loop
+for (let attempt = 0; attempt < 500 && leftOpen().length > 0; attempt++) await sleep(10); // Sockets close asynchronously.
 result['leftOpen'] = leftOpen().length;
 printResult(result);
 process.exit(0);

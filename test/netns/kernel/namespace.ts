@@ -1,12 +1,13 @@
-/** Programs in network namespaces of their own, which end with them. */
+/** Runs test programs in temporary network namespaces, and provides helpers for those programs. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readlinkSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 
 /**
- * Runs a program of this folder in a new network namespace, with a new user namespace unless root.
- * @returns what it printed after `RESULT `. @throws Error with its output when there is none.
+ * Runs a program from this folder in a new network namespace, and also in a new user namespace unless run as root.
+ * @returns the JSON that the program printed after `RESULT `
+ * @throws Error with the program's output if it printed no result
  */
 export async function runInNamespace(program: string, timeoutMs = 30_000): Promise<Record<string, unknown>> {
   const user = process.getuid?.() === 0 ? [] : ['--user', '--map-root-user'];
@@ -26,12 +27,15 @@ export async function runInNamespace(program: string, timeoutMs = 30_000): Promi
   return JSON.parse(line);
 }
 
-/** `ip` with its words in one string. */
+/** Runs `ip` with space-separated arguments. */
 export function ip(args: string): void {
   execFileSync('ip', args.split(' '));
 }
 
-/** Asks again until it is true. @throws Error after `withinMs`. */
+/**
+ * Polls until the condition is true.
+ * @throws Error after `withinMs`
+ */
 export async function waitUntil(description: string, isTrue: () => boolean, withinMs = 10_000): Promise<void> {
   const endMs = performance.now() + withinMs;
   while (!isTrue()) {
@@ -44,14 +48,14 @@ export function printResult(result: unknown): void {
   console.log(`RESULT ${JSON.stringify(result)}`);
 }
 
-/** This process's sockets, as the kernel names them; what the runtime opens for itself (pipes, event descriptors) is not meant. */
+/** Lists this process's sockets by their kernel names. Ignores the runtime's own pipes and event descriptors. */
 export function listOpenSockets(): string[] {
   return readdirSync('/proc/self/fd').flatMap((fd) => {
     try {
       const name = readlinkSync(`/proc/self/fd/${fd}`, 'utf8');
       return name.startsWith('socket:') ? [name] : [];
     } catch {
-      return []; // closed meanwhile, as the one that read the list
+      return []; // Closed since the listing, like the descriptor used to read the folder.
     }
   });
 }

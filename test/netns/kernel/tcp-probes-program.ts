@@ -1,4 +1,7 @@
-/** TCP probes against this kernel: who accepts, who refuses, and what is left open; alone in a network namespace. */
+/**
+ * Runs TCP probes on the real kernel: accepted and refused connections, and socket leaks. Runs in its own network
+ * namespace.
+ */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
@@ -35,7 +38,7 @@ async function probe(address: string, { port = 80, from, timeoutMs = 5_000, sign
 ip('link set lo up');
 ip('addr add 10.1.1.1/32 dev lo');
 ip('addr add fd01::1/128 dev lo');
-// Two that hear only the address and port, or only the port, that the check names.
+// 10.1.1.2 accepts only one source address and port, and 10.1.1.3 only one source port.
 for (const address of ['10.1.1.2', '10.1.1.3']) ip(`addr add ${address}/32 dev lo`);
 execFileSync('nft', ['-f', '-'], {
   input: `table ip f {
@@ -47,7 +50,7 @@ execFileSync('nft', ['-f', '-'], {
 }`,
 });
 ip('route add unreachable 10.9.1.0/24');
-// A segment on which nobody else is.
+// A segment with no other hosts.
 ip('link add v0 type veth peer name v1');
 ip('addr add 10.2.2.1/24 dev v0');
 for (const name of ['v0', 'v1']) ip(`link set ${name} up`);
@@ -61,7 +64,7 @@ const server = createServer((socket: Socket) => {
 });
 await new Promise<void>((resolve) => server.listen({ port: 80, host: '::', backlog: CONCURRENT_PROBES }, resolve));
 
-/** State 06 of proc_net_tcp. */
+/** TIME_WAIT is state 06 in /proc/net/tcp. */
 const countTimeWaits = (): number =>
   readFileSync('/proc/net/tcp', 'utf8')
     .split('\n')

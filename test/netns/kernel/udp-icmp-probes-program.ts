@@ -1,4 +1,7 @@
-/** Probes by UDP and ICMP echo against this kernel, and against a host and a firewall that refuse; alone in a network namespace. */
+/**
+ * Runs UDP and ICMP echo probes on the real kernel, including rejections by a host and a firewall. Runs in its own
+ * network namespace.
+ */
 import { execFileSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -31,7 +34,7 @@ ip('link set lo up');
 ip('addr add 10.1.1.1/32 dev lo');
 ip('addr add fd01::1/128 dev lo');
 ip('route add unreachable 10.9.1.0/24');
-// A segment on which nobody else is.
+// A segment with no other hosts.
 ip('link add v0 type veth peer name v1');
 ip('addr add 10.2.2.1/24 dev v0');
 for (const name of ['v0', 'v1']) ip(`link set ${name} up`);
@@ -49,7 +52,7 @@ execFileSync('nft', ['-f', '-'], {
 }`,
 });
 
-// An echo at 10.1.1.1:7 and fd01::1:7, which tells who asked; and one that answers from another address.
+// Echo servers on port 7 record their clients. The server on port 8 replies from a different address.
 const clients: string[] = [];
 for (const [type, address] of [
   ['udp4', '10.1.1.1'],
@@ -89,7 +92,7 @@ const result: Record<string, unknown> = {
   silent: await probe(udp(null, 300), '10.1.1.1', 1003),
   silentExpected: await probe(udp('32', 300), '10.1.1.1', 1003),
   noRoute: await probe(udp(), '10.9.1.1', 7),
-  // the timeout is shorter than the kernel looks for it
+  // This timeout is shorter than the kernel's ARP timeout.
   nobody: await probe(udp(null, 1_000), '10.2.2.99', 7),
   ping: await probe(ping(), '127.0.0.1'),
   ping6: await probe(ping(), 'fd01::1'),
@@ -106,6 +109,6 @@ const stopped = probe(ping(), '127.0.0.67', 0, aborter.signal);
 aborter.abort();
 result['stopped'] = await stopped;
 const leftOpen = () => listOpenSockets().filter((name) => !before.has(name));
-for (let attempt = 0; attempt < 500 && leftOpen().length > 0; attempt++) await sleep(10); // closed in a later turn of the loop
+for (let attempt = 0; attempt < 500 && leftOpen().length > 0; attempt++) await sleep(10); // Sockets close asynchronously.
 result['leftOpen'] = leftOpen();
 printResult(result);

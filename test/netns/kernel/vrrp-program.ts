@@ -1,6 +1,6 @@
 /**
- * VRRP sockets and frames between two namespaces: this one (A) and a child (B) that echoes what it hears. Cases run one after
- * the other; B tells each packet as a line of JSON.
+ * Exercises VRRP sockets and raw frames between two namespaces. The main process runs the cases in sequence, and a
+ * child process (the peer) prints each packet that it receives as a line of JSON.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
@@ -26,7 +26,7 @@ const sockets: Readonly<Record<string, VrrpSocketOptions>> = {
   multicast6: { interface: 'eth1', family: 6, source: mine6, transport: 'multicast', group: address('ff02::12') },
   unicast6: { interface: 'eth1', family: 6, source: mine6, transport: 'unicast', group: address('ff02::12') },
 };
-/** IPv6 needs a checksum that the kernel can fill in at offset 6. */
+/** For IPv6, the payload needs room for the checksum that the kernel writes at offset 6. */
 const payload = (tag: number): Uint8Array => Uint8Array.of(0x31, tag, 100, 0, 0, 100, 0, 0);
 
 const rawio = loadRawio();
@@ -91,7 +91,7 @@ async function runMain(): Promise<void> {
   };
   const packets = (): Record<string, unknown>[] =>
     peerMessages.filter((candidate): candidate is Record<string, unknown> => typeof candidate === 'object');
-  /** Until the peer has it: an IPv6 neighbour may take a moment after the link is there. */
+  /** Resends until the peer receives the packet, because IPv6 neighbour discovery can lag behind link up. */
   const send = async (name: string, tag: number, destination: Address): Promise<unknown> => {
     const has = (): boolean =>
       packets().some((candidate) => candidate['socket'] === name && (candidate['payload'] as number[])[1] === tag);
@@ -116,19 +116,19 @@ async function runMain(): Promise<void> {
   );
   result['heardMyself'] = received.length;
 
-  // Down and up again: the same socket goes on.
+  // The same socket must work after link down and up.
   ip('link set eth1 down');
   result['whileDown'] = getSocket('multicast').send(payload(6), address('224.0.0.18'))?.code;
   configure();
   result['afterUp'] = await send('multicast', 7, address('224.0.0.18'));
 
-  // A new interface by the old name.
+  // Recreate the interface with the same name.
   ip('link del eth1');
   await waitUntil('the peer lost it', () => peerMessages.includes('gone'));
   await connect();
   result['recreated'] = await send('multicast', 8, address('224.0.0.18'));
 
-  // A frame of its own: gratuitous ARP for 10.1.1.100.
+  // Send a raw frame: a gratuitous ARP for 10.1.1.100.
   const frames = openFrameSender(rawio);
   const mac = [2, 0, 0, 0, 0, 1];
   const vip = [10, 1, 1, 100];

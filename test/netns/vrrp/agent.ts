@@ -1,4 +1,4 @@
-/** Our VRRP process in a host of a segment, with the supervisor's end of its link in the test's hand. */
+/** Runs our VRRP process on a host of the test LAN. The test takes the supervisor's end of the link. */
 import type { ChildProcess } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { createConnection, type Socket } from 'node:net';
@@ -14,9 +14,9 @@ const TWIN = resolve(import.meta.dirname, '../../../dist/native', process.arch, 
 export class VrrpAgent {
   readonly lines: string[] = [];
   readonly transitions: Extract<FromVrrp, { type: 'transition' }>[] = [];
-  /** As a supervisor with nothing to relay does. */
+  /** Whether to answer `relay` with `relay-ready` immediately, like a supervisor with nothing to relay. */
   answersRelays = true;
-  /** Answers to `record`. */
+  /** Replies to `record` messages. */
   readonly recordings: Extract<FromVrrp, { type: 'recording' }>[] = [];
   readonly #lan: VrrpLan;
   readonly #host: string;
@@ -44,14 +44,14 @@ export class VrrpAgent {
     rmSync(this.#configPath);
   }
 
-  /** Alone, or as the unit has it: two, of which one waits. */
+  /** Starts a single process, or an active and a standby process under `twin`, as the systemd unit does. */
   start(mode: 'alone' | 'in turn' = 'alone', ...extraArgs: readonly string[]): this {
     const at = (end: string): string => join(this.#lan.dir, `${this.#host}.${end}`);
     const files = ['--config', this.#configPath, '--socket', this.#socketPath, '--handover', this.#handoverPath];
     const state = ['--protections', at('hmac'), '--clocks', at('clocks')];
     const program = [process.execPath, PROCESS, ...files, ...state, ...extraArgs];
     const command = mode === 'alone' ? program : [TWIN, ...program, '--in-turn'];
-    // as the unit does (CPUSchedulingPolicy=rr): the figures are of the product, not of a busy test machine
+    // Use real-time scheduling like the unit (CPUSchedulingPolicy=rr), so that machine load does not distort timings.
     const child = this.#lan.spawn(this.#host, ['chrt', '--rr', '20', ...command]);
     child.stdout?.on('data', (text: Buffer) => this.lines.push(...text.toString().trimEnd().split('\n')));
     child.stderr?.on('data', (text: Buffer) => this.lines.push(...text.toString().trimEnd().split('\n')));
@@ -97,7 +97,7 @@ export class VrrpAgent {
     );
   }
 
-  /** The processes that twin keeps, the one that works first: those that wait have no socket of VRRP. */
+  /** Lists the PIDs of the processes under `twin`, the active one first. A standby process has no listening socket. */
   listProcessIds(): readonly number[] {
     const children = this.#lan
       .exec(this.#host, 'pgrep', '-P', String(this.#child?.pid ?? 0))
@@ -114,7 +114,7 @@ export class VrrpAgent {
     return ['SIGSTOP', 'SIGCONT', 'SIGHUP'].includes(name) ? Promise.resolve() : ended;
   }
 
-  /** As systemd does on `stop`: the mark, then SIGTERM. */
+  /** Stops the process as `systemctl stop` does: writes the hand-over marker file, then sends SIGTERM. */
   stopPermanently(): Promise<void> {
     writeFileSync(this.#handoverPath, '');
     return this.signal('SIGTERM');

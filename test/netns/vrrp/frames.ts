@@ -1,6 +1,6 @@
 /**
- * Ethernet frames as a witness reads them: VRRP advertisements, gratuitous ARP and neighbour advertisements. Written from the
- * RFCs anew and apart from src/agent/wire, so that one mistake does not hide the other.
+ * Parses captured Ethernet frames: VRRP advertisements, gratuitous ARP and neighbour advertisements. Written from the
+ * RFCs, independently of src/agent/wire, so that the two do not share a bug.
  */
 import ipaddr from 'ipaddr.js';
 
@@ -15,14 +15,14 @@ export interface CapturedAdvert {
   readonly priority: number;
   readonly intervalMs: number;
   readonly addresses: readonly string[];
-  /** Version 2 with authentication type 1; null: without. */
+  /** The password of version 2 with authentication type 1, otherwise null. */
   readonly password: string | null;
   readonly checksum: 'plain' | 'pseudo-header' | 'wrong';
-  /** Of one with an HMAC trailer. */
+  /** The HMAC trailer, or null if there is none. */
   readonly signature: { readonly keyId: number; readonly covers: Buffer; readonly mac: Buffer } | null;
 }
 
-/** Someone tells the whole segment that an address is at a MAC. */
+/** A gratuitous ARP or an unsolicited neighbour advertisement. */
 export interface CapturedAnnouncement {
   readonly atMs: number;
   readonly form: 'arp' | 'na';
@@ -72,7 +72,10 @@ function messageLength({ source, payload }: Packet): number {
   return 8 + payload.readUInt8(3) * source.length + (payload.readUInt8(0) >> 4 === 2 ? 8 : 0);
 }
 
-/** draft-cassen-vrrp-auth-hmac: family, version, VRID, 0, source; message without checksum; 12 bytes of trailer; 16 zeros. */
+/**
+ * draft-cassen-vrrp-auth-hmac: the HMAC covers family, version, VRID, 0 and source; the message with a zero checksum;
+ * 12 bytes of the trailer; and 16 zeros.
+ */
 function parseSignature(packet: Packet): CapturedAdvert['signature'] {
   const { source, payload } = packet;
   const length = messageLength(packet);
@@ -96,7 +99,7 @@ export function parseAnnouncement(frame: Buffer, atMs: number): CapturedAnnounce
   return { atMs, form: 'na', address: formatAddress(packet.payload.subarray(8, 24)), mac: readMac(packet.payload, 26) };
 }
 
-/** Ethernet pads short packets: the header says how long one is. */
+/** Ethernet pads short packets, so the length comes from the IP header. */
 function parsePacket(frame: Buffer): Packet | undefined {
   const type = frame.readUInt16BE(12);
   const bytes = frame.subarray(14);
@@ -120,7 +123,10 @@ function parsePacket(frame: Buffer): Packet | undefined {
   };
 }
 
-/** Sums to 0xffff with or without what RFC 9568 section 5.2.8 puts before it; over IPv4 a trailer is no part of it. */
+/**
+ * Tests whether the packet sums to 0xffff with or without the pseudo-header (RFC 9568 section 5.2.8). Over IPv4, the
+ * checksum excludes the HMAC trailer.
+ */
 function classifyChecksum(packet: Packet, length: number): CapturedAdvert['checksum'] {
   const { source, destination } = packet;
   const payload = source.length === 4 ? packet.payload.subarray(0, length) : packet.payload;

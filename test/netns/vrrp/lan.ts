@@ -1,6 +1,6 @@
 /**
- * A network segment of namespaces for VRRP: hosts on a bridge an interface. Programs started in it end, and everything goes
- * away, with {@link VrrpLan.close}.
+ * A test LAN for VRRP, made of network namespaces, with one bridge per interface name. {@link VrrpLan.close} kills its
+ * programs and removes the namespaces.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PacketCapture, VRRP_AND_ANNOUNCEMENTS } from './packet-capture.ts';
 
-/** Where the bridges are. */
+/** The namespace that contains the bridges. */
 const LAN = 'lan';
 
 interface CaptureOptions {
@@ -27,7 +27,7 @@ export class VrrpLan {
   constructor() {
     this.#prefix = `vl${process.pid}-${VrrpLan.#count++}`;
     this.#addNamespace(LAN);
-    // a bridge an interface: on one, hosts would answer ARP for eth1's address with the MAC of eth2
+    // One bridge per interface name. On a shared bridge, hosts would answer ARP for eth1's address with eth2's MAC.
     this.#batch(
       LAN,
       ['eth1', 'eth2'].flatMap((name) => [
@@ -38,8 +38,8 @@ export class VrrpLan {
   }
 
   /**
-   * Sees everything that is sent on a host's interface, or by default on the segment of all eth1's.
-   * @param filter narrower where a flood would make tcpdump lose packets
+   * Captures the packets on a host's interface, or by default on the eth1 bridge.
+   * @param filter - a narrower tcpdump filter, for floods that would make tcpdump drop packets
    */
   startCapture({
     host = LAN,
@@ -47,15 +47,15 @@ export class VrrpLan {
     filter = VRRP_AND_ANNOUNCEMENTS,
   }: CaptureOptions = {}): Promise<PacketCapture> {
     const device = host === LAN ? `br-${on}` : on;
-    // room for a burst of thousands of small frames, which tcpdump writes slower than they come
+    // Buffer bursts of thousands of small frames, which arrive faster than tcpdump writes them.
     const bufferArgs = ['-B', '16384', '-s', '1600'];
     const dump = ['tcpdump', '-n', '-U', '-w', '-', '--immediate-mode', ...bufferArgs, '-i', device, filter];
     return PacketCapture.attach(this.spawn(host, dump));
   }
 
   /**
-   * A host with `eth1` and perhaps `eth2`, each on its segment and each with an address or several. Its link-local addresses come
-   * from its MACs, 02:00:00:00:01:01 for eth1 of the first host; no address waits for duplicate address detection.
+   * Adds a host with `eth1` and optionally `eth2`, each with one or more addresses. MACs are fixed (02:00:00:00:01:01
+   * for eth1 of the first host) and determine the link-local addresses. Duplicate address detection is off.
    */
   addHost(host: string, addresses: Readonly<Record<string, string | readonly string[]>>): void {
     this.#addNamespace(host);
@@ -80,7 +80,7 @@ export class VrrpLan {
     return `${this.#prefix}-${host}`;
   }
 
-  /** `fe80::…` of a host's interface. */
+  /** Returns the link-local address of a host's interface. */
   linkLocal(host: string, name = 'eth1'): string {
     const [, , , , high, low] = buildMac(name, this.#hosts.indexOf(host)).split(':');
     return `fe80::ff:fe00:${Number(high)}${low}`;
@@ -94,7 +94,7 @@ export class VrrpLan {
     return execFileSync('ip', ['netns', 'exec', this.namespace(host), ...command], { encoding: 'utf8' });
   }
 
-  /** A program in a host; killed with the segment. */
+  /** Starts a program on a host. `close` kills it. */
   spawn(host: string, command: readonly string[]): ChildProcess {
     const child = spawn('ip', ['netns', 'exec', this.namespace(host), ...command], {
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -103,7 +103,7 @@ export class VrrpLan {
     return child;
   }
 
-  /** Breaks or mends the cable of a host, unseen by the host (its carrier stays). */
+  /** Disconnects a host from the bridge while its carrier stays up. `heal` reconnects it. */
   cut(host: string, name = 'eth1'): void {
     this.ip(LAN, `link set ${host}${name} nomaster`);
   }
@@ -112,7 +112,7 @@ export class VrrpLan {
     this.ip(LAN, `link set ${host}${name} master br-${name}`);
   }
 
-  /** Takes a host's carrier away, or gives it back. */
+  /** Takes a host's carrier down. `plug` restores it. */
   unplug(host: string, name = 'eth1'): void {
     this.ip(LAN, `link set ${host}${name} down`);
   }
@@ -121,13 +121,13 @@ export class VrrpLan {
     this.ip(LAN, `link set ${host}${name} up`);
   }
 
-  /** On an interface where others see it. */
+  /** Returns whether the host has the address on an interface other than the loopback. */
   hasAddress(host: string, address: string): boolean {
     const lines = this.ip(host, '-o addr show').split('\n');
     return lines.some((line) => line.includes(` ${address}/`) && !/^\d+: lo /.test(line));
   }
 
-  /** Seconds that it stays on the loopback; undefined: it is not there. */
+  /** Returns the remaining lifetime in seconds of an address on the loopback, or undefined if it is not there. */
   getLoopbackLifetime(host: string, address: string): number | undefined {
     const lines = this.ip(host, '-o addr show dev lo').split('\n');
     const [, seconds] = /valid_lft (\d+)sec/.exec(lines.find((line) => line.includes(` ${address}/`)) ?? '') ?? [];
@@ -146,7 +146,7 @@ export class VrrpLan {
     this.ip(host, 'link set lo up');
   }
 
-  /** One program for many lines. */
+  /** Runs several `ip` commands in one process. */
   #batch(host: string, lines: readonly string[]): void {
     execFileSync('ip', ['-n', this.namespace(host), '-batch', '-'], { input: `${lines.join('\n')}\n` });
   }

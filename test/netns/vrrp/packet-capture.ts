@@ -1,15 +1,15 @@
-/** tcpdump on one interface of a segment: what was sent, by nobody's log. */
+/** Captures packets on one interface with tcpdump, as evidence that does not depend on any daemon's log. */
 import type { ChildProcess } from 'node:child_process';
 import { type CapturedAdvert, type CapturedAnnouncement, parseAdvert, parseAnnouncement } from './frames.ts';
 import { waitUntil } from './wait-until.ts';
 
-/** pcap-savefile(5): a header of the file, then one before each frame. */
+/** pcap-savefile(5): one file header, then a header before each frame. */
 const FILE_HEADER = 24;
 const FRAME_HEADER = 16;
-/** Padding and a foreign MAC's worth of it never make one as long. */
+/** No real frame is this long. A greater length means that the stream is corrupt. */
 const MAX_FRAME_BYTES = 262_144;
 
-/** Everything that a {@link Witness} understands. */
+/** A tcpdump filter for all packets that {@link PacketCapture} parses. */
 export const VRRP_AND_ANNOUNCEMENTS = 'ip proto 112 or ip6 proto 112 or arp or icmp6';
 
 export class PacketCapture {
@@ -19,7 +19,10 @@ export class PacketCapture {
   #rest = Buffer.alloc(0);
   #isFirst = true;
 
-  /** @param dump a tcpdump that writes its file to stdout. @returns when it listens */
+  /**
+   * Resolves once tcpdump is listening.
+   * @param dump - a tcpdump process that writes pcap to stdout
+   */
   static async attach(dump: ChildProcess): Promise<PacketCapture> {
     const capture = new PacketCapture();
     let stderr = '';
@@ -38,7 +41,7 @@ export class PacketCapture {
     return this.#adverts;
   }
 
-  /** Each of {@link seen} as it was on the wire. */
+  /** The raw frame of each entry in {@link adverts}. */
   get frames(): readonly Buffer[] {
     return this.#frames;
   }
@@ -51,14 +54,14 @@ export class PacketCapture {
     return this.#adverts.findLast((advert) => advert.source === source && advert.vrid === vrid);
   }
 
-  /** The first advertisement of `source` after `afterMs`. */
+  /** Waits for the first advertisement from `source` after `afterMs`. */
   async next(source: string, afterMs: number, vrid = 51, withinMs?: number): Promise<CapturedAdvert> {
     const find = (): CapturedAdvert | undefined =>
       this.#adverts.find((advert) => advert.source === source && advert.vrid === vrid && advert.atMs > afterMs);
     return waitUntil(`an advertisement of ${source}`, find, withinMs);
   }
 
-  /** The longest silence on a VRID between two moments, whoever speaks. */
+  /** Returns the longest time without an advertisement for the VRID, from any source, between `fromMs` and `toMs`. */
   longestGapMs(fromMs: number, toMs: number, vrid = 51): number {
     const times = this.#adverts
       .filter((advert) => advert.vrid === vrid && advert.atMs >= fromMs && advert.atMs <= toMs)

@@ -1,4 +1,7 @@
-/** Answers every ARP request on eth1, as a router with proxy ARP for its whole network does; also probes, which Linux's own leaves alone. */
+/**
+ * Answers every ARP request on eth1, like a router with proxy ARP for its whole network. Unlike Linux proxy ARP, it
+ * also answers ARP probes.
+ */
 import { ETH_P_ARP } from '../../../src/agent/kernel/linux-abi.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { encodePacketSockaddr } from '../../../src/agent/kernel/socket-address.ts';
@@ -18,7 +21,7 @@ rawio.poll(fd, 1, () => {
 });
 console.log('answers whoever asks');
 
-/** Offsets of RFC 826 behind an Ethernet header: sender 22 and 28, target 32 and 38. */
+/** RFC 826 offsets, including the Ethernet header: sender MAC 22, sender IP 28, target MAC 32, target IP 38. */
 function answer(request: Buffer): void {
   const [senderMac, target] = [request.subarray(22, 28), request.subarray(38, 42)];
   const start = Buffer.from('08060001080006040002', 'hex');

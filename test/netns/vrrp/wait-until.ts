@@ -1,6 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Waits until `probe` gives something, asking every few ms. @param everyMs more where asking starts a program */
+/**
+ * Polls `probe` until it returns a value other than undefined or false.
+ * @param everyMs - the polling interval; raise it if the probe starts a program
+ */
 export async function waitUntil<Value>(
   description: string | (() => string),
   probe: () => Value | undefined | false,
@@ -9,7 +12,7 @@ export async function waitUntil<Value>(
 ): Promise<Value> {
   const endMs = performance.now() + withinMs;
   for (;;) {
-    // a probe that took longer than the time that was left says nothing of its end
+    // Check the deadline before probing, so that a slow probe is followed by one more attempt.
     const isLast = performance.now() > endMs;
     const value = probe();
     if (value !== undefined && value !== false) return value;
