@@ -1,8 +1,8 @@
 """
-Signed advertisements, made by hand with Python's hmac for test/golden/vrrp-hmac.json:
+Signed advertisements, generated with Python's hmac for test/golden/vrrp-hmac.json:
     python3 test/golden/vrrp-hmac.py > test/golden/vrrp-hmac.json && npm run format
-Shares nothing with src: written from the layout in draft-cassen-vrrp-auth-hmac. What it makes of the draft's own two examples
-(its appendix; keepalived's tests hold the same) is compared with these before anything is written.
+Written from the layout in draft-cassen-vrrp-auth-hmac, independently of src. Before writing any output, the script checks that it
+reproduces the two examples in the draft's appendix, which keepalived's tests also use.
 """
 import hashlib
 import hmac
@@ -27,24 +27,24 @@ def checksum(data):
     return ~total & 0xFFFF
 
 
-def packet(one):
-    source = ipaddress.ip_address(one["source"])
-    destination = ipaddress.ip_address(one["destination"])
-    version, vrid, priority, interval = one["version"], one["vrid"], one["priority"], one["interval"]
-    addresses = b"".join(ipaddress.ip_address(a).packed for a in one["addresses"])
+def packet(case):
+    source = ipaddress.ip_address(case["source"])
+    destination = ipaddress.ip_address(case["destination"])
+    version, vrid, priority, interval = case["version"], case["vrid"], case["priority"], case["interval"]
+    addresses = b"".join(ipaddress.ip_address(a).packed for a in case["addresses"])
     timer = struct.pack("!BB", 0, interval) if version == 2 else struct.pack("!H", interval)
-    head = struct.pack("!BBBB", version << 4 | 1, vrid, priority, len(one["addresses"])) + timer
+    head = struct.pack("!BBBB", version << 4 | 1, vrid, priority, len(case["addresses"])) + timer
     body = addresses + (bytes(8) if version == 2 else b"")
     zeroed = head + bytes(2) + body
-    sequence = one["seconds"], one["fraction"], one["counter"]
-    prefix = struct.pack("!BBHIHH", 1, one["keyId"], 0, *sequence)
+    sequence = case["seconds"], case["fraction"], case["counter"]
+    prefix = struct.pack("!BBHIHH", 1, case["keyId"], 0, *sequence)
     pseudo = struct.pack("!BBBB", source.version, version, vrid, 0) + source.packed.ljust(16, b"\0")
-    mac = hmac.new(bytes.fromhex(one["key"]), pseudo + zeroed + prefix + bytes(16), hashlib.sha256).digest()[:16]
+    mac = hmac.new(bytes.fromhex(case["key"]), pseudo + zeroed + prefix + bytes(16), hashlib.sha256).digest()[:16]
     trailer = prefix + mac
     if source.version == 6:
         length = len(zeroed) + len(trailer)
         summed = source.packed + destination.packed + struct.pack("!IHBB", length, 0, 0, 112) + zeroed + trailer
-    elif version == 2 or one["checksum"] == "plain":
+    elif version == 2 or case["checksum"] == "plain":
         summed = zeroed
     else:
         summed = source.packed + destination.packed + struct.pack("!BBH", 0, 112, len(zeroed)) + zeroed
@@ -52,18 +52,18 @@ def packet(one):
 
 
 def vector(name, **more):
-    one = dict(name=name, version=3, vrid=51, priority=200, interval=100, checksum="pseudo-header", keyId=1, key=KEY.hex(),
+    case = dict(name=name, version=3, vrid=51, priority=200, interval=100, checksum="pseudo-header", keyId=1, key=KEY.hex(),
                source="198.51.100.10", destination="198.51.100.11", addresses=["192.0.2.100"],
                seconds=0x68000000, fraction=0x8000, counter=0)
-    one.update(more)
-    one["hex"] = packet(one).hex()
-    return one
+    case.update(more)
+    case["hex"] = packet(case).hex()
+    return case
 
 
-SIX = dict(source="fe80::10", destination="fe80::20", addresses=["fe80::100"])
+IPV6 = dict(source="fe80::10", destination="fe80::20", addresses=["fe80::100"])
 vectors = [
     vector("draft, IPv4", checksum="plain"),
-    vector("draft, IPv6", **SIX),
+    vector("draft, IPv6", **IPV6),
     vector("pseudo-header, multicast", destination="224.0.0.18"),
     vector("20 addresses, 10 ms, priority 0", priority=0, interval=1, addresses=[f"192.0.2.{n}" for n in range(1, 21)]),
     vector("key of 64 bytes and number 255, counter", keyId=255, key=LONG.hex(), counter=0xFFFF),
@@ -71,8 +71,8 @@ vectors = [
     vector("version 2", version=2, interval=3),
     vector("IPv6, multicast, two addresses", destination="ff02::12", source="fe80::10", addresses=["fe80::100", "2001:db8::100"]),
 ]
-for one in vectors:
-    if one["hex"] != DRAFT.get(one["name"], one["hex"]):
-        sys.exit(f"{one['name']}: {one['hex']}")
+for case in vectors:
+    if case["hex"] != DRAFT.get(case["name"], case["hex"]):
+        sys.exit(f"{case['name']}: {case['hex']}")
 json.dump({"made": f"Python {sys.version.split()[0]}, test/golden/vrrp-hmac.py", "vectors": vectors}, sys.stdout, indent=2)
 print()

@@ -32,9 +32,9 @@ unshare -n sleep 200 & router=$!
 until [ "$(readlink /proc/$router/ns/net)" != "$(readlink /proc/self/ns/net)" ]; do sleep 0.1; done
 ip link add eth0 type veth peer name eth0 netns $router
 ip addr add 10.9.0.2/24 dev eth0; ip link set eth0 up; ip route add default via 10.9.0.1 2>/dev/null
-there() { nsenter -t $router -n "$@"; }
-there ip link set lo up; there ip link set eth0 up; there ip addr add 10.9.0.1/24 dev eth0
-there ip addr add 198.51.100.1/32 dev lo
+on_router() { nsenter -t $router -n "$@"; }
+on_router ip link set lo up; on_router ip link set eth0 up; on_router ip addr add 10.9.0.1/24 dev eth0
+on_router ip addr add 198.51.100.1/32 dev lo
 /usr/sbin/sshd -D -e -f ${folder}/sshd_config -o ListenAddress=10.9.0.2 &
 echo $router >${folder}/router
 wait`;
@@ -84,14 +84,14 @@ it('restores SSH access within a minute after a switch to an unreachable gateway
       hostRun,
     );
     expect(isMoved).toBe(false);
-    expect(hostRun.failure?.message).toMatch(/nobody could reach it while its default route went by 10\.9\.0\.99/);
+    expect(hostRun.failure?.message).toMatch(/unreachable with the default route via 10\.9\.0\.99/);
     // The host reverts the route without the controller. The trial period has ended by now, or is about to.
     const newConnection = await vi.waitFor(() => connect(target, { connectTimeoutMs: 3_000 }), {
       timeout: 60_000,
       interval: 200,
     });
     expect(performance.now() - startedMs).toBeLessThan(60_000);
-    const { steps } = await newConnection.runScript([{ name: 'way', text: 'ip -o route get 198.51.100.1' }]);
+    const { steps } = await newConnection.runScript([{ name: 'route', text: 'ip -o route get 198.51.100.1' }]);
     expect(steps[0]?.stdout).toContain('via 10.9.0.1 ');
     await Promise.all([newConnection.close(), connection.close()]);
   } finally {

@@ -31,7 +31,7 @@ async function getConfigErrors(text: string): Promise<string> {
     timeout: 20_000,
   });
   const output = all.replace(/^Terminated$/m, '').trim();
-  return output === '' && exitCode !== 0 && signal !== 'SIGTERM' ? `ended with ${exitCode ?? signal}` : output;
+  return output === '' && exitCode !== 0 && signal !== 'SIGTERM' ? `exited with ${exitCode ?? signal}` : output;
 }
 
 it.each(['dr', 'nat', 'tun', 'ipv6', 'fwmark', 'dual-master', 'vrrp-only', 'one-director', 'full'])(

@@ -27,18 +27,18 @@ unshare -n sleep 120 &
 router=$!
 trap 'kill $router' EXIT
 until [ "$(readlink /proc/$router/ns/net)" != "$(readlink /proc/self/ns/net)" ]; do sleep 0.1; done
-there() { nsenter -t $router -n "$@"; }
+on_router() { nsenter -t $router -n "$@"; }
 ip link add eth0 type veth peer name eth0 netns $router
 ip addr add 10.9.0.2/24 dev eth0
 ip link set eth0 up
-there ip link set lo up
-there ip link set eth0 up
-for address in 10.9.0.1/24 10.9.0.3/24; do there ip addr add $address dev eth0; done
-there ip addr add 198.51.100.1/32 dev lo
+on_router ip link set lo up
+on_router ip link set eth0 up
+for address in 10.9.0.1/24 10.9.0.3/24; do on_router ip addr add $address dev eth0; done
+on_router ip addr add 198.51.100.1/32 dev lo
 ip route add default via 10.9.0.1
-asks() { there ping -q -c 1 -W 1 -I 198.51.100.1 10.9.0.2 >/dev/null && echo "$1: reached" || echo "$1: lost"; }
-abroad() { ip -o route get 198.51.100.1 | sed 's/.* via \\([^ ]*\\) .*/\\1/'; }
-until_begun() { until "$1" begun; do sleep 0.1; done; }
+check_ping() { on_router ping -q -c 1 -W 1 -I 198.51.100.1 10.9.0.2 >/dev/null && echo "$1: reached" || echo "$1: lost"; }
+show_gateway() { ip -o route get 198.51.100.1 | sed 's/.* via \\([^ ]*\\) .*/\\1/'; }
+wait_for_trial() { until "$1" begun; do sleep 0.1; done; }
 `;
 
 function writeScript(via: string): string {
@@ -59,15 +59,15 @@ function runOnHost(text: string): string[] {
 
 it('reverts an unreachable gateway automatically, and does not retry it at boot', () => {
   const dead = writeScript('10.9.0.99');
-  const output = runOnHost(`asks before
+  const output = runOnHost(`check_ping before
 ${dead} trial 3 &
 trial=$!
-until_begun ${dead}
-asks meanwhile
+wait_for_trial ${dead}
+check_ping meanwhile
 wait $trial
-asks after
+check_ping after
 ${dead} start
-abroad`);
+show_gateway`);
   expect(output).toEqual(['before: reached', 'meanwhile: lost', 'after: reached', '10.9.0.1']);
 });
 
@@ -76,16 +76,16 @@ it('keeps a confirmed gateway, also across a reboot, until the script is stopped
   const output = runOnHost(`${good} confirm && echo 'confirmed too early'
 ${good} trial 1 &
 trial=$!
-until_begun ${good}
-asks meanwhile
+wait_for_trial ${good}
+check_ping meanwhile
 ${good} confirm
 wait $trial
-abroad
+show_gateway
 ip route del 0.0.0.0/1; ip route del 128.0.0.0/1
 ${good} start
-abroad
+show_gateway
 ${good} stop
-abroad
+show_gateway
 cat ${MANAGED_PATHS.hostRoute}`);
   expect(output).toEqual(['meanwhile: reached', '10.9.0.3', '10.9.0.3', '10.9.0.1', '10.9.0.3']);
 });

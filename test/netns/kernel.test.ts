@@ -60,7 +60,7 @@ describe('links and addresses', () => {
   });
 
   it('stops waiting for an address that stays tentative', () => {
-    expect(result['givenUp']).toMatchObject({ tentative: true });
+    expect(result['stillTentative']).toMatchObject({ tentative: true });
   });
 
   it('reports why the kernel rejected an address', () => {
@@ -102,8 +102,8 @@ describe('links and addresses', () => {
       holds: true,
       listing: expect.stringContaining('ip daddr 10.0.0.1 tcp dport 80 meta mark set 0x00000005'),
     });
-    expect(result['disturbed']).toBe(false);
-    expect(result['mended']).toEqual([null, true]);
+    expect(result['matchesAfterEdit']).toBe(false);
+    expect(result['repaired']).toEqual([null, true]);
     expect(result['emptied']).toEqual([null, 'table inet other']);
   });
 });
@@ -137,8 +137,8 @@ describe('VRRP sockets between two namespaces', () => {
   });
 
   it('receives neither its own packets nor those of a group that it did not join', () => {
-    expect(result['heardMyself']).toBe(0);
-    expect(result['unicastHeardMulticast']).toBe(false);
+    expect(result['ownPacketsReceived']).toBe(0);
+    expect(result['unicastReceivedMulticast']).toBe(false);
   });
 
   it('opens when the interface appears, survives link down, and reopens when the interface is recreated', () => {

@@ -16,12 +16,10 @@ describe('probes with a mark', () => {
 
   it('handle refused, unanswered, concurrent and large requests', () => {
     expect(result['refused']).toBe('10.1.1.1:82 refused the connection');
-    expect(result['silent']).toBe(
-      '10.1.1.1:81 did not answer within 300 ms (the connection was accepted, but nothing came)',
-    );
+    expect(result['silent']).toBe('10.1.1.1:81 did not answer within 300 ms (connected, waiting for the response)');
     expect(result['together']).toBe(200);
     expect(result['large']).toBe('passed');
-    expect(result['pattern']).toMatch(/sent a body of 8000000 bytes on which .* cannot be tried: /);
+    expect(result['pattern']).toMatch(/sent a body of 8000000 bytes that could not be matched against .*: /);
   });
 
   it('use the configured source port, reuse it immediately, and share it between two targets', () => {
@@ -31,11 +29,11 @@ describe('probes with a mark', () => {
   });
 
   it('report a probe that could not be sent', () => {
-    expect(result['noSource']).toMatch(/^unsent: 10\.1\.1\.1:80 cannot be asked from the address .*EADDRNOTAVAIL/);
+    expect(result['noSource']).toMatch(/^unsent: 10\.1\.1\.1:80 cannot be checked: the source address .*EADDRNOTAVAIL/);
   });
 
   it('end when aborted, and leak no file descriptors', () => {
-    expect(result['stopped']).toEqual(['the probe was stopped', 'the probe was stopped']);
+    expect(result['stopped']).toEqual(['the probe was cancelled', 'the probe was cancelled']);
     expect(result['leftOpen']).toBe(0);
   });
 });

@@ -35,8 +35,8 @@ class Director {
     this.#host = host;
     this.#folder = join(on.dir, `agent-${host}`);
     mkdirSync(this.#folder);
-    const script = join(this.#folder, 'tell');
-    writeFileSync(script, `#!/bin/sh\necho "$LVS_FROM>$LVS_STATE" >>${this.#folder}/told\n`, { mode: 0o755 });
+    const script = join(this.#folder, 'notify');
+    writeFileSync(script, `#!/bin/sh\necho "$LVS_FROM>$LVS_STATE" >>${this.#folder}/notifications\n`, { mode: 0o755 });
     const notify = { master: null, backup: null, fault: null, stop: null, any: [script], user: 'root' };
     const config = configuration([instance({ notify })]);
     const stored = { generation: 1, hash: 'x', self: host, config };
@@ -72,16 +72,16 @@ class Director {
   }
 
   get isLinked(): boolean {
-    return this.#output.includes('the VRRP process answers');
+    return this.#output.includes('the VRRP process is responding');
   }
 
   get notifications(): string[] {
-    const path = join(this.#folder, 'told');
+    const path = join(this.#folder, 'notifications');
     return existsSync(path) ? readFileSync(path, 'utf8').trimEnd().split('\n') : [];
   }
 
   waitForNotifications(...states: string[]): Promise<boolean> {
-    const describeWait = (): string => `${this.#host} tells ${states}; it told ${this.notifications}`;
+    const describeWait = (): string => `${this.#host} notifies ${states}; so far: ${this.notifications}`;
     return waitUntil(describeWait, () => this.notifications.join() === states.join(), 20_000);
   }
 }

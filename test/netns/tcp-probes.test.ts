@@ -22,13 +22,15 @@ describe('TCP probes', () => {
   it('use the configured source address and port', () => {
     const timedOut = '10.1.1.3:80 did not answer within 200 ms (while connecting)';
     expect(result['from']).toEqual(['passed', 'passed', timedOut]);
-    expect(result['fromNowhere']).toMatch(/^10\.1\.1\.1:80 cannot be asked from the address .*EADDRNOTAVAIL/);
+    expect(result['fromMissingSource']).toMatch(
+      /^10\.1\.1\.1:80 cannot be checked: the source address .*EADDRNOTAVAIL/,
+    );
   });
 
   it('close with a reset, leave no socket in TIME_WAIT, and leak no file descriptors', () => {
     expect(result['ends']).toEqual(['ECONNRESET']);
     expect(result['timeWaits']).toBe(0);
-    expect(result['stopped']).toBe('the probe was stopped');
+    expect(result['stopped']).toBe('the probe was cancelled');
     expect(result['leftOpen']).toEqual([]);
   });
 });

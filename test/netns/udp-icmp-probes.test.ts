@@ -10,7 +10,7 @@ describe('UDP and ICMP probes', () => {
 
   it('receive the reply over IPv4 and IPv6', () => {
     expect([result['echo'], result['echo6']]).toEqual(['passed', 'passed']);
-    expect(result['wrong']).toBe('10.1.1.1:7 answered 0x3031, expected 0x32 at the beginning');
+    expect(result['wrong']).toBe('10.1.1.1:7 answered 0x3031, expected a response starting with 0x32');
     expect([result['ping'], result['ping6']]).toEqual(['passed', 'passed']);
   });
 
@@ -18,7 +18,7 @@ describe('UDP and ICMP probes', () => {
     expect(result['from']).toEqual(['passed', '127.0.0.77:4777']);
     expect(result['fromPort']).toEqual(['passed', '4778']);
     expect(result['pingFrom']).toBe('passed');
-    expect(result['fromNowhere']).toMatch(/^10\.1\.1\.1:7 cannot be asked from the address .*EADDRNOTAVAIL/);
+    expect(result['fromMissingSource']).toMatch(/^10\.1\.1\.1:7 cannot be checked: the source address .*EADDRNOTAVAIL/);
   });
 
   it('share a source port: in parallel for different targets, in sequence for the same target', () => {
@@ -31,15 +31,15 @@ describe('UDP and ICMP probes', () => {
   });
 
   it('report a closed port, a firewall rejection and an unreachable host', () => {
-    expect(result['closed']).toMatch(/^10\.1\.1\.1:1 answered that nobody listens on this port .*ECONNREFUSED/);
-    expect(result['closed6']).toMatch(/^\[fd01::1\]:1 answered that nobody listens on this port .*ECONNREFUSED/);
-    expect(result['prohibited']).toMatch(/is unreachable: .* a firewall says so \(EHOSTUNREACH\)$/);
-    expect(result['prohibited6']).toMatch(/forbids it \(EACCES\)$/);
+    expect(result['closed']).toMatch(/^10\.1\.1\.1:1 is not listening on this port .*ECONNREFUSED/);
+    expect(result['closed6']).toMatch(/^\[fd01::1\]:1 is not listening on this port .*ECONNREFUSED/);
+    expect(result['prohibited']).toMatch(/is unreachable: .* rejected by a firewall \(EHOSTUNREACH\)$/);
+    expect(result['prohibited6']).toMatch(/blocked by a route or the firewall on this director \(EACCES\)$/);
     expect(result['hostUnreachable']).toMatch(/is unreachable: .*\(EHOSTUNREACH\)$/);
     expect(result['noRoute']).toMatch(/is unreachable: .*\(EHOSTUNREACH\)$/);
-    expect(result['nobody']).toMatch(/^10\.2\.2\.99:7 is unreachable: no route, nobody answers ARP .*EHOSTUNREACH/);
+    expect(result['noArpReply']).toMatch(/^10\.2\.2\.99:7 is unreachable: no route, no ARP reply.*EHOSTUNREACH/);
     expect(result['pingRefused']).toMatch(/^127\.0\.0\.66 is unreachable: .*\(EHOSTUNREACH\)$/);
-    expect(result['pingNobody']).toMatch(/^10\.2\.2\.98 is unreachable: .*\(EHOSTUNREACH\)$/);
+    expect(result['pingNoArpReply']).toMatch(/^10\.2\.2\.98 is unreachable: .*\(EHOSTUNREACH\)$/);
     expect(result['pingNoRoute']).toMatch(/^10\.9\.1\.1 is unreachable: .*\(EHOSTUNREACH\)$/);
   });
 
@@ -54,7 +54,7 @@ describe('UDP and ICMP probes', () => {
   });
 
   it('end when aborted, and leak no file descriptors', () => {
-    expect(result['stopped']).toBe('the probe was stopped');
+    expect(result['stopped']).toBe('the probe was cancelled');
     expect(result['leftOpen']).toEqual([]);
   });
 });

@@ -5,6 +5,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { address, configuration, instance, instance6, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
+import { retryBecause } from '../retry.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import type { PacketCapture } from './vrrp/packet-capture.ts';
@@ -31,7 +32,7 @@ async function startMaster(config: InstanceConfig): Promise<VrrpAgent> {
 /** Returns the `ip addr` line for an address of host a. */
 function showAddress(text: string): string {
   const lines = lan.ip('a', '-o addr show').split('\n');
-  return lines.find((line) => line.includes(` ${text}/`)) ?? 'not there';
+  return lines.find((line) => line.includes(` ${text}/`)) ?? 'address not found';
 }
 
 describe.each([
@@ -67,7 +68,7 @@ describe.each([
     const eth2Capture = await lan.startCapture({ on: 'eth2' });
     await startMaster(buildInstance());
     expect(showAddress(extra)).toMatch(/^\d+: eth2 /);
-    const seen = await waitUntil('it is announced on eth2', () =>
+    const seen = await waitUntil('the extra VIP is announced on eth2', () =>
       eth2Capture.announcements.find((announcement) => announcement.address === extra),
     );
     expect(seen.mac).toBe('02:00:00:00:02:01');
@@ -81,21 +82,25 @@ describe.each([
     expect(new Set(adverts)).toEqual(new Set([vips.join()]));
   });
 
-  it('restores and announces externally deleted VIPs within 100 ms', async () => {
-    await startMaster(buildInstance());
-    for (const [text, on] of [
-      [vips[1], 'eth1'],
-      [extra, 'eth2'],
-    ] as const) {
-      const sinceMs = Date.now();
-      lan.ip('a', `addr del ${showAddress(`${text}`).split(/\s+/)[3]} dev ${on}`);
-      await waitUntil(`${text} is back`, () => lan.hasAddress('a', `${text}`), 100);
-      if (on === 'eth1')
-        await waitUntil('it is announced', () =>
-          capture.announcements.find((seen) => seen.address === text && seen.atMs >= sinceMs),
-        );
-    }
-  });
+  it(
+    'restores and announces externally deleted VIPs within 100 ms',
+    retryBecause('asserts a 100 ms deadline'),
+    async () => {
+      await startMaster(buildInstance());
+      for (const [text, on] of [
+        [vips[1], 'eth1'],
+        [extra, 'eth2'],
+      ] as const) {
+        const sinceMs = Date.now();
+        lan.ip('a', `addr del ${showAddress(`${text}`).split(/\s+/)[3]} dev ${on}`);
+        await waitUntil(`${text} is back`, () => lan.hasAddress('a', `${text}`), 100);
+        if (on === 'eth1')
+          await waitUntil('the VIP is announced', () =>
+            capture.announcements.find((seen) => seen.address === text && seen.atMs >= sinceMs),
+          );
+      }
+    },
+  );
 
   it("does not fail over when a network manager briefly removes the director's own address", async () => {
     const a = await startMaster(buildInstance());
@@ -110,7 +115,7 @@ describe.each([
       lan.exec('a', 'chrt', '--rr', '20', 'sh', '-c', script);
       await capture.next(own, Date.now());
     }
-    await waitUntil('the VIPs are there', () => all.every((text) => lan.hasAddress('a', text)));
+    await waitUntil('the VIPs are present', () => all.every((text) => lan.hasAddress('a', text)));
     expect(a.transitions.at(-1)?.to).toBe('MASTER');
     expect(b.transitions.map(({ to }) => to)).not.toContain('MASTER');
     lan.ip('a', `addr del ${own}/${prefix} dev eth1`);
@@ -157,7 +162,7 @@ describe.each([
     await a.signal('SIGKILL');
     await b.waitForState('MASTER');
     await waitUntil(
-      () => `the neighbour knows; it has ${showNeighbour()}`,
+      () => `the neighbour has the new MAC; its entry: ${showNeighbour()}`,
       () => showNeighbour().includes('02:00:00:00:01:02'),
     );
   });

@@ -37,7 +37,7 @@ describe('a new MASTER', () => {
   it('sends the configured number of announcements immediately, after a delay, and at each refresh', async () => {
     const often = garp({ count: 3, againAfterMs: 700, again: 2, refreshMs: 1500, refreshCount: 4 });
     await (await start('a', instance({ advertIntervalMs: 100, garp: often }))).waitForState('MASTER');
-    await waitUntil('the refresh', () => findAnnouncements(A.mac, VIP).length >= 9);
+    await waitUntil('the refresh is sent', () => findAnnouncements(A.mac, VIP).length >= 9);
     const [first, ...others] = findAnnouncements(A.mac, VIP).map(({ atMs }) => atMs);
     const after = others.map((atMs) => (atMs - (first ?? 0)) / 100).map(Math.round);
     expect(after.slice(0, 2)).toEqual([0, 0]);
@@ -51,7 +51,7 @@ describe('a new MASTER', () => {
     const a = await start('a', four, instance6({ ...paced, name: 'six' }));
     await a.waitForState('MASTER');
     await a.waitForState('MASTER', 'six');
-    await waitUntil('three rounds of three', () => findAnnouncements(A.mac).length >= 9);
+    await waitUntil('three VIPs are announced three times', () => findAnnouncements(A.mac).length >= 9);
     const times = findAnnouncements(A.mac).map(({ atMs }) => atMs);
     // The sender spaces them by 200 ms, but a loaded machine can deliver them closer together.
     for (const [index, atMs] of times.slice(1).entries()) expect(atMs - (times[index] ?? atMs)).toBeGreaterThan(100);
@@ -63,7 +63,7 @@ describe('a new MASTER', () => {
     const a = await start('a', instance({ advertIntervalMs: 100, extraVips, garp: garp({ count: 5 }) }));
     await a.waitForState('MASTER');
     const first = await capture.next(A.source, 0);
-    await waitUntil('all are announced', () => findAnnouncements(A.mac).length >= 3000, 30_000);
+    await waitUntil('all VIPs are announced', () => findAnnouncements(A.mac).length >= 3000, 30_000);
     const counts = Map.groupBy(findAnnouncements(A.mac), (announcement) => announcement.address);
     expect([counts.size, ...new Set([...counts.values()].map(({ length }) => length))]).toEqual([600, 5]);
     const lastMs = findAnnouncements(A.mac).at(-1)?.atMs ?? 0;
@@ -98,7 +98,7 @@ describe('a split brain', () => {
     const { atMs } = await healSplitBrain();
     const since = (): CapturedAnnouncement[] =>
       findAnnouncements(A.mac, VIP).filter((announcement) => announcement.atMs > atMs);
-    await waitUntil('both rounds', () => since().length >= 6);
+    await waitUntil('both announcement rounds are sent', () => since().length >= 6);
     const first = since()[0]?.atMs ?? 0;
     expect(since()[3]?.atMs).toBeGreaterThan(first + 700);
     const lastOfB = Math.max(...findAnnouncements(B.mac).map((announcement) => announcement.atMs));
@@ -136,7 +136,7 @@ describe('a MASTER that has lost the role', () => {
     const resumedMs = Date.now();
     await a.signal('SIGCONT');
     await a.waitForState('BACKUP');
-    await waitUntil('the new MASTER goes on', () => findAnnouncements(B.mac, VIP).length >= 10);
+    await waitUntil('the new MASTER sends ten announcements', () => findAnnouncements(B.mac, VIP).length >= 10);
     expect(findAnnouncements(A.mac, VIP).filter(({ atMs }) => atMs > resumedMs)).toEqual([]);
   });
 });

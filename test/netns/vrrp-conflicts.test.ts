@@ -38,7 +38,7 @@ describe('VIP conflict detection', () => {
     lan.ip('f', `addr add ${VIP}/32 dev eth1`);
     const a = await start('a', quick);
     const { cause } = await a.waitForState('FAULT');
-    expect(cause).toBe(`${VIP} on eth1 is in use by ${FOREIGN_MAC}, which answers for it and is no director`);
+    expect(cause).toBe(`${VIP} on eth1 is already in use by ${FOREIGN_MAC}, which is not a director`);
     expect([lan.hasAddress('a', VIP), capture.adverts.length]).toEqual([false, 0]);
     lan.ip('f', `addr del ${VIP}/32 dev eth1`);
     expect((await a.waitForState('MASTER')).vips).toEqual([VIP]);
@@ -48,7 +48,7 @@ describe('VIP conflict detection', () => {
   it('finds an IPv6 conflict by duplicate address detection', async () => {
     lan.ip('f', `addr add ${VIP6}/128 dev eth1 nodad`);
     const a = await start('a', instance6({ advertIntervalMs: 100 }));
-    expect((await a.waitForState('FAULT')).cause).toContain(`${VIP6} on eth1 is in use by ${FOREIGN_MAC}`);
+    expect((await a.waitForState('FAULT')).cause).toContain(`${VIP6} on eth1 is already in use by ${FOREIGN_MAC}`);
     lan.ip('f', `addr del ${VIP6}/128 dev eth1`);
     await a.waitForState('MASTER');
     expect(lan.hasAddress('a', VIP6)).toBe(true);
@@ -76,12 +76,12 @@ describe('VIP conflict detection', () => {
     for (const stream of [proxy.stdout, proxy.stderr])
       stream?.on('data', (text: Buffer) => output.push(text.toString()));
     await waitUntil(
-      () => `it answers; it says ${output.join('')}`,
-      () => output.join('').includes('answers whoever asks'),
+      () => `the ARP proxy is ready; output: ${output.join('')}`,
+      () => output.join('').includes('ready'),
     );
     const a = await start('a', quick);
     await a.waitForState('MASTER');
-    for (const requested of [VIP, '10.9.0.1']) expect(output.join('')).toContain(`answers for ${requested}\n`);
+    for (const requested of [VIP, '10.9.0.1']) expect(output.join('')).toContain(`replied for ${requested}\n`);
     expect(a.transitions.map(({ to }) => to)).not.toContain('FAULT');
   });
 
@@ -113,10 +113,10 @@ describe('directors', () => {
     await peer.start();
     await waitUntil('keepalived is MASTER', () => peer.holds(VIP), 15_000, 50);
     const a = await start('a', instance());
-    await waitUntil('it is heard', () => a.instance()?.master === '10.9.0.2');
+    await waitUntil('the other router is detected', () => a.instance()?.master === '10.9.0.2');
     expect(a.transitions.map(({ to }) => to)).not.toContain('FAULT');
     await peer.crash();
-    expect((await a.waitForState('MASTER')).cause).toBe('10.9.0.2 is not heard any more');
+    expect((await a.waitForState('MASTER')).cause).toBe('10.9.0.2 stopped advertising');
   });
 });
 
@@ -133,7 +133,7 @@ describe('a foreign keepalived with our VRID and other addresses', () => {
       await a.waitForState('MASTER');
       const other = createKeepalivedRouter(lan, 'f', { ...conf, version });
       await other.start();
-      const output = await waitUntil('it is heard', () => a.instance()?.strangers?.[0]);
+      const output = await waitUntil('the other router is detected', () => a.instance()?.strangers?.[0]);
       expect(output).toMatchObject({
         source: '10.9.0.3',
         isKnown: false,

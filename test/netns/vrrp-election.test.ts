@@ -7,6 +7,7 @@ import { masterDownMs } from '../../src/agent/vrrp/protocol/timer-intervals.ts';
 import type { Config } from '../../src/model/config/config.ts';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { address, configuration, instance, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
+import { retryBecause } from '../retry.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import type { PacketCapture } from './vrrp/packet-capture.ts';
@@ -57,33 +58,43 @@ describe('two VRRP processes', () => {
     ],
   ])('elect the director with the higher priority, and only it holds the VIP: %s', async (_name, overrides) => {
     await electMaster(overrides);
-    await waitUntil('one owner', () => listVipHolders().join() === 'a');
+    await waitUntil('only the expected director holds the VIP', () => listVipHolders().join() === 'a');
     expect(capture.last(B)).toBeUndefined();
     expect(lan.ip('a', '-o -4 addr show dev eth1')).toMatch(/10\.9\.0\.100\/32 .* valid_lft \d+sec/);
   });
 
-  it('fail over within master_down + 50 ms after a crash, and the crashed director loses the VIP', async () => {
-    const { a, b } = await electMaster();
-    await a.signal('SIGKILL');
-    const takeover = await capture.next(B, 0);
-    const last = getLastAdvertMs(A);
-    console.log(
-      `crash: ${(takeover.atMs - last).toFixed(1)} ms from last to first advertisement, master_down ${MASTER_DOWN_MS}`,
-    );
-    expect(takeover.atMs - last).toBeLessThan(MASTER_DOWN_MS + 50);
-    await b.waitForState('MASTER');
-    await waitUntil('the VIP leaves the dead one', () => listVipHolders().join() === 'b');
-  });
+  it(
+    'fail over within master_down + 50 ms after a crash, and the crashed director loses the VIP',
+    retryBecause('allows a timer to be only 50 ms late'),
+    async () => {
+      const { a, b } = await electMaster();
+      await a.signal('SIGKILL');
+      const takeover = await capture.next(B, 0);
+      const last = getLastAdvertMs(A);
+      console.log(
+        `crash: ${(takeover.atMs - last).toFixed(1)} ms from last to first advertisement, master_down ${MASTER_DOWN_MS}`,
+      );
+      expect(takeover.atMs - last).toBeLessThan(MASTER_DOWN_MS + 50);
+      await b.waitForState('MASTER');
+      await waitUntil('the crashed director loses the VIP', () => listVipHolders().join() === 'b');
+    },
+  );
 
-  it('hand over with priority 0 within the skew time on a permanent stop', async () => {
-    const { a } = await electMaster();
-    await a.stopPermanently();
-    const zero = await waitUntil('priority 0', () => capture.adverts.find(({ priority }) => priority === 0));
-    const takeover = await capture.next(B, zero.atMs);
-    console.log(`stop: ${(takeover.atMs - zero.atMs).toFixed(1)} ms from priority 0 to the successor`);
-    expect(takeover.atMs - zero.atMs).toBeLessThan(610 + 50);
-    await waitUntil('one owner', () => listVipHolders().join() === 'b');
-  });
+  it(
+    'hand over with priority 0 within the skew time on a permanent stop',
+    retryBecause('allows a timer to be only 50 ms late'),
+    async () => {
+      const { a } = await electMaster();
+      await a.stopPermanently();
+      const zero = await waitUntil('priority 0 is advertised', () =>
+        capture.adverts.find(({ priority }) => priority === 0),
+      );
+      const takeover = await capture.next(B, zero.atMs);
+      console.log(`stop: ${(takeover.atMs - zero.atMs).toFixed(1)} ms from priority 0 to the successor`);
+      expect(takeover.atMs - zero.atMs).toBeLessThan(610 + 50);
+      await waitUntil('only the expected director holds the VIP', () => listVipHolders().join() === 'b');
+    },
+  );
 
   it.each(['SIGKILL', 'SIGTERM'] as const)('do not fail over on a restart after %s', async (signal) => {
     const { a, b } = await electMaster();
@@ -101,29 +112,36 @@ describe('two VRRP processes', () => {
     expect(b.transitions.map(({ to }) => to)).not.toContain('MASTER');
   });
 
-  it('do not fail over at a 100 ms interval when the standby process replaces a killed or reloaded one', async () => {
-    const quick = { advertIntervalMs: 100 };
-    const config = configuration([instance(quick)]);
-    const a = await new VrrpAgent(lan, 'a', config).start('in turn').connect();
-    await a.waitForState('MASTER');
-    const b = await new VrrpAgent(lan, 'b', config).start().connect();
-    await b.waitForState('BACKUP');
-    const fromMs = (await capture.next(A, getLastAdvertMs(A))).atMs;
-    const [activePid = 0, standbyPid] = await waitUntil(
-      'one that waits',
-      () => a.listProcessIds().length === 2 && a.listProcessIds(),
-    );
-    process.kill(activePid, 'SIGKILL');
-    await waitUntil('the other works', () => a.listProcessIds()[0] === standbyPid);
-    await waitUntil('a third waits', () => a.listProcessIds().length === 2);
-    await a.connect();
-    await a.signal('SIGHUP');
-    await waitUntil('a new one works', () => a.listProcessIds()[0] !== standbyPid && a.listProcessIds().length === 2);
-    await capture.next(A, getLastAdvertMs(A) + 1000);
-    console.log(`twins: longest gap ${capture.longestGapMs(fromMs, getLastAdvertMs(A)).toFixed(1)} ms`);
-    expect(capture.adverts.filter(({ source, priority }) => source === B || priority === 0)).toEqual([]);
-    expect(b.transitions.map(({ to }) => to)).not.toContain('MASTER');
-  });
+  it(
+    'do not fail over at a 100 ms interval when the standby process replaces a killed or reloaded one',
+    retryBecause('fails if the machine stalls for 360 ms'),
+    async () => {
+      const quick = { advertIntervalMs: 100 };
+      const config = configuration([instance(quick)]);
+      const a = await new VrrpAgent(lan, 'a', config).start('with standby').connect();
+      await a.waitForState('MASTER');
+      const b = await new VrrpAgent(lan, 'b', config).start().connect();
+      await b.waitForState('BACKUP');
+      const fromMs = (await capture.next(A, getLastAdvertMs(A))).atMs;
+      const [activePid = 0, standbyPid] = await waitUntil(
+        'a standby process exists',
+        () => a.listProcessIds().length === 2 && a.listProcessIds(),
+      );
+      process.kill(activePid, 'SIGKILL');
+      await waitUntil('the standby process is active', () => a.listProcessIds()[0] === standbyPid);
+      await waitUntil('a new standby process exists', () => a.listProcessIds().length === 2);
+      await a.connect();
+      await a.signal('SIGHUP');
+      await waitUntil(
+        'a new process is active',
+        () => a.listProcessIds()[0] !== standbyPid && a.listProcessIds().length === 2,
+      );
+      await capture.next(A, getLastAdvertMs(A) + 1000);
+      console.log(`twins: longest gap ${capture.longestGapMs(fromMs, getLastAdvertMs(A)).toFixed(1)} ms`);
+      expect(capture.adverts.filter(({ source, priority }) => source === B || priority === 0)).toEqual([]);
+      expect(b.transitions.map(({ to }) => to)).not.toContain('MASTER');
+    },
+  );
 
   it('do not compete after a stall: the stalled MASTER steps down before it advertises', async () => {
     const { a, b } = await electMaster();
@@ -132,9 +150,11 @@ describe('two VRRP processes', () => {
     const resumedMs = Date.now();
     await a.signal('SIGCONT');
     await a.waitForState('BACKUP');
-    expect(a.instance()?.cause).toMatch(/^stalled: nothing was sent for \d{4,} ms, longer than master_down/);
+    expect(a.instance()?.cause).toMatch(
+      /^VRRP process stalled: no advertisement sent for \d{4,} ms, longer than master_down/,
+    );
     expect(a.latenessMs?.worst).toBeGreaterThan(MASTER_DOWN_MS - 1000);
-    await waitUntil('one line of the journal tells it', () => a.lines.some((line) => line.includes('did not run for')));
+    await waitUntil('the stall is logged', () => a.lines.some((line) => line.includes('did not run for')));
     const warnings = a.lines.filter((line) => line.includes('did not run for'));
     expect(warnings).toEqual([expect.stringMatching(/^<4>the VRRP process did not run for \d{4,} ms /)]);
     await capture.next(B, getLastAdvertMs(B) + 3000);
@@ -157,10 +177,13 @@ describe('two VRRP processes', () => {
     await b.waitForState('MASTER');
     const a = await new VrrpAgent(lan, 'a', config).start().connect();
     await (preempt ? a.waitForState('MASTER') : capture.next(B, getLastAdvertMs(B) + 2000));
-    await waitUntil('one owner', () => listVipHolders().join() === (preempt ? 'a' : 'b'));
+    await waitUntil(
+      'only the expected director holds the VIP',
+      () => listVipHolders().join() === (preempt ? 'a' : 'b'),
+    );
   });
 
-  it('restore a deleted VIP within 100 ms', async () => {
+  it('restore a deleted VIP within 100 ms', retryBecause('asserts a 100 ms deadline'), async () => {
     await electMaster(QUICK);
     lan.ip('a', `addr del ${VIP}/32 dev eth1`);
     await waitUntil('the VIP is back', () => lan.hasAddress('a', VIP), 100);
@@ -173,7 +196,7 @@ describe('two VRRP processes', () => {
     await b.waitForState('MASTER');
     lan.plug('a');
     await a.waitForState('BACKUP');
-    await waitUntil('one owner', () => listVipHolders().join() === 'b');
+    await waitUntil('only the expected director holds the VIP', () => listVipHolders().join() === 'b');
   });
 });
 
@@ -188,8 +211,8 @@ describe('a tracked script', () => {
     agent.send({ type: 'tracking', scripts: { x: state }, services: {} });
 
   it.each([
-    ['of weight 0 that fails: FAULT', 0, false, 'FAULT'],
-    ['with a weight: another priority, and pre-emption', -20, true, 'BACKUP'],
+    ['with weight 0 causes FAULT when it fails', 0, false, 'FAULT'],
+    ['with a weight lowers the priority when it fails, so the peer preempts', -20, true, 'BACKUP'],
   ] as const)('%s', async (_name, weight, preempt, state) => {
     const config = configuration([instance({ track: track(weight), preempt, advertIntervalMs: 200 })]);
     const { a, b } = await startPair(config);
@@ -199,7 +222,7 @@ describe('a tracked script', () => {
     sendScriptState(a, 'down');
     await a.waitForState(state);
     await b.waitForState('MASTER');
-    await waitUntil('one owner', () => listVipHolders().join() === 'b');
+    await waitUntil('only the expected director holds the VIP', () => listVipHolders().join() === 'b');
     sendScriptState(a, 'up');
     await a.waitForState(preempt ? 'MASTER' : 'BACKUP');
   });

@@ -83,10 +83,10 @@ async function startPing(): Promise<() => Promise<{ sent: number; lost: number }
     text += more.toString();
   });
   const count = (): number => text.split('bytes from').length - 1;
-  await waitUntil('the first answers', () => count() > 20);
+  await waitUntil('ping gets its first replies', () => count() > 20);
   return async () => {
     const enough = count() + 100;
-    await waitUntil('answers after the hand-over', () => count() >= enough);
+    await waitUntil('ping gets replies after the hand-over', () => count() >= enough);
     const ended = new Promise((done) => child.on('close', done));
     child.kill('SIGINT');
     await ended;
@@ -101,47 +101,49 @@ describe('a hand-over on request', () => {
     const { a, b } = await electMaster();
     const [eventsOnA, eventsOnB] = [monitorVip('a'), monitorVip('b')];
     const stop = await startPing();
-    await waitUntil('the kernel talks', () => eventsOnA.length > 0); // Each advertisement renews the lifetime.
+    await waitUntil('ip monitor reports an event', () => eventsOnA.length > 0); // Each advertisement renews the lifetime.
     a.send(YIELD);
     await b.waitForState('MASTER');
     await a.waitForState('BACKUP');
     expect(await stop()).toMatchObject({ lost: 0 });
-    const lost = await waitUntil('eth1 of a loses it', () => eventsOnA.find(({ what }) => what === 'eth1 lost'));
+    const lost = await waitUntil('eth1 of a loses the VIP', () => eventsOnA.find(({ what }) => what === 'eth1 lost'));
     const onLoopback = eventsOnA.find(({ what }) => what === 'lo has');
     expect(eventsOnA.indexOf(onLoopback ?? lost)).toBeLessThan(eventsOnA.indexOf(lost));
-    const taken = await waitUntil('eth1 of b has it', () => eventsOnB.find(({ what }) => what === 'eth1 has'));
+    const taken = await waitUntil('eth1 of b has the VIP', () => eventsOnB.find(({ what }) => what === 'eth1 has'));
     console.log(`b has it ${(lost.atMs - taken.atMs).toFixed(0)} ms before a has lost it`);
     expect(eventsOnA.filter(({ what }) => what === 'eth1 lost').length).toBe(1);
     expect(listVipHolders()).toBe('b');
     expect(lan.getLoopbackLifetime('a', VIP)).toBeGreaterThan(590);
     expect(listArpResponders()).toEqual([getMac('b')]);
     a.send({ type: 'end-lame-duck', instance: 'public' });
-    await waitUntil('the loopback is free', () => lan.getLoopbackLifetime('a', VIP) === undefined);
+    await waitUntil('the VIP leaves the loopback', () => lan.getLoopbackLifetime('a', VIP) === undefined);
   });
 
   it("waits at most three seconds for the successor's relay", async () => {
     const { a, b } = await electMaster({ advertIntervalMs: 200 });
     b.answersRelays = false;
     a.send(YIELD);
-    const zero = await waitUntil('priority 0', () => capture.adverts.find(({ priority }) => priority === 0));
+    const zero = await waitUntil('priority 0 is advertised', () =>
+      capture.adverts.find(({ priority }) => priority === 0),
+    );
     const takeover = await capture.next(B, zero.atMs);
     expect(takeover.atMs - zero.atMs).toBeGreaterThan(2_990);
     expect(capture.adverts.filter(({ source, priority }) => source === A && priority === 0).length).toBeGreaterThan(10);
-    await waitUntil('one owner', () => listVipHolders() === 'b');
+    await waitUntil('only the expected director holds the VIP', () => listVipHolders() === 'b');
   });
 
   it('takes one more interval if the first priority-0 advertisement is lost, and the VIP always has a holder', async () => {
     const { a, b } = await electMaster();
     const [eventsOnA, eventsOnB] = [monitorVip('a'), monitorVip('b')];
-    await waitUntil('the kernel talks', () => eventsOnA.length > 0);
+    await waitUntil('ip monitor reports an event', () => eventsOnA.length > 0);
     lan.cut('a');
     a.send(YIELD);
-    await waitUntil('it hands over', () => a.instance()?.handingOver !== undefined);
+    await waitUntil('the hand-over starts', () => a.instance()?.handingOver !== undefined);
     lan.heal('a');
     await b.waitForState('MASTER');
-    await waitUntil('one owner', () => listVipHolders() === 'b');
-    const lost = await waitUntil('eth1 of a loses it', () => eventsOnA.find(({ what }) => what === 'eth1 lost'));
-    const taken = await waitUntil('eth1 of b has it', () => eventsOnB.find(({ what }) => what === 'eth1 has'));
+    await waitUntil('only the expected director holds the VIP', () => listVipHolders() === 'b');
+    const lost = await waitUntil('eth1 of a loses the VIP', () => eventsOnA.find(({ what }) => what === 'eth1 lost'));
+    const taken = await waitUntil('eth1 of b has the VIP', () => eventsOnB.find(({ what }) => what === 'eth1 has'));
     // The monitor timestamps events slightly late. A real gap would last as long as b's skew time, 609 ms.
     expect(taken.atMs).toBeLessThan(lost.atMs + 200);
   });
@@ -151,10 +153,10 @@ describe('a hand-over on request', () => {
     await a.waitForState('MASTER');
     const stop = await startPing();
     a.send(YIELD);
-    await waitUntil('it hands over', () => a.instance()?.handingOver !== undefined);
-    const kept = await waitUntil('it goes on', () => {
+    await waitUntil('the hand-over starts', () => a.instance()?.handingOver !== undefined);
+    const kept = await waitUntil('the hand-over is cancelled', () => {
       const now = a.instance();
-      return now?.handingOver === undefined && now?.cause.includes('nobody took it over') ? now : undefined;
+      return now?.handingOver === undefined && now?.cause.includes('no peer took over') ? now : undefined;
     });
     expect(kept.state).toBe('MASTER');
     await capture.next(A, capture.adverts.findLast(({ priority }) => priority === 0)?.atMs ?? 0);

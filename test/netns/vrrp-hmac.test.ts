@@ -32,7 +32,7 @@ beforeEach(async () => {
   lan = new VrrpLan();
   lan.addHost('a', { eth1: [A, 'fd09::1'] });
   lan.addHost('b', { eth1: [B, 'fd09::2'] });
-  lan.addHost('stranger', { eth1: '10.9.0.9' });
+  lan.addHost('intruder', { eth1: '10.9.0.9' });
   capture = await lan.startCapture();
 });
 afterEach(() => lan.close());
@@ -45,7 +45,7 @@ const isSignedWith = ({ signature }: CapturedAdvert, hex: string): boolean =>
 function send(frames: readonly Buffer[]): void {
   const file = join(lan.dir, 'frames');
   writeFileSync(file, frames.map((frame) => frame.toString('hex')).join('\n'));
-  lan.exec('stranger', process.execPath, FRAMES_PROGRAM, 'eth1', file);
+  lan.exec('intruder', process.execPath, FRAMES_PROGRAM, 'eth1', file);
 }
 
 /** Rewrites a VRRPv3 IPv4 frame with the given source and priority, no HMAC trailer, and valid checksums. */
@@ -75,7 +75,7 @@ async function electMaster(overrides: Partial<InstanceConfig>): Promise<{ a: Vrr
   const b = await new VrrpAgent(lan, 'b', config).start().connect();
   await a.waitForState('MASTER');
   await b.waitForState('BACKUP');
-  await waitUntil('b hears a', () => (b.instance()?.advertsReceived ?? 0) > 4);
+  await waitUntil('b receives advertisements from a', () => (b.instance()?.advertsReceived ?? 0) > 4);
   return { a, b };
 }
 
@@ -95,7 +95,7 @@ describe('two directors with HMAC', () => {
     expect(b.instance()?.dropped).toEqual({});
     await a.signal('SIGKILL');
     await b.waitForState('MASTER');
-    await waitUntil('b is seen', () => new Set(capture.adverts.map(({ source }) => source)).size === 2);
+    await waitUntil('b advertises', () => new Set(capture.adverts.map(({ source }) => source)).size === 2);
     expect(capture.adverts.length).toBeGreaterThan(4);
     for (const seen of capture.adverts) {
       expect([isSignedWith(seen, KEY), isSignedWith(seen, OTHER_KEY), seen.signature?.keyId]).toEqual([true, false, 5]);
@@ -110,7 +110,7 @@ describe('two directors with HMAC', () => {
       await agent.start().connect();
     }
     await a.waitForState('MASTER');
-    await waitUntil('b hears a', () => (b.instance()?.advertsReceived ?? 0) > 4);
+    await waitUntil('b receives advertisements from a', () => (b.instance()?.advertsReceived ?? 0) > 4);
     expect([a.instance()?.state, b.instance()?.state]).toEqual(['MASTER', 'BACKUP']);
     expect(b.instance()?.dropped).toEqual({});
     expect(capture.adverts.some(({ source }) => source === B)).toBe(false);
@@ -133,7 +133,7 @@ describe('an intruder on the segment', () => {
       buildUnsignedFrame(toA, B, priority),
     ]);
     send(Array.from({ length: 50 }, () => forged).flat());
-    await waitUntil('both have dropped them', () =>
+    await waitUntil('both directors drop the forged packets', () =>
       [a, b].every((vrrpAgent) => vrrpAgent.instance()?.dropped['hmac-missing'] === 100),
     );
     expect(getStates()).toEqual(before);
@@ -142,16 +142,19 @@ describe('an intruder on the segment', () => {
 
   it("changes nothing by replaying the MASTER's packets, before or after the MASTER crashes", async () => {
     const { a, b } = await electMaster(hmac(KEY, 5));
-    await waitUntil('ten of a', () => capture.frames.length > 10);
+    await waitUntil('more than ten advertisements are captured', () => capture.frames.length > 10);
     send(capture.frames);
-    await waitUntil('b drops them', () => (b.instance()?.dropped['hmac-replayed'] ?? 0) >= 10);
+    await waitUntil('b drops the replayed packets', () => (b.instance()?.dropped['hmac-replayed'] ?? 0) >= 10);
     await a.signal('SIGKILL');
     const recorded = capture.frames.filter((_, index) => capture.adverts[index]?.source === A);
     send(recorded);
     await b.waitForState('MASTER');
     const before = b.transitions.length;
     send([...recorded, ...recorded]);
-    await waitUntil('b drops them, too', () => (b.instance()?.dropped['hmac-replayed'] ?? 0) >= recorded.length * 3);
+    await waitUntil(
+      'b drops the later replays',
+      () => (b.instance()?.dropped['hmac-replayed'] ?? 0) >= recorded.length * 3,
+    );
     expect([b.transitions.length, b.instance()?.state]).toEqual([before, 'MASTER']);
   });
 });
@@ -183,7 +186,7 @@ class Director {
     child.stderr?.resume();
     await waitUntil(
       () => `the supervisor of ${this.#host} is linked; ${this.vrrp.lines}`,
-      () => this.vrrp.lines.some((line) => line.includes('the VRRP process answers')),
+      () => this.vrrp.lines.some((line) => line.includes('the VRRP process is responding')),
     );
     return this;
   }
@@ -227,16 +230,16 @@ describe('two directors with supervisors', () => {
       expect(await b.putConfig(generation, change)).toBe(200);
       const appliedMs = Date.now();
       const between = await capture.next(A, appliedMs);
-      expect(isChanged(between), 'a director alone begins nothing').toBe(false);
+      expect(isChanged(between), 'the change waits for the other director').toBe(false);
       expect(await a.putConfig(generation, change)).toBe(200);
       await waitUntil(
         () => `a sends the new kind; ${a.vrrp.lines.join('\n')}`,
         () => capture.adverts.some((seen) => seen.atMs > appliedMs && isChanged(seen)),
         20_000,
       );
-      await waitUntil('and b is told', () => b.vrrp.instance()?.hmac?.agreed !== false);
+      await waitUntil('b agrees on the key', () => b.vrrp.instance()?.hmac?.agreed !== false);
     }
-    await waitUntil('b hears on', () => (b.vrrp.instance()?.advertsReceived ?? 0) > 20);
+    await waitUntil('b receives more advertisements', () => (b.vrrp.instance()?.advertsReceived ?? 0) > 20);
     const untilMs = (await capture.next(A, Date.now())).atMs;
     expect(capture.longestGapMs(fromMs, untilMs)).toBeLessThan(3 * INTERVAL);
     expect([a.vrrp.transitions.length, b.vrrp.transitions.length]).toEqual(transitions);

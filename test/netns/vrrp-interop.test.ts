@@ -10,15 +10,19 @@ describe('the interoperability matrix', () => {
   it('runs every combination of the axes or gives a reason for excluding it', () => {
     const all = Object.values(AXES).reduce((product, { length }) => product * length, 1);
     expect(INTEROP_CASES.length + EXCLUDED_CASES.length).toBe(all);
-    expect(new Set([...INTEROP_CASES, ...EXCLUDED_CASES.map(([cell]) => cell)].map(formatCaseName)).size).toBe(all);
+    expect(new Set([...INTEROP_CASES, ...EXCLUDED_CASES.map(([testCase]) => testCase)].map(formatCaseName)).size).toBe(
+      all,
+    );
   });
 
   it('covers every value of every axis in a quick run', () => {
-    for (let turn = 0; turn < 20; turn++) {
-      const sample = sampleCases(turn);
+    for (let seed = 0; seed < 20; seed++) {
+      const sample = sampleCases(seed);
       expect(new Set(sample.map(formatCaseName)).size).toBe(14);
       for (const [axis, values] of Object.entries(AXES))
-        expect(new Set(sample.map((cell) => cell[axis as keyof typeof AXES]))).toEqual(new Set<unknown>(values));
+        expect(new Set(sample.map((testCase) => testCase[axis as keyof typeof AXES]))).toEqual(
+          new Set<unknown>(values),
+        );
     }
   });
 });
@@ -28,5 +32,7 @@ const CHOSEN = inject('soak') ? INTEROP_CASES : sampleCases(inject('seed'));
 describe.concurrent('with a real peer', () => {
   it.each(AXES.peer)('a checksum without the pseudo-header: %s discards it', (peer) => runPlainChecksumCase(peer));
 
-  it.each(CHOSEN.map((cell) => [formatCaseName(cell), cell] as const))('%s', (_name, cell) => runCase(cell));
+  it.each(CHOSEN.map((testCase) => [formatCaseName(testCase), testCase] as const))('%s', (_name, testCase) =>
+    runCase(testCase),
+  );
 });

@@ -29,7 +29,7 @@ describe('the VRRP process', () => {
     const fromMs = (await capture.next(A, 0)).atMs;
     lan.exec('b', process.execPath, FLOOD_PROGRAM, B, A);
     const untilMs = (await capture.next(A, Date.now() + 2000)).atMs;
-    const drops = await waitUntil('drops are told', () => {
+    const drops = await waitUntil('dropped packets are reported', () => {
       const { dropped } = a.instance() ?? {};
       return dropped !== undefined && Object.keys(dropped).length > 2 && dropped;
     });
@@ -47,10 +47,12 @@ describe('the VRRP process', () => {
     await a.waitForState('MASTER');
     a.writeConfig({ cluster: 'broken' } as never);
     a.send({ type: 'config', config: {} as never });
-    await waitUntil('the refusal', () => a.lines.some((line) => line.startsWith('<3>configuration refused')));
+    await waitUntil('the rejection is logged', () =>
+      a.lines.some((line) => line.startsWith('<3>configuration rejected')),
+    );
     a.writeConfig(configuration([instance({ advertIntervalMs: 250, vips: [vip(VIP), vip('10.9.0.101')] })]));
     a.send({ type: 'config', config: {} as never });
-    await waitUntil('the new VIP', () => lan.hasAddress('a', '10.9.0.101'));
+    await waitUntil('the new VIP is present', () => lan.hasAddress('a', '10.9.0.101'));
     expect(a.transitions.filter(({ from }) => from === 'MASTER')).toEqual([]);
   });
 
@@ -69,11 +71,11 @@ describe('the VRRP process', () => {
     const dips = [{ interface: 'eth1', address: address(A) }];
     const directors = [{ name: 'a', dips, vips: held.map((text) => vip(text)), ssh: {}, sysctl: {} }];
     const a = await new VrrpAgent(lan, 'a', configuration([], { directors })).start().connect();
-    await waitUntil('all are there', () => held.every((text) => lan.hasAddress('a', text)));
+    await waitUntil('all VIPs are present', () => held.every((text) => lan.hasAddress('a', text)));
     for (const text of ['10.9.1.2/32', 'fd19::2/128']) {
       expect(lan.ip('a', '-o addr show dev eth2')).toContain(` ${text} `);
       lan.ip('a', `addr del ${text} dev eth2`);
-      await waitUntil('it is back', () => lan.ip('a', '-o addr show dev eth2').includes(` ${text} `), 200);
+      await waitUntil('the VIP is restored', () => lan.ip('a', '-o addr show dev eth2').includes(` ${text} `), 200);
     }
     await a.stopPermanently();
     expect(held.filter((text) => lan.hasAddress('a', text))).toEqual([]);

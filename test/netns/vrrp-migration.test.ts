@@ -70,7 +70,7 @@ class Keepalived {
     for (const stream of [this.#child.stdout, this.#child.stderr])
       stream?.on('data', (text: Buffer) => this.#output.push(text.toString()));
     await waitUntil(
-      () => `keepalived takes part; it says ${this.#output.join('')}`,
+      () => `keepalived is BACKUP or MASTER; output: ${this.#output.join('')}`,
       () => /Entering (BACKUP|MASTER) STATE/.test(this.#output.join('')),
     );
     return this;
@@ -87,7 +87,12 @@ class Keepalived {
 
 const listVipHolders = (): string => (['lb1', 'lb2'] as const).filter((name) => lan.hasAddress(name, VIP)).join();
 const waitForSoleHolder = (by: Name): Promise<unknown> =>
-  waitUntil(`${by} alone has the VIP, not ${listVipHolders()}`, () => listVipHolders() === by, 20_000, 50);
+  waitUntil(
+    `${by} is the only VIP holder; at the start: ${listVipHolders()}`,
+    () => listVipHolders() === by,
+    20_000,
+    50,
+  );
 const getLastAdvertMs = (name: Name): number => capture.last(ADDRESS[name])?.atMs ?? 0;
 
 /** The files as they are (version 2), and edited variants. */
@@ -117,7 +122,7 @@ describe.each(CHOSEN)('keepalived paired with our VRRP process: %s', (_name, cha
     const config = importConfig(change);
     const agent = await new VrrpAgent(lan, 'lb2', config).start().connect();
     expect((await agent.waitForState('BACKUP', 'shop')).priority).toBe(100);
-    await waitUntil('it hears keepalived', () => agent.instance('shop')?.master === ADDRESS.lb1);
+    await waitUntil('lb2 sees keepalived as MASTER', () => agent.instance('shop')?.master === ADDRESS.lb1);
     // keepalived stops with priority 0, then returns.
     await keepalived.stop();
     await waitForSoleHolder('lb2');
@@ -125,7 +130,7 @@ describe.each(CHOSEN)('keepalived paired with our VRRP process: %s', (_name, cha
     if (preempts) await waitForSoleHolder('lb1');
     else {
       const lastAdvertMs = getLastAdvertMs('lb2');
-      await waitUntil('ours speaks on', () => getLastAdvertMs('lb2') > lastAdvertMs + 3_000);
+      await waitUntil('lb2 keeps advertising', () => getLastAdvertMs('lb2') > lastAdvertMs + 3_000);
       expect(listVipHolders()).toBe('lb2');
       agent.send({ type: 'yield', instance: 'shop' });
       await waitForSoleHolder('lb1');
@@ -140,7 +145,7 @@ describe.each(CHOSEN)('keepalived paired with our VRRP process: %s', (_name, cha
     const config = importConfig(change);
     const agent = await new VrrpAgent(lan, 'lb2', config).start().connect();
     await agent.waitForState('BACKUP', 'shop');
-    await waitUntil('it hears keepalived', () => agent.instance('shop')?.master === ADDRESS.lb1);
+    await waitUntil('lb2 sees keepalived as MASTER', () => agent.instance('shop')?.master === ADDRESS.lb1);
     const raised = withRaisedPriority(config, 'lb2');
     agent.writeConfig(raised);
     agent.send({ type: 'config', config: raised });
@@ -150,12 +155,12 @@ describe.each(CHOSEN)('keepalived paired with our VRRP process: %s', (_name, cha
     const advertsBefore = capture.adverts.length;
     await keepalived.stop();
     const at = getLastAdvertMs('lb2');
-    await waitUntil('ours speaks on alone', () => getLastAdvertMs('lb2') > at + 2_000);
+    await waitUntil('lb2 keeps advertising without keepalived', () => getLastAdvertMs('lb2') > at + 2_000);
     expect(listVipHolders()).toBe('lb2');
     expect(capture.adverts.slice(advertsBefore).filter(({ source }) => source === ADDRESS.lb1)).toEqual([]);
     agent.writeConfig(config);
     agent.send({ type: 'config', config });
-    await waitUntil('it has its own priority', () => capture.last(ADDRESS.lb2)?.priority === 100);
+    await waitUntil('lb2 advertises its configured priority', () => capture.last(ADDRESS.lb2)?.priority === 100);
     // Roll back to keepalived.
     await keepalived.start();
     if (!preempts) agent.send({ type: 'yield', instance: 'shop' });

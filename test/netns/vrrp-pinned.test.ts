@@ -31,7 +31,7 @@ function startPing(): () => Promise<{ sent: number; received: number }> {
   return async () => {
     ping.kill('SIGINT');
     const summary = await waitUntil(
-      'the tally of ping',
+      'ping prints its summary',
       () => /(\d+) packets transmitted, (\d+) /.exec(text) ?? undefined,
     );
     return { sent: Number(summary[1]), received: Number(summary[2]) };
@@ -82,23 +82,26 @@ describe('a change with the MASTER pinned', () => {
     const a = await new VrrpAgent(lan, 'a', config).start().connect();
     await a.waitForState('MASTER');
     const b = await new VrrpAgent(lan, 'b', config).start().connect();
-    await waitUntil('b hears a', () => b.instance()?.master === A);
+    await waitUntil('b receives advertisements from a', () => b.instance()?.master === A);
     const stopPing = startPing();
     const [onA, onB] = [monitorVip('a'), monitorVip('b')];
-    await waitUntil('the kernel is listened to', () => onA.length > 0);
+    await waitUntil('ip monitor reports an event', () => onA.length > 0);
 
     setHold(b, true);
     await waitUntil('b is held', () => b.instance()?.waitingFor === 'x');
     applyConfig(b, after);
-    await waitUntil('b has changed', () => b.instance()?.state === 'BACKUP' && b.instance()?.master === null);
+    await waitUntil(
+      'b has applied the change',
+      () => b.instance()?.state === 'BACKUP' && b.instance()?.master === null,
+    );
     // Wait longer than master_down in any of these cases. Without the hold, b would become MASTER.
     const changedMs = Date.now();
-    await waitUntil('time has passed', () => Date.now() - changedMs > 5_000);
+    await waitUntil('five seconds have passed', () => Date.now() - changedMs > 5_000);
     expect(b.instance()).toMatchObject({ state: 'BACKUP', waitingFor: 'x' });
     applyConfig(a, after);
-    await waitUntil('b hears a again', () => b.instance()?.master === A);
+    await waitUntil('b sees a as MASTER again', () => b.instance()?.master === A);
     setHold(b, false);
-    await waitUntil('b is let go', () => b.instance()?.waitingFor === null);
+    await waitUntil('b is released', () => b.instance()?.waitingFor === null);
 
     const { sent, received } = await stopPing();
     console.log(`${sent} pings, ${sent - received} lost`);

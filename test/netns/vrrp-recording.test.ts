@@ -24,8 +24,8 @@ const listStates = ({ steps }: Recording): string[] =>
 
 /** Waits until a process started with `--record` logs its recording path. `count` is 0 for the first start. */
 const waitForRecordingPath = (agent: VrrpAgent, count: number): Promise<string> =>
-  waitUntil('the recording', () => {
-    const paths = agent.lines.flatMap((line) => /^<5>recording path=(\S+)/.exec(line)?.[1] ?? []);
+  waitUntil('the recording path is logged', () => {
+    const paths = agent.lines.flatMap((line) => /^<5>recording started path=(\S+)/.exec(line)?.[1] ?? []);
     return paths[count];
   });
 
@@ -36,17 +36,17 @@ describe('recordings of VRRP processes', () => {
     await a.waitForState('MASTER');
     const b = await new VrrpAgent(lan, 'b', config).start().connect();
     b.send({ type: 'record', on: true });
-    const { path = null } = await waitUntil('the answer', () => b.recordings[0]);
-    await waitUntil('it is heard', () => b.instance()?.master === '10.9.0.1');
+    const { path = null } = await waitUntil('the recording starts', () => b.recordings[0]);
+    await waitUntil('the other router is detected', () => b.instance()?.master === '10.9.0.1');
     await a.signal('SIGKILL');
     await b.waitForState('MASTER');
     await a.start('alone', '--record').connect();
-    await waitUntil('it is heard', () => a.instance()?.master === '10.9.0.2');
+    await waitUntil('the other router is detected', () => a.instance()?.master === '10.9.0.2');
     b.send({ type: 'yield', instance: 'public' });
     await a.waitForState('MASTER');
     await b.waitForState('BACKUP');
     b.send({ type: 'record', on: false });
-    const ended = await waitUntil('the end', () => b.recordings[1]);
+    const ended = await waitUntil('the recording ends', () => b.recordings[1]);
     await a.stopPermanently();
 
     expect(ended).toMatchObject({ path, error: null, bytes: statSync(path ?? '').size });

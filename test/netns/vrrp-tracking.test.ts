@@ -60,7 +60,7 @@ class Director {
     this.#supervisor.stdout?.on('data', (text: Buffer) => this.lines.push(text.toString()));
     this.#supervisor.stderr?.on('data', (text: Buffer) => this.lines.push(text.toString()));
     await waitUntil(
-      () => `the agent of ${this.host} answers; it says ${this.lines.join('')}`,
+      () => `the agent of ${this.host} answers; output: ${this.lines.join('')}`,
       () => existsSync(paths.socket),
     );
   }
@@ -125,8 +125,8 @@ const waitForSoleHolder = (host: string): Promise<unknown> =>
 
 describe('the VIP', () => {
   it.each([
-    ['FAULT: who is back is not preferred', '0', false, 'FAULT'],
-    ['a weight: and comes back', '-20', true, 'BACKUP'],
+    ['weight 0 (FAULT), and does not return without preemption', '0', false, 'FAULT'],
+    ['a weight, and returns by preemption', '-20', true, 'BACKUP'],
   ])('moves while a tracked file exists, with %s', async (_name, weight, preempt, state) => {
     const hold = join(lan.dir, 'hold');
     // Each director tracks its own file, and only a's file is created.
@@ -138,16 +138,16 @@ describe('the VIP', () => {
     writeFileSync(hold, '');
     await waitForSoleHolder('b');
     await a.vrrp.waitForState(state as 'FAULT' | 'BACKUP');
-    await waitUntil('the state says it', () => a.state().alarms.includes(`file ${hold} exists`));
+    await waitUntil('the alarms show the change', () => a.state().alarms.includes(`file ${hold} exists`));
     expect(a.state().vrrp.instances[0]?.trackers).toMatchObject([
       { kind: 'file', name: hold, state: 'down', isDown: true },
     ]);
     rmSync(hold);
     await waitForSoleHolder(preempt ? 'a' : 'b');
     const listFileAlarms = (director: Director) => director.state().alarms.filter((alarm) => alarm.startsWith('file '));
-    await waitUntil('the state says it', () => listFileAlarms(a).length === 0);
+    await waitUntil('the alarms show the change', () => listFileAlarms(a).length === 0);
     expect(listFileAlarms(b)).toEqual([]);
-    await waitUntil('the journal says it', () => a.lines.join('').includes(`file ${hold} is gone`));
+    await waitUntil('the change is logged', () => a.lines.join('').includes(`tracked file ${hold} was removed`));
   });
 
   it('moves when a tracked interface goes down, and returns when it comes up', async () => {
@@ -176,7 +176,7 @@ services: { http: { listen: "${VIP}:80", mode: dr, checks: [{ tcp: 8080 }] } }`;
         .join();
     await waitUntil('both realservers are up', () => verdicts() === 'up,up');
     web1?.kill('SIGKILL');
-    await waitUntil('one is down', () => verdicts() === 'down,up');
+    await waitUntil('one realserver is down', () => verdicts() === 'down,up');
     expect(a.vrrp.instance()).toMatchObject({ state: 'MASTER', priority: 110 });
     lan.cut('a', 'eth2');
     await waitForSoleHolder('b');
@@ -197,7 +197,7 @@ services: { http: { listen: "${VIP}:80", mode: dr, checks: [{ tcp: 8080 }] } }`;
     writeFileSync(flag, '');
     await waitForSoleHolder('b');
     await a.vrrp.waitForState('FAULT');
-    expect(a.state().vrrp.instances[0]?.trackers[0]?.error).toMatch(/check\.sh ended with 1/);
+    expect(a.state().vrrp.instances[0]?.trackers[0]?.error).toMatch(/check\.sh exited with code 1/);
     rmSync(flag);
     await waitForSoleHolder('a');
     const { since } = await a.vrrp.waitForState('MASTER');
@@ -234,9 +234,9 @@ services: { http: { listen: "${VIP}:80", mode: dr, checks: [{ tcp: 8080 }] } }`;
     const scripts = `scripts: { own: { run: [${script}], interval: 200ms, user: root } }`;
     const a = await new Director('a', config('track: { scripts: [own] }', scripts)).start();
     await a.vrrp.waitForState('FAULT');
-    const refusal = `script own is down: ${script} is not run as root: others than root can change ${script}`;
-    await waitUntil('the state says it', () => a.state().alarms.includes(refusal));
-    await waitUntil('the journal says it', () => a.lines.join('').includes(refusal));
+    const refusal = `script own is down: refusing to run ${script} as root: ${script} can be modified by a non-root user`;
+    await waitUntil('the alarms show the change', () => a.state().alarms.includes(refusal));
+    await waitUntil('the change is logged', () => a.lines.join('').includes(refusal));
     chmodSync(script, 0o755);
     await waitForSoleHolder('a');
     expect(a.get('/v1/metrics')).toContain(

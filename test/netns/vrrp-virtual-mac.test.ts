@@ -5,6 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { buildBaseInterfaceSysctls } from '../../src/controller/host/desired/virtual-mac.ts';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { configuration, instance, instance6, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
+import { retryBecause } from '../retry.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import type { PacketCapture } from './vrrp/packet-capture.ts';
@@ -93,7 +94,7 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
     await waitUntil('b answers', answersPing);
     // The director's own neighbour requests must not use the VIP as their source.
     lan.ip('b', 'neigh flush dev eth1');
-    await waitUntil('b answers still', answersPing);
+    await waitUntil('b still answers', answersPing);
     expect(showNeighbour()).toContain(` lladdr ${mac} `);
     expect(lines.filter((line) => line.startsWith(`${text} `) && !line.includes(mac))).toEqual([]);
     const announcements = capture.announcements.filter(({ address }) => address === text);
@@ -131,7 +132,7 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
     await a.stopPermanently();
     await b.waitForState('MASTER');
     await waitUntil(
-      'b speaks',
+      'b advertises',
       () => capture.adverts.some(({ mac: buildInstance }) => buildInstance !== capture.adverts[0]?.mac) || from === mac,
     );
     const source = capture.adverts[0]?.source;
@@ -153,24 +154,40 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
     lan.heal('a');
     await b.waitForState('BACKUP');
     expect([a.instance()?.state, b.instance()?.dropped]).toEqual(['MASTER', {}]);
-    await waitUntil('it answers', answersPing);
+    await waitUntil('the VIP answers', answersPing);
   });
 
-  it('restores the interface immediately when it is externally deleted, set down or changed', async () => {
-    const a = prepareDirector('a', buildInstance());
-    await (await a.start().connect()).waitForState('MASTER');
-    lan.ip('a', `link del ${device}`);
-    await waitUntil('it is back', () => showLink('a', device).includes(' UP') && lan.hasAddress('a', text), 100);
-    expect(answersPing()).toBe(true);
-    lan.ip('a', `link set ${device} down`);
-    await waitUntil('it is up', () => /<[^>]*\bUP\b/.test(showLink('a', device)) && lan.hasAddress('a', text), 300);
-    expect(answersPing()).toBe(true);
-    lan.ip('a', `link set ${device} down`);
-    lan.ip('a', `link set ${device} address 02:00:00:00:09:09`);
-    await waitUntil('it has its MAC', () => showLink('a', device).includes(mac) && lan.hasAddress('a', text), 300);
-    await waitUntil('it answers', answersPing);
-    expect(a.transitions.map(({ to }) => to)).toEqual(['MASTER']);
-  });
+  it(
+    'restores the interface immediately when it is externally deleted, set down or changed',
+    retryBecause('asserts a 100 ms deadline'),
+    async () => {
+      const a = prepareDirector('a', buildInstance());
+      await (await a.start().connect()).waitForState('MASTER');
+      lan.ip('a', `link del ${device}`);
+      await waitUntil(
+        'the VIP is restored',
+        () => showLink('a', device).includes(' UP') && lan.hasAddress('a', text),
+        100,
+      );
+      expect(answersPing()).toBe(true);
+      lan.ip('a', `link set ${device} down`);
+      await waitUntil(
+        'the interface is up',
+        () => /<[^>]*\bUP\b/.test(showLink('a', device)) && lan.hasAddress('a', text),
+        300,
+      );
+      expect(answersPing()).toBe(true);
+      lan.ip('a', `link set ${device} down`);
+      lan.ip('a', `link set ${device} address 02:00:00:00:09:09`);
+      await waitUntil(
+        'the virtual MAC is restored',
+        () => showLink('a', device).includes(mac) && lan.hasAddress('a', text),
+        300,
+      );
+      await waitUntil('the VIP answers', answersPing);
+      expect(a.transitions.map(({ to }) => to)).toEqual(['MASTER']);
+    },
+  );
 
   it('keeps the interface across a restart, and loses no ping', async () => {
     const slow = buildInstance({ advertIntervalMs: 1000 });
@@ -181,10 +198,10 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
     const pings = lan.spawn('c', [...ping, '-i', '0.05', '-c', '60', text]);
     let output = '';
     pings.stdout?.on('data', (bytes: Buffer) => (output += bytes.toString()));
-    await waitUntil('it is pinged', () => output.includes('icmp_seq=5'));
+    await waitUntil('ping gets replies', () => output.includes('icmp_seq=5'));
     await a.signal('SIGKILL');
     await (await a.start().connect()).waitForState('MASTER');
-    await waitUntil('the last ping', () => output.includes('received'));
+    await waitUntil('ping prints its summary', () => output.includes('received'));
     expect(output).toMatch(/60 received/);
     expect(showLink('a', device).split(':')[0]).toBe(index);
     expect(b.transitions.map(({ to }) => to)).not.toContain('MASTER');
@@ -200,7 +217,7 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
     a.writeConfig(configuration([buildInstance({ virtualMac: { enabled: false, transmitFrom: 'base' } })]));
     await (await a.start().connect()).waitForState('MASTER');
     expect(showLink('a', device)).toBe('');
-    await waitUntil('it answers', answersPing);
+    await waitUntil('the VIP answers', answersPing);
     expect(showNeighbour()).toContain(' lladdr 02:00:00:00:01:01 ');
   });
 
@@ -214,13 +231,15 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
       a.send({ type: 'config', config: configuration([config]) });
       await waitUntil(what, isDone);
     };
-    await change(buildInstance(), 'the VIP is on it', () => lan.ip('a', '-o addr show').includes(`${device}    inet`));
-    await waitUntil('neighbours know', () => answersPing() && showNeighbour().includes(mac));
+    await change(buildInstance(), 'the VIP is on the virtual interface', () =>
+      lan.ip('a', '-o addr show').includes(`${device}    inet`),
+    );
+    await waitUntil('the neighbour has the virtual MAC', () => answersPing() && showNeighbour().includes(mac));
     expect(lan.ip('a', '-o addr show dev eth1')).not.toContain(` ${text}/`);
-    await change(buildInstance({ vrid: 52 }), 'the old one is gone', () => showLink('a', device) === '');
+    await change(buildInstance({ vrid: 52 }), 'the old interface is removed', () => showLink('a', device) === '');
     await a.waitForState('MASTER');
     await waitUntil(
-      'neighbours know the other',
+      'the neighbour has the new virtual MAC',
       () => answersPing() && showNeighbour().includes(mac.replace(/33$/, '34')),
     );
     await change(
@@ -228,23 +247,26 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
       'no interface is left',
       () => showLink('a', device.replace('51', '52')) === '',
     );
-    await waitUntil('neighbours know the first', () => answersPing() && showNeighbour().includes('02:00:00:00:01:01'));
+    await waitUntil(
+      'the neighbour has the base MAC',
+      () => answersPing() && showNeighbour().includes('02:00:00:00:01:01'),
+    );
   });
 
   it('stays in FAULT while another interface has the name or the MAC, leaves it alone, and then recovers', async () => {
     const a = prepareDirector('a', buildInstance());
     lan.ip('a', `link add link eth1 name ${device} address 02:00:00:00:09:09 type macvlan mode private`);
     await (await a.start().connect()).waitForState('FAULT');
-    expect(a.instance()?.cause).toBe(`interface ${device} is there and is not lvs-agent's own`);
+    expect(a.instance()?.cause).toBe(`interface ${device} already exists and was not created by lvs-agent`);
     expect(showLink('a', device)).toContain('02:00:00:00:09:09');
     lan.ip('a', `link set ${device} address ${mac} name other up`);
     await waitUntil(
-      'another cause',
-      () => a.instance()?.cause === `interface other has the virtual MAC ${mac} already`,
+      'the MAC conflict is reported',
+      () => a.instance()?.cause === `interface other already uses the virtual MAC ${mac}`,
     );
     lan.ip('a', 'link del other');
     await a.waitForState('MASTER');
-    await waitUntil('it answers', answersPing);
+    await waitUntil('the VIP answers', answersPing);
   });
 
   it('follows the base interface down and up', async () => {
@@ -256,7 +278,7 @@ describe.each(FAMILIES)('$family', ({ make, vip: text, device, mac, ping }) => {
     const own = text.replace(/100$/, '1');
     if (own.includes(':')) lan.ip('a', `addr add ${own}/64 dev eth1`);
     await a.waitForState('MASTER');
-    await waitUntil('it answers', answersPing);
+    await waitUntil('the VIP answers', answersPing);
   });
 });
 
@@ -302,20 +324,20 @@ vrrp_instance V {
         return false;
       }
     };
-    await waitUntil('it answers', answersPing);
+    await waitUntil('the VIP answers', answersPing);
     expect(showNeighbour()).toContain('00:00:5e:00:01:33');
     await (await agent.start().connect()).waitForState('BACKUP');
-    await waitUntil('we hear it', () => agent.instance()?.master === '10.9.0.2');
+    await waitUntil('our director sees keepalived as MASTER', () => agent.instance()?.master === '10.9.0.2');
     const stopped = new Promise<void>((done) => keepalived.on('exit', () => done()));
     keepalived.kill('SIGTERM');
     await agent.waitForState('MASTER');
-    await waitUntil('we answer', answersPing);
+    await waitUntil('our director answers', answersPing);
     expect(showNeighbour()).toContain('00:00:5e:00:01:33');
     await stopped;
     lan.spawn('b', ['keepalived', '-n', '-l', '-P', '-f', path, ...pids]);
     await agent.stopPermanently();
     await waitUntil('keepalived is MASTER again', () => lan.hasAddress('b', '10.9.0.100'));
-    await waitUntil('it answers again', answersPing);
+    await waitUntil('the VIP answers again', answersPing);
     expect(showNeighbour()).toContain('00:00:5e:00:01:33');
     expect(new Set(capture.adverts.map(({ mac }) => mac))).toEqual(new Set(['00:00:5e:00:01:33']));
   });

@@ -84,8 +84,8 @@ describe('locality-based schedulers', () => {
   });
 
   it('lblc schedules each destination address separately', () => {
-    const there = packets(3);
+    const first = packets(3);
     const other = packets(2).map((packet) => ({ ...packet, destination: '10.77.1.110' }));
-    expect(simulate(lblc, servers(4, 4), [...there, ...other]).join('')).toBe('aaabb');
+    expect(simulate(lblc, servers(4, 4), [...first, ...other]).join('')).toBe('aaabb');
   });
 });

@@ -34,7 +34,7 @@ export const createFrrRouter: RouterFactory = (lan, host, conf) => {
       vrrpd = start('vrrpd');
       const runningPattern = new RegExp(`Status \\(v${conf.family}\\) +(Backup|Master)`);
       await waitUntil('vrrpd listens', () => existsSync(file('vrrpd.vty')));
-      await waitUntil('vrrpd takes part', () => runningPattern.test(vtysh('show vrrp')), 15_000, 250);
+      await waitUntil('vrrpd is BACKUP or MASTER', () => runningPattern.test(vtysh('show vrrp')), 15_000, 250);
     },
     setPriority: (priority) => {
       vtysh('configure terminal', 'interface eth1', `vrrp 51 priority ${priority}`);

@@ -18,7 +18,7 @@ export const createKeepalivedRouter: RouterFactory = (lan, host, conf) => {
       for (const stream of [child.stdout, child.stderr])
         stream?.on('data', (text: Buffer) => output.push(text.toString()));
       await waitUntil(
-        () => `keepalived takes part; it says ${output.join('')}`,
+        () => `keepalived is BACKUP or MASTER; output: ${output.join('')}`,
         () => output.join('').includes('Entering BACKUP STATE'),
       );
     },

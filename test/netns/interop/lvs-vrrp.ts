@@ -11,7 +11,7 @@ export const createLvsRouter: RouterFactory = (lan, host, conf) => {
     start: async () => {
       await agent.start().connect();
       await waitUntil(
-        () => `${host} takes part; it says ${agent.lines.join('\n')}`,
+        () => `${host} is BACKUP or MASTER; output: ${agent.lines.join('\n')}`,
         () => ['BACKUP', 'MASTER'].includes(agent.instance()?.state ?? ''),
       );
     },

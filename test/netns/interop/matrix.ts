@@ -29,9 +29,9 @@ export interface InteropCase {
 }
 
 /** Reasons for not running a combination. The first one that applies is reported. */
-const EXCLUSIONS: readonly (readonly [why: string, applies: (testCase: InteropCase) => boolean])[] = [
+const EXCLUSIONS: readonly (readonly [reason: string, applies: (testCase: InteropCase) => boolean])[] = [
   ['version 2 carries IPv4 only (RFC 3768 section 5.3.9)', ({ version, family }) => version === 2 && family === 6],
-  ['FRR speaks by multicast only', ({ peer, transport }) => peer === 'FRR' && transport === 'unicast'],
+  ['FRR supports only multicast', ({ peer, transport }) => peer === 'FRR' && transport === 'unicast'],
   [
     'version 3 has no authentication (RFC 9568 section 9)',
     ({ version, scenario }) => version === 3 && scenario === 'wrong authentication',
@@ -63,7 +63,7 @@ export const INTEROP_CASES: readonly InteropCase[] = ALL_COMBINATIONS.filter(
 );
 
 /** The combinations that are not run, each with its reason. */
-export const EXCLUDED_CASES: readonly (readonly [cell: InteropCase, why: string])[] = ALL_COMBINATIONS.flatMap(
+export const EXCLUDED_CASES: readonly (readonly [testCase: InteropCase, reason: string])[] = ALL_COMBINATIONS.flatMap(
   (testCase) => {
     const reason = findExclusionReason(testCase);
     return reason === undefined ? [] : [[testCase, reason] as const];

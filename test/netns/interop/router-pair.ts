@@ -42,12 +42,12 @@ export function getVips({ family }: InteropCase, number = 100): string[] {
 }
 
 function buildRouterConf(
-  cell: InteropCase,
+  testCase: InteropCase,
   role: 'first' | 'second',
   isUs: boolean,
   change: Partial<RouterConf>,
 ): RouterConf {
-  const { version, family, transport, peer } = cell;
+  const { version, family, transport, peer } = testCase;
   return {
     version,
     family,
@@ -55,7 +55,7 @@ function buildRouterConf(
     priority: role === 'first' ? 200 : 100,
     preempt: false,
     intervalMs: INTERVAL_MS[version],
-    vips: getVips(cell),
+    vips: getVips(testCase),
     // Cover both variants: a matching password with multicast, and no password with unicast.
     password: version === 2 && peer === 'keepalived' && transport === 'multicast' ? 's3cret' : null,
     peer: getHostAddress(isUs ? 'them' : 'us', family),
@@ -68,7 +68,7 @@ function buildRouterConf(
  * @param play - called when the first router is MASTER and the second is not yet started
  */
 export async function withRouterPair(
-  cell: InteropCase,
+  testCase: InteropCase,
   overrides: PairOverrides,
   play: (pair: RouterPair) => Promise<void>,
 ): Promise<void> {
@@ -76,21 +76,21 @@ export async function withRouterPair(
   try {
     lan.addHost('us', { eth1: ['10.9.0.1', 'fd09::1'] });
     lan.addHost('them', { eth1: ['10.9.0.2', 'fd09::2'] });
-    const witness = await lan.startCapture({ host: 'them' });
+    const capture = await lan.startCapture({ host: 'them' });
     const createMember = (role: 'first' | 'second'): PairMember => {
-      const isUs = (role === 'first') === (cell.master === 'us');
-      const make = isUs ? createLvsRouter : cell.peer === 'keepalived' ? createKeepalivedRouter : createFrrRouter;
-      const conf = buildRouterConf(cell, role, isUs, overrides[role] ?? {});
+      const isUs = (role === 'first') === (testCase.master === 'us');
+      const make = isUs ? createLvsRouter : testCase.peer === 'keepalived' ? createKeepalivedRouter : createFrrRouter;
+      const conf = buildRouterConf(testCase, role, isUs, overrides[role] ?? {});
       return { isUs, conf, router: make(lan, isUs ? 'us' : 'them', conf) };
     };
     const pair: RouterPair = {
-      testCase: cell,
-      capture: witness,
+      testCase,
+      capture,
       first: createMember('first'),
       second: createMember('second'),
     };
     await pair.first.router.start();
-    await witness.next(pair.first.router.source, 0);
+    await capture.next(pair.first.router.source, 0);
     await play(pair);
     expectValidAdverts(pair);
   } finally {

@@ -24,18 +24,18 @@ import {
  * such packets. That is why `checksum: pseudo-header` is the default. Our process accepts both forms.
  */
 export async function runPlainChecksumCase(peer: InteropCase['peer']): Promise<void> {
-  const cell = { peer, version: 3, family: 4, transport: 'multicast', master: 'us', scenario: 'crash' } as const;
-  await withRouterPair(cell, { first: { checksum: 'plain' } }, expectTwoMasters);
+  const testCase = { peer, version: 3, family: 4, transport: 'multicast', master: 'us', scenario: 'crash' } as const;
+  await withRouterPair(testCase, { first: { checksum: 'plain' } }, expectTwoMasters);
 }
 
 interface Scenario {
-  readonly overrides: (cell: InteropCase) => PairOverrides;
+  readonly overrides: (testCase: InteropCase) => PairOverrides;
   readonly play: (pair: RouterPair) => Promise<void>;
 }
 
-export async function runCase(cell: InteropCase): Promise<void> {
-  const { overrides, play } = SCENARIOS[cell.scenario];
-  await withRouterPair(cell, overrides(cell), play);
+export async function runCase(testCase: InteropCase): Promise<void> {
+  const { overrides, play } = SCENARIOS[testCase.scenario];
+  await withRouterPair(testCase, overrides(testCase), play);
 }
 
 const SCENARIOS: Readonly<Record<InteropCase['scenario'], Scenario>> = {
@@ -44,7 +44,7 @@ const SCENARIOS: Readonly<Record<InteropCase['scenario'], Scenario>> = {
   'priority change': { overrides: () => ({ second: { preempt: true } }), play: priorityChange },
   preemption: { overrides: () => ({ first: { priority: 100 }, second: { priority: 200, preempt: true } }), play: preemption },
   'wrong authentication': { overrides: () => ({ first: { password: 's3cret' }, second: { password: 'other' } }), play: expectTwoMasters },
-  'VRID clash': { overrides: (cell) => ({ second: { vips: getVips(cell, 200) } }), play: vridClash },
+  'VRID clash': { overrides: (testCase) => ({ second: { vips: getVips(testCase, 200) } }), play: vridClash },
   'interval mismatch': { overrides: ({ version }) => ({ first: { intervalMs: 2000 }, second: { intervalMs: version === 2 ? 1000 : 500 } }), play: intervalMismatch },
 }; // biome-ignore format: a table
 
@@ -80,7 +80,7 @@ async function cleanStop(pair: RouterPair): Promise<void> {
   const { capture, first, second } = pair;
   await startSecond(pair);
   first.router.stop();
-  const zero = await waitUntil('priority 0', () =>
+  const zero = await waitUntil('priority 0 is advertised', () =>
     capture.adverts.find(({ source, priority }) => source === first.router.source && priority === 0),
   );
   const takeover = await capture.next(second.router.source, zero.atMs);
@@ -96,7 +96,7 @@ async function priorityChange(pair: RouterPair): Promise<void> {
   const { capture, first, second } = pair;
   await startSecond(pair);
   first.router.setPriority(50);
-  const lowered = await waitUntil('the lower priority', () =>
+  const lowered = await waitUntil('the lower priority is advertised', () =>
     capture.adverts.find(({ source, priority }) => source === first.router.source && priority === 50),
   );
   const takeover = await capture.next(second.router.source, lowered.atMs);

@@ -39,7 +39,7 @@ addresses.watch({
 const running = (): boolean => addresses.links().some(({ name, running }) => name === 'v0' && running);
 ip('link set v0 up');
 ip('link set v1 up');
-await waitUntil('v0 running', running);
+await waitUntil('v0 is running', running);
 result['link'] = addresses.links().find(({ name }) => name === 'v0');
 const frames = openFrameSender(rawio);
 result['mac'] = [...(frames.getMac('v0') ?? [])];
@@ -62,7 +62,7 @@ result['renewedMs'] = (refreshed?.refreshedAtMs ?? 0) - (first?.refreshedAtMs ??
 result['createdUnchanged'] = refreshed?.createdAtMs === first?.createdAtMs;
 await waitUntil('the VIP is gone', () => find(vip.address) === undefined);
 result['livedAfterLastRefreshMs'] = systemClock.now() - addedAtMs - 3500;
-await waitUntil('its end is told', () => events.includes('address deleted 10.1.1.100/32'));
+await waitUntil('the expiry is reported', () => events.includes('address deleted 10.1.1.100/32'));
 
 // A permanent IPv6 address, and removal
 const v6 = {
@@ -81,7 +81,7 @@ const routes = new NetlinkSocket(rawio, NETLINK_ROUTE).dump(
 );
 result['localRoutes'] = decodeDump(routes).map(({ payload }) => decodeLocalRoute(payload));
 result['v6'] = [addError, find(v6.address)];
-await waitUntil('it is told', () => events.includes('address new 2001:db8::100/128'));
+await waitUntil('the new address is reported', () => events.includes('address new 2001:db8::100/128'));
 result['removed'] = [addresses.remove(v6)?.message ?? null, find(v6.address) === undefined];
 result['removedAgain'] = addresses.remove(v6)?.message ?? null;
 
@@ -89,13 +89,13 @@ result['removedAgain'] = addresses.remove(v6)?.message ?? null;
 ip('link add w0 type veth peer name w1');
 ip('address add 2001:db8::101/128 dev w0');
 addresses.awaitUsable([{ address: '2001:db8::101' as Address }]);
-result['givenUp'] = find('2001:db8::101');
+result['stillTentative'] = find('2001:db8::101');
 
 // Errors
 result['noInterface'] = addresses.add({ ...vip, interface: 'nope' })?.message;
 result['badPrefix'] = addresses.add({ ...vip, prefixLength: 33 })?.message;
 ip('link del v0');
-await waitUntil('the end of v0 is told', () => events.includes('link deleted v0 down'));
+await waitUntil('the deletion of v0 is reported', () => events.includes('link deleted v0 down'));
 result['events'] = events;
 
 // This kernel may lack ip_vs, and then the error must explain that. The lab tests always have it.
@@ -124,8 +124,8 @@ result['firewall'] = {
   listing: nft('list', 'table', 'inet', 'lvs_agent'),
 };
 nft('add', 'rule', 'inet', 'lvs_agent', 'prerouting', 'tcp', 'dport', '25', 'accept');
-result['disturbed'] = await firewall.hasExactly(rules);
-result['mended'] = [(await firewall.apply(rules))?.message ?? null, await firewall.hasExactly(rules)];
+result['matchesAfterEdit'] = await firewall.hasExactly(rules);
+result['repaired'] = [(await firewall.apply(rules))?.message ?? null, await firewall.hasExactly(rules)];
 result['emptied'] = [(await firewall.apply([]))?.message ?? null, nft('list', 'tables').trim()];
 frames.close();
 addresses.close();

@@ -25,8 +25,8 @@ addresses.watch({
 const batch = Array.from({ length: COUNT }, (_, index) => `link set v0 mtu ${1300 + (index % 100)}\n`).join('');
 // A synchronous call blocks the event loop while the kernel sends the events.
 execFileSync('ip', ['-batch', '-'], { input: batch });
-await waitUntil('the loss is told', () => lost > 0);
+await waitUntil('the loss is reported', () => lost > 0);
 ip('address add 192.0.2.1/32 dev v0');
-await waitUntil('events go on', () => lastAddress === '192.0.2.1');
+await waitUntil('a later event arrives', () => lastAddress === '192.0.2.1');
 addresses.close();
 printResult({ lost, hasMissedSome: received < COUNT, mtu });

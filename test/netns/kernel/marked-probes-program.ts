@@ -57,14 +57,14 @@ const LONG_TIMEOUT = { timeoutMs: 30_000 };
 const bulk = createServer((socket) => {
   let length = 0;
   socket.on('error', () => {});
-  socket.on('data', (part) => {
-    length += part.length;
-    if (length > BULK_BYTES && part.subarray(-4).toString() === '\r\n\r\n')
+  socket.on('data', (chunk) => {
+    length += chunk.length;
+    if (length > BULK_BYTES && chunk.subarray(-4).toString() === '\r\n\r\n')
       socket.end(`HTTP/1.1 200 OK\r\n\r\n${'x'.repeat(BULK_BYTES)}`);
   });
 }).listen(83, '0.0.0.0');
-await Promise.all([server, silent, bulk].map((item) => once(item, 'listening')));
-for (const item of [server, silent, bulk]) item.unref();
+await Promise.all([server, silent, bulk].map((listener) => once(listener, 'listening')));
+for (const listener of [server, silent, bulk]) listener.unref();
 
 const before = new Set(listOpenSockets());
 

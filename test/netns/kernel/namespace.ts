@@ -39,7 +39,7 @@ export function ip(args: string): void {
 export async function waitUntil(description: string, isTrue: () => boolean, withinMs = 10_000): Promise<void> {
   const endMs = performance.now() + withinMs;
   while (!isTrue()) {
-    if (performance.now() > endMs) throw new Error(`not within ${withinMs} ms: ${description}`);
+    if (performance.now() > endMs) throw new Error(`timed out after ${withinMs} ms waiting until ${description}`);
     await sleep(5);
   }
 }

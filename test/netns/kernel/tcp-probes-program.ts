@@ -83,7 +83,7 @@ result['from'] = [
   await probe('10.1.1.3', { from: { address: null, port: 4778 } }),
   await probe('10.1.1.3', { timeoutMs: 200 }),
 ];
-result['fromNowhere'] = await probe('10.1.1.1', { from: { address: '192.0.2.1', port: 0 } });
+result['fromMissingSource'] = await probe('10.1.1.1', { from: { address: '192.0.2.1', port: 0 } });
 result['noRoute'] = await probe('10.9.1.1');
 result['silent'] = await probe('10.2.2.99', { timeoutMs: 200 });
 const aborter = new AbortController();

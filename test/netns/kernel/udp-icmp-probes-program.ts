@@ -82,7 +82,7 @@ const result: Record<string, unknown> = {
   from: [await probe(from(udp('3031'), '127.0.0.77', 4777), '10.1.1.1', 7), clients.at(-1)],
   fromPort: [await probe(from(udp('3031'), null, 4778), '10.1.1.1', 7), clients.at(-1)?.replace(/^.*:/, '')],
   fromShared: await Promise.all([7, 1, 7, 7].map((port) => probe(from(udp('3031'), null, 4779), '10.1.1.1', port))),
-  fromNowhere: await probe(from(udp(), '10.1.1.99'), '10.1.1.1', 7),
+  fromMissingSource: await probe(from(udp(), '10.1.1.99'), '10.1.1.1', 7),
   otherSource: await probe(udp('3031', 300), '10.1.1.1', 8),
   closed: await probe(udp(), '10.1.1.1', 1),
   closed6: await probe(udp(), 'fd01::1', 1),
@@ -93,13 +93,13 @@ const result: Record<string, unknown> = {
   silentExpected: await probe(udp('32', 300), '10.1.1.1', 1003),
   noRoute: await probe(udp(), '10.9.1.1', 7),
   // This timeout is shorter than the kernel's ARP timeout.
-  nobody: await probe(udp(null, 1_000), '10.2.2.99', 7),
+  noArpReply: await probe(udp(null, 1_000), '10.2.2.99', 7),
   ping: await probe(ping(), '127.0.0.1'),
   ping6: await probe(ping(), 'fd01::1'),
   pingFrom: await probe(from(ping(), '10.1.1.1'), '127.0.0.1'),
   pingRefused: await probe(ping(), '127.0.0.66'),
   pingDropped: await probe(ping(300), '127.0.0.67'),
-  pingNobody: await probe(ping(10_000), '10.2.2.98'),
+  pingNoArpReply: await probe(ping(10_000), '10.2.2.98'),
   pingNoRoute: await probe(ping(), '10.9.1.1'),
 };
 const together = await Promise.all(Array.from({ length: 200 }, () => probe(ping(), '127.0.0.1')));

@@ -60,10 +60,10 @@ function configure(): void {
 
 async function runPeer(): Promise<void> {
   for (;;) {
-    await waitUntil('eth1 comes', () => addresses.links().some(({ name }) => name === 'eth1'), 20_000);
+    await waitUntil('eth1 appears', () => addresses.links().some(({ name }) => name === 'eth1'), 20_000);
     configure();
     console.log('"ready"');
-    await waitUntil('eth1 goes', () => !addresses.links().some(({ name }) => name === 'eth1'), 20_000);
+    await waitUntil('eth1 disappears', () => !addresses.links().some(({ name }) => name === 'eth1'), 20_000);
     console.log('"gone"');
   }
 }
@@ -73,10 +73,7 @@ async function runMain(): Promise<void> {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   const getNamespaceId = (pid: number | string): string => readlinkSync(`/proc/${pid}/ns/net`);
-  await waitUntil(
-    'the peer has a network of its own',
-    () => getNamespaceId(child.pid ?? '') !== getNamespaceId('self'),
-  );
+  await waitUntil('the peer is in its own namespace', () => getNamespaceId(child.pid ?? '') !== getNamespaceId('self'));
   const peerMessages: unknown[] = [];
   createInterface({ input: child.stdout }).on('line', (line) => peerMessages.push(JSON.parse(line)));
   const connect = async (): Promise<void> => {
@@ -87,7 +84,7 @@ async function runMain(): Promise<void> {
       'the peer is ready',
       () => peerMessages.filter((candidate) => candidate === 'ready').length > readyCount,
     );
-    await waitUntil('eth1 runs', () => addresses.links().some(({ name, running }) => name === 'eth1' && running));
+    await waitUntil('eth1 is running', () => addresses.links().some(({ name, running }) => name === 'eth1' && running));
   };
   const packets = (): Record<string, unknown>[] =>
     peerMessages.filter((candidate): candidate is Record<string, unknown> => typeof candidate === 'object');
@@ -111,10 +108,10 @@ async function runMain(): Promise<void> {
   result['unicast'] = await send('unicast', 3, peer);
   result['multicast6'] = await send('multicast6', 4, address('ff02::12'));
   result['unicast6'] = await send('unicast6', 5, peer6);
-  result['unicastHeardMulticast'] = packets().some(
+  result['unicastReceivedMulticast'] = packets().some(
     (candidate) => candidate['socket'] === 'unicast' && candidate['destination'] === '224.0.0.18',
   );
-  result['heardMyself'] = received.length;
+  result['ownPacketsReceived'] = received.length;
 
   // The same socket must work after link down and up.
   ip('link set eth1 down');
@@ -124,7 +121,7 @@ async function runMain(): Promise<void> {
 
   // Recreate the interface with the same name.
   ip('link del eth1');
-  await waitUntil('the peer lost it', () => peerMessages.includes('gone'));
+  await waitUntil('the peer loses eth1', () => peerMessages.includes('gone'));
   await connect();
   result['recreated'] = await send('multicast', 8, address('224.0.0.18'));
 

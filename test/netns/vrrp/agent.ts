@@ -45,7 +45,7 @@ export class VrrpAgent {
   }
 
   /** Starts a single process, or an active and a standby process under `twin`, as the systemd unit does. */
-  start(mode: 'alone' | 'in turn' = 'alone', ...extraArgs: readonly string[]): this {
+  start(mode: 'alone' | 'with standby' = 'alone', ...extraArgs: readonly string[]): this {
     const at = (end: string): string => join(this.#lan.dir, `${this.#host}.${end}`);
     const files = ['--config', this.#configPath, '--socket', this.#socketPath, '--handover', this.#handoverPath];
     const state = ['--protections', at('hmac'), '--clocks', at('clocks')];
@@ -63,7 +63,7 @@ export class VrrpAgent {
   async connect(): Promise<this> {
     let isTrying = false;
     this.#report = undefined;
-    await waitUntil(`the link of ${this.#host}`, () => {
+    await waitUntil(`the VRRP process on ${this.#host} sends a report`, () => {
       if (!isTrying)
         this.#tryConnect(() => {
           isTrying = false;
@@ -88,7 +88,8 @@ export class VrrpAgent {
 
   async waitForState(state: InstanceReport['state'], name = 'public', withinMs = 15_000): Promise<InstanceReport> {
     return waitUntil(
-      () => `${this.#host} reaches ${state}; it says ${JSON.stringify(this.instance(name))}\n${this.lines.join('\n')}`,
+      () =>
+        `${this.#host} reaches ${state}; last report: ${JSON.stringify(this.instance(name))}\n${this.lines.join('\n')}`,
       () => {
         const report = this.instance(name);
         return report?.state === state && report;

@@ -31,7 +31,7 @@ export class PacketCapture {
     });
     dump.stdout?.on('data', (bytes: Buffer) => capture.#read(bytes));
     await waitUntil(
-      () => `tcpdump listens; it says ${stderr}`,
+      () => `tcpdump listens; output: ${stderr}`,
       () => stderr.includes('listening on'),
     );
     return capture;
@@ -58,7 +58,7 @@ export class PacketCapture {
   async next(source: string, afterMs: number, vrid = 51, withinMs?: number): Promise<CapturedAdvert> {
     const find = (): CapturedAdvert | undefined =>
       this.#adverts.find((advert) => advert.source === source && advert.vrid === vrid && advert.atMs > afterMs);
-    return waitUntil(`an advertisement of ${source}`, find, withinMs);
+    return waitUntil(`${source} advertises`, find, withinMs);
   }
 
   /** Returns the longest time without an advertisement for the VRID, from any source, between `fromMs` and `toMs`. */

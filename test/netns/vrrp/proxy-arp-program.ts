@@ -14,12 +14,12 @@ const ownMac = Buffer.from(mac.replaceAll(':', ''), 'hex');
 const rawio = loadRawio();
 const fd = rawio.socket(FAMILY, RAW, 0);
 const link = encodePacketSockaddr(rawio.ifIndex('eth1'), ETH_P_ARP);
-if (rawio.bind(fd, link) < 0) throw new Error('no packet socket');
+if (rawio.bind(fd, link) < 0) throw new Error('cannot bind the packet socket');
 rawio.poll(fd, 1, () => {
   const frame = Buffer.alloc(64);
   while (rawio.recvmsg(fd, frame, null, null, 0) > 0) if (frame.readUInt16BE(20) === 1) answer(frame);
 });
-console.log('answers whoever asks');
+console.log('ready');
 
 /** RFC 826 offsets, including the Ethernet header: sender MAC 22, sender IP 28, target MAC 32, target IP 38. */
 function answer(request: Buffer): void {
@@ -27,5 +27,5 @@ function answer(request: Buffer): void {
   const start = Buffer.from('08060001080006040002', 'hex');
   const reply = Buffer.concat([senderMac, ownMac, start, ownMac, target, senderMac, request.subarray(28, 32)]);
   rawio.sendmsg(fd, reply, link, null, 0);
-  console.log(`answers for ${target.join('.')}`);
+  console.log(`replied for ${target.join('.')}`);
 }

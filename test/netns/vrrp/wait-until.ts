@@ -17,7 +17,9 @@ export async function waitUntil<Value>(
     const value = probe();
     if (value !== undefined && value !== false) return value;
     if (isLast)
-      throw new Error(`not within ${withinMs} ms: ${typeof description === 'string' ? description : description()}`);
+      throw new Error(
+        `timed out after ${withinMs} ms waiting until ${typeof description === 'string' ? description : description()}`,
+      );
     await sleep(everyMs);
   }
 }
