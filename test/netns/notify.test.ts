@@ -47,6 +47,7 @@ class Director {
   /** Starts the supervisor first, so that it also sees the first transition. */
   async start(): Promise<this> {
     this.startSupervisor();
+    await waitUntil(`the supervisor of ${this.#host} listens`, () => existsSync(join(this.#folder, 'control.sock')));
     await this.vrrp.start().connect();
     return this;
   }

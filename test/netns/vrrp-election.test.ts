@@ -137,7 +137,7 @@ describe('two VRRP processes', () => {
         () => a.listProcessIds()[0] !== standbyPid && a.listProcessIds().length === 2,
       );
       await capture.next(A, getLastAdvertMs(A) + 1000);
-      console.log(`twins: longest gap ${capture.longestGapMs(fromMs, getLastAdvertMs(A)).toFixed(1)} ms`);
+      console.log(`standby: longest gap ${capture.longestGapMs(fromMs, getLastAdvertMs(A)).toFixed(1)} ms`);
       expect(capture.adverts.filter(({ source, priority }) => source === B || priority === 0)).toEqual([]);
       expect(b.transitions.map(({ to }) => to)).not.toContain('MASTER');
     },
@@ -243,6 +243,6 @@ describe('a sync group', () => {
     await b.waitForState('MASTER', 'inside');
     await b.waitForState('MASTER');
     await waitUntil('the VIPs have moved', () => listVipHolders().join() === 'b' && !lan.hasAddress('a', '10.9.1.100'));
-    expect(a.instance()?.cause).toContain('inside of sync group g');
+    expect((await a.waitForState('FAULT')).cause).toContain('inside of sync group g');
   });
 });
