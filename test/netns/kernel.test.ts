@@ -85,7 +85,7 @@ describe('links and addresses', () => {
   it('reads the IPVS table, or explains how to load ip_vs', () => {
     expect([
       'loaded',
-      'IpvsNotLoadedError: cannot read IPVS table: ip_vs is not loaded; load it: modprobe ip_vs',
+      'IpvsNotLoadedError: cannot read IPVS table: ip_vs is not loaded; run: modprobe ip_vs',
     ]).toContain(result['ipvs']);
   });
 

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { buildNative } from '../../bin/build-native.ts';
-import type { CheckConfig } from '../../src/model/config/virtual-service.ts';
+import type { CheckConfig } from '../../src/model/config/health-check.ts';
 import { buildCheck } from '../agent/checks/probes/probe-builders.ts';
 import { CheckTargetServer, runCheck } from './check-target-server.ts';
 

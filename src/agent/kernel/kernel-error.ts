@@ -37,7 +37,7 @@ export class KernelError extends Error {
 /** The kernel's IPVS family is missing: the module `ip_vs` is not loaded (or not built). */
 export class IpvsNotLoadedError extends KernelError {
   constructor(operation: string) {
-    super({ operation, target: '', errno: 0, detail: 'ip_vs is not loaded; load it: modprobe ip_vs' });
+    super({ operation, target: '', errno: 0, detail: 'ip_vs is not loaded; run: modprobe ip_vs' });
     this.name = 'IpvsNotLoadedError';
   }
 }

@@ -1,5 +1,5 @@
 /** Redacts topology secrets in the output of agents and other programs, which may echo their input. Pure. */
-import type { SecretSource } from '../../model/config/config.ts';
+import type { SecretSource } from '../../model/config/secret-source.ts';
 
 const MASK = '***';
 

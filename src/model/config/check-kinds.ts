@@ -1,6 +1,7 @@
 /** The properties of each kind of health check, in one table. The table must list every kind, or it does not compile. */
+
+import type { CheckKind, HttpExpectation } from './health-check.ts';
 import type { RawCheck } from './schema/health-check.ts';
-import type { CheckKind, HttpExpectation } from './virtual-service.ts';
 
 type KindName = CheckKind['kind'];
 type Check<Kind extends KindName> = Extract<CheckKind, { kind: Kind }>;

@@ -23,15 +23,9 @@ import {
   portSchema,
   unchecked,
 } from './field-schemas.ts';
+import { type SecretSource } from './secret-source.ts';
 import { serviceSchema } from './virtual-service.ts';
 import { instanceSchema, syncGroupSchema, trackScriptSchema, vipSchema } from './vrrp-instance.ts';
-
-/** A secret, which must never be printed: either a reference to it (such as `${env:X}`) or its literal value. */
-export interface SecretSource {
-  readonly source: 'env' | 'file' | 'cmd' | 'literal';
-  /** Variable name, absolute path, command line, or the literal. */
-  readonly value: string;
-}
 
 export interface SshConfig {
   readonly host?: string;
@@ -60,8 +54,6 @@ export interface RealserverConfig {
   readonly ssh: SshConfig;
   readonly sysctl: Readonly<Record<string, string>>;
 }
-
-export type VipConfig = Infer<typeof vipSchema>;
 
 const directorSchema = z.object({
   name: nameSchema,

@@ -6,6 +6,7 @@
 import * as z from 'zod/mini';
 import { type Address, parseAddress } from '../address.ts';
 import { findMismatch } from './schema-mismatch.ts';
+// biome-ignore format: a list of words
 
 /** The type of the values that a schema accepts, read-only at every level. */
 export type Infer<Schema extends z.ZodMiniType> = DeepReadonly<z.output<Schema>>;
@@ -76,3 +77,4 @@ export const timeSchema = decimal(0, Number.MAX_SAFE_INTEGER);
 /** IPVS weights range from 0 to 2³¹ − 1. */
 export const weightSchema = integer(0, 2_147_483_647);
 export const argvSchema = nonEmptyList(z.string());
+export const markSchema = integer(1, 0xffff_ffff);

@@ -1,8 +1,8 @@
 /** Schemas of the HMAC settings. They are separate so that the VRRP process does not load all configuration schemas. */
 import * as z from 'zod/mini';
-import type { SecretSource } from './config.ts';
 import { matching, unchecked } from './field-schemas.ts';
 import { HMAC_KEY_FORMAT, parseHmacKey } from './hmac-key.ts';
+import type { SecretSource } from './secret-source.ts';
 
 export const hmacKeySchema = matching((value) => !('problem' in parseHmacKey(value)), HMAC_KEY_FORMAT);
 export const hmacModeSchema = z.literal(['receive', 'permissive', 'enforce']);

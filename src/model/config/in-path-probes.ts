@@ -6,7 +6,9 @@
 import { type Address, commonPrefixLength, type Family, getFamily } from '../address.ts';
 import { CHECK_KINDS } from './check-kinds.ts';
 import type { Config, DirectorConfig } from './config.ts';
-import type { CheckConfig, Listener, Mode, ServiceConfig } from './virtual-service.ts';
+import type { CheckConfig } from './health-check.ts';
+import type { Listener } from './listener.ts';
+import type { Mode, ServiceConfig } from './virtual-service.ts';
 
 /**
  * How IPVS forwards to one realserver. Each path needs one firewall mark, shared by all services and listeners that use

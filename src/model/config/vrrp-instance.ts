@@ -3,7 +3,6 @@
  * would stop advertising and its peer would take over.
  */
 import * as z from 'zod/mini';
-import type { SecretSource } from './config.ts';
 import {
   addressSchema,
   argvSchema,
@@ -17,6 +16,7 @@ import {
   unchecked,
 } from './field-schemas.ts';
 import { hmacSchema } from './hmac-schema.ts';
+import type { SecretSource } from './secret-source.ts';
 
 /** A program and its arguments. It is never run through a shell. */
 export type Argv = Infer<typeof argvSchema>;
@@ -36,6 +36,7 @@ export const vipSchema = z.object({
   scope: z.literal(['global', 'link', 'host']),
   broadcast: z.nullable(addressSchema),
 });
+export type VipConfig = Infer<typeof vipSchema>;
 
 const routerSchema = z.object({
   director: nameSchema,

@@ -126,7 +126,7 @@ describe('the IPVS client', () => {
     const loaded = answers(() => 0);
     const fake = new FakeKernel((message) => (isLoaded ? loaded(message) : [encodeAck(message.sequence, 2)]));
     const ipvs = openIpvs(fake.rawio());
-    await expect(ipvs.read()).rejects.toThrow('cannot read IPVS table: ip_vs is not loaded; load it: modprobe ip_vs');
+    await expect(ipvs.read()).rejects.toThrow('cannot read IPVS table: ip_vs is not loaded; run: modprobe ip_vs');
     isLoaded = true;
     expect(await ipvs.apply([change(1)])).toEqual([undefined]);
   });

@@ -11,7 +11,7 @@ import { createProbeFactory } from '../../../src/agent/checks/probes/probe-facto
 import { openProbeSockets } from '../../../src/agent/kernel/probe-sockets.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { createTcpConnector } from '../../../src/agent/kernel/tcp-connector.ts';
-import type { CheckConfig } from '../../../src/model/config/virtual-service.ts';
+import type { CheckConfig } from '../../../src/model/config/health-check.ts';
 import { buildCheck, buildSpec } from '../../agent/checks/probes/probe-builders.ts';
 import { ip, listOpenSockets, printResult } from './namespace.ts';
 

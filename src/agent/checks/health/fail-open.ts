@@ -6,7 +6,9 @@
  * It ends when none of them is failing, or when fewer than `share` have been failing for the length of a recovery. In
  * that case the recovered realservers prove that the check works, and those that still fail are taken out of service.
  */
-import type { CheckTiming, ServiceConfig } from '../../../model/config/virtual-service.ts';
+
+import type { CheckTiming } from '../../../model/config/health-check.ts';
+import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { HealthStatus } from './check-state.ts';
 
 export interface FailOpenRules {

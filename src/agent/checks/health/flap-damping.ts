@@ -3,7 +3,7 @@
  * come up again. The count resets after five minutes of being up, and the wait never exceeds five minutes. The prober
  * skips damping when the service has no healthier realserver left. Pure.
  */
-import type { CheckTiming } from '../../../model/config/virtual-service.ts';
+import type { CheckTiming } from '../../../model/config/health-check.ts';
 
 /** A realserver that has been up for this long is no longer flapping. */
 const STABLE_AFTER_MS = 300_000;

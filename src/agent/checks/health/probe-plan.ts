@@ -5,14 +5,9 @@
 import { formatEndpoint } from '../../../model/address.ts';
 import { describeCheck, usesPort } from '../../../model/config/check-kinds.ts';
 import type { Config } from '../../../model/config/config.ts';
+import type { CheckConfig, CheckTiming } from '../../../model/config/health-check.ts';
 import { buildProbePath, listProbeEndpoints, type ProbePath } from '../../../model/config/in-path-probes.ts';
-import type {
-  CheckConfig,
-  CheckTiming,
-  DestinationConfig,
-  Mode,
-  ServiceConfig,
-} from '../../../model/config/virtual-service.ts';
+import type { DestinationConfig, Mode, ServiceConfig } from '../../../model/config/virtual-service.ts';
 
 /** A check with its target resolved. */
 export interface ProbeSpec {

@@ -1,7 +1,7 @@
 /** Evaluates a DNS response against a check. Pure. */
 
 import { parseAddress } from '../../../model/address.ts';
-import type { CheckKind } from '../../../model/config/virtual-service.ts';
+import type { CheckKind } from '../../../model/config/health-check.ts';
 import { type DnsAnswer, RECORD_TYPES, type RecordType } from '../../wire/dns.ts';
 
 export type DnsCheck = Extract<CheckKind, { kind: 'dns' }>;

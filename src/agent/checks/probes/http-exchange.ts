@@ -1,6 +1,6 @@
 /** Sends one HTTP/1.1 request on a connected stream and checks the response. Used for both TCP and TLS. */
 import { createHash, type Hash } from 'node:crypto';
-import type { HttpExpectation } from '../../../model/config/virtual-service.ts';
+import type { HttpExpectation } from '../../../model/config/health-check.ts';
 import type { ProbeConnection } from '../../kernel/raw-connection.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
 import { type Attempt, describeTarget, formatProbeEndpoint } from './attempt.ts';

@@ -1,5 +1,5 @@
 /** The HTTP probe: sends a request over plain TCP and checks the status, digest and body. */
-import type { HttpExpectation } from '../../../model/config/virtual-service.ts';
+import type { HttpExpectation } from '../../../model/config/health-check.ts';
 import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';

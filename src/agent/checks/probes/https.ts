@@ -4,7 +4,7 @@
  */
 import { isIP } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
-import type { CheckKind } from '../../../model/config/virtual-service.ts';
+import type { CheckKind } from '../../../model/config/health-check.ts';
 import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';

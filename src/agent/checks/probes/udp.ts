@@ -4,7 +4,7 @@
  * then waits until the kernel would have given up on a dead host (three ARP or neighbour discovery requests, one second
  * apart). Otherwise a dead host would never be detected.
  */
-import type { CheckKind } from '../../../model/config/virtual-service.ts';
+import type { CheckKind } from '../../../model/config/health-check.ts';
 import type { ProbeSockets } from '../../kernel/probe-sockets.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';

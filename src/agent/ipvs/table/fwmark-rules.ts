@@ -2,7 +2,7 @@
 
 import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
-import type { Protocol } from '../../../model/config/virtual-service.ts';
+import type { Protocol } from '../../../model/config/listener.ts';
 
 export interface FwmarkRule {
   readonly address: Address;

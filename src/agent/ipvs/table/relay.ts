@@ -15,10 +15,10 @@
  */
 
 import { type Address, commonPrefixLength, getFamily, getHostPrefix } from '../../../model/address.ts';
-import type { Config, DirectorConfig, VipConfig } from '../../../model/config/config.ts';
+import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import { getReservedMarks } from '../../../model/config/in-path-probes.ts';
-import type { Listener } from '../../../model/config/virtual-service.ts';
-import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
+import type { Listener } from '../../../model/config/listener.ts';
+import type { InstanceConfig, VipConfig } from '../../../model/config/vrrp-instance.ts';
 import { type ServiceEntry, type ServiceId, serviceKey } from '../../wire/ipvs.ts';
 import type { DesiredService } from './desired-table.ts';
 import type { FwmarkRule } from './fwmark-rules.ts';

@@ -1,5 +1,5 @@
 /**
- * Standby side of the protocol with src/native/twin.c, which runs two VRRP processes. One is active; the other is fully
+ * Standby side of the protocol with native/twin.c, which runs two VRRP processes. One is active; the other is fully
  * loaded and waits on standard input. A crashed process is therefore replaced in milliseconds, without Node's start-up
  * time.
  */

@@ -4,9 +4,9 @@
  */
 
 import { type Address, getFamily, getHostPrefix, isInNetwork, isLinkLocal } from '../../../model/address.ts';
-import type { Config, DirectorConfig, VipConfig } from '../../../model/config/config.ts';
+import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import { applySyncGroupSettings } from '../../../model/config/sync-group.ts';
-import type { InstanceConfig, VrrpRouterConfig } from '../../../model/config/vrrp-instance.ts';
+import type { InstanceConfig, VipConfig, VrrpRouterConfig } from '../../../model/config/vrrp-instance.ts';
 import type { InstanceSetup, Tracker, VirtualAddress } from './instance-setup.ts';
 import { moveToVirtualMac, resolveVirtualMac } from './virtual-mac.ts';
 

@@ -2,7 +2,8 @@
  * Builds the support bundle of `lvsctl doctor`: one JSON document that describes the cluster, with secrets redacted.
  * Pure.
  */
-import type { Config, SecretSource } from '../../../model/config/config.ts';
+import type { Config } from '../../../model/config/config.ts';
+import type { SecretSource } from '../../../model/config/secret-source.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import type { Finding } from './finding.ts';
 

@@ -3,8 +3,9 @@
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import type { Config, SecretSource } from '../../../model/config/config.ts';
+import type { Config } from '../../../model/config/config.ts';
 import { HMAC_KEY_FORMAT, parseHmacKey } from '../../../model/config/hmac-key.ts';
+import type { SecretSource } from '../../../model/config/secret-source.ts';
 import { isSecret } from '../../cluster/redact.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';

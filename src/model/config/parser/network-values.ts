@@ -1,7 +1,7 @@
 /** Parsers for addresses, listeners, VIPs, firewall marks and netmasks. */
 import { type Address, getFamily, getHostPrefix, parseAddress } from '../../address.ts';
-import type { VipConfig } from '../config.ts';
-import type { Listener, Protocol } from '../virtual-service.ts';
+import type { Listener, Protocol } from '../listener.ts';
+import type { VipConfig } from '../vrrp-instance.ts';
 import { alternatives, defaulted, mapped, optional, record, required, type ValueParser } from './combinators.ts';
 import { oneOf, scalar, text } from './scalars.ts';
 

@@ -1,5 +1,5 @@
 /** Parsers for secrets and commands. */
-import type { SecretSource } from '../config.ts';
+import type { SecretSource } from '../secret-source.ts';
 import type { Argv } from '../vrrp-instance.ts';
 import { list, mapped, reportMismatch, type ValueParser } from './combinators.ts';
 import { scalar, textOrNumber } from './scalars.ts';

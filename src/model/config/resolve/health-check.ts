@@ -1,8 +1,8 @@
 /** Resolves a raw health check into a CheckConfig, with timing defaults from `check_defaults`. */
 import { resolveCheckKind } from '../check-kinds.ts';
+import type { CheckConfig, CheckTarget, CheckTiming } from '../health-check.ts';
 import type { RawCheck } from '../schema/health-check.ts';
 import type { RawTopology } from '../schema/topology.ts';
-import type { CheckConfig, CheckTarget, CheckTiming } from '../virtual-service.ts';
 
 type Defaults = RawTopology['check_defaults'];
 

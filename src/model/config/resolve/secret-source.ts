@@ -1,5 +1,5 @@
-import type { SecretSource } from '../config.ts';
 import { resolveFilePath } from '../file-path.ts';
+import type { SecretSource } from '../secret-source.ts';
 
 /** Resolves the path of a `${file:…}` secret relative to `base`. Other secrets are returned unchanged. */
 export function resolveSecretPath(raw: SecretSource, base: string): SecretSource {

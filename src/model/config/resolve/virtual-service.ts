@@ -1,8 +1,9 @@
 /** Resolves virtual services: expands groups, assigns marks, and applies scheduler and failure defaults. */
 import { type Family, getFamily } from '../../address.ts';
 import { waitsForPersistentClients } from '../drain-policy.ts';
+import type { CheckConfig } from '../health-check.ts';
 import type { RawTopology } from '../schema/topology.ts';
-import type { CheckConfig, DestinationConfig, ServiceConfig, SorryConfig } from '../virtual-service.ts';
+import type { DestinationConfig, ServiceConfig, SorryConfig } from '../virtual-service.ts';
 import { assignMarks } from './firewall-marks.ts';
 import { resolveCheck } from './health-check.ts';
 import type { ResolveContext } from './resolve-context.ts';

@@ -3,6 +3,7 @@
  * parses the mapping with that kind's record.
  */
 
+import type { CheckKind } from '../health-check.ts';
 import {
   alternatives,
   defaulted,
@@ -19,7 +20,6 @@ import { absolutePath, duration, flag, oneOf, scalar, text } from '../parser/sca
 import { argv } from '../parser/secrets-and-commands.ts';
 import type { Finding } from '../problem.ts';
 import { suggestName } from '../suggest-name.ts';
-import type { CheckKind } from '../virtual-service.ts';
 import { commonCheckFields } from './check-timing-and-target.ts';
 import { hostName, httpFields, line, path } from './http-check.ts';
 import { userName } from './track-script.ts';

@@ -1,6 +1,6 @@
 /** Finds health check options that are invalid for the kind of check. */
 import { type Address, getFamily, parseAddress } from '../../address.ts';
-import type { CheckConfig } from '../virtual-service.ts';
+import type { CheckConfig } from '../health-check.ts';
 
 type CheckProblem = readonly [message: string, expected: string];
 

@@ -3,6 +3,7 @@
 import { getFamily } from '../../address.ts';
 import { CHECK_KINDS } from '../check-kinds.ts';
 import type { Config } from '../config.ts';
+import type { CheckConfig } from '../health-check.ts';
 import {
   type CheckedServer,
   countProbeMarks,
@@ -14,7 +15,7 @@ import {
   MAX_PATHS_PER_LISTENER,
 } from '../in-path-probes.ts';
 import type { PathStep } from '../parser/raw-tree.ts';
-import type { CheckConfig, ServiceConfig } from '../virtual-service.ts';
+import type { ServiceConfig } from '../virtual-service.ts';
 import { formatListener } from './listener-rules.ts';
 import { listLocatedChecks } from './realserver-rules.ts';
 import type { Rule, RuleContext } from './rule.ts';

@@ -1,7 +1,8 @@
 /** Validation rules for listeners and firewall marks. Each may belong to only one service. */
 import { formatEndpoint, getFamily } from '../../address.ts';
+import type { Listener } from '../listener.ts';
 import { isProbeMark } from '../resolve/firewall-marks.ts';
-import type { Listener, ServiceConfig } from '../virtual-service.ts';
+import type { ServiceConfig } from '../virtual-service.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
 export function formatListener({ address, port, protocol }: Listener): string {

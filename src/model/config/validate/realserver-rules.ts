@@ -2,8 +2,9 @@
 
 import { getFamily } from '../../address.ts';
 import { usesPort } from '../check-kinds.ts';
+import type { CheckConfig } from '../health-check.ts';
 import type { PathStep } from '../parser/raw-tree.ts';
-import type { CheckConfig, DestinationConfig, ServiceConfig } from '../virtual-service.ts';
+import type { DestinationConfig, ServiceConfig } from '../virtual-service.ts';
 import { findDnsExpectProblem, findTargetProblem } from './check-options.ts';
 import type { Rule, RuleContext } from './rule.ts';
 

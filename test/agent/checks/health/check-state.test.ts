@@ -8,7 +8,7 @@ import {
   type ProbeResult,
   updateCheckState,
 } from '../../../../src/agent/checks/health/check-state.ts';
-import type { CheckTiming } from '../../../../src/model/config/virtual-service.ts';
+import type { CheckTiming } from '../../../../src/model/config/health-check.ts';
 
 const TIMING: CheckTiming = {
   intervalMs: 5_000,

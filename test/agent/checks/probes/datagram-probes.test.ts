@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { ProbeResult } from '../../../../src/agent/checks/health/check-state.ts';
 import { createProbeFactory } from '../../../../src/agent/checks/probes/probe-factory.ts';
 import { internetChecksum } from '../../../../src/agent/wire/checksum.ts';
-import type { CheckConfig } from '../../../../src/model/config/virtual-service.ts';
+import type { CheckConfig } from '../../../../src/model/config/health-check.ts';
 import { type FakeAnswer, FakeProbeSockets } from '../../kernel/fakes/fake-probe-sockets.ts';
 import { FakeTcpConnector } from '../../kernel/fakes/fake-tcp-connector.ts';
 import { LoopbackServers } from './loopback-servers.ts';

@@ -2,7 +2,7 @@
 
 import type { ProbeSpec } from '../../../../src/agent/checks/health/probe-plan.ts';
 import { createProbeFactory, type Probe } from '../../../../src/agent/checks/probes/probe-factory.ts';
-import type { CheckConfig, CheckTiming, HttpExpectation } from '../../../../src/model/config/virtual-service.ts';
+import type { CheckConfig, CheckTiming, HttpExpectation } from '../../../../src/model/config/health-check.ts';
 import { FakeProbeSockets } from '../../kernel/fakes/fake-probe-sockets.ts';
 import { FakeTcpConnector } from '../../kernel/fakes/fake-tcp-connector.ts';
 

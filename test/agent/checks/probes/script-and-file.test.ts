@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { createProbeFactory } from '../../../../src/agent/checks/probes/probe-factory.ts';
 import type { RunScript, ScriptOutcome } from '../../../../src/agent/checks/probes/script.ts';
-import type { CheckConfig } from '../../../../src/model/config/virtual-service.ts';
+import type { CheckConfig } from '../../../../src/model/config/health-check.ts';
 import { FakeProbeSockets } from '../../kernel/fakes/fake-probe-sockets.ts';
 import { FakeTcpConnector } from '../../kernel/fakes/fake-tcp-connector.ts';
 import { buildCheck, buildSpec } from './probe-builders.ts';

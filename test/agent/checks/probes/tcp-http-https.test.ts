@@ -9,7 +9,7 @@ import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { createProbeFactory } from '../../../../src/agent/checks/probes/probe-factory.ts';
 import type { Address } from '../../../../src/model/address.ts';
-import type { CheckConfig } from '../../../../src/model/config/virtual-service.ts';
+import type { CheckConfig } from '../../../../src/model/config/health-check.ts';
 import { FakeProbeSockets } from '../../kernel/fakes/fake-probe-sockets.ts';
 import { FakeTcpConnector } from '../../kernel/fakes/fake-tcp-connector.ts';
 import { LoopbackServers } from './loopback-servers.ts';

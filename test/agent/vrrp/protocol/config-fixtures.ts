@@ -2,8 +2,13 @@
 
 import type { InstanceSetup } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
 import { type Address, getHostPrefix } from '../../../../src/model/address.ts';
-import type { Config, DirectorConfig, VipConfig } from '../../../../src/model/config/config.ts';
-import type { GarpConfig, InstanceConfig, NotifyConfig } from '../../../../src/model/config/vrrp-instance.ts';
+import type { Config, DirectorConfig } from '../../../../src/model/config/config.ts';
+import type {
+  GarpConfig,
+  InstanceConfig,
+  NotifyConfig,
+  VipConfig,
+} from '../../../../src/model/config/vrrp-instance.ts';
 
 export const address = (text: string): Address => text as Address;
 

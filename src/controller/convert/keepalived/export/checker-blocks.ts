@@ -1,5 +1,5 @@
 /** Exports a health check as a checker block of a keepalived `real_server`. */
-import type { CheckConfig, CheckTiming, HttpExpectation } from '../../../../model/config/virtual-service.ts';
+import type { CheckConfig, CheckTiming, HttpExpectation } from '../../../../model/config/health-check.ts';
 import { type ConfNode, formatSeconds, includeIf, quoteWord } from './conf-syntax.ts';
 import type { UnsupportedSettings } from './unsupported-settings.ts';
 

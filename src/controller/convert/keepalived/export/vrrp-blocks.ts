@@ -1,12 +1,12 @@
 /** Exports the `vrrp_script`, `vrrp_instance` and `vrrp_sync_group` blocks of one director. */
 
 import { getHostPrefix } from '../../../../model/address.ts';
-import type { VipConfig } from '../../../../model/config/config.ts';
 import type {
   InstanceConfig,
   NotifyConfig,
   SyncGroupConfig,
   TrackScriptConfig,
+  VipConfig,
   VrrpRouterConfig,
 } from '../../../../model/config/vrrp-instance.ts';
 import { type ConfNode, formatSeconds, includeIf, quoteWord } from './conf-syntax.ts';

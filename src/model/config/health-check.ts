@@ -1,0 +1,105 @@
+/** The resolved form of a health check: its kind, options, timing and target. */
+import * as z from 'zod/mini';
+import {
+  addressSchema,
+  argvSchema,
+  decimal,
+  dictionary,
+  durationSchema,
+  type Infer,
+  integer,
+  MAX_DURATION_MS,
+  markSchema,
+  matching,
+  nameSchema,
+  portSchema,
+} from './field-schemas.ts';
+
+const hexSchema = matching((value) => /^(?:[0-9a-f]{2}){1,4000}$/i.test(value), 'bytes in hexadecimal digits');
+const httpStatus = integer(100, 599);
+
+const timingSchema = z.object({
+  intervalMs: decimal(10, MAX_DURATION_MS),
+  timeoutMs: decimal(1, MAX_DURATION_MS),
+  /** Retries after a failed probe before the realserver is marked down. */
+  retries: integer(0, 1_000),
+  retryDelayMs: durationSchema,
+  /** Consecutive successes before a failed realserver is marked up. */
+  rise: integer(0, 1_000),
+  /** The first probe is delayed by a random time up to this value. */
+  warmupMs: durationSchema,
+});
+/** The schedule of a check and its rise and retry counts. */
+export type CheckTiming = Infer<typeof timingSchema>;
+
+const targetSchema = z.object({
+  address: z.nullable(addressSchema),
+  port: z.nullable(portSchema),
+  from: z.nullable(z.object({ address: z.nullable(addressSchema), port: portSchema })),
+  mark: z.nullable(markSchema),
+  via: z.literal(['rip', 'vip']),
+});
+/** The target and source of a probe. A null address or port means that of the realserver. */
+export type CheckTarget = Infer<typeof targetSchema>;
+
+const httpSchema = z.object({
+  path: z.string(),
+  host: z.nullable(z.string()),
+  method: z.string(),
+  headers: dictionary(z.string()),
+  /** Inclusive ranges. */
+  status: z.array(z.tuple([httpStatus, httpStatus], httpStatus, 'a list of two HTTP statuses')),
+  md5: z.nullable(z.string()),
+  sha256: z.nullable(z.string()),
+  /** A regular expression that the body must match. */
+  body: z.nullable(matching(isRegex, 'a regular expression')),
+});
+export type HttpExpectation = Infer<typeof httpSchema>;
+
+function checkOfKind<const Kind extends string, Options extends z.core.$ZodShape>(kind: Kind, options: Options) {
+  return z.object({ kind: z.literal(kind), ...options, timing: timingSchema, target: targetSchema });
+}
+
+/** After adding a kind here, the compiler lists the other places that must handle it, starting with check-kinds.ts. */
+export const anyCheckSchema = z.discriminatedUnion('kind', [
+  checkOfKind('tcp', {}),
+  checkOfKind('ping', {}),
+  checkOfKind('http', httpSchema.shape),
+  checkOfKind('https', {
+    ...httpSchema.shape,
+    sni: z.nullable(z.string()),
+    verify: z.boolean(),
+    expiresWithinMs: z.nullable(durationSchema),
+  }),
+  checkOfKind('smtp', { helo: z.nullable(z.string()) }),
+  checkOfKind('dns', {
+    name: matching(isDomainName, 'a domain name'),
+    type: z.literal(['A', 'NS', 'CNAME', 'SOA', 'PTR', 'MX', 'TXT', 'AAAA', 'SRV']),
+    expect: z.nullable(z.string()),
+  }),
+  checkOfKind('udp', { sendHex: hexSchema, expectHex: z.nullable(hexSchema) }),
+  checkOfKind('script', { run: argvSchema, setsWeight: z.boolean(), user: nameSchema }),
+  checkOfKind('file', { path: z.string() }),
+]);
+export type CheckConfig = Infer<typeof anyCheckSchema>;
+
+/** The kind of a check and the options of that kind. */
+export type CheckKind = WithoutCommonFields<CheckConfig>;
+type WithoutCommonFields<Check> = Check extends unknown ? Omit<Check, 'timing' | 'target'> : never;
+
+function isRegex(source: string): boolean {
+  try {
+    new RegExp(source, 'u');
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** RFC 1035 section 2.3.4: a label has 1 to 63 bytes, and the encoded name has at most 255. */
+function isDomainName(name: string): boolean {
+  if (name === '.') return true;
+  const relativeName = name.replace(/\.$/, '');
+  const isLabel = (label: string): boolean => label !== '' && Buffer.byteLength(label) <= 63;
+  return Buffer.byteLength(relativeName) <= 253 && relativeName.split('.').every(isLabel);
+}
