@@ -31,7 +31,8 @@ async function serve(): Promise<void> {
       handover: { type: 'string', default: '/run/lvs-agent/handover' },
     },
   });
-  // An uncaught exception is a bug. Exit, so that systemd starts a new process, which adopts the kernel's state.
+  // An uncaught exception is a bug. Exit, so that systemd starts a new process. The new process continues from the
+  // state that it finds in the kernel.
   process.on('uncaughtException', (error) => {
     process.stdout.write(
       `<3>the agent is exiting after an unexpected error: ${JSON.stringify(error.stack ?? error.message)}\n`,

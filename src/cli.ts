@@ -13,7 +13,10 @@ function findCommandName(argv: readonly string[]): string | undefined {
   );
 }
 
-/** Copies the root settings to a command and its subcommands, so that they throw instead of exiting the process. */
+/**
+ * Copies the settings of the top-level program to a command and its subcommands, so that these commands throw an error
+ * instead of exiting the process.
+ */
 function inheritSettings(command: Command, program: Command): Command {
   command.copyInheritedSettings(program);
   for (const child of command.commands) inheritSettings(child, program);

@@ -42,8 +42,8 @@ const log = (level: Level, message: string, fields?: Fields): void => {
   process.stdout.write(formatLogLine(level, message, fields));
 };
 
-// An uncaught exception is a bug. Exit, so that the next process adopts the VIPs before the peers' master_down timers
-// expire.
+// An uncaught exception is a bug. Exit, so that the next VRRP process can take over the VIPs before the master_down
+// timers of the peers expire.
 process.on('uncaughtException', (error) => {
   log('error', 'the VRRP process is exiting because of an unexpected error', { error: error.stack ?? error.message });
   process.exit(1);

@@ -1,7 +1,7 @@
 /**
- * Works around a User-Mode Linux bug: a disk interrupt is occasionally lost while the network is busy, because the I/O
- * event handler keeps events in one array that a concurrent event overwrites. The waiting process (an fsync, a login)
- * then hangs until another disk request completes, which can take 5 s or more. At 500 pings per second this affects one
+ * Works around a User-Mode Linux bug that occasionally loses a disk interrupt while the network is busy. The I/O event
+ * handler keeps events in one array, which a concurrent event overwrites. The waiting process (an fsync, a login) then
+ * hangs until another disk request completes, which can take 5 s or more. At 500 pings per second, this affects one
  * request in 1,500. Each machine therefore reads one block ten times per second, without waiting for earlier reads.
  */
 

@@ -41,7 +41,7 @@ export async function runScript(lab: Lab, host: Host, text: string): Promise<str
 }
 
 export interface CommandResult {
-  /** Also 255 if the machine was unreachable or the command was killed by a signal. */
+  /** The command's exit code. It is 255 if the machine was unreachable or the command was killed by a signal. */
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;

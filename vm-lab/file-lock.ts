@@ -4,8 +4,9 @@ import { once } from 'node:events';
 import { LabError } from './lab-error.ts';
 
 /**
- * Runs `work` with an exclusive lock on `file`, waiting as long as another process holds it. The lock belongs to a
- * flock(1) child that exits when its stdin closes, so it is released even if this process is killed.
+ * Runs `work` with an exclusive lock on `file`. Waits as long as another process holds the lock. A flock(1) child
+ * process holds the lock and exits when its stdin closes. The lock is therefore released even if this process is
+ * killed.
  * @throws LabError if flock cannot be started or cannot open the file
  */
 export async function withFileLock<Result>(file: string, work: () => Promise<Result>): Promise<Result> {

@@ -23,7 +23,8 @@ const REQUIRED_PROGRAMS: PackageRequirements = {
   'ssh-keygen': 'openssh-client',
   'mkfs.ext4': 'e2fsprogs',
   tar: 'tar',
-  // The client is a network namespace of the local machine, so users test services with these local programs.
+  // Users test the lab's services with these local programs, because the lab's client is a network namespace of the
+  // local machine.
   curl: 'curl',
   ping: 'iputils-ping',
 };
@@ -60,8 +61,9 @@ export async function ensureHostPackages(progress: ProgressReporter, extra: Pack
 }
 
 /**
- * A temporary policy-rc.d prevents the installation from starting services. If the first attempt fails, the script
- * updates the package lists, which a new machine does not have, and retries.
+ * The script that installs the packages. A temporary policy-rc.d prevents the installation from starting services. If
+ * the first attempt fails, the script updates the package lists and tries again, because a new machine has no package
+ * lists.
  */
 const INSTALL_SCRIPT = `set -eu
 export DEBIAN_FRONTEND=noninteractive

@@ -1,7 +1,7 @@
 /**
- * The contents of the lab image: Debian packages, the unit that configures a machine at first boot, and the nginx
- * configuration. The image contains no part of lvsctl. Changing any value here changes the recipe hash and rebuilds the
- * image.
+ * The contents of the lab image: Debian packages, the systemd unit that configures a machine at first boot, and the
+ * nginx configuration. The image contains no part of lvsctl. The image is cached under a hash of these values, so
+ * changing any of them causes a rebuild.
  */
 import { DISK_HEARTBEAT_FILES } from './disk-heartbeat.ts';
 
@@ -76,7 +76,8 @@ const MASKED_GENERATORS = [
 ] as const;
 
 /**
- * Unpacks the seed archive on the second disk (see seed-disk.ts) at first boot, and runs its boot script at every boot.
+ * The systemd unit that applies a machine's individual settings. At first boot, it unpacks the archive on the second
+ * disk (see seed-disk.ts). At every boot, it runs the boot script from that archive.
  */
 const SEED_UNIT = `[Unit]
 Description=Identity and network of this lab machine
@@ -136,7 +137,10 @@ const NGINX_CONFIG = `server {
 }
 `;
 
-/** Debian's units test the configuration before starting the server, which doubles the start-up time. */
+/**
+ * A systemd drop-in that skips the configuration test. Debian's units run this test before starting the server, which
+ * doubles the start-up time.
+ */
 const SKIP_CONFIG_TEST = '[Service]\nExecStartPre=\n';
 
 /** File contents by path in the image. */

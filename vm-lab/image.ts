@@ -1,6 +1,6 @@
 /**
- * Builds the Debian base image and caches it under the hash of its recipe. Each machine's disk is a copy-on-write layer
- * over it.
+ * Builds the Debian base image and caches it under a hash of its inputs. Each machine's disk is a copy-on-write layer
+ * over this image.
  */
 import { createHash } from 'node:crypto';
 import { access, mkdir, mkdtemp, readdir, rename, stat, writeFile } from 'node:fs/promises';
@@ -16,7 +16,7 @@ import { checkIdRanges } from './prerequisites.ts';
 import type { ProgressReporter } from './progress.ts';
 
 const SUITE = 'bookworm';
-/** The file is sparse. The size leaves room for several agent releases on a director. */
+/** The disk size. It leaves room for several agent releases on a director. The image file is sparse. */
 const DISK_SIZE = '3G';
 const KERNEL = '/usr/bin/linux.uml';
 const MODULES = '/usr/lib/uml/modules';
@@ -57,8 +57,8 @@ async function build(path: string, progress: ProgressReporter): Promise<void> {
 }
 
 /**
- * Removes images that no lab uses, and leftovers of killed builds, once they have been unused for a day. The delay
- * protects the image of a lab that is still starting and has no record yet.
+ * Removes unused images and the leftovers of killed builds after they have been unused for a day. The delay protects
+ * the image of a lab that is still starting and has not yet written its up.json.
  */
 async function pruneCache(): Promise<void> {
   const names = await readdir(getCacheDir());

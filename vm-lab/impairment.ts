@@ -13,9 +13,9 @@ import { getInterfaceName, type Machine, NETWORKS, type Network } from './layout
 export interface Impairment {
   readonly machine: Machine;
   readonly network: Network;
-  /** Applied in each direction, so the round-trip time grows by twice this value. */
+  /** The delay in each direction. The round-trip time grows by twice this value. */
   readonly delayMs: number;
-  /** Applied in each direction. */
+  /** The packet loss in each direction. */
   readonly lossPercent: number;
 }
 
@@ -33,7 +33,7 @@ export async function applyImpairment(
   await writeImpairments(lab.paths, [...all.filter((impairment) => impairment !== before), after]);
 }
 
-/** Removes the matching impairments from their machines. */
+/** Removes the matching delay and loss settings from their machines. */
 export async function removeImpairments(lab: Lab, matches: (impairment: Impairment) => boolean): Promise<void> {
   for (const impairment of (await readImpairments(lab.paths)).filter(matches)) {
     const device = getInterfaceName(impairment.network);
@@ -55,7 +55,8 @@ export async function readImpairments(paths: LabPaths): Promise<Impairment[]> {
 }
 
 /**
- * Removes the matching impairments from the saved list only. Used after a power failure or reboot, which clears them.
+ * Removes the matching delay and loss settings only from the saved list. Used after a power failure or reboot, which
+ * has already cleared them on the machine.
  */
 export async function forgetImpairments(paths: LabPaths, matches: (impairment: Impairment) => boolean): Promise<void> {
   await writeImpairments(
@@ -64,7 +65,10 @@ export async function forgetImpairments(paths: LabPaths, matches: (impairment: I
   );
 }
 
-/** The queue limit must cover the lab's fastest link; otherwise a delay would also drop packets. */
+/**
+ * Builds the script that configures netem. The queue limit must be large enough for the lab's fastest link. Otherwise a
+ * delay would also drop packets.
+ */
 function buildNetemScript(impairment: Impairment): string {
   const device = getInterfaceName(impairment.network);
   const netem = `netem limit 200000 delay ${impairment.delayMs}ms loss ${impairment.lossPercent}%`;

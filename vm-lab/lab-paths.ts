@@ -1,6 +1,6 @@
 /**
- * The locations of a lab's files. The state directory ignores XDG_STATE_HOME because the committed inventory/lab.yaml
- * refers to it. Only the image cache follows XDG_CACHE_HOME.
+ * The locations of a lab's files. The state directory does not depend on XDG_STATE_HOME, because inventory/lab.yaml in
+ * the repository contains its path. Only the image cache depends on XDG_CACHE_HOME.
  */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -10,10 +10,14 @@ import type { Machine } from './layout.ts';
 export interface LabPaths {
   readonly name: string;
   readonly folder: string;
-  /** Written by the namespace holder before it creates anything, so that a partly started lab can be stopped. */
+  /**
+   * The PID file of the process that keeps the lab's namespaces alive. That process writes the file before it creates
+   * anything, so that a partly started lab can be stopped.
+   */
   readonly pidFile: string;
   /**
-   * Written after all machines have booted. If it is missing, the lab is still starting or its start was interrupted.
+   * The file that is written after all machines have booted. If it is missing, the lab is still starting or its start
+   * was interrupted.
    */
   readonly upFile: string;
   readonly key: string;
@@ -21,7 +25,10 @@ export interface LabPaths {
   readonly sshConfig: string;
   readonly proxy: string;
   readonly inventory: string;
-  /** Counts the client source addresses used so far, so that the next traffic run takes a different one. */
+  /**
+   * The file that counts the client source addresses used so far, so that the next traffic run uses a different
+   * address.
+   */
   readonly sources: string;
 }
 
@@ -52,8 +59,8 @@ export function getLabPaths(name: string = DEFAULT_NAME): LabPaths {
 }
 
 /**
- * Lab paths appear in kernel command lines, where a comma is a separator, and in SSH options, where spaces and % are
- * special.
+ * Rejects a path with special characters. Lab paths appear in kernel command lines, where a comma is a separator. They
+ * also appear in SSH options, where spaces and % are special.
  */
 function assertSafePath(path: string): void {
   if (/[\s,%"'\\]/.test(path)) {
@@ -70,7 +77,7 @@ export function getLabsDir(): string {
   return join(homedir(), '.local/state/lvsctl/lab');
 }
 
-/** Returns the directory with a machine's copy-on-write disk, seed, host key and console log. */
+/** Returns the directory with a machine's copy-on-write disk, first-boot settings archive, host key and console log. */
 export function getMachineDir(paths: LabPaths, machine: Machine): string {
   return join(paths.folder, machine);
 }

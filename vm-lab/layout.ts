@@ -17,8 +17,8 @@ export const HOSTS: readonly Host[] = [...MACHINES, 'client'];
 
 export const PROFILES = ['default', 'hostile'] as const;
 /**
- * `hostile` resembles production hosts: strict reverse path filtering, a default-deny firewall, and interfaces managed
- * by networkd.
+ * The configuration profile of the machines. The `hostile` profile resembles production hosts: strict reverse path
+ * filtering, a default-deny firewall, and interfaces managed by systemd-networkd.
  */
 export type Profile = (typeof PROFILES)[number];
 
@@ -47,15 +47,18 @@ export function getAddress6(host: Host, network: Network): string {
 }
 
 /**
- * Returns the MTU in bytes. The management network uses jumbo frames because a lab machine's CPU cost is per packet:
- * uploading the agent release with an MTU of 1,500 takes 41 s of a director's CPU time. The other networks use the
- * standard MTU.
+ * Returns the MTU in bytes. The management network uses jumbo frames, because a lab machine's CPU load depends on the
+ * number of packets. With an MTU of 1,500, uploading the agent release takes 41 s of a director's CPU time. The other
+ * networks use the standard MTU.
  */
 export function getMtu(network: Network): number {
   return network === 'mgmt' ? 9_000 : 1_500;
 }
 
-/** On every host, eth0 is mgmt, eth1 is front and eth2 is back. */
+/**
+ * Returns the interface name for a network. On every host, eth0 is on the `mgmt` network, eth1 on `front` and eth2 on
+ * `back`.
+ */
 export function getInterfaceName(network: Network): string {
   return `eth${NETWORKS.indexOf(network)}`;
 }

@@ -14,7 +14,10 @@ import { findLabProcesses, type Namespace, runInLab, sendSignal } from './namesp
 import { getMachineVeth } from './network.ts';
 import { enlargeReceiveQueues } from './receive-queues.ts';
 
-/** A boot takes about 30 s on an idle system, and up to ten times as long when other labs are running. */
+/**
+ * The time limit for a boot. A boot takes about 30 s on an idle system, and up to ten times as long when other labs are
+ * running.
+ */
 const BOOT_TIMEOUT_MS = 300_000;
 
 /** Starts a machine without waiting for it to boot. Its disk is created on the first start and reused afterwards. */
@@ -46,8 +49,8 @@ export async function findKernelPids(namespace: Namespace, machine: Machine): Pr
 }
 
 /**
- * Freezes or resumes a machine. Only the kernel needs the signal: the machine's programs are traced by it and wait for
- * it.
+ * Freezes or resumes a machine. Only the kernel process needs the signal. The kernel traces the machine's programs, so
+ * they wait while the kernel is stopped.
  */
 export async function signalMachine(
   namespace: Namespace,
@@ -73,7 +76,10 @@ export async function countBoots(paths: LabPaths, machine: Machine): Promise<num
   return (await readConsole(paths, machine)).split(READY_MARKER).length - 1;
 }
 
-/** Waits until the console has reported `boots` times since power-on that SSH and nginx are ready. */
+/**
+ * Waits until the machine has booted `boots` times since it was powered on. A boot is complete when the console reports
+ * that SSH and nginx are ready.
+ */
 export async function waitUntilBooted(
   paths: LabPaths,
   namespace: Namespace,
@@ -93,8 +99,8 @@ export async function waitUntilBooted(
 }
 
 /**
- * Checks several times, because a rebooting kernel re-executes itself and briefly has no command line to identify it
- * by.
+ * Whether the machine's kernel has exited. Checks several times, because a rebooting kernel re-executes itself and
+ * briefly has no command line, so its process cannot be found.
  */
 async function hasExited(namespace: Namespace, machine: Machine): Promise<boolean> {
   for (let attempt = 0; attempt < 5; attempt += 1) {

@@ -1,9 +1,10 @@
 /**
- * Manages the user, network, mount and PID namespaces of a lab. One holder process (`unshare`) keeps them alive. The
- * networks, the machines and the client all exist inside them, so killing the holder removes the whole lab.
+ * Manages the user, network, mount and PID namespaces of a lab. One process (`unshare`), called the holder, keeps the
+ * namespaces alive. The networks, the machines and the client all exist inside the namespaces, so killing the holder
+ * removes the whole lab.
  *
- * The holder's network namespace is the client. The bridges and the machines' veth pairs are in a second namespace,
- * `fabric`, which has no addresses, so it cannot answer ARP requests meant for a machine.
+ * The holder's network namespace acts as the lab's client. The bridges and the machines' veth pairs are in a second
+ * network namespace, `fabric`. That namespace has no addresses, so it cannot answer ARP requests meant for a machine.
  */
 import { spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';

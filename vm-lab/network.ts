@@ -1,7 +1,7 @@
 /**
  * Creates the lab's networks: one bridge per network in the `fabric` namespace, and one veth pair per interface. The
- * machine's end is named like `lb1-front` (the machine reads it through AF_PACKET) and the bridge's end `lb1-front.p`.
- * The client's end is its own ethN.
+ * machine's end of a pair has a name like `lb1-front`, and the machine reads from it through AF_PACKET. The bridge's
+ * end has a name like `lb1-front.p`. For the client, the host's end is the client's own ethN interface.
  */
 import {
   CLIENT_SOURCES,
@@ -54,8 +54,8 @@ export function buildNetworkScript(): string {
   ]);
   const sources = [
     ...CLIENT_SOURCES.map((address) => `addr add ${address}/32 dev ${getInterfaceName('front')}`),
-    // Mark these as deprecated. Otherwise source address selection would prefer one that shares a longer prefix with a
-    // VIP.
+    // Mark the extra client addresses as deprecated. Otherwise source address selection would prefer one of them if it
+    // shares a longer prefix with a VIP.
     ...CLIENT_SOURCES6.map(
       (address) => `addr add ${address}/128 dev ${getInterfaceName('front')} preferred_lft 0 nodad`,
     ),

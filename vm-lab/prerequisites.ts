@@ -4,7 +4,7 @@ import { arch, userInfo } from 'node:os';
 import { execa } from 'execa';
 import { LabError } from './lab-error.ts';
 
-/** Covers five machines and their disk caches. An idle lab uses about 0.5 GiB. */
+/** The memory needed for five machines and their disk caches. An idle lab uses about 0.5 GiB. */
 const REQUIRED_MEMORY_MIB = 1024;
 
 /** Sysctls that can block unprivileged user namespaces: name, blocking value, allowing value. */

@@ -1,8 +1,8 @@
 /**
- * Enlarges the socket buffers that queue frames for a machine while its kernel is busy. The default of 208 KiB is full
- * after 250 small frames, so at 500 connections per second a 0.1 s pause would lose whole connections, unlike a real
- * network card. User-Mode Linux has no option for this, so the sockets are duplicated with pidfd_getfd(2) and resized
- * from outside.
+ * Enlarges the socket buffers that queue frames for a machine while its kernel is busy. The default buffer of 208 KiB
+ * is full after 250 small frames. At 500 connections per second, a pause of 0.1 s would then lose whole connections,
+ * which does not happen with a real network card. User-Mode Linux has no option for the buffer size, so another process
+ * duplicates the sockets with pidfd_getfd(2) and resizes them.
  */
 import { execa } from 'execa';
 

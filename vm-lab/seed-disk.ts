@@ -1,6 +1,7 @@
 /**
- * Builds the seed: a tar archive on a machine's second disk with its host key, authorized keys, network settings and,
- * in the hostile profile, firewall rules. It is unpacked at first boot, and its boot script runs at every boot.
+ * Builds the seed, a tar archive on a machine's second disk. The seed contains the machine's host key, authorized keys
+ * and network settings. In the `hostile` profile it also contains firewall rules. The seed is unpacked at first boot,
+ * and its boot script runs at every boot.
  */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -38,8 +39,8 @@ export function buildSeedFiles(identity: MachineIdentity): Record<string, string
 }
 
 /**
- * Writes the seed archive. All files are owned and writable only by root; sshd accepts that for the authorized keys of
- * `ops` too.
+ * Writes the seed archive. All files are owned by root and writable only by root. sshd accepts these permissions even
+ * for the authorized keys of the user `ops`.
  */
 export async function writeSeed(identity: MachineIdentity, folder: string): Promise<string> {
   const root = join(folder, 'seed');
@@ -76,7 +77,10 @@ ${isDirector(machine) ? DISABLE_GRO : ''}`;
   return profile === 'hostile' ? `${identity}${HOSTILE_BOOT}` : identity;
 }
 
-/** The UML network driver corrupts packets that were merged by GRO when a director forwards them. */
+/**
+ * Disables generic receive offload (GRO). When a director forwards packets that GRO has merged, the User-Mode Linux
+ * network driver corrupts them.
+ */
 const DISABLE_GRO = `for i in ${NETWORKS.map(getInterfaceName).join(' ')}; do ethtool -K $i gro off; done
 `;
 
@@ -88,8 +92,8 @@ systemctl --no-block start systemd-networkd.service
 `;
 
 /**
- * Debian's sysctl.d sets rp_filter to 2 (loose) per interface. The kernel uses the larger of `all` and the interface
- * value, so both are set.
+ * Returns the extra files of the `hostile` profile. They enable strict rp_filter both for `all` and for each interface.
+ * Both are needed, because the kernel uses the larger value and Debian's sysctl.d sets each interface to 2 (loose).
  */
 function buildHostileFiles(machine: Machine): Record<string, string> {
   const sysctls = ['all', 'default', ...NETWORKS.map(getInterfaceName)].map(

@@ -1,7 +1,7 @@
 /**
- * Sets up SSH access to the machines: per-lab keys, host keys that are pinned before the first boot, and equivalent
- * settings for OpenSSH (ssh_config) and for Ansible and lvsctl (an inventory). The ProxyCommand uses only nsenter and
- * socat, because `plan` pays its start-up time for every host.
+ * Sets up SSH access to the machines. Each lab has its own keys, and the host keys are added to known_hosts before the
+ * first boot. The same settings are written as an ssh_config for OpenSSH and as an inventory for Ansible and lvsctl.
+ * The ProxyCommand uses only nsenter and socat. It must start quickly, because `lvsctl plan` runs it for every host.
  */
 import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -18,7 +18,10 @@ const MAX_RECORDED_FAILURES = 1_000;
 const SEQUENTIAL_PORTS = { first: 10_000, count: 50_000 };
 
 export interface Traffic<Report> {
-  /** Returns the latest statistics, which arrive several times per second, or undefined before the first. */
+  /**
+   * Returns the latest statistics, which arrive several times per second. Returns undefined until the first statistics
+   * have arrived.
+   */
   latest(): Report | undefined;
   /** Start time and cause of each failed request, in order of completion. Limited to `MAX_RECORDED_FAILURES`. */
   readonly failures: readonly { readonly startedMs: number; readonly cause: string }[];
@@ -39,15 +42,15 @@ interface SourceOptions {
   readonly ports?: { readonly first: number; readonly count: number };
   /**
    * Uses a client address that has been idle for a long time, with sequential ports. Otherwise the client reuses ports
-   * within seconds, and a realserver or director can mistake a new connection for an old one, which kernels track for
-   * two minutes. That would cause failures unrelated to the test.
+   * within seconds, while kernels remember a connection for two minutes. A realserver or director could then mistake a
+   * new connection for an old one, which would cause failures unrelated to the test.
    */
   readonly freshSource?: boolean;
 }
 
 /**
- * Sends requests to a URL such as `http://10.77.1.100/`. Defaults: one every 10 ms, a 250 ms timeout, for at most an
- * hour.
+ * Sends requests to a URL such as `http://10.77.1.100/`. By default, it sends one request every 10 ms with a timeout of
+ * 250 ms, and runs for at most an hour.
  */
 export function startRequests(
   lab: Lab,
@@ -121,7 +124,7 @@ function buildTarget(url: string, from: string | undefined, ports: SourceOptions
   };
 }
 
-/** The generator exits when its stdin closes, so it never outlives this process. */
+/** Starts the load generator. The generator exits when its stdin closes, so it never outlives this process. */
 function startLoad<Report extends object>(lab: Lab, plan: object): Traffic<Report> {
   // Raise the generator's priority so that system load does not distort its timing. Only root may do this.
   const nicePrefix = process.getuid?.() === 0 ? ['nice', '-n', '-10'] : [];

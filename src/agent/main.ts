@@ -87,14 +87,16 @@ export async function runAgent(
   };
 }
 
-/** Feeds the watchdog from the main event loop, so that systemd notices if the loop hangs. */
+/** Sends systemd's watchdog notifications from the main event loop, so that systemd notices if the loop hangs. */
 function feedWatchdog(manager: ServiceManager): () => void {
   if (manager.watchdogIntervalMs === null) return () => {};
   const timer = setInterval(() => manager.watchdog(), manager.watchdogIntervalMs);
   return () => clearInterval(timer);
 }
 
-/** lvs-run is next to the bundle in a release, and in dist/native/<arch>/ in a source checkout. */
+/**
+ * Finds the lvs-run program. It is next to the bundle in a release, and in dist/native/<arch>/ in a source checkout.
+ */
 function findHelperPath(): string {
   const here = import.meta.dirname;
   const candidates = [

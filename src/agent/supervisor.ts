@@ -21,7 +21,7 @@ const VRRP_SHUTDOWN_TIMEOUT_MS = 7_000;
 const VRRP_SHUTDOWN_POLL_MS = 20;
 
 export interface SupervisorOptions extends ComponentsOptions {
-  /** Path of a marker file that exists when systemd stops the agent permanently, but not when it restarts it. */
+  /** Path of a marker file. The file exists when systemd stops the agent permanently, but not during a restart. */
   readonly handoverMark: string;
   readonly release: RunningRelease;
 }
@@ -64,8 +64,8 @@ export class Supervisor {
   }
 
   /**
-   * The VRRP process is stopping too. Wait for its last transitions, so that they are notified before the agent's own
-   * stop.
+   * The VRRP process is stopping too. Wait for its last state transitions, so that their notifications come before
+   * those for the agent's own stop.
    */
   async #waitForVrrpShutdown(): Promise<void> {
     const { clock } = this.#options;
@@ -152,7 +152,10 @@ export class Supervisor {
     vrrpClient.send({ type: 'ready' });
   }
 
-  /** Includes the configuration, because either process may have been down when it changed. */
+  /**
+   * Returns the messages to send to the VRRP process on a new connection. They include the configuration, because
+   * either process may have been down when the configuration changed.
+   */
   #getInitialMessages(): ToVrrp[] {
     const { activeConfig, trackers, holdManager } = this.#components;
     const { stored } = activeConfig;

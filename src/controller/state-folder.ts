@@ -2,7 +2,7 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
-/** The XDG Base Directory Specification requires that a relative XDG_STATE_HOME is ignored. */
+/** Returns the state folder. A relative XDG_STATE_HOME is ignored, as the XDG Base Directory Specification requires. */
 export function getStateFolder(env: Readonly<Record<string, string | undefined>> = process.env): string {
   const base = env['XDG_STATE_HOME'];
   return join(base?.startsWith('/') ? base : join(homedir(), '.local/state'), 'lvsctl');

@@ -1,6 +1,7 @@
 /**
- * IP addresses as values. An Address is the canonical text of an IPv4 or IPv6 address (RFC 5952 for IPv6), so it can be
- * compared with `===`, stored in JSON and logged. Codecs convert it to bytes when needed.
+ * The Address type and its helper functions. An Address is the canonical text of an IPv4 or IPv6 address (RFC 5952 for
+ * IPv6). It can therefore be compared with `===`, stored in JSON and logged. Packet encoders convert it to bytes when
+ * needed.
  */
 import ipaddr from 'ipaddr.js';
 
@@ -31,7 +32,7 @@ export function addressToBytes(address: Address): Uint8Array {
   return Uint8Array.from(ipaddr.parse(address).toByteArray());
 }
 
-/** Parsed without the library for speed: a large IPVS table has tens of thousands of addresses. */
+/** Parses the address without the ipaddr library, for speed: a large IPVS table has tens of thousands of addresses. */
 function ipv4ToBytes(address: Address): Uint8Array {
   const bytes = new Uint8Array(4);
   let at = 0;
@@ -77,7 +78,10 @@ export function commonPrefixLength(left: Address, right: Address): number {
   return length;
 }
 
-/** Compares addresses numerically, as RFC 9568 section 6.4.3 does for senders. IPv4 sorts before IPv6. */
+/**
+ * Compares addresses numerically, as RFC 9568 section 6.4.3 does for the senders of advertisements. IPv4 sorts before
+ * IPv6.
+ */
 export function compareAddresses(left: Address, right: Address): number {
   if (getFamily(left) !== getFamily(right)) return getFamily(left) - getFamily(right);
   const [a, b] = [addressToBytes(left), addressToBytes(right)];

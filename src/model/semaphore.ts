@@ -1,4 +1,7 @@
-/** Limits how many tasks run at once, in either program. Other tasks wait in FIFO order. A limit of 1 is a mutex. */
+/**
+ * Limits how many tasks run at once. The remaining tasks wait in FIFO order. With a limit of 1, it is a mutex. Both
+ * lvsctl and the agent use it.
+ */
 
 export interface Semaphore {
   /** Runs `work` when a slot is free. Aborting the signal removes a waiting task from the queue. */

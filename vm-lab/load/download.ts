@@ -8,7 +8,7 @@ import { dial, type FailureCause, getFailureCause, type Target } from './target.
 export interface DownloadPlan {
   readonly target: Target;
   readonly downloadPath: string;
-  /** The download counts as cut if no data arrives for this long. */
+  /** The download counts as broken if no data arrives for this long. */
   readonly patienceMs: number;
   /** Limits the read rate, so that the server has to wait. Unlimited if absent. */
   readonly bytesASecond?: number;
@@ -24,7 +24,7 @@ export class Download implements ConnectionHandle {
   #size: number | undefined;
   #onProgress: (() => void) | undefined;
 
-  /** @param onCut - called if the download is cut */
+  /** @param onCut - called if the download breaks */
   constructor(
     { target, downloadPath, patienceMs, bytesASecond = Number.POSITIVE_INFINITY }: DownloadPlan,
     onCut: (held: HeldConnection) => void,

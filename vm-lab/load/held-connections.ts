@@ -9,7 +9,10 @@ import { Download, type DownloadPlan } from './download.ts';
 import { KeepAlive, type KeepAlivePlan } from './keep-alive.ts';
 import { pause } from './pause.ts';
 
-/** The keep-alive connections request the target's path. */
+/**
+ * The settings of a run with long-lived connections. The keep-alive connections request the path that is set in the
+ * target.
+ */
 export interface HeldPlan extends KeepAlivePlan, DownloadPlan {
   readonly connections: number;
   readonly downloads: number;
@@ -27,8 +30,8 @@ export interface HeldReport {
 }
 
 /**
- * Runs until the duration has passed or `stop` is aborted, then verifies every connection. Cuts are passed to `emit`
- * immediately.
+ * Runs until the duration has passed or `stop` is aborted, then tests every connection. Each broken connection is
+ * reported to `emit` immediately.
  */
 export async function runHeldConnections(
   plan: HeldPlan,

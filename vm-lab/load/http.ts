@@ -7,7 +7,7 @@ export interface HttpResponse {
   readonly length: number;
 }
 
-/** Much larger than any header that the lab's servers send. */
+/** The size limit for a response header. It is much larger than any header that the lab's servers send. */
 const MAX_HEADER_BYTES = 16_384;
 
 /**

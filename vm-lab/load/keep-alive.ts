@@ -7,7 +7,10 @@ import { dial, type FailureCause, getFailureCause, type Target } from './target.
 
 export interface KeepAlivePlan {
   readonly target: Target;
-  /** Delay between a response and the next request. With 0, requests are sent only on connect and by `verify`. */
+  /**
+   * The delay between a response and the next request. With 0, a request is sent only when the connection opens and
+   * when `verify` is called.
+   */
   readonly everyMs: number;
   /** Response timeout. */
   readonly patienceMs: number;
@@ -23,7 +26,7 @@ export class KeepAlive implements ConnectionHandle {
   #requestTimer: NodeJS.Timeout | undefined;
   #onVerified: (() => void) | undefined;
 
-  /** @param onCut - called if the connection is cut */
+  /** @param onCut - called if the connection breaks */
   constructor(plan: KeepAlivePlan, onCut: (held: HeldConnection) => void) {
     this.#plan = plan;
     this.#onCut = onCut;

@@ -1,7 +1,7 @@
 /**
- * The load generator: `node main.ts PLAN`, where PLAN is JSON. It is a separate process so that other work cannot delay
- * it. It prints JSON lines, of which the last is the report. It stops when the plan is complete, stdin closes or
- * SIGTERM arrives, and exits with code 3 if it hangs.
+ * The load generator: `node main.ts PLAN`, where PLAN describes the traffic in JSON. The generator is a separate
+ * process so that other work cannot delay it. It prints JSON lines, and the last line is the report. It stops when all
+ * planned traffic is sent, stdin closes or SIGTERM arrives. If it hangs, it exits with code 3.
  */
 import { type HeldPlan, runHeldConnections } from './held-connections.ts';
 import { type RequestsPlan, runRequests } from './requests.ts';

@@ -2,9 +2,11 @@
 import type { Gap } from './tally.ts';
 
 /**
- * Returns the longest period in which all started requests failed, or 0 ms if none failed. It is measured between the
- * start times of the surrounding successful requests, so it is never too short and at most two intervals too long.
- * @param failedMs - scheduled start times of the failed requests, in any order, a whole number of intervals apart
+ * Returns the longest period in which all started requests failed, or 0 ms if none failed. The period is measured
+ * between the start times of the successful requests before and after it. The result is therefore never too short, and
+ * at most two intervals too long.
+ * @param failedMs - the scheduled start times of the failed requests, in any order; they must differ by multiples of
+ * the interval
  */
 export function findLongestOutage(failedMs: readonly number[], intervalMs: number): Gap {
   let longest: Gap = { fromMs: 0, toMs: 0, ms: 0 };

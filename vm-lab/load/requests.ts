@@ -1,6 +1,6 @@
 /**
- * Sends requests on a fixed schedule, each on a new connection and independent of earlier results. An outage is
- * therefore detected at the next tick, and a slow response does not delay other requests.
+ * Sends requests on a fixed schedule. Each request uses a new connection and does not wait for earlier requests. An
+ * outage is therefore detected by the next scheduled request, and a slow response does not delay other requests.
  */
 import type { Socket } from 'node:net';
 import { nowMs } from './clock.ts';
@@ -20,8 +20,8 @@ export interface RequestsPlan {
   readonly count: number;
   readonly durationMs: number;
   /**
-   * What counts as success. A director refuses connections to a VIP port that has no service, so a refusal proves that
-   * the VIP is reachable without creating an IPVS connection entry.
+   * The response that counts as success. A director refuses connections to a VIP port that has no service. A refusal
+   * therefore proves that the VIP is reachable, and it creates no IPVS connection entry.
    * @default 'page'
    */
   readonly expects?: 'page' | 'refusal';
@@ -30,13 +30,16 @@ export interface RequestsPlan {
 export interface RequestsReport extends Tally {
   /** The generator's worst delay in starting a request, which limits the accuracy of the results. */
   readonly latestBeginMs: number;
-  /** Based on request start times, whereas `longestGap` is based on response completion times. */
+  /**
+   * The longest period in which all requests failed. It is based on the start times of requests, whereas `longestGap`
+   * is based on the completion times of responses.
+   */
   readonly longestOutage: Gap;
 }
 
 /**
- * Runs until the plan is complete or `stop` is aborted. `emit` receives the tally every 100 ms and each failure
- * immediately.
+ * Runs until all planned requests are done or `stop` is aborted. `emit` receives the statistics every 100 ms, and each
+ * failure immediately.
  */
 export async function runRequests(
   plan: RequestsPlan,

@@ -5,7 +5,7 @@
 import type { FailureCause } from './target.ts';
 
 export interface Outcome {
-  /** Scheduled start time. The request started then unless the generator was late. */
+  /** The scheduled start time. The request really started at this time, unless the generator was late. */
   readonly startedMs: number;
   readonly endedMs: number;
   /** Name of the realserver, taken from the response body. */
@@ -27,7 +27,7 @@ export interface Gap {
 
 export interface Tally {
   readonly startedMs: number;
-  /** The end of the run, or the time of the latest outcome while it is running. */
+  /** The time at which the run ended. During the run, the time of the latest outcome. */
   readonly endedMs: number;
   readonly sent: number;
   readonly succeeded: number;

@@ -1,6 +1,7 @@
 /**
- * Sends "visits" (single TCP or UDP requests) one at a time, each after the previous response, so that an IPVS
- * scheduler's choices do not depend on timing. Groups run concurrently, each against its own service.
+ * Sends single TCP or UDP requests, which the code calls visits. Each request is sent after the previous response has
+ * arrived, so that the choices of an IPVS scheduler do not depend on timing. Requests are organized in groups. The
+ * groups run concurrently, each against its own service.
  */
 import { createSocket, type Socket as DatagramSocket } from 'node:dgram';
 import type { Socket } from 'node:net';
@@ -16,15 +17,15 @@ export interface VisitGroup {
   readonly to: readonly string[];
   readonly count: number;
   /**
-   * For TCP, keeps every connection open until the group is done. For UDP, sends all requests from one port of the
-   * first address.
+   * If true, every TCP connection stays open until the group is done, and all UDP requests are sent from one port of
+   * the first source address.
    */
   readonly isHeld: boolean;
 }
 
 export interface VisitsPlan {
   readonly groups: readonly VisitGroup[];
-  /** Timeout for one visit. */
+  /** The timeout for one request. */
   readonly timeoutMs: number;
   readonly durationMs: number;
 }
@@ -114,7 +115,10 @@ function createTcpVisitor(isHeld: boolean, timeoutMs: number): Visitor {
   };
 }
 
-/** Uses one source port until `close` is called. The servers reply to any datagram with their name. */
+/**
+ * Creates a UDP client that uses the same source port until `close` is called. The servers reply to any datagram with
+ * their name.
+ */
 function createUdpVisitor(timeoutMs: number): Visitor {
   let socket: DatagramSocket | undefined;
   return {

@@ -1,6 +1,6 @@
 /**
- * Builds the list of check states for the agent's state. Only a few of thousands of checks change in any second.
- * Unchanged checks keep their object identity, which lets the state stream skip them.
+ * Builds the list of check states for the agent's state. Only a few of thousands of checks change in any second. For an
+ * unchanged check, the same object is returned again, so the state stream can skip that check.
  */
 
 import type { CheckState } from '../../model/status/agent-state.ts';

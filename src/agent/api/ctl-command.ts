@@ -29,10 +29,13 @@ interface CtlRequest {
   readonly watch?: StateWatch | undefined;
 }
 
-/** Applies only while no hand-over is in progress. During a hand-over, the VRRP process enforces its own deadline. */
+/**
+ * Timeout that applies only while no hand-over of the MASTER role is in progress. During a hand-over, the VRRP process
+ * enforces its own deadline.
+ */
 const HAND_OVER_TIMEOUT_MS = 10_000;
 const POLL_INTERVAL_MS = 200;
-/** Much longer than a restart of the agent takes. */
+/** How long to wait for an agent that does not respond. This is much longer than a restart of the agent takes. */
 const AGENT_TIMEOUT_MS = 30_000;
 
 /**

@@ -35,7 +35,10 @@ export function buildDrainRequest(
   return { body, watch: wait || timeout !== undefined ? watchDrain(names, service, waitMs) : undefined };
 }
 
-/** Persistence templates are reported, but the command does not wait for them to expire. */
+/**
+ * Waits until the drained realservers have no connections. Persistence templates are reported, but the command does not
+ * wait for them to expire.
+ */
 function watchDrain(
   names: readonly string[],
   requestedServices: readonly string[] | undefined,

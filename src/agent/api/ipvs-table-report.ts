@@ -1,7 +1,7 @@
 /**
- * Builds the IPVS section of the agent's state, with names and in topology order. The table is read twice a second and
- * rarely changes, so results are cached per service. Unchanged parts keep their object identity, which lets the state
- * stream skip them.
+ * Builds the IPVS section of the agent's state. It adds the names from the topology and uses the order of the topology.
+ * The table is read twice a second and rarely changes, so results are cached per service. For an unchanged part, the
+ * same object is returned again, so the state stream can skip that part.
  */
 
 import type { Config } from '../../model/config/config.ts';
@@ -22,7 +22,7 @@ import {
 /** The last reported state of a service and the inputs that it was built from. */
 interface CachedService {
   readonly desired: DesiredService | undefined;
-  /** In the kernel's order. */
+  /** The service's destinations, in the order in which the kernel lists them. */
   readonly kernelDestinations: readonly DestinationEntry[];
   /** Indexes into `kernelDestinations`, in the order in which they are reported. */
   readonly order: readonly number[];
@@ -103,12 +103,18 @@ export class TableReport {
   }
 }
 
-/** True for the agent's internal services on reserved marks, which are not shown to operators. */
+/**
+ * True for the IPVS services that the agent creates for its own use, on reserved firewall marks. They are not shown to
+ * operators.
+ */
 export function isHidden(config: Config | null, { service: { id } }: Pick<ServiceEntry, 'service'>): boolean {
   return config !== null && id.kind === 'mark' && isReservedMark(config, id.mark);
 }
 
-/** Lists the entries that are draining before removal, excluding those of internal services. */
+/**
+ * Lists the destinations that are draining before removal. Omits the IPVS services that the agent creates for its own
+ * use.
+ */
 export function listDrainingEntries(config: Config | null, { entries, leaving }: TableView): readonly string[] {
   if (leaving.length === 0) return leaving;
   const hidden = new Set(
@@ -117,7 +123,10 @@ export function listDrainingEntries(config: Config | null, { entries, leaving }:
   return leaving.filter((candidate) => !hidden.has(candidate.slice(candidate.indexOf(' of ') + ' of '.length)));
 }
 
-/** Uses plain loops to avoid allocations, because it runs for every realserver every second. */
+/**
+ * Whether the cached order and names of the destinations are still valid. Uses plain loops to avoid allocations,
+ * because it runs for every realserver every second.
+ */
 function hasSameLayout(
   before: CachedService,
   { destinations }: ServiceEntry,
@@ -178,7 +187,8 @@ function buildDestinationState(
   const { address, port, forward, weight } = entry.destination;
   const { connections, inPackets, outPackets, inBytes, outBytes } = entry.stats;
   const { active, inactive, persistent, rates } = entry;
-  // The kernel uses "bypass" for dh and sh when there is no destination. It has never been seen in a table dump.
+  // The kernel uses the forwarding method "bypass" for the dh and sh schedulers when there is no destination. That
+  // method has never been seen in a table dump.
   const shown = forward === 'bypass' ? 'local' : forward;
   const isSame =
     before !== undefined &&

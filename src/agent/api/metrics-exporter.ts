@@ -37,7 +37,9 @@ export class MetricsExporter {
     this.#timer = setInterval(() => void this.refresh(), REFRESH_INTERVAL_MS).unref();
   }
 
-  /** Applies the current configuration and rewrites the textfile. Never rejects; each error is logged once. */
+  /**
+   * Applies the current configuration and rewrites the textfile. The promise never rejects. Each error is logged once.
+   */
   refresh(): Promise<void> {
     return this.#enqueue(this.#options.stored());
   }

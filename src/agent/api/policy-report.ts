@@ -1,4 +1,7 @@
-/** Builds the service policy section of `GET /v1/state`. Pure. */
+/**
+ * Builds the section of `GET /v1/state` that shows quorum, fail-open, sorry server and slow start for each service.
+ * Does no I/O.
+ */
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { PolicyState } from '../../model/status/agent-state.ts';
 import type { HealthStatus } from '../checks/health/check-state.ts';

@@ -15,7 +15,10 @@ import { CONNECTION_TABLE, reportConnections } from './connection-report.ts';
 import { readProcessUsage } from './process-usage.ts';
 import { STREAM_INTERVAL_MS } from './state-stream.ts';
 
-/** A configuration with 1,000 services of 10 checked realservers each is about 15 MB. */
+/**
+ * Size limits for request bodies. A configuration with 1,000 services, each with 10 checked realservers, is about 15
+ * MB.
+ */
 export const MAX_BODY_BYTES = { put: 67_108_864, post: 262_144 } as const;
 
 export interface ApiContext {
@@ -35,7 +38,8 @@ export type ApiResponse =
   /** A body that is sent unchanged, with the given media type. */
   | { readonly text: string; readonly type: string }
   /**
-   * A stream of JSON lines that lasts until `end` is called or the client disconnects. The returned function stops it.
+   * A stream of JSON lines that lasts until `end` is called or the client disconnects. `stream` returns a function that
+   * stops the stream.
    */
   | { readonly stream: (write: (line: unknown) => void, end: () => void, isBehind: () => boolean) => () => void };
 
@@ -122,12 +126,15 @@ const drainSchema = z.object({
 const weightRequestSchema = z.object({
   realservers: namesSchema,
   services: namesSchema,
-  /** The kernel's limit (ip_vs_ctl.c). */
+  /** The maximum is the highest weight that the kernel accepts (ip_vs_ctl.c). */
   weight: integer(0, 65_535),
   owner: z.string(),
   reason: z.optional(z.nullable(z.string())),
 });
-/** A null in `services` removes only the override for all services, and keeps the overrides for single services. */
+/**
+ * A null item in `services` selects the override that applies to all services. Overrides that were set for a single
+ * service are not affected by that item.
+ */
 const undrainSchema = z.object({
   realservers: namesSchema,
   services: z.optional(z.nullable(nonEmptyList(z.nullable(nameSchema)))),
@@ -154,8 +161,8 @@ async function drain({ supervisor, wall }: ApiContext, { body }: ApiRequest): Pr
 }
 
 /**
- * This is a separate route because an older agent would ignore a `weight` field on /v1/drain and drain the realserver.
- * /v1/undrain removes the override.
+ * Sets a weight override; /v1/undrain removes it. This is a separate route because an older agent would ignore a
+ * `weight` field on /v1/drain and drain the realserver.
  */
 async function setWeight({ supervisor, wall }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
   const { realservers, services, weight, owner, reason = null } = validate(weightRequestSchema, body, 'weight');

@@ -10,7 +10,7 @@ import { type ApiContext, MAX_BODY_BYTES, routeRequest } from './routes.ts';
 
 /** Limits memory use. Operators and exporters need only a few connections. */
 const MAX_CONNECTIONS = 64;
-/** How far a stream client may fall behind before it is disconnected. */
+/** A stream client is disconnected when it has more unread bytes than this. */
 const MAX_UNREAD_BYTES = 4_194_304;
 
 export interface ControlSocket {
@@ -47,8 +47,8 @@ export async function startControlServer(path: string, agent: ApiContext): Promi
 const ERROR_HEADERS = 'Content-Type: application/json\r\nConnection: close\r\n';
 
 /**
- * Creates the socket with mode 0600 from the start. bind(2) takes the mode from the umask and runs synchronously inside
- * listen().
+ * Creates the socket with mode 0600 from the start, by changing the umask around listen(). This works because bind(2)
+ * takes the mode from the umask and runs synchronously inside listen().
  */
 function listenPrivately(server: Server, path: string): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -82,7 +82,10 @@ async function handleRequest(agent: ApiContext, request: IncomingMessage, respon
   else sendJson(response, 200, result.json);
 }
 
-/** Disconnects a slow client instead of buffering without limit. A single line may exceed the limit. */
+/**
+ * Writes one line of a stream. A slow client is disconnected, so that the buffer cannot grow without limit. A single
+ * line may be larger than the buffer limit.
+ */
 function writeLine(response: ServerResponse, line: unknown): void {
   if (response.writableLength > MAX_UNREAD_BYTES) response.destroy();
   else response.write(`${JSON.stringify(line)}\n`);

@@ -1,4 +1,4 @@
-/** Builds the response of `GET /v1/state`. Pure. */
+/** Builds the response of `GET /v1/state`. Does no I/O. */
 
 import type { Config } from '../../model/config/config.ts';
 import { getVrrpParameters } from '../../model/config/vrrp-compatibility.ts';
@@ -25,17 +25,17 @@ import type { InstanceReport, TrackerKind } from '../vrrp/protocol/supervisor-me
 export interface StateInputs {
   readonly config: Config | null;
   readonly self: string;
-  /** The table's entries are in `services`. */
+  /** The state of the IPVS table without its entries. The entries are in `services`. */
   readonly table: Pick<TableView, 'leaving' | 'errors'>;
   readonly services: readonly ServiceState[];
   readonly checks: readonly CheckState[];
   readonly policies: readonly PolicyState[];
-  /** The `only_when_master` services that are on standby. */
+  /** The `only_when_master` services that are inactive because this director is not MASTER. */
   readonly waiting: readonly string[];
   readonly sync: AgentState['sync'] | null;
   readonly overrides: readonly Override[];
   readonly holds: NonNullable<AgentState['holds']>;
-  /** Peer sync state. */
+  /** The state of peer sync, the exchange of messages between the agents of the cluster. */
   readonly exchange: NonNullable<AgentState['exchange']>;
   readonly relays: NonNullable<AgentState['relays']>;
   /** Temporarily changed sysctls. */

@@ -5,7 +5,7 @@ import { createPatch } from '../../model/status/json-patch.ts';
 import type { StreamLine } from '../../model/status/state-stream.ts';
 import type { Clock } from '../kernel/clock.ts';
 
-/** Limits and default of the `every` parameter. */
+/** The minimum, default and maximum interval between patches (the `every` query parameter). */
 export const STREAM_INTERVAL_MS = { min: 250, default: 1_000, max: 60_000 } as const;
 
 export interface StateStreamOptions {

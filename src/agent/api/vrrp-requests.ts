@@ -33,7 +33,8 @@ export class VrrpRequests {
   }
 
   /**
-   * Ends the lame-duck period because no connection needs this director any more.
+   * Stops serving old connections after a hand-over (ends the lame-duck period), because no connection needs this
+   * director any more.
    * @throws HttpError
    */
   endLameDuck(instance: string): void {
@@ -42,8 +43,8 @@ export class VrrpRequests {
   }
 
   /**
-   * Starts or stops a recording.
-   * @returns the path and size of the recording
+   * Starts or stops recording the VRRP events to a file.
+   * @returns the path and size of the file
    * @throws HttpError
    */
   async record(on: boolean): Promise<Pick<Recording, 'path' | 'bytes'>> {
@@ -69,7 +70,10 @@ export function listMasterVips({ isAlive, instances }: VrrpClient): string[] {
   return instances.flatMap(({ state, vips }) => (state === 'MASTER' ? vips.slice(0, 1) : []));
 }
 
-/** Returns the alarms for the VRRP process. A missing process raises an alarm only if the configuration needs it. */
+/**
+ * Returns the alarms for the VRRP process. If the process is not running, that is an alarm only when the configuration
+ * needs the process.
+ */
 export function getVrrpAlarms({ isAlive, configError }: VrrpClient, stored: StoredConfig | null): string[] {
   if (isAlive) return configError === null ? [] : [`the VRRP process rejected the configuration: ${configError}`];
   const { self, config } = stored ?? {};

@@ -76,8 +76,9 @@ function inferFromPrevious(
 }
 
 /**
- * @param missingMs - the minimum time for which a missing realserver must have been down, because `on_fail` removed it;
- * null if a missing realserver is new
+ * Infers the initial probe state from the realserver's weight in the IPVS table.
+ * @param missingMs - how long a realserver that is not in the table must have been down for `on_fail` to remove it.
+ * null means that such a realserver is new.
  */
 function inferFromWeight(weight: KernelWeight, missingMs: number | null): InitialProbeState | undefined {
   if (weight === 'missing') return missingMs === null ? undefined : { verdict: 'down', weight: null, forMs: missingMs };
@@ -85,8 +86,8 @@ function inferFromWeight(weight: KernelWeight, missingMs: number | null): Initia
 }
 
 /**
- * Combines the states of realservers that share a probe. The probe starts up if any of them is up, with the highest
- * weight.
+ * Combines the initial states of realservers that share a probe. The probe starts as up if any of the realservers is
+ * up, and it uses the highest of their weights.
  */
 function mergeInitialStates(left: InitialProbeState | undefined, right: InitialProbeState): InitialProbeState {
   if (left === undefined || left.verdict !== right.verdict) return left?.verdict === 'up' ? left : right;

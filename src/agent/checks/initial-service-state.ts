@@ -1,6 +1,6 @@
 /**
  * Derives a service's initial state from the IPVS table when the agent starts. Slow starts resume from the kernel's
- * weights, and an active sorry server means that the quorum was lost. Pure.
+ * weights, and an active sorry server means that the quorum was lost. Does no I/O.
  */
 
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
@@ -10,7 +10,10 @@ import { destinationKey, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
 import type { Quorum } from './health/quorum.ts';
 import type { ServiceHealth, ServiceMember } from './health/service-health.ts';
 
-/** @param notifiedQuorum - the last notified quorum state, which still applies within the hysteresis band */
+/**
+ * @param notifiedQuorum - the quorum state that was last passed to the notify commands. It still applies while the
+ * weight is between the two hysteresis limits.
+ */
 export function inferServiceHealth(
   service: ServiceConfig,
   weights: KernelWeights,
@@ -20,7 +23,8 @@ export function inferServiceHealth(
   const servingSince = findServingRealservers(service, weights).map(
     ({ name, lowestWeight, weight, hasCheckWeight }): [string, number] => [
       name,
-      // If a check sets the weight, a low weight may not be a slow start. That is decided when the check reports.
+      // If a check sets the weight, a low weight does not prove that a slow start is running. This is decided when the
+      // check reports its weight.
       nowMs - estimateServedMs(lowestWeight, hasCheckWeight ? lowestWeight : weight, service.slowStartMs),
     ],
   );
@@ -35,8 +39,8 @@ export function inferServiceHealth(
 }
 
 /**
- * Returns the kernel weights of realservers whose weight is set by a check. A realserver in slow start has not reached
- * the check's weight yet.
+ * Returns the kernel weights of the realservers whose weight is set by a check. During slow start, the kernel weight is
+ * still lower than the weight that the check sets.
  */
 export function findCheckControlledWeights(service: ServiceConfig, weights: KernelWeights): Map<string, number> {
   const set =

@@ -1,12 +1,15 @@
-/** Schema of the marks and source ports leased to `via: vip` probes. The file is valid until the next reboot. */
+/**
+ * Schema of the file that stores which firewall marks and source ports are assigned to `via: vip` probes. The file is
+ * valid until the next reboot.
+ */
 import * as z from 'zod/mini';
 import { dictionary, integer, timeSchema } from '../../model/config/field-schemas.ts';
 import type { Leases } from '../ipvs/table/leases.ts';
 
 export interface StoredLeases {
-  /** Keyed by probe path. */
+  /** The assigned marks, keyed by probe path (the route through IPVS to one realserver). */
   readonly marks: Leases;
-  /** Keyed by listener, then by probe path. */
+  /** The assigned source ports, keyed by listener and then by probe path. */
   readonly ports: Readonly<Record<string, Leases>>;
 }
 

@@ -1,12 +1,12 @@
 /**
- * Routes `via: vip` probes through this director's IPVS. Each realserver gets its own firewall mark and, for each
- * listener, its own range of source ports.
+ * Routes `via: vip` probes through this director's IPVS. The route to one realserver is called a probe path. Each
+ * realserver gets its own firewall mark and, for each listener, its own range of source ports.
  *
  * The ports must be separate because the kernel looks up connections by address and port, never by mark
- * (ip_vs_conn_in_get in net/netfilter/ipvs/ip_vs_conn.c). An entry stays for one minute after an unanswered SYN and for
- * five minutes for UDP. A probe that matched another realserver's entry would reach that realserver and report the
- * wrong result. Ports and marks are therefore leased until reboot, and the leases are stored on disk to survive agent
- * restarts.
+ * (ip_vs_conn_in_get in net/netfilter/ipvs/ip_vs_conn.c). A connection entry stays for one minute after an unanswered
+ * SYN, and for five minutes for UDP. A probe that matched another realserver's entry would reach that realserver and
+ * report the wrong result. Ports and marks therefore stay assigned until reboot. The assignments (leases) are stored on
+ * disk, so that they survive agent restarts.
  */
 
 import { formatEndpoint } from '../../model/address.ts';
@@ -37,14 +37,18 @@ export interface ProbePathsOptions {
   readonly ipvs: Pick<Ipvs, 'destinations'>;
   readonly journal: Journal;
   readonly wall: () => number;
-  /** Lease file; valid until reboot. */
+  /** The file that stores the assigned marks and source ports. It is valid until reboot. */
   readonly leasesPath: string;
   /**
-   * Instances that this director has handed over but still serves. Their VIPs are on the loopback interface, so a
-   * strict reverse-path filter drops probe replies that come from those VIPs on another interface.
+   * Returns the instances whose MASTER role this director has handed over, but whose old connections it still serves.
+   * Their VIPs are on the loopback interface. A strict reverse-path filter therefore drops probe replies that arrive
+   * from those VIPs on another interface.
    */
   readonly lameDucks: () => readonly string[];
-  /** A counter that increases whenever the agent changes a service on a reserved mark. */
+  /**
+   * A counter that increases whenever the agent changes one of the IPVS services that it uses for itself, on reserved
+   * firewall marks.
+   */
   readonly changes: () => number;
 }
 
@@ -62,7 +66,7 @@ export class ProbePaths implements PathReservations {
   readonly #markedPaths = new Map<string, MarkedPath>();
   /** Source ports in use, keyed by listener and port. */
   readonly #busyPorts = new Set<string>();
-  /** The port that each path used last, keyed by port lease. */
+  /** The source port that each probe path used last, keyed by its assigned port range. */
   readonly #lastPortIndex = new Map<string, number>();
   readonly #failures = new Map<string, { readonly count: number; readonly reason: string }>();
   #leases: StoredLeases;
@@ -74,7 +78,7 @@ export class ProbePaths implements PathReservations {
     this.#leases = readLeases(options);
   }
 
-  /** Leases marks and source ports to the probes of a new plan, which replaces the previous plan. */
+  /** Assigns firewall marks and source ports to the probes of a new plan, which replaces the previous plan. */
   configure(plan: ProbePlan, stored: StoredConfig | null): void {
     this.#stored = stored;
     const specs = [...plan.probes.values()];
@@ -212,8 +216,9 @@ export class ProbePaths implements PathReservations {
   }
 
   /**
-   * The key includes the mark. Connection entries created under another mark point to a deleted destination, and the
-   * kernel drops their packets.
+   * Returns the key under which a probe's source ports are assigned. The key includes the firewall mark, so a new mark
+   * gets new ports. Connection entries created under the old mark point to a deleted destination, and the kernel drops
+   * their packets.
    */
   #getPortLeaseKey(spec: ProbeSpec): string {
     const key = spec.path === undefined ? '' : formatPathKey(spec.path);

@@ -27,17 +27,17 @@ const SKIPPED_RETRY_MS = 1_000;
 
 export interface ProberOptions {
   readonly clock: Clock;
-  /** 0 ≤ n < 1. */
+  /** Returns a random number n, with 0 ≤ n < 1. */
   readonly random: () => number;
   readonly createProbe: (spec: ProbeSpec) => InPathProbe;
   /**
-   * True if flap damping applies, so that a flapping realserver needs more successes to come back. False if the service
-   * needs it back quickly.
+   * True if flap damping applies, so that a flapping realserver needs more successes to come up. False if the service
+   * urgently needs the realserver.
    */
   readonly shouldDamp: (spec: ProbeSpec) => boolean;
   /**
-   * True if the probe's realserver is drained. Failures are then expected maintenance and do not count as flapping.
-   * @default never
+   * True if the probe's realserver is drained. Failures are then expected because of maintenance, and do not count as
+   * flapping. By default, no realserver counts as drained.
    */
   readonly isDrained?: (spec: ProbeSpec) => boolean;
   readonly onHealthChange: (spec: ProbeSpec, state: CheckState, before: HealthStatus) => void;
@@ -115,7 +115,8 @@ export class Prober {
     const states = probes.flatMap((key) => this.getState(key) ?? []);
     const verdict = combineStatuses(states.map((state) => state.verdict));
     const times = states.filter((state) => state.verdict === verdict).map(({ sinceMs }) => sinceMs);
-    // A destination is down since its first check failed, and up since its last check recovered.
+    // A destination has been down since the earliest of its checks failed. It has been up since the last of its checks
+    // recovered.
     const sinceMs = times.length === 0 ? 0 : verdict === 'down' ? Math.min(...times) : Math.max(...times);
     const weights = states.flatMap(({ weight }) => weight ?? []);
     return { verdict, sinceMs, weight: weights.length === 0 ? null : Math.min(...weights) };
@@ -157,7 +158,7 @@ export class Prober {
     this.#setTimer();
   }
 
-  /** Takes the probes that are due, plus those that are almost due and can be coalesced with them. */
+  /** Takes the probes that are due, plus those that are almost due and may run in the same batch. */
   #takeDue(nowMs: number): ActiveProbe[] {
     // A timer can fire up to 1 ms early, so probes due within 1 ms count as due.
     const due = this.#take(nowMs + 1, Number.POSITIVE_INFINITY);

@@ -1,7 +1,7 @@
 /**
- * Provides the realserver states that the service policies evaluate. The result is cached per service and rebuilt only
- * when a check, an override or the configuration changes, because with 10,000 realservers almost none change between
- * evaluations.
+ * Provides the realserver states that the service policies (quorum, fail-open, sorry server, slow start) evaluate. With
+ * 10,000 realservers, almost none change between two evaluations. The result is therefore cached per service, and
+ * rebuilt only when a check, an override or the configuration changes.
  */
 
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
@@ -18,10 +18,10 @@ export interface ServiceMembersOptions {
   readonly overrides: () => readonly Override[];
 }
 
-/** The members of one service at one moment. The object is reused while nothing changes. */
+/** The states of one service's realservers at one moment. The object is reused while nothing changes. */
 export interface MemberSnapshot {
   readonly members: readonly ServiceMember[];
-  /** Number of members with a weight above 0. */
+  /** Number of realservers with a weight above 0. */
   readonly enabledCount: number;
   /** Health status of the sorry server. */
   readonly sorry: HealthStatus;
@@ -39,7 +39,10 @@ interface CachedSnapshot {
 interface OverrideIndex {
   readonly list: readonly Override[];
   readonly byRealserver: ReadonlyMap<string, readonly Override[]>;
-  /** Validity period of the index in epoch ms. No override expires within it. */
+  /**
+   * Start of the period in which this index is valid, in epoch ms. The period ends at `untilMs`, and no override
+   * expires within it.
+   */
   readonly fromMs: number;
   readonly untilMs: number;
 }
@@ -79,7 +82,7 @@ export class ServiceMembers {
       : this.#options.prober.getCombinedHealth(this.getProbeKeys(name, SORRY_SERVER_NAME)).verdict;
   }
 
-  /** Call {@link refreshOverrides} first. */
+  /** Returns the current states of the service's realservers. Call {@link refreshOverrides} first. */
   getSnapshot(service: ServiceConfig): MemberSnapshot {
     const { prober } = this.#options;
     const isSamePlan = prober.plan === this.#plan;

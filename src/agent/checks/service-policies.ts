@@ -30,7 +30,7 @@ import {
 import { type MemberSnapshot, ServiceMembers, type ServiceMembersOptions } from './service-members.ts';
 
 export interface ServicePoliciesOptions extends ServiceMembersOptions {
-  /** Returns the last quorum state that was notified, even by a previous agent process. */
+  /** Returns the quorum state that was last passed to the notify commands, by this agent process or a previous one. */
   readonly getNotifiedQuorum: (service: string) => Quorum;
   readonly onEvent: (event: ServiceChange) => void;
   /** Called after evaluating a service whose state may have changed. */
@@ -42,7 +42,8 @@ interface ServiceRecord {
   readonly rules: ServiceRules;
   health: ServiceHealth;
   /**
-   * Kernel weights at start-up, which an unfinished slow start may have lowered. Such a slow start ends by `untilMs`.
+   * The weights that were in the kernel at start-up. An unfinished slow start may have lowered them. Such a slow start
+   * ends at `untilMs` at the latest.
    */
   readonly adopted: { readonly weights: Map<string, number>; readonly untilMs: number };
   /** The snapshot that `health` was computed from; null before the first evaluation. */
@@ -120,7 +121,8 @@ export class ServicePolicies {
   }
 
   /**
-   * Unchanged states keep their object identity, which lets the state stream skip them.
+   * Returns the policy state of every service. For an unchanged state, the same object is returned again, so the state
+   * stream can skip it.
    * @param toEpochMs - converts monotonic ms to epoch ms
    */
   states(toEpochMs: (monotonicMs: number) => number): PolicyState[] {

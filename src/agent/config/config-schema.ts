@@ -1,4 +1,6 @@
-/** Schema of the document that lvsctl sends and the agent stores: a configuration and its identity. */
+/**
+ * Schema of the document that lvsctl sends and the agent stores: a configuration with its generation number and hash.
+ */
 import * as z from 'zod/mini';
 import { configSchema } from '../../model/config/config.ts';
 import { type Infer, integer, matching, nameSchema } from '../../model/config/field-schemas.ts';

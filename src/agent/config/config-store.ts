@@ -57,7 +57,9 @@ export class ConfigStore {
     }
   }
 
-  /** Overwrites config.json with the fallback, because the VRRP process also reads that file. */
+  /**
+   * Overwrites config.json with the last configuration known to work, because the VRRP process also reads config.json.
+   */
   #restore(lastGood: StoredConfig): void {
     try {
       this.save(lastGood);

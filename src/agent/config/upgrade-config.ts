@@ -1,6 +1,6 @@
 /**
  * Adds defaults for service fields that an older release did not store or send. The defaults preserve the old
- * behaviour. Pure.
+ * behaviour. Does no I/O.
  */
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { StoredConfig } from './config-schema.ts';

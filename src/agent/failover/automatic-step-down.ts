@@ -1,10 +1,10 @@
 /**
  * Hands over the MASTER role when most checks of a service fail on this director but pass on a peer. This director
- * keeps its last working realservers (fail-open) and does not become MASTER again while the condition lasts.
+ * keeps its last working realservers in service (fail-open). It does not become MASTER again while the condition lasts.
  *
- * Only a MASTER steps down, and only if a peer reports that it is healthy, so two directors never step down together.
- * If no peer takes over, the role stays here. Step-downs are rate-limited, so that two unhealthy directors do not pass
- * the role back and forth.
+ * Only a MASTER steps down, and only if a peer reports that its own checks pass. Two directors therefore never step
+ * down together. If no peer takes over, this director stays MASTER. Step-downs are rate-limited, so that two unhealthy
+ * directors do not pass the role back and forth.
  */
 
 import { findOtherGroupMembers } from '../../model/config/sync-group.ts';
@@ -22,13 +22,13 @@ import {
 import type { Journal } from '../runtime/journal.ts';
 import type { InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 
-/** Applies per instance. */
+/** Minimum time between two automatic step-downs of the same instance. */
 const MIN_STEP_DOWN_INTERVAL_MS = 300_000;
 
-/** An instance for which this director defers to a healthier peer. */
+/** An instance for which this director leaves the MASTER role to a healthier peer. */
 export interface Deferral {
   readonly instance: string;
-  /** Completes the sentence "waits for …". */
+  /** The reason, worded so that it completes the sentence "waits for …". */
   readonly reason: string;
   /** Epoch ms. */
   readonly since: number;
@@ -51,14 +51,17 @@ export class AutomaticStepDown {
   readonly #steppedDownMs = new Map<string, number>();
   #servicesCache: { readonly config: StoredConfig['config']; readonly services: InstanceServices } | null = null;
   #deferrals: ReadonlyMap<string, Deferral> = new Map();
-  /** null before the first evaluation. All services count as degraded until then. */
+  /**
+   * The cached value of `degradedVips`, or null before the first evaluation. Until then, all services count as
+   * degraded.
+   */
   #degradedVips: readonly string[] | null = null;
 
   constructor(options: AutomaticStepDownOptions) {
     this.#options = options;
   }
 
-  /** The first VIP of each instance that has a service with poor reachability from this director. */
+  /** The first VIP of each instance that has a service whose realservers this director cannot reach well. */
   get degradedVips(): readonly string[] {
     const { config } = this.#options.stored() ?? {};
     return (
@@ -93,7 +96,10 @@ export class AutomaticStepDown {
     for (const deferral of deferrals) this.#stepDown(deferral);
   }
 
-  /** Cached per configuration, because it is needed every second and there can be a thousand services. */
+  /**
+   * Returns the services of each instance. The result is cached per configuration, because it is needed every second
+   * and there can be a thousand services.
+   */
   #getInstanceServices(config: StoredConfig['config']): InstanceServices {
     if (this.#servicesCache?.config !== config) this.#servicesCache = { config, services: mapInstanceServices(config) };
     return this.#servicesCache.services;
@@ -155,7 +161,7 @@ export class AutomaticStepDown {
   }
 }
 
-/** The query covers the instance and the other members of its sync group. */
+/** Builds the query for a healthier peer. It covers the instance and the other members of its sync group. */
 function buildPeerQuery(
   instance: InstanceConfig,
   { config, generation, hash, self }: StoredConfig,

@@ -1,9 +1,10 @@
 /**
- * The supervisor's part of a planned hand-over; the VRRP process does the rest.
+ * The supervisor's part of a planned hand-over of the MASTER role. The VRRP process does the rest.
  *
- * The new MASTER sets up a relay to the old MASTER before it takes over, and removes the relay later. The old MASTER
- * ends its lame-duck period when it has no connections left. During the hand-over, sysctls let the new MASTER accept
- * mid-stream packets and make the old MASTER sync every relayed connection.
+ * Before the new MASTER takes over, it sets up a relay: an IPVS service that forwards existing connections to the old
+ * MASTER. It removes the relay later. The old MASTER keeps serving these connections (as a "lame duck") until none are
+ * left. During the hand-over, sysctls let the new MASTER accept packets from the middle of a TCP connection, and make
+ * the old MASTER sync every relayed connection.
  */
 
 import { getFamily, parseAddress } from '../../model/address.ts';
@@ -43,7 +44,7 @@ export interface HandOverManagerOptions {
   readonly wall: () => number;
   readonly temporarySysctls: TemporarySysctls;
   readonly closed: ClosedConnections;
-  /** Folder of relays.json. It is cleared at reboot, like the kernel state that the file describes. */
+  /** Folder of relays.json. The folder is cleared at reboot, like the kernel state that the file describes. */
   readonly folder: string;
   readonly config: () => Config | null;
   /** This director's name. */
@@ -60,11 +61,14 @@ export interface HandOverManagerOptions {
 }
 
 /**
- * Lets IPVS accept mid-stream packets for the relay, without syncing the resulting entries. See sync_threshold in
- * ip_vs_sync.c.
+ * These sysctls let IPVS accept packets from the middle of a TCP connection, which the relay needs. The resulting
+ * connection entries are not synced to the peers. See sync_threshold in ip_vs_sync.c.
  */
 const RELAY_SYSCTLS = { 'net.ipv4.vs.sloppy_tcp': '1', 'net.ipv4.vs.sync_persist_mode': '1' };
-/** Syncs a connection to the peers on every packet. A lame duck receives only relayed packets, so the load is low. */
+/**
+ * This sysctl syncs a connection to the peers on every packet. It is set on the old MASTER, which receives only relayed
+ * packets, so the load is low.
+ */
 const LAME_DUCK_SYSCTLS = { 'net.ipv4.vs.sync_threshold': '0 1' };
 
 export class HandOverManager {
@@ -74,11 +78,14 @@ export class HandOverManager {
   /** Instances for which this director is not MASTER. */
   #standbyInstances: readonly string[] = [];
   /**
-   * True if the relay marks are installed. Without them, the kernel would schedule mid-stream packets as new
-   * connections.
+   * True if the firewall rules that mark packets for the relay are installed. Without them, the kernel would schedule
+   * packets of existing connections as new connections.
    */
   #isMarked: boolean;
-  /** Instances that were lame ducks at the last reconciliation. */
+  /**
+   * The instances that, at the last reconciliation, had handed over the MASTER role and were still serving old
+   * connections.
+   */
   #lameDucks: ReadonlySet<string> = new Set();
 
   constructor(options: HandOverManagerOptions) {
@@ -95,8 +102,8 @@ export class HandOverManager {
   }
 
   /**
-   * Includes the marks for instances that this director may take over, because there is little time to install them
-   * during a hand-over.
+   * The firewall rules that mark packets for relays. They include the rules for instances that this director may take
+   * over later, because there is little time to install rules during a hand-over.
    */
   get markings(): readonly FwmarkRule[] {
     const config = this.#options.config();
@@ -276,7 +283,10 @@ export class HandOverManager {
     await withConnectionExpiry(this.#options.temporarySysctls, () => this.#options.apply('a connection relay ended'));
   }
 
-  /** Requires two consecutive reconciliations, because the first may have read the table before the hand-over. */
+  /**
+   * Ends the lame-duck period of instances that have no connections left. This must be true in two consecutive
+   * reconciliations, because the first one may have read the table before the hand-over.
+   */
   #endLameDucks(instances: readonly InstanceReport[]): void {
     const { send } = this.#options;
     const lameDucks = instances.flatMap(({ name, lameDuckUntil }) => (lameDuckUntil === undefined ? [] : [name]));
@@ -291,8 +301,8 @@ export class HandOverManager {
   }
 
   /**
-   * Per-packet sync is skipped if this director is still MASTER of another instance, because it has too many
-   * connections of its own.
+   * Sets the temporary sysctls for hand-overs. Connections are not synced on every packet if this director is still
+   * MASTER of another instance, because the director then has too many connections.
    */
   #updateSysctls(instances: readonly InstanceReport[]): void {
     const config = this.#options.config();

@@ -1,6 +1,7 @@
 /**
- * Collects all holds that keep this director from becoming MASTER: those placed by operators and the automatic ones
- * that result from peer sync. The full list is sent to the VRRP process on every change and on every new connection.
+ * Collects all holds. A hold keeps this director from becoming MASTER. Operators place some holds, and the agent places
+ * others automatically, based on messages from its peers. The full list is sent to the VRRP process on every change and
+ * on every new connection.
  */
 
 import type { AgentState } from '../../model/status/agent-state.ts';
@@ -18,7 +19,7 @@ import { HoldStore, toVrrpHold } from './hold-store.ts';
 export interface HoldManagerOptions extends Omit<PeerSyncOptions, 'keyPath'> {
   /** Folder of holds.json and exchange.key. */
   readonly stateFolder: string;
-  /** Returns the instances that are deferred to a healthier peer. */
+  /** Returns the instances for which this director leaves the MASTER role to a healthier peer. */
   readonly getDeferrals: () => readonly Deferral[];
   /** @returns true if the VRRP process was connected */
   readonly send: (message: ToVrrp) => boolean;
@@ -143,7 +144,8 @@ export class HoldManager {
       );
       return toVrrpHold({ ...hold, until }, (epochMs) => Math.round(epochMs - offsetMs));
     });
-    // These holds end if no other MASTER advertises (`endsAlone`), because a degraded MASTER is better than none.
+    // These holds end if no other director advertises as MASTER (`endsAlone`), because a degraded MASTER is better than
+    // no MASTER.
     const deferrals = this.#options
       .getDeferrals()
       .map(({ instance, reason }) => ({ instance, reason, untilMs: null, endsAlone: true }));

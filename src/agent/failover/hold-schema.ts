@@ -1,12 +1,15 @@
-/** Schemas of holds, as stored in holds.json and as requested through the API. */
+/**
+ * Schemas of holds, as stored in holds.json and as requested through the API. A hold keeps this director from becoming
+ * MASTER.
+ */
 import * as z from 'zod/mini';
 import { decimal, nameSchema, timeSchema } from '../../model/config/field-schemas.ts';
 
 /** A request to keep this director from becoming MASTER. */
 export interface HoldRecord {
-  /** null means all instances. */
+  /** The instance that must not become MASTER, or null for all instances. */
   readonly instance: string | null;
-  /** Who placed the hold. It prevents one owner from accidentally releasing another owner's hold. */
+  /** Who placed the hold. This field prevents one owner from accidentally releasing another owner's hold. */
   readonly owner: string;
   readonly reason: string | null;
   /** Epoch ms. */
@@ -14,8 +17,9 @@ export interface HoldRecord {
   /** Expiry time in epoch ms. */
   readonly until: number;
   /**
-   * VIPs of the virtual router. If set, the hold lasts, even past `until`, while a peer reports that it is MASTER of
-   * one of them. It is suspended while no peer does, because the VIPs would otherwise have no MASTER.
+   * The VIPs of the virtual router. If this field is set, the hold applies while a peer reports being MASTER for one of
+   * these VIPs, even after `until`. While no peer reports that, the hold is suspended, because the VIPs would otherwise
+   * have no MASTER.
    */
   readonly whileServed?: readonly string[] | undefined;
 }
@@ -32,8 +36,8 @@ export const holdsSchema: z.ZodMiniType<readonly HoldRecord[]> = z.array(
 );
 
 /**
- * 10 minutes: longer than an apply takes from one director to the next, but short enough that a forgotten hold does
- * little harm.
+ * 10 minutes. This is longer than `lvsctl apply` takes to get from one director to the next, but short enough that a
+ * forgotten hold does little harm.
  */
 export const DEFAULT_HOLD_MS = 600_000;
 const MAX_HOLD_MS = 86_400_000;

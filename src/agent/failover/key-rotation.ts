@@ -1,7 +1,6 @@
 /**
- * Rotates the HMAC settings of VRRP advertisements one director at a time. This director keeps accepting the old key
- * and keeps signing in a way that its peers accept, until peer sync shows that all directors have the same
- * configuration.
+ * Rotates the HMAC settings of VRRP advertisements one director at a time. Until all directors report the same
+ * configuration, this director keeps accepting the old key and keeps signing in a way that its peers accept.
  */
 
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
@@ -24,13 +23,19 @@ import {
 import type { InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 
 /**
- * An old key is retired once all directors have been in sync, and no advertisement has used that key, for this long.
- * Peers report every second.
+ * How long to keep accepting an old key. During this time all directors must have the same configuration, and no
+ * advertisement may use the old key. Peers report their configuration every second.
  */
 const RETIRE_DELAY_MS = 60_000;
-/** Longer, because a VRRP router that lvsctl does not manage must be updated by hand. */
+/**
+ * The same delay when the instance has a VRRP router that lvsctl does not manage. It is longer because that router must
+ * be updated by hand.
+ */
 const RETIRE_DELAY_FOREIGN_MS = 600_000;
-/** An apply should finish within this time. After it, an unfinished rotation raises an alarm. */
+/**
+ * `lvsctl apply` should finish within this time. A key rotation that is still unfinished after this time raises an
+ * alarm.
+ */
 const SYNC_TIMEOUT_MS = 60_000;
 
 export interface KeyRotatorOptions {

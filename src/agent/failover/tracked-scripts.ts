@@ -26,7 +26,7 @@ interface WatchedScript {
   readonly text: string;
   readonly aborter: AbortController;
   status: ScriptTrackerState;
-  /** Why its last run failed, or null. */
+  /** Why the script's last run failed, or null. */
   problem: string | null;
   cancelTimer: () => void;
 }
@@ -63,8 +63,8 @@ export class TrackedScripts {
   }
 
   /**
-   * A state is `unknown` until enough results confirm it. Until then, the VRRP process uses the previous state or the
-   * configured initial state.
+   * Returns the state of each script. A state is `unknown` until enough results confirm it. Until then, the VRRP
+   * process uses the previous state or the configured initial state.
    */
   states(): Record<string, TrackerState> {
     return Object.fromEntries(

@@ -1,7 +1,7 @@
 /**
- * Runs the trackers that the VRRP process cannot evaluate itself: scripts, files and service health. Their states are
- * sent in one message, only when something has changed, because a thousand health statuses can change in one event loop
- * iteration.
+ * Runs the trackers that the VRRP process cannot evaluate itself: scripts, files and service health. All their states
+ * are sent in one message, because a thousand health statuses can change in one event loop iteration. The message is
+ * sent only when something has changed.
  */
 
 import { listTrackedObjects, type TrackedObjects } from '../../model/config/tracked-objects.ts';
@@ -69,7 +69,10 @@ export class Trackers {
     });
   }
 
-  /** Returns why a script last failed or a file cannot be checked, or null. */
+  /**
+   * Returns why a tracked script last failed, or why a tracked file cannot be checked. Returns null if there is no
+   * problem.
+   */
   getProblem(kind: TrackerKind, name: string): string | null {
     const problems = { script: this.#scripts.problems(), file: this.#files.problems(), interface: {}, service: {} };
     const byName: Record<string, string | null> = problems[kind];

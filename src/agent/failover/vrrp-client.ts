@@ -15,11 +15,17 @@ const MESSAGE_TYPES: readonly FromVrrp['type'][] = [
 const RECONNECT_DELAY_MS = 500;
 /** The VRRP process reports every second. It counts as dead after this long without a message. */
 const LIVENESS_TIMEOUT_MS = 3_000;
-/** The VRRP process normally replies within one iteration of its event loop. */
+/**
+ * How long to wait for the reply to a new configuration. The VRRP process normally replies within one iteration of its
+ * event loop.
+ */
 const CONFIGURE_TIMEOUT_MS = 3_000;
-/** Stopping a recording includes flushing it to disk. */
+/**
+ * How long to wait when the recording of VRRP events is started or stopped. Stopping includes flushing the file to
+ * disk.
+ */
 const RECORD_TIMEOUT_MS = 3_000;
-/** No valid message is this long, so the connection is dropped. */
+/** A longer line cannot be a valid message, so it causes the connection to be dropped. */
 const MAX_LINE_LENGTH = 1_048_576;
 
 export interface VrrpClientOptions {
@@ -69,7 +75,7 @@ export class VrrpClient {
     return this.#isConnected && this.#options.clock.now() - this.#lastReceivedMs < LIVENESS_TIMEOUT_MS;
   }
 
-  /** The last report. It is kept after the VRRP process dies. */
+  /** The last report from the VRRP process. It is kept after that process dies. */
   get report(): Report | undefined {
     return this.#report;
   }
@@ -92,8 +98,8 @@ export class VrrpClient {
 
   /**
    * Sends a configuration to the VRRP process.
-   * @returns why it was rejected, or null. No reply also gives null, because the VRRP process reads config.json when it
-   * starts.
+   * @returns why the configuration was rejected, or null. The result is also null if the process does not reply,
+   * because it reads config.json when it starts.
    */
   configure(config: Config): Promise<string | null> {
     this.#resolveConfigure?.(null);
@@ -110,7 +116,7 @@ export class VrrpClient {
   }
 
   /**
-   * Starts or stops a recording in the VRRP process.
+   * Tells the VRRP process to start or stop recording its events to a file.
    * @returns null if there is no reply, for example from an older release
    */
   record(on: boolean): Promise<Recording | null> {
@@ -158,7 +164,7 @@ export class VrrpClient {
       for (const line of lines) this.#receive(line);
       if (rest.length > MAX_LINE_LENGTH) socket.destroy();
     });
-    // Every error is followed by 'close', which reconnects.
+    // Every error is followed by a 'close' event, whose handler reconnects.
     socket.on('error', () => {});
     socket.on('close', () => this.#onClose());
   }

@@ -37,10 +37,13 @@ export interface IpvsControllerOptions {
   readonly createProbe: (spec: ProbeSpec) => Probe;
   readonly overrides: OverrideStore;
   readonly ownershipPath: string;
-  /** File that stores the marks and source ports leased to `via: vip` probes. */
+  /** File that stores the firewall marks and source ports assigned to `via: vip` probes. */
   readonly leasesPath: string;
   readonly policy: Pick<ServicePoliciesOptions, 'getNotifiedQuorum' | 'onEvent' | 'onEvaluated'>;
-  /** Extra IPVS services and firewall marks that relay connections during a planned hand-over. */
+  /**
+   * Extra IPVS services and firewall marks that forward existing connections to the old MASTER during a planned
+   * hand-over.
+   */
   readonly relays: {
     readonly services: () => readonly DesiredService[];
     readonly markings: () => readonly FwmarkRule[];
@@ -104,7 +107,7 @@ export class IpvsController {
       onFailure: (error) => this.#logFailure(error),
     });
     const checkEvents = new CheckEvents(journal, () => this.prober.plan);
-    // Skip the start-up jitter after a role change, so that a new MASTER probes immediately.
+    // Skip the random delay before the first probe after a role change, so that a new MASTER probes immediately.
     const jitter = (): number => (this.#skipsJitter ? 0 : random());
     this.prober = new Prober({
       clock,
@@ -130,7 +133,7 @@ export class IpvsController {
     this.policies = new ServicePolicies({ ...policy, clock, prober: this.prober, overrides: () => overrides.all });
   }
 
-  /** Adopts the existing IPVS table, then reconciles periodically until {@link stop}. */
+  /** Reads the existing IPVS table and continues from it. Then reconciles periodically until {@link stop} is called. */
   async start(stored: StoredConfig | null): Promise<void> {
     await this.#loop.runExclusive(async () => {
       if (stored?.config.ipvs.onStart === 'flush') await this.#table.flush();
@@ -139,8 +142,8 @@ export class IpvsController {
       this.#loop.notifyReconciled();
       const settingsDone = this.#reconcileSettings(true);
       if (stored?.config.services.some(({ mark }) => mark !== null)) await settingsDone;
-      // No service needs firewall marks, so do not wait. On a busy host the firewall commands can exceed the start-up
-      // timeout.
+      // No service needs firewall marks, so do not wait for the settings. On a busy host the firewall commands can
+      // exceed the start-up timeout.
       else settingsDone.catch((error: Error) => this.#logFailure(error));
     });
     this.#loop.start();
@@ -193,7 +196,7 @@ export class IpvsController {
     return this.#loop.reconcile(cause);
   }
 
-  /** Like {@link reconcile}, and also installs any missing relay marks. */
+  /** Like {@link reconcile}, but also installs any missing firewall marks that a hand-over needs. */
   async reconcileWithMarks(cause: string): Promise<void> {
     await Promise.all([this.reconcile(cause), this.hasMarks ? undefined : this.#reconcileSettings(true)]);
   }
@@ -253,8 +256,8 @@ export class IpvsController {
   }
 
   /**
-   * @param isPermanent - true if this is not a restart. Temporary sysctls for drains are then restored and `on_stop`
-   * applies.
+   * @param isPermanent - true if this is not a restart. The sysctls that were changed temporarily for drains are then
+   * restored, and the `on_stop` setting takes effect.
    */
   async stop(isPermanent: boolean): Promise<void> {
     this.#loop.stop();
@@ -300,7 +303,10 @@ export class IpvsController {
     return this.view.errors;
   }
 
-  /** Runs outside the table's lock, so that table updates never wait for firewall commands. */
+  /**
+   * Reconciles the firewall marks, timeouts and sync daemons. Runs outside the table's lock, so that table updates
+   * never wait for firewall commands.
+   */
   async #reconcileSettings(isUrgent: boolean): Promise<void> {
     if (this.#stored === null || this.#loop.isStopped) return;
     await this.#settings.reconcile(this.#stored, this.#options.relays.markings(), isUrgent);

@@ -21,8 +21,8 @@ export class IpvsSettings {
   readonly #ipvs: Ipvs;
   readonly #firewall: Firewall;
   /**
-   * The parameters that each daemon was last started with. The kernel reports rounded values, so those cannot be
-   * compared.
+   * The parameters that each sync daemon was last started with. The values that the kernel reports are rounded, so they
+   * cannot be compared with the configuration.
    */
   readonly #started = new Map<SyncDaemon['role'], string>();
   /** The configured timeouts at the last reconciliation. */
@@ -41,8 +41,8 @@ export class IpvsSettings {
   }
 
   /**
-   * Why the relay marks could not be installed, or null. Set only if no service needs marks, so the failure affects
-   * only hand-overs.
+   * Why the firewall marks for hand-overs could not be installed, or null. It is set only if no service needs marks, in
+   * which case the failure affects only hand-overs.
    */
   get relayMarkError(): string | null {
     return this.#relayMarkError;
@@ -59,7 +59,8 @@ export class IpvsSettings {
   }
 
   /**
-   * @param relayMarks - marking rules for relays, installed after those for services
+   * @param relayMarks - the rules that mark packets to be forwarded to the old MASTER during a hand-over. They are
+   * installed after the rules for services.
    * @returns the errors, one message each
    */
   async reconcile(config: Config, self: string, relayMarks: readonly FwmarkRule[] = []): Promise<readonly string[]> {
@@ -83,7 +84,7 @@ export class IpvsSettings {
   }
 
   async #reconcileMarks(wanted: readonly FwmarkRule[]): Promise<void> {
-    // If nothing needs marks, query the firewall only once. Its program may not even be installed.
+    // If nothing needs marks, query the firewall only once. The firewall tools may not even be installed.
     if (wanted.length === 0 && this.#hasNoMarks) return;
     const text = JSON.stringify(wanted);
     const isKnown = this.#appliedMarks === '' || this.#appliedMarks === text;
@@ -124,7 +125,7 @@ export class IpvsSettings {
     }
   }
 
-  /** @param runningRoles - receives the roles of the running daemons, even if this method throws */
+  /** @param runningRoles - this method adds the role of each running daemon to the set, even if it then throws */
   async #startDaemons(wanted: readonly SyncDaemon[], runningRoles: Set<SyncDaemon['role']>): Promise<void> {
     const present = await this.#ipvs.daemons();
     for (const { role } of present) runningRoles.add(role);

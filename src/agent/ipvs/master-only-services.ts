@@ -31,12 +31,15 @@ export class MasterOnlyServices {
     this.#standby = stored === null ? new Set() : this.#findStandbyServices(stored);
   }
 
-  /** Service names. */
+  /** The names of the services that are on standby. */
   get standbyServices(): readonly string[] {
     return [...this.#standby];
   }
 
-  /** Names of the instances that have handed over and still serve relayed connections. */
+  /**
+   * Names of the instances that have handed over the MASTER role and still serve the connections that the new MASTER
+   * forwards to them.
+   */
   get lameDucks(): readonly string[] {
     return this.#roles?.flatMap((role) => (role.lameDuckUntil === undefined ? [] : [role.name])) ?? [];
   }

@@ -8,8 +8,8 @@ import type { Clock } from '../kernel/clock.ts';
  */
 export const RECONCILE_INTERVAL_MS = 500;
 /**
- * Caps the back-off after a slow reconciliation. The first one on a busy host with a large table can be much slower
- * than the rest.
+ * The longest pause after a slow reconciliation. On a busy host with a large table, the first reconciliation can be
+ * much slower than the later ones.
  */
 const MAX_PAUSE_MS = 5_000;
 
@@ -73,8 +73,8 @@ export class ReconcileLoop {
     void this.#runOnce().then(() => {
       if (this.#isStopped) return;
       onTick();
-      // Back off when reconciliation is slow (large table, small machine), so that it uses at most a quarter of the
-      // time.
+      // Pause longer when reconciliation is slow (large table, small machine), so that reconciliation uses at most a
+      // quarter of the time.
       const nowMs = clock.now();
       const pauseMs = Math.min(3 * (nowMs - started), MAX_PAUSE_MS);
       this.#cancelTick = clock.setTimer(Math.max(started + RECONCILE_INTERVAL_MS, nowMs + pauseMs), () => this.start());

@@ -12,9 +12,14 @@ import type { Journal } from '../runtime/journal.ts';
 import { IpvsSettings } from './ipvs-settings.ts';
 import type { FwmarkRule } from './table/fwmark-rules.ts';
 
-/** The settings rarely change, and reading the firewall rules requires starting a program. */
+/**
+ * The interval is long because the settings rarely change, and reading the firewall rules requires starting a program.
+ */
 const SETTINGS_INTERVAL_MS = 10_000;
-/** Delays the update of relay marks after a role change, so that it does not compete with the failover itself. */
+/**
+ * After a role change, the firewall marks for the next hand-over are updated after this delay, so that the update does
+ * not slow down the failover.
+ */
 const RELAY_MARKS_DELAY_MS = 2_000;
 
 export interface SettingsReconcilerOptions {

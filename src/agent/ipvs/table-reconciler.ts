@@ -26,41 +26,47 @@ export interface TableReconcilerOptions {
   readonly ipvs: Ipvs;
   readonly journal: Journal;
   readonly wall: () => number;
-  /** File that records which IPVS services the agent owns. */
+  /** File that lists the IPVS services that the agent manages. */
   readonly ownershipPath: string;
   /** Returns the keys of the `only_when_master` services that are on standby. */
   readonly withdrawn: () => ReadonlySet<string>;
   /**
-   * True for the agent's internal services on reserved marks. Their ownership is not saved, so changing them never
-   * waits for the disk.
+   * True for the IPVS services that the agent creates for its own use, on reserved firewall marks. They are left out of
+   * the saved list of managed services, so changing them never waits for the disk.
    */
   readonly isInternal: (id: ServiceId) => boolean;
   /** Runs `work` so that the kernel expires the connections of deleted destinations. */
   readonly withConnectionExpiry: <T>(work: () => Promise<T>) => Promise<T>;
   /**
-   * Called with true while reused source ports would otherwise stick to a destination with weight 0, and with false
-   * otherwise.
+   * Turns the rescheduling of reused source ports on or off. It is called with true while clients that reuse a port
+   * could stay on a destination with weight 0.
    */
   readonly setRescheduling: (isOn: boolean) => void;
 }
 
-/** An internal service that is no longer needed is deleted at once, even if it still has connections. */
+/**
+ * An IPVS service that the agent created for its own use is deleted as soon as it is not needed, even if it still has
+ * connections.
+ */
 const REMOVE_IMMEDIATELY = { timeoutMs: 0, waitForPersistent: false } as const;
 
-/** Further changes are only counted in the log line. */
+/** The maximum number of changes listed in a log line. Further changes are only counted. */
 const MAX_LOGGED_CHANGES = 5;
 
 export class TableReconciler {
   readonly #options: TableReconcilerOptions;
-  /** Keys of the internal services, whose ownership is not saved. */
+  /**
+   * Keys of the IPVS services that the agent creates for its own use. They are left out of the saved list of services
+   * that it manages.
+   */
   readonly #internalKeys = new Set<string>();
   #owned: TableOwnership;
-  /** The ownership last written to disk, as JSON. */
+  /** The list of managed services that was last written to disk, as JSON. */
   #savedOwnership: string;
   #view: TableView = { entries: [], leaving: [], errors: [] };
   /**
-   * The inputs of the last run that found nothing to do and nothing draining. Both keep their identity while unchanged,
-   * so the comparison can be skipped.
+   * The inputs of the last run that found nothing to change and nothing draining. While the inputs are unchanged they
+   * are the same objects, so the next run can skip comparing them.
    */
   #converged: { readonly desired: readonly DesiredService[]; readonly entries: readonly ServiceEntry[] } | null = null;
   #internalChangeCount = 0;
@@ -75,7 +81,7 @@ export class TableReconciler {
     return this.#view;
   }
 
-  /** Increases whenever an internal service is changed. */
+  /** A counter that increases whenever the agent changes an IPVS service that it created for its own use. */
   get internalChangeCount(): number {
     return this.#internalChangeCount;
   }
@@ -83,7 +89,7 @@ export class TableReconciler {
   /**
    * Reads the existing table before any change is made. The table counts as empty if IPVS is not loaded yet.
    * @param isNeeded - whether the configuration has services
-   * @returns false if the table cannot be read; it must then not be treated as empty
+   * @returns false if the table cannot be read. The caller must then not assume that the table is empty.
    */
   async adopt(isNeeded: boolean): Promise<boolean> {
     try {
@@ -128,7 +134,7 @@ export class TableReconciler {
     return this.#view;
   }
 
-  /** Deletes all services that the agent owns, even if they have connections (`on_stop: flush`). */
+  /** Deletes all services that the agent manages, even if they have connections (`on_stop: flush`). */
   async clear(): Promise<void> {
     const entries = await this.#options.ipvs.read();
     const owned = entries.filter(({ service }) => serviceKey(service.id) in this.#owned);
@@ -159,11 +165,12 @@ export class TableReconciler {
       if (leaving.length === 0) this.#converged = { desired, entries };
       return [];
     }
-    // Record ownership before creating entries, so that a crash cannot leave an entry without an owner.
+    // Save the list of managed services before creating them, so that a crash cannot leave a service that the agent
+    // does not recognise as its own.
     this.#setOwnership({ ...this.#owned, ...owned });
     if (changes.map(getServiceId).some(isInternal)) this.#internalChangeCount += 1;
-    // Update the switch before the changes too, because a destination that is deleted while it is on loses its
-    // connections.
+    // Turn rescheduling on or off before the changes as well as after them. A destination that is deleted while
+    // rescheduling is on loses its connections.
     this.#updateRescheduling(entries, desired);
     const apply = () => ipvs.apply(changes);
     const results = await (leavesStaleUdpFlows(changes, desired, entries) ? withConnectionExpiry(apply) : apply());
@@ -214,7 +221,7 @@ function classifyChanges(changes: readonly IpvsChange[], reason: string | null):
   if (reason !== null) return { code: 'ipvs.table_updated', cause: reason };
   const isOnlyRemovals = changes.every(({ op }) => op === 'delete-service' || op === 'delete-destination');
   if (isOnlyRemovals) return { code: 'ipvs.drained_removed', cause: 'drain finished or timed out' };
-  // Keep this text: `lvsctl doctor` of release 0.1.0 matches it instead of the code.
+  // Do not change this text. In release 0.1.0, `lvsctl doctor` looks for the text and not for the event code.
   return { code: 'ipvs.external_change', cause: 'something else has changed the table' };
 }
 
@@ -237,7 +244,10 @@ function describeChange(change: IpvsChange): string {
   }
 }
 
-/** An unreadable file is treated as empty. The agent still owns the services in its configuration. */
+/**
+ * Reads the saved list of managed services. An unreadable file is treated as empty. The agent still manages the
+ * services in its configuration.
+ */
 function readOwnership({ ownershipPath, journal }: TableReconcilerOptions): TableOwnership {
   try {
     return validate(ownershipSchema, readJson(ownershipPath) ?? {}, 'ownership');

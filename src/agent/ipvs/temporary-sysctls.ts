@@ -19,8 +19,8 @@ type Settings = Readonly<Record<string, string>>;
 const changesSchema = dictionary(z.object({ before: z.string(), now: z.string() }));
 
 /**
- * lvsctl reads a host's sysctls first and the agent's state afterwards. A value restored between the two reads must not
- * look like drift.
+ * How long a restored sysctl is still reported as temporarily changed. lvsctl reads a host's sysctls first and the
+ * agent's state afterwards. A value that is restored between the two reads must not look like an unexpected change.
  */
 const REPORT_AFTER_RESTORE_MS = 10_000;
 
@@ -36,12 +36,12 @@ export class TemporarySysctls {
   /** Settings of each {@link acquire} call that has not been released. */
   readonly #scoped: Settings[] = [];
   readonly #restored = new Map<string, { readonly change: SysctlChange; readonly atMs: number }>();
-  /** Avoids logging the same error every second. */
+  /** The last logged error, kept so that the same error is not logged every second. */
   #lastError = '';
 
   /**
-   * @param getConfiguredValue - returns the topology's value for a sysctl. If the topology now sets the temporary value
-   * permanently, it is not restored.
+   * @param getConfiguredValue - returns the topology's value for a sysctl. If that value equals the temporary value,
+   * the original value is not restored.
    */
   constructor(
     sysctls: Sysctls,
@@ -64,8 +64,8 @@ export class TemporarySysctls {
   }
 
   /**
-   * Sets these sysctls and restores those of the previous call. A sysctl that another program has changed to a third
-   * value is left alone.
+   * Sets these sysctls, and restores the sysctls of the previous call that are no longer wanted. A sysctl is not
+   * restored if another program has changed it in the meantime.
    */
   setWanted(wanted: Settings): void {
     this.#inherited.clear();
@@ -73,7 +73,10 @@ export class TemporarySysctls {
     this.#reconcile();
   }
 
-  /** Also sets these sysctls until the returned function is called. Call that function only once. */
+  /**
+   * Sets these sysctls, in addition to those of {@link setWanted}, until the returned function is called. Call that
+   * function only once.
+   */
   acquire(settings: Settings): () => void {
     for (const name of Object.keys(settings)) this.#inherited.delete(name);
     this.#scoped.push(settings);
@@ -84,7 +87,7 @@ export class TemporarySysctls {
     };
   }
 
-  /** Also sets these sysctls while `work` runs. */
+  /** Sets these sysctls, in addition to those of {@link setWanted}, while `work` runs. */
   async runWith<T>(settings: Settings, work: () => Promise<T>): Promise<T> {
     const restore = this.acquire(settings);
     try {
@@ -110,8 +113,8 @@ export class TemporarySysctls {
   }
 
   /**
-   * Sets the value again if something, such as `sysctl --system`, has reset it. Inherited values are skipped because
-   * they may be obsolete.
+   * Sets the temporary value again if something, such as `sysctl --system`, has reset it. Values that a previous agent
+   * process set are skipped, because they may be obsolete.
    */
   #reapply(name: string, { before, now }: SysctlChange): void {
     if (!this.#inherited.has(name) && this.#sysctls.read(name) === before) this.#write(name, now);

@@ -8,9 +8,9 @@ export type Link = LinkMessage;
 
 export interface KernelAddress extends Omit<AddressMessage, 'createdCs' | 'updatedCs'> {
   /**
-   * When the address was created and last refreshed, on the scale of {@link Clock.now}. The resolution is 10 ms.
-   * Jiffies start counting later than the clock, so the values can be up to about 300 ms too old; this offset is
-   * constant until reboot.
+   * When the address was created and last refreshed, on the same time scale as {@link Clock.now}. The resolution is 10
+   * ms. The kernel's jiffies counter starts later than that clock, so the values can be up to about 300 ms too early.
+   * This offset is constant until reboot.
    */
   readonly createdAtMs: number;
   readonly refreshedAtMs: number;

@@ -1,8 +1,8 @@
 /**
- * Expires closed TCP connections from the IPVS connection table, which keeps them for two minutes. A BACKUP gets these
- * entries through connection sync. If it misses the start of a new connection from the same port, it matches the
- * packets to the old entry. The kernel has no command to delete an entry, so this module sends sync messages with a
- * short timeout to the local sync daemon.
+ * Expires closed TCP connections from the IPVS connection table, where they otherwise stay for two minutes. A BACKUP
+ * gets these entries through connection sync. If the BACKUP misses the start of a new connection from the same port, it
+ * matches the new packets to the old entry. The kernel has no command to delete an entry, so this module sends sync
+ * messages with a short timeout to the local sync daemon.
  */
 import { createSocket } from 'node:dgram';
 import { createReadStream } from 'node:fs';
@@ -28,7 +28,7 @@ export interface ClosedConnections {
   expire(vips: readonly Address[], endpoint: SyncEndpoint): Promise<void>;
 }
 
-/** The one-second timeout in the sync messages, plus slack for the kernel's timers. */
+/** The sync messages set a timeout of one second. The extra time allows for late kernel timers. */
 const EXPIRY_WAIT_MS = 1_100;
 
 const CONNECTION_TABLE_PATH = '/proc/net/ip_vs_conn';

@@ -8,7 +8,7 @@ import type { KernelError } from './kernel-error.ts';
 export interface MarkRule {
   readonly address: Address;
   readonly protocol: 'tcp' | 'udp' | 'sctp';
-  /** 0 matches every port. */
+  /** The destination port. 0 matches every port. */
   readonly port: number;
   /** Replaces the packet's whole mark (ip_vs compares all 32 bits). */
   readonly mark: number;

@@ -1,5 +1,5 @@
 /**
- * Formats the agent's chain for `iptables-legacy-restore --noflush` and parses it from `iptables-legacy-save`. Pure.
+ * Formats the agent's chain for `iptables-legacy-restore --noflush` and parses it from `iptables-legacy-save`. Does no I/O.
  */
 import { getFamily, getHostPrefix, parseAddress } from '../../model/address.ts';
 import type { MarkRule } from './firewall.ts';
@@ -45,7 +45,10 @@ const RULE = new RegExp(
   String.raw`^-d ([0-9a-f.:]+)/(\d+) -p (tcp|udp|sctp)(?: -m \3(?: --dport (\d+))?( ${MIDSTREAM})?)? -j MARK --set-xmark 0x([0-9a-f]+)/0xffffffff$`,
 );
 
-/** Returns the rules of the agent's chain in order. An undefined item is a foreign rule or a missing jump. */
+/**
+ * Returns the rules of the agent's chain in order. An undefined item stands for a rule that another program added, or
+ * for a missing jump to the chain.
+ */
 export function parseIptablesRules(saved: string): (MarkRule | undefined)[] {
   const lines = saved.split('\n');
   const prefix = `-A ${IPTABLES_CHAIN} `;

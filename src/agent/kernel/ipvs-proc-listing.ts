@@ -10,10 +10,12 @@ const PATH = '/proc/net/ip_vs';
 /** The kernel returns one page per read. */
 const PAGE_BYTES = 4096;
 
-/** The text of each service and its destinations, by listed name. */
+/** The text of each service and its destinations, keyed by the service's name in /proc/net/ip_vs. */
 export type Listing = ReadonlyMap<string, string>;
 
-/** Reuses one buffer, because a large table is almost a megabyte and is read twice a second. */
+/**
+ * Reads /proc/net/ip_vs. It reuses one buffer, because a large table is almost a megabyte and is read twice a second.
+ */
 export class ListingReader {
   readonly #path: string;
   #bytes = Buffer.alloc(16 * PAGE_BYTES);
@@ -61,7 +63,8 @@ export function parseListing(text: string): Listing {
   const listing = new Map<string, string>();
   for (const part of text.split(/\n(?=\S)/)) {
     const name = part.slice(0, part.indexOf(' ', 5));
-    // IPv4 and IPv6 fwmark services share a name, so a change in either counts as a change in both.
+    // An IPv4 and an IPv6 fwmark service with the same mark have the same name, so a change in either counts as a
+    // change in both.
     listing.set(name, `${listing.get(name) ?? ''}${part}`);
   }
   return listing;

@@ -1,12 +1,13 @@
 /**
  * Reads the whole IPVS table repeatedly, with a cache.
  *
- * The kernel has no dump of all destinations, and querying them for a thousand services takes thousands of system
- * calls. So a service's destinations are read only if its entry in the service dump (which includes counters) or in
- * /proc/net/ip_vs has changed. Neither shows thresholds and tunnels edited by another program, or persistence
- * templates. A rolling refresh of all services picks those up a few reads later.
+ * The kernel cannot dump all destinations at once, and querying them for a thousand services takes thousands of system
+ * calls. A service's destinations are therefore read only if its entry has changed in the service dump (which includes
+ * counters) or in /proc/net/ip_vs. These two sources do not show persistence templates, or changes that another program
+ * makes to thresholds and tunnels. To detect those, each read also refreshes a few services in turn.
  *
- * Unchanged services and an unchanged table keep their object identity, so callers can skip comparing them.
+ * For an unchanged service or an unchanged table, the same object is returned again, so callers can skip comparing
+ * them.
  */
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import {
@@ -21,13 +22,13 @@ import { formatListedName, type Listing } from './ipvs-proc-listing.ts';
 import { type Dump, decodeDump } from './netlink-socket.ts';
 
 /**
- * The rolling refresh covers every service within `readings` reads, or takes longer if that needs more than `services`
- * per read.
+ * Each read refreshes a few services in turn, so that all are refreshed within `readings` reads. At most `services`
+ * services are refreshed per read, so a large table needs more reads.
  */
 const FULL_REFRESH = { readings: 8, services: 50 } as const;
 /**
- * How many more reads query a service after it has changed. The kernel sums counters every two seconds, separately for
- * destinations and their service.
+ * After a service has changed, its destinations are queried again in this many further reads. The kernel sums its
+ * counters every two seconds, separately for a service and for its destinations.
  */
 const REREADS_AFTER_CHANGE = 6;
 /** The number of destination dumps before yielding to the event loop. */

@@ -28,7 +28,8 @@ import { systemSysctls } from './sysctls.ts';
 const CHUNK_BYTES = 32 * 1024;
 
 /**
- * The ip_vs module may be loaded later, so every call looks it up until it is found.
+ * Opens the netlink connection to IPVS. The ip_vs module may be loaded later, so every call looks up its netlink family
+ * until the family is found.
  * @throws KernelError
  */
 export function openIpvs(rawio: Rawio): Ipvs {

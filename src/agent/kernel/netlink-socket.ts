@@ -35,9 +35,12 @@ import type { Rawio } from './rawio.ts';
 
 /** The kernel fills dump datagrams up to 32 KiB. No other reply is longer. */
 const RECEIVE_BYTES = 65_536;
-/** Must hold the replies to one batch. Each is about 100 bytes but takes about 1 KiB of socket buffer. */
+/**
+ * The socket buffer must fit all replies to one batch. Each reply is about 100 bytes long but uses about 1 KiB of the
+ * buffer.
+ */
 const RECEIVE_BUFFER_BYTES = 8 * 1024 * 1024;
-/** How often to try a dump when the table changes while it is being read. */
+/** How many times to try a dump if the table changes while it is being read. */
 const MAX_DUMP_ATTEMPTS = 5;
 /** Sequence numbers wrap before they exceed 31 bits, but never within a batch. */
 const MAX_SEQUENCE = 0x7fff_ffff;
@@ -211,8 +214,8 @@ interface DumpProgress {
 }
 
 /**
- * Zeroes the sequence numbers in a datagram, so that it can be compared with an earlier dump, and reports whether it is
- * the last one. Returns null if the datagram belongs to another request.
+ * Sets the sequence numbers in a datagram to zero, so that the datagram can be compared with an earlier dump. Also
+ * reports whether it is the last datagram of the dump. Returns null if the datagram belongs to another request.
  */
 function scanDumpDatagram(datagram: Uint8Array, sequence: number): DumpProgress | null {
   let interrupted = false;

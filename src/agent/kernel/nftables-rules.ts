@@ -1,5 +1,5 @@
 /**
- * Formats the agent's nftables table for `nft -f -` and parses it from `nft -j list table` (libnftables-json(5)). Pure.
+ * Formats the agent's nftables table for `nft -f -` and parses it from `nft -j list table` (libnftables-json(5)). Does no I/O.
  */
 import { getFamily, parseAddress } from '../../model/address.ts';
 import type { MarkRule } from './firewall.ts';
@@ -30,7 +30,8 @@ function formatNftRule({ address, protocol, port, mark, midstream }: MarkRule): 
 const FLAGS = ['fin', 'syn', 'rst', 'ack'] as const;
 
 /**
- * Parses the output of `nft -j list table inet lvs_agent`, in order. An undefined item is a foreign rule.
+ * Parses the output of `nft -j list table inet lvs_agent` and returns the rules in order. An undefined item stands for
+ * a rule that another program added.
  * @throws SyntaxError if the text is not JSON
  */
 export function parseNftRules(json: string): (MarkRule | undefined)[] {
@@ -58,7 +59,10 @@ function parseRule(expressions: unknown): MarkRule | undefined {
 /** The protocol match that a TCP flags match implies. */
 const ANY_TCP = { match: { op: '==', left: { meta: { key: 'l4proto' } }, right: 'tcp' } };
 
-/** Depending on the nft version, the flags are a list or are joined by `|`. */
+/**
+ * Whether the expression matches TCP packets that do not open a connection. Depending on the nft version, the flags are
+ * a list or are joined by `|`.
+ */
 function isMidstream(expression: unknown): boolean {
   const match = getField(expression, 'match');
   const [payload, mask] = asList(getField(match, 'left', '&'));

@@ -1,7 +1,7 @@
 /**
- * Watches many short-lived descriptors with a private epoll instance, which the event loop watches as one descriptor.
- * Each watch costs one system call and ends when its descriptor is closed. A libuv watch costs six (four epoll_ctl, an
- * ioctl and a deferred close).
+ * Watches many short-lived file descriptors with a private epoll instance. The event loop watches only the descriptor
+ * of that instance. Each watch costs one system call and ends when its descriptor is closed. A libuv watch costs six
+ * system calls (four epoll_ctl, an ioctl and a deferred close).
  */
 import { KernelError } from './kernel-error.ts';
 import { type PollHandle, type Rawio, READABLE } from './rawio.ts';

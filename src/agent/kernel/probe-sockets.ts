@@ -30,9 +30,9 @@ import { encodeInetSockaddr } from './socket-address.ts';
 export interface ProbePeer {
   readonly kind: 'udp' | 'echo';
   readonly address: Address;
-  /** 0 for echo. */
+  /** The destination port, or 0 for ICMP echo. */
   readonly port: number;
-  /** The source address and port. With null or 0 the kernel chooses. */
+  /** The source address and port. The kernel chooses the address if it is null, and the port if it is 0. */
   readonly from: { readonly address: Address | null; readonly port: number } | null;
   /** The firewall mark for outgoing packets (SO_MARK, socket(7)), or null for none. */
   readonly mark: number | null;

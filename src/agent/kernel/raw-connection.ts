@@ -69,13 +69,14 @@ export class RawConnection implements ProbeConnection {
   }
 
   /**
-   * A FIN after the data is visible in the event flags and needs no extra read. A reset needs one, to get the errno.
+   * Reads the available data. A FIN after the data is visible in the event flags and needs no extra read. A reset needs
+   * an extra read, to get the errno.
    */
   #read(events: number): void {
     const isPeerClosed = (events & (EPOLLRDHUP | EPOLLHUP)) !== 0;
     const hasFailed = (events & EPOLLERR) !== 0;
     let length = RECEIVE_BYTES;
-    // A short read means that the socket is drained (see edge-triggered events in epoll(7)).
+    // A short read means that the socket has no more data (see edge-triggered events in epoll(7)).
     while ((length === RECEIVE_BYTES || (hasFailed && length > 0)) && !this.#isClosed) {
       length = this.#rawio.recvmsg(this.#fd, receiveBuffer, null, null, 0);
       if (length > 0) this.#listeners.data?.(Buffer.from(receiveBuffer.subarray(0, length)));

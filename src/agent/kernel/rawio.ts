@@ -62,7 +62,7 @@ export const META = {
   ttl: 2,
   ifindex: 3,
   tos: 4,
-  /** 0, 4 or 16. */
+  /** The length of the destination address in bytes: 0, 4 or 16. */
   destinationLength: 5,
   /** Four words holding the destination's bytes in network order. */
   destination: 6,

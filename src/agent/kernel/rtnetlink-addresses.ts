@@ -93,7 +93,10 @@ function awaitUsable(socket: NetlinkSocket, added: readonly Pick<AddressRequest,
   }
 }
 
-/** The address flags do not show this, because an address without duplicate address detection is never tentative. */
+/**
+ * Whether the kernel has a local route for each address. The address flags do not show this, because an address without
+ * duplicate address detection is never tentative.
+ */
 function haveLocalRoutes(socket: NetlinkSocket, addresses: readonly KernelAddress[]): boolean {
   const request = { type: RTM_GETROUTE, flags: 0, payload: encodeLocalRouteDump() };
   const dump = socket.dump(request, { operation: 'list local routes', target: '' });

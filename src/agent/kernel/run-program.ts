@@ -9,7 +9,7 @@ export interface ProgramResult {
 }
 
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
-/** Listing firewall rules has been seen to take 11 s on a busy host. */
+/** The timeout is long because listing firewall rules has been seen to take 11 s on a busy host. */
 const TIMEOUT_MS = 30_000;
 
 /** Never rejects. Failures are reported in the result. */

@@ -1,7 +1,7 @@
 /**
- * Gives the connection sync daemon a large receive buffer. At start the daemon reads net.ipv4.vs.sync_sock_size and
- * caps it at net.core.rmem_max (ip_vs_sync.c, set_sock_size). That limit applies to every program, so it is raised only
- * while the daemon starts.
+ * Gives the connection sync daemon a large receive buffer. When the daemon starts, it reads net.ipv4.vs.sync_sock_size
+ * and limits that size to net.core.rmem_max (ip_vs_sync.c, set_sock_size). rmem_max applies to every program, so it is
+ * raised only while the daemon starts.
  */
 import type { Sysctls } from './sysctls.ts';
 

@@ -13,7 +13,7 @@ import { type ProgramResult, runProgram } from './run-program.ts';
 interface Backend {
   apply(rules: readonly MarkRule[]): Promise<KernelError | undefined>;
   /**
-   * An undefined item is a foreign rule.
+   * Returns the rules in order. An undefined item stands for a rule that another program added.
    * @throws KernelError
    */
   read(): Promise<readonly (MarkRule | undefined)[]>;
@@ -61,8 +61,8 @@ const FAMILIES = [
 ] as const;
 
 /**
- * Skips families that have no rules. A planned failover waits for this, and each program run takes tenths of a second
- * on a busy director.
+ * The iptables-legacy backend. It skips address families that have no rules, to save time: a planned failover waits for
+ * the firewall, and each iptables command takes tenths of a second on a busy director.
  */
 function openIptables(): Backend {
   /** The families whose table is known to have none of the agent's rules. */

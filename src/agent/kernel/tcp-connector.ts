@@ -1,7 +1,7 @@
 /**
- * Opens TCP connections for probes on native sockets, for two reasons. Node's sockets cannot set a firewall mark
- * (SO_MARK, socket(7)), so a marked socket is connected here and then handed to Node. Also, for connect-only and
- * single-response probes, Node's streams use several times more CPU.
+ * Opens TCP connections for probes on native sockets, for two reasons. First, Node's sockets cannot set a firewall mark
+ * (SO_MARK, socket(7)), so a marked socket is connected here and then handed to Node. Second, Node's streams use
+ * several times more CPU for probes that only connect or read a single response.
  */
 import { Socket } from 'node:net';
 import { type Address, getFamily } from '../../model/address.ts';
@@ -25,7 +25,7 @@ import { encodeInetSockaddr } from './socket-address.ts';
 export interface TcpTarget {
   readonly address: Address;
   readonly port: number;
-  /** The source address and port. With null or 0 the kernel chooses. */
+  /** The source address and port. The kernel chooses the address if it is null, and the port if it is 0. */
   readonly from: { readonly address: Address | null; readonly port: number } | null;
   /** The firewall mark, or null for none. */
   readonly mark: number | null;
@@ -43,7 +43,10 @@ export interface SocketHandlers {
 }
 
 export interface ConnectOnlyHandlers {
-  /** The server accepted the connection. It has already been reset, so it leaves no TIME_WAIT entry. */
+  /**
+   * Called when the server has accepted the connection. The connection has already been closed with a reset, so it
+   * leaves no TIME_WAIT entry.
+   */
   onConnected(): void;
   onError: SocketHandlers['onError'];
 }
@@ -56,7 +59,10 @@ export interface RawConnectionHandlers {
 
 /** A connection attempt in progress. */
 export interface PendingConnection {
-  /** Cancels the attempt. Except with `openRaw`, it does nothing after a handler has been called. */
+  /**
+   * Cancels the connection attempt. After a handler has been called, this method does nothing, unless the connection
+   * was opened with `openRaw`.
+   */
   close(): void;
 }
 
@@ -182,8 +188,8 @@ function startConnect(rawio: Rawio, { address, port, from, mark }: TcpTarget): n
     () => (mark === null ? 0 : rawio.setsockopt(fd, SOL_SOCKET, SO_MARK, encodeInt(mark))),
     // Always close with a reset, so that no TIME_WAIT entry remains.
     () => rawio.setsockopt(fd, SOL_SOCKET, SO_LINGER, NO_LINGER),
-    // Without this, a second connection from the same fixed port to another listener would fail. Ports that the kernel
-    // chooses do not need it.
+    // Without SO_REUSEADDR, a second connection from the same fixed port to another listener would fail. The option is
+    // not needed for ports that the kernel chooses.
     () => (fixedPort ? rawio.setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, ON) : 0),
     () => (from === null ? 0 : rawio.bind(fd, encodeInetSockaddr(from.address ?? any, from.port, 0))),
     () => rawio.connect(fd, encodeInetSockaddr(address, port, 0)),

@@ -22,9 +22,9 @@ export interface VrrpSocketOptions {
   readonly family: Family;
   readonly source: Address;
   readonly transport: 'unicast' | 'multicast';
-  /** Joined when the transport is multicast. */
+  /** The multicast group that the socket joins if the transport is multicast. */
   readonly group: Address;
-  /** The socket does not join the group, and may use a source address from another interface. */
+  /** If true, the socket does not join the group, and may use a source address from another interface. */
   readonly sendsOnly?: true;
 }
 

@@ -2,8 +2,8 @@
  * lvs-run USER -- PROGRAM [ARGUMENTS]: switches permanently to USER, drops all capabilities and runs PROGRAM. Scripts
  * from the topology (checks, trackers, notifications) therefore get none of the agent's privileges.
  *
- * Needs CAP_SETUID and CAP_SETGID. With CAP_SETPCAP it also empties the bounding set; without it, no_new_privs makes
- * that set harmless.
+ * Needs CAP_SETUID and CAP_SETGID. With CAP_SETPCAP, lvs-run also empties the capability bounding set. Without
+ * CAP_SETPCAP, no_new_privs makes the bounding set harmless.
  *
  * Exit codes: 125 if switching to USER fails; 126 or 127 if PROGRAM cannot be run, as in a shell.
  */

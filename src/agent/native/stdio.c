@@ -30,8 +30,8 @@ static int fail(const char *what, const char *path) {
 }
 
 /*
- * Writes without blocking, because a blocked write would also stop the other direction. A socket (sshd uses socket
- * pairs) takes MSG_DONTWAIT. For a pipe, poll guarantees room for 4096 bytes.
+ * Writes without blocking, because a blocked write would also stop the other direction. For a socket (sshd uses socket
+ * pairs), MSG_DONTWAIT prevents blocking. For a pipe, poll guarantees room for 4096 bytes.
  */
 static ssize_t write_nonblocking(int to, const char *data, size_t length) {
   ssize_t sent = send(to, data, length, MSG_DONTWAIT | MSG_NOSIGNAL);

@@ -1,15 +1,16 @@
 /*
- * twin COMMAND [ARGUMENT]…: runs two processes of COMMAND, one active and one loaded as a standby. When the active
- * process dies, the standby takes over immediately, so a program that takes a second to start is down for only
- * milliseconds.
+ * twin COMMAND [ARGUMENT]…: runs two processes of COMMAND. One is active, and the other is loaded and waits as a
+ * standby. When the active process dies, the standby takes over immediately. A program that takes a second to start is
+ * therefore down for only milliseconds.
  *
- * The standard input of each process is a socket. A process writes `r` to it when it has loaded, and then waits. It
- * receives `g` when it is activated, which happens only after the previous process has been reaped, so two are never
- * active at once. The standby runs at normal priority, so that loading does not disturb the active process. On
- * activation it gets the scheduling policy that twin was started with (allowed by LimitRTPRIO in the unit).
+ * The standard input of each process is a socket. A process writes `r` to the socket when it has loaded, and then
+ * waits. The process receives `g` when it is activated. This happens only after the previous process has been reaped,
+ * so two processes are never active at once. The standby runs at normal priority, so that loading does not disturb the
+ * active process. On activation, the standby gets the scheduling policy that twin was started with (allowed by
+ * LimitRTPRIO in the unit).
  *
  * SIGHUP loads a new standby from the current COMMAND (an upgrade), and sends SIGTERM to the active process once the
- * standby is ready. SIGTERM and SIGINT stop the active process, and twin exits with it.
+ * standby is ready. SIGTERM and SIGINT stop the active process, and twin then exits too.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
@@ -92,7 +93,7 @@ static void start_process(process *self, const sigset_t *old_mask) {
   *self = (process){pid, ends[0], LOADING};
 }
 
-/* Sets every thread, because threads that V8 has already created do not inherit the change. */
+/* Sets the priority of every thread, because threads that V8 has already created do not inherit the change. */
 static void set_priority(pid_t pid) {
   char path[32];
   snprintf(path, sizeof path, "/proc/%d/task", pid);
@@ -125,8 +126,8 @@ static void read_link(process *self) {
   }
   if (length > 0) return;
   /*
-   * The socket was closed. A standby can no longer be activated, so kill it. The active process does not need the
-   * socket.
+   * The socket was closed. If the process is a standby, it can no longer be activated, so kill it. An active process
+   * does not need the socket.
    */
   close(self->link);
   self->link = -1;

@@ -1,4 +1,7 @@
-/** Stores the last notified state of each subject in a small JSON file, so that it survives restarts. */
+/**
+ * Stores the last notified state of each subject (instance, sync group, service quorum or realserver). It uses a small
+ * JSON file, so that the states survive restarts.
+ */
 import * as z from 'zod/mini';
 import { dictionary } from '../../model/config/field-schemas.ts';
 import type { Journal } from '../runtime/journal.ts';

@@ -1,7 +1,7 @@
 /**
- * Converts messages from the VRRP process into an ordered sequence of state changes of instances and sync groups.
- * Transitions arrive one by one while connected. The first report of each connection gives the current states and
- * covers any missed transitions.
+ * Converts messages from the VRRP process into an ordered sequence of state changes of instances and sync groups. While
+ * the VRRP process is connected, transitions arrive one by one. The first report of each connection gives the current
+ * states, which replace any missed transitions.
  */
 import type { FromVrrp, InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import { getGroupState, type NotifiedState, toNotifiedState, toSubjectKey, type VrrpSubject } from './vrrp-subject.ts';

@@ -1,5 +1,6 @@
 /**
- * The VRRP subjects of notify commands and alerts (instances and sync groups), and the states that are notified. Pure.
+ * Describes the instances and sync groups that notify commands and alerts refer to (their subjects), and the states
+ * that are reported for them. Does no I/O.
  */
 import type { Config } from '../../model/config/config.ts';
 import type { NotifyConfig } from '../../model/config/vrrp-instance.ts';
@@ -49,8 +50,9 @@ export function toNotifiedState(state: string): NotifiedState | undefined {
 }
 
 /**
- * The members of a group change state one by one, and the group must not report a false state in between. It is STOP or
- * FAULT as soon as one member is, and MASTER only when all members are.
+ * Returns the state of a sync group. The group is STOP or FAULT as soon as one member is in that state. It is MASTER
+ * only when all members are MASTER. Members change state one by one, and these rules keep the group from reporting a
+ * false state in between.
  */
 export function getGroupState(members: readonly (NotifiedState | undefined)[]): NotifiedState | undefined {
   if (members.some((state) => state === undefined)) return undefined;

@@ -19,8 +19,8 @@ import { overridesSchema, removalsSchema } from './override-schema.ts';
 
 export interface OverrideStoreOptions {
   /**
-   * Folder of overrides.json and removals.json. Tombstones have their own file, so that older releases can still read
-   * overrides.json.
+   * Folder of overrides.json and removals.json. Tombstones (markers for removed overrides) are stored separately in
+   * removals.json, so that older releases can still read overrides.json.
    */
   readonly folder: string;
   readonly journal: Journal;
@@ -31,7 +31,10 @@ export interface OverrideStoreOptions {
 export interface MergeResult {
   readonly added: readonly Override[];
   readonly removed: readonly Override[];
-  /** Also true if only a tombstone was added, for an override that this director never had. */
+  /**
+   * True if the merge changed anything. This includes adding only a tombstone for an override that this director never
+   * had.
+   */
   readonly hasChanged: boolean;
 }
 
@@ -73,8 +76,8 @@ export class OverrideStore {
   }
 
   /**
-   * @param remoteTargets - also write tombstones for these, because a peer may have overrides that this director has
-   * not received
+   * @param remoteTargets - further realserver and service pairs to write tombstones for, because a peer may have
+   * overrides that this director has not received
    * @returns the removed overrides
    * @throws if the files cannot be written
    */

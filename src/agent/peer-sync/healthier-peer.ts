@@ -1,12 +1,12 @@
 /**
- * Finds the instances whose realservers this director reaches poorly, and a peer that reaches them well. Instances are
- * identified by their first VIP, because names and VRIDs can differ between two configurations. Pure.
+ * Finds the instances whose realservers this director cannot reach well, and a peer that can. Instances are identified
+ * by their first VIP, because names and VRIDs can differ between two configurations. Does no I/O.
  */
 import type { Config } from '../../model/config/config.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import type { Peer } from './peer-state.ts';
 
-/** An older peer message is too stale to justify stepping down. */
+/** A peer message that is older than this is not a reason to give up the MASTER role. */
 const MAX_MESSAGE_AGE_MS = 3_000;
 
 /** The names of the services that listen on each instance's VIPs, keyed by instance name. */
@@ -38,7 +38,10 @@ export interface HealthierPeerQuery {
   readonly addresses: readonly string[];
   /** The directors that take part in all of these instances. */
   readonly directors: ReadonlySet<string>;
-  /** The peer must have this configuration. With another one, it may be checking different realservers. */
+  /**
+   * The generation of the configuration that the peer must have. With a different configuration, the peer may be
+   * checking different realservers.
+   */
   readonly generation: number;
   readonly hash: string;
 }

@@ -1,7 +1,8 @@
 /**
- * Builds the holds for a director with an outdated configuration. The general hold ends when no MASTER advertises,
- * because an outdated MASTER is better than none. An instance also stays held while a peer reports being its MASTER
- * through peer sync, because the new configuration may use VRRP parameters that this director cannot receive. Pure.
+ * Builds the holds that keep a director with an outdated configuration from becoming MASTER. The hold for all instances
+ * ends when no MASTER advertises, because an outdated MASTER is better than no MASTER. An instance has an additional
+ * hold while a peer reports, in its peer sync messages, that it is MASTER of that instance. This is needed because the
+ * new configuration may use VRRP parameters whose advertisements this director cannot receive. Does no I/O.
  */
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';

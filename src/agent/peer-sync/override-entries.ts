@@ -1,9 +1,12 @@
-/** Converts overrides and tombstones to and from the entries of peer sync datagrams. Pure. */
+/** Converts overrides and tombstones to and from the entries of peer sync datagrams. Does no I/O. */
 import type { Override } from '../ipvs/table/override.ts';
 import type { OverrideSet } from '../ipvs/table/override-set.ts';
 import { encodeEntry, type PeerOverrideEntry } from '../wire/peer-message.ts';
 
-/** Keeps the whole datagram within one packet on any network. A larger entry is sent alone and gets fragmented. */
+/**
+ * The size limit for the entries in one datagram. It keeps the datagram within one packet on any network. An entry
+ * above the limit is sent alone and gets fragmented.
+ */
 const MAX_ENTRIES_BYTES = 1_000;
 
 /** Longer owners and reasons are truncated to fit the datagram. */

@@ -1,9 +1,13 @@
-/** Tracks which VIPs the peers report being MASTER of. Holds with `whileServed` depend on this. */
+/**
+ * Tracks the VIPs for which the peers report being MASTER. Holds that have the `whileServed` field use this
+ * information.
+ */
 import type { Peer } from './peer-state.ts';
 
 /**
- * How long a peer's MASTER claim stays valid. A restarting supervisor sends nothing at first, then reports no MASTER
- * role until its VRRP process responds. Ten lost messages in a row indicate a real failure.
+ * How long a peer's report that it is MASTER stays valid. The time must cover a restart of the peer's supervisor, which
+ * sends nothing at first and then reports no MASTER role until its VRRP process responds. Ten lost messages in a row
+ * indicate a real failure.
  */
 const CLAIM_LIFETIME_MS = 10_000;
 
@@ -11,7 +15,7 @@ const CLAIM_LIFETIME_MS = 10_000;
 export type PeerMasterStatus = 'served' | 'not served' | 'unknown';
 
 export class PeerMasters {
-  /** When a peer last claimed each VIP, in monotonic ms. */
+  /** When a peer last reported being MASTER for each VIP, in monotonic ms. */
   readonly #claimedMs = new Map<string, number>();
   /** When the first message from each peer arrived. */
   readonly #firstSeenMs = new Map<string, number>();

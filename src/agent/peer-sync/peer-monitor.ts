@@ -1,4 +1,4 @@
-/** Detects an outdated local configuration and silent peers, and logs each change once. */
+/** Detects an outdated local configuration and peers that have stopped sending messages. Logs each change once. */
 import type { Journal } from '../runtime/journal.ts';
 import { findNewerPeer, isSilent, type Peer } from './peer-state.ts';
 
@@ -12,7 +12,10 @@ export interface SyncTimes {
 
 export class PeerMonitor {
   readonly #journal: Journal;
-  /** An operator has released the hold for generations up to this one. */
+  /**
+   * Newer configurations up to this generation do not keep this director from becoming MASTER, because an operator has
+   * released that hold.
+   */
   #ignoredGeneration = 0;
   #outdatedConfig: { readonly reason: string; readonly since: number } | null = null;
   #silent: ReadonlySet<string> = new Set();
@@ -21,13 +24,13 @@ export class PeerMonitor {
     this.#journal = journal;
   }
 
-  /** Why and since when this director is held for an outdated configuration, or null if it is not. */
+  /** Why and since when an outdated configuration keeps this director from becoming MASTER, or null if it does not. */
   get outdatedConfig(): { readonly reason: string; readonly since: number } | null {
     return this.#outdatedConfig;
   }
 
   /**
-   * Ignores the newer generations that are currently known.
+   * Releases the hold for an outdated configuration, by ignoring the newer generations that are currently known.
    * @returns true if the hold was active
    */
   releaseOutdatedHold(generation: number, peers: readonly Peer[], times: SyncTimes): boolean {

@@ -74,8 +74,8 @@ export class PeerReceiver {
   }
 
   /**
-   * A rejection is ignored while valid messages still arrive, because the datagram may be forged or signed with an old
-   * key.
+   * Notes that a message was rejected. The rejection is ignored while valid messages still arrive from the peer,
+   * because the rejected datagram may be forged or signed with an old key.
    */
   #reject(peer: Peer, reason: string): undefined {
     const { director, lastMessage, lastRejection } = peer;

@@ -1,4 +1,4 @@
-/** The state of each peer, and the rules for accepting its messages and raising alarms. Pure. */
+/** The state of each peer, and the rules for accepting its messages and raising alarms. Does no I/O. */
 
 import { PEER_SYNC_PORT, type PeerSyncEndpoint } from '../../model/config/peer-sync.ts';
 import { formatSilentPeer } from '../../model/status/silent-peer.ts';
@@ -24,18 +24,20 @@ export interface LocalState {
   readonly digest: string;
   /** The first VIP of each instance for which this director is MASTER. */
   readonly masters: readonly string[];
-  /** The first VIP of each instance whose realservers have poor reachability from this director. */
+  /** The first VIP of each instance whose realservers this director cannot reach well. */
   readonly degradedVips: readonly string[];
 }
 
-/** A message with a timestamp further from the local clock is rejected as a possible replay. */
+/** A message whose timestamp differs from the local clock by more than this is rejected as a possible replay. */
 const MAX_CLOCK_SKEW_MS = 60_000;
 /**
  * After this time any captured message is too old to replay, so a peer whose clock went backwards can be accepted
  * again.
  */
 const REPLAY_WINDOW_MS = 2 * MAX_CLOCK_SKEW_MS;
-/** Ten lost messages in a row indicate a real failure. */
+/**
+ * A peer counts as unreachable after this long without a message. Ten lost messages in a row indicate a real failure.
+ */
 const PEER_TIMEOUT_MS = 10_000;
 
 /** Returns why a message with a valid signature must be rejected, or null. */
@@ -102,7 +104,8 @@ export function isInSync({ lastMessage }: Peer, local: LocalState): boolean {
 }
 
 /**
- * Returns the alarms for rejected, silent and mismatched peers.
+ * Returns the alarms for peers whose messages are rejected, that send nothing, or whose state differs from this
+ * director's.
  * @param sinceMs - when this director started listening for peers
  */
 export function getPeerAlarms(peers: readonly Peer[], local: LocalState, sinceMs: number, nowMs: number): string[] {

@@ -1,6 +1,6 @@
 /**
  * Synchronises state between the agents of a cluster. Every second, and on every change, each agent sends its
- * configuration generation and its overrides to all peers. A director that learns of a newer configuration is held in
+ * configuration generation and its overrides to all peers. A director that learns of a newer configuration is kept in
  * BACKUP until it has that configuration. A starting director waits briefly for a peer's message. peer-state.ts has the
  * rules for accepting messages.
  */
@@ -31,7 +31,7 @@ const MIN_REPLY_INTERVAL_MS = 200;
 const MERGE_DELAY_MS = 20;
 /** Datagrams per peer in one broadcast. A longer list continues in the next broadcast. */
 const MAX_BATCHES = 64;
-/** Hex digits of the hash; enough to rule out an accidental collision. */
+/** How many hex digits of the hash are used. This is enough to rule out an accidental collision. */
 const DIGEST_LENGTH = 32;
 
 export interface PeerSyncOptions {
@@ -42,11 +42,11 @@ export interface PeerSyncOptions {
   readonly overrideSet: () => OverrideSet;
   /** Returns the first VIP of each instance for which this director is MASTER. */
   readonly masters: () => readonly string[];
-  /** Returns the first VIP of each instance whose realservers have poor reachability from this director. */
+  /** Returns the first VIP of each instance whose realservers this director cannot reach well. */
   readonly degradedVips: () => readonly string[];
   /** Merges the overrides received from a peer. It must call {@link PeerSync.broadcast} if anything changed. */
   readonly mergeOverrides: (remote: OverrideSet, from: string) => void;
-  /** Called when the holds may have changed. */
+  /** Called when the holds, which keep this director from becoming MASTER, may have changed. */
   readonly onChange: () => void;
 }
 
@@ -147,7 +147,7 @@ export class PeerSync {
     return findHealthierPeer(this.#receiver.peers, query, this.#getTimes().nowMs);
   }
 
-  /** True if any peer is silent or has a different configuration or different overrides. */
+  /** True if any peer has stopped sending messages, or has a different configuration or different overrides. */
   get isAnyPeerOutOfSync(): boolean {
     return this.peers((ms) => ms).some((peer) => !peer.agrees);
   }
@@ -219,7 +219,10 @@ export class PeerSync {
     };
   }
 
-  /** Recomputed when the overrides change, and once a second because they can expire. */
+  /**
+   * Returns the hash of the overrides. It is recomputed when the overrides change, and also once a second because
+   * overrides can expire.
+   */
   #getDigest(): string {
     const overrideSet = this.#options.overrideSet();
     const wallMs = this.#options.clock.wall();
@@ -235,8 +238,8 @@ export class PeerSync {
   }
 
   /**
-   * Returns what the start-up hold is waiting for, or null once it is over. There is no wait without a key, because no
-   * message could be verified.
+   * Returns what a starting director is waiting for before it may become MASTER, or null once the wait is over. There
+   * is no wait without a key, because no message could be verified.
    */
   #getStartupHoldReason(): string | null {
     const peers = this.#receiver.peers;

@@ -7,7 +7,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { parseKeyFile } from '../../model/config/peer-sync.ts';
 import { sha256 } from './datagram-signature.ts';
 
-/** Longer than the apply that replaces the key. */
+/** How long the previous key stays in use. This is longer than the `lvsctl apply` run that replaces the key. */
 const PREVIOUS_KEY_LIFETIME_MS = 3_600_000;
 
 interface Key {

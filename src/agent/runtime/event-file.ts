@@ -1,6 +1,6 @@
 /**
- * Stores recent events on disk, so that they are still available after a restart. Uses two append-only JSON Lines
- * files: when the current file is full, it replaces the older one. Writes are batched and asynchronous.
+ * Stores recent events on disk, so that they are still available after a restart. It uses two append-only JSON Lines
+ * files. When the current file is full, it is renamed and replaces the older file. Writes are batched and asynchronous.
  */
 import { appendFileSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { appendFile, rename } from 'node:fs/promises';

@@ -64,8 +64,8 @@ export class Journal {
   }
 
   /**
-   * Returns the events after `seq`. Returns all events if `seq` is ahead of this journal, because it then comes from an
-   * earlier process.
+   * Returns the events after sequence number `seq`. If `seq` is higher than this journal's last number, it comes from
+   * an earlier process, and all events are returned.
    */
   since(seq: number): readonly AgentEvent[] {
     return seq > this.#seq ? [...this.#events] : this.#events.filter((event) => event.seq > seq);

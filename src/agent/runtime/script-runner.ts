@@ -11,18 +11,18 @@ export interface Program {
   readonly run: readonly string[];
   readonly user: string;
   readonly timeoutMs: number;
-  /** Added to the default PATH and LANG. */
+  /** Environment variables for the program, in addition to the default PATH and LANG. */
   readonly environment?: Readonly<Record<string, string>>;
   /** If true, stdout is captured as well as stderr. */
   readonly keepsOutput?: boolean;
 }
 
 export interface ProgramResult {
-  /** Why it failed, or undefined. */
+  /** Why the program failed, or undefined. */
   readonly problem: string | undefined;
   /** null if the program did not start, was killed or timed out. */
   readonly exitCode: number | null;
-  /** The last part of its output. */
+  /** The last part of the program's output. */
   readonly output: string;
 }
 
@@ -31,7 +31,7 @@ export type RunProgram = (program: Program, signal: AbortSignal) => Promise<Prog
 
 /** Delay between SIGTERM and SIGKILL. */
 const KILL_GRACE_MS = 1_000;
-/** Output can still be in the pipes after the program has exited. */
+/** How long to wait for output that is still in the pipes after the program has exited. */
 const OUTPUT_TIMEOUT_MS = 250;
 const MAX_OUTPUT_CHARS = 4_000;
 /** How much of the output fits in a journal line. */

@@ -13,8 +13,8 @@ export class ValidationError extends Error {
 }
 
 /**
- * Returns `value` itself. zod's own result is a copy without the unknown keys and in a different key order, so it is
- * discarded, and defaults or transforms in a schema have no effect.
+ * Validates `value` and returns the same object. The result of zod is discarded, because it is a copy without the
+ * unknown keys and with a different key order. Defaults and transforms in a schema therefore have no effect.
  * @param path - the name of the value in the error message
  * @throws ValidationError
  */

@@ -3,7 +3,7 @@
  * kernel structures (little-endian on all supported CPUs).
  */
 
-/** The input is truncated or invalid. This indicates a fault in the peer or the network, not a bug in this program. */
+/** The input is truncated or invalid. The cause is the peer or the network, not a bug in this program. */
 export class MalformedError extends Error {
   constructor(message: string) {
     super(message);
@@ -175,8 +175,8 @@ export class Writer {
   }
 
   /**
-   * Reserves `count` zero bytes and returns their offset. It may replace the buffer and the view, so call it before
-   * using them.
+   * Reserves `count` zero bytes and returns their offset. This method may replace the buffer and its DataView, so call
+   * it before you access either of them.
    */
   #extend(count: number): number {
     const start = this.#length;

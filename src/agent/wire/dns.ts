@@ -13,8 +13,9 @@ interface Codec<Value> {
 }
 
 /**
- * The package's field codecs, which its type definitions omit. Its whole-message decoder is not suitable: it ignores
- * the declared length of most records, and rejects a truncated response that declares more records than it contains.
+ * The `dns-packet` decoders for names and records, which the package's type definitions omit. The package's decoder for
+ * whole messages is not suitable. It ignores the declared length of most records, and it rejects a truncated response
+ * that declares more records than are present.
  */
 const codecs = dnsPacket as unknown as { name: Codec<string>; record(type: RecordType): Codec<unknown> };
 
@@ -52,7 +53,7 @@ const MAX_LABEL_BYTES = 63;
 const MAX_NAME_BYTES = 255;
 
 /**
- * Sets "recursion desired", because otherwise a resolver would answer only from its cache.
+ * Encodes a query with the "recursion desired" flag. Without that flag, a resolver would answer only from its cache.
  * @throws RangeError if the name is not a valid domain name
  */
 export function encodeQuery(id: number, { name, type }: DnsQuestion): Uint8Array {
@@ -133,7 +134,8 @@ function toFields(type: RecordType, data: unknown): string[] {
     }
     case 'SOA': {
       const { mname, rname, serial, refresh, retry, expire, minimum } = data as SoaData;
-      // The package escapes dots within a label in the mailbox name only. Undo that, to format all names alike.
+      // The package escapes dots within a label, but only in the mailbox name. Remove that escaping, so that all names
+      // have the same format.
       const names = [mname, rname.replaceAll('\\.', '.')].map(formatName);
       return [...names, ...[serial, refresh, retry, expire, minimum].map(String)];
     }
@@ -142,7 +144,10 @@ function toFields(type: RecordType, data: unknown): string[] {
   }
 }
 
-/** Converts a name to lower case and escapes spaces, control and non-ASCII bytes as in zone files (section 5.1). */
+/**
+ * Converts a name to lower case. Escapes spaces, control bytes and non-ASCII bytes as in zone files (RFC 1035 section
+ * 5.1).
+ */
 function formatName(name: string): string {
   return Array.from(Buffer.from(name), (byte) =>
     byte < 0x21 || byte > 0x7e ? `\\${String(byte).padStart(3, '0')}` : String.fromCharCode(byte).toLowerCase(),

@@ -9,7 +9,10 @@ const CTRL_ATTR_FAMILY_ID = 1;
 const CTRL_ATTR_FAMILY_NAME = 2;
 
 const SLAB_BYTES = 64 * 1024;
-/** Shared by all calls, which is safe because encoding is synchronous and `build` only writes. */
+/**
+ * One writer is shared by all calls. This is safe because encoding is synchronous and the `build` callback does nothing
+ * but write attributes.
+ */
 const scratch = new AttributeWriter(SLAB_BYTES);
 
 /** genlmsghdr: command u8 | version u8 | reserved u16, then attributes. */

@@ -3,7 +3,7 @@
  * this is faster than a DataView.
  */
 
-/** NLMSG_ALIGN and NLA_ALIGN. */
+/** Rounds a length up to a multiple of 4, like the kernel's NLMSG_ALIGN and NLA_ALIGN. */
 export function align(length: number): number {
   return (length + 3) & ~3;
 }

@@ -27,8 +27,8 @@ const TCP = 6;
 /** IP_VS_TCP_S_CLOSE */
 const CLOSED = 6;
 /**
- * IP_VS_CONN_F_INACTIVE, _NOOUTPUT and _DROUTE. With INACTIVE, the kernel ignores the message if the connection now has
- * another destination.
+ * The connection flags IP_VS_CONN_F_INACTIVE, IP_VS_CONN_F_NOOUTPUT and IP_VS_CONN_F_DROUTE. With INACTIVE, the kernel
+ * ignores the message if the connection now has another destination.
  */
 const FLAGS = 0x0100 | 0x0080 | 0x0003;
 /** The shortest possible timeout. 0 would select the default for the state. */

@@ -17,9 +17,9 @@ export interface IpvsService {
   readonly id: ServiceId;
   readonly scheduler: string;
   readonly onePacket: boolean;
-  /** Scheduler flag 1: `fallback` for sh and mh. */
+  /** Scheduler flag 1. For the sh and mh schedulers, this is the `fallback` option. */
   readonly schedulerFallback: boolean;
-  /** Scheduler flag 2: `port` for sh and mh. */
+  /** Scheduler flag 2. For the sh and mh schedulers, this is the `port` option. */
   readonly schedulerPort: boolean;
   /** Clients are grouped by `prefixLength` (32 or 128 for single clients). `timeoutMs` is a multiple of 1000. */
   readonly persistence: { readonly timeoutMs: number; readonly prefixLength: number } | null;
@@ -112,15 +112,15 @@ export function getServiceFamily(id: ServiceId): Family {
 }
 
 /**
- * Returns the unique text of a kernel service, for map keys and messages: `tcp 10.77.1.100:80`, `tcp [2001:db8::1]:80`,
- * `fwm 5`, `fwm6 5`.
+ * Returns a string that uniquely identifies a kernel service, for map keys and messages: `tcp 10.77.1.100:80`, `tcp
+ * [2001:db8::1]:80`, `fwm 5`, `fwm6 5`.
  */
 export function serviceKey(id: ServiceId): string {
   if (id.kind === 'mark') return `${id.family === 4 ? 'fwm' : 'fwm6'} ${id.mark}`;
   return `${id.protocol} ${destinationKey(id)}`;
 }
 
-/** `10.77.1.21:80`, `[2001:db8::1]:80`. */
+/** Returns a string that identifies a destination, such as `10.77.1.21:80` or `[2001:db8::1]:80`. */
 export function destinationKey({ address, port }: DestinationId): string {
   return formatEndpoint(address, port);
 }

@@ -16,7 +16,10 @@ import { internetChecksum } from './checksum.ts';
 import { formatMac } from './mac.ts';
 
 const ALL_NODES = Uint8Array.from([0xff, 0x02, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1]);
-/** ff02::1:ff00:0/104, completed by the last three bytes of an address (RFC 4291 section 2.7.1). */
+/**
+ * The solicited-node multicast prefix ff02::1:ff00:0/104. The last three bytes are taken from the target address (RFC
+ * 4291 section 2.7.1).
+ */
 const SOLICITED_NODE = Uint8Array.from([0xff, 0x02, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0xff, 0, 0, 0]);
 const UNSPECIFIED = new Uint8Array(16);
 const ETHERTYPE_IPV6 = 0x86dd;
@@ -27,15 +30,15 @@ const ROUTER = 0x8000_0000;
 const OVERRIDE = 0x2000_0000;
 /** The type of the target link-layer address option. Option lengths are in units of 8 bytes. */
 const TARGET_LINK_LAYER_ADDRESS = 2;
-/** RFC 4861 section 7.1.2: receivers drop what a router may have forwarded. */
+/** Receivers drop a packet with a lower hop limit, because a router may have forwarded it (RFC 4861 section 7.1.2). */
 const HOP_LIMIT = 255;
 /** The size of a solicitation or advertisement without options. */
 const MESSAGE_BYTES = 24;
 
 /**
- * Encodes an unsolicited neighbour advertisement with the Router and Override flags set and Solicited clear. The source
- * is the VIP, which is already on the interface. keepalived sends the same bytes on a forwarding host (vrrp_ndisc.c),
- * and omits Router on other hosts.
+ * Encodes an unsolicited neighbour advertisement. The Router and Override flags are set, and the Solicited flag is
+ * clear. The source address is the VIP, which is already on the interface. keepalived sends the same bytes on a host
+ * that forwards packets (vrrp_ndisc.c). On other hosts it clears the Router flag.
  * @param mac - the MAC of the sending interface, or the virtual MAC
  * @returns the complete frame of 86 bytes
  * @throws RangeError if `mac` is not 6 bytes long or `address` is not IPv6

@@ -10,8 +10,9 @@ const NLA_F_NESTED = 0x8000;
 const NLA_TYPE_MASK = 0x3fff;
 
 /**
- * Writes attributes in order, including nested ones. Consecutive payloads are views of a shared slab, because a batch
- * has tens of thousands of attributes and allocating each payload would cost more than writing it.
+ * Writes attributes in order, including nested ones. Consecutive payloads share one large buffer (the slab). A batch
+ * has tens of thousands of attributes, and allocating a buffer for each payload would cost more than writing the
+ * payload.
  */
 export class AttributeWriter {
   readonly #slabBytes: number;
@@ -142,7 +143,10 @@ export class Attributes {
     return start === undefined ? undefined : this.#bytes.subarray(start, this.#ends[type]);
   }
 
-  /** @throws MalformedError if the attribute is missing; the methods below also throw if it is too short */
+  /**
+   * Returns the value of an attribute that must be present.
+   * @throws MalformedError if the attribute is missing; the methods below also throw if the value is too short
+   */
   getRequired(type: number): Uint8Array {
     const start = this.#locate(type, 0);
     return this.#bytes.subarray(start, this.#ends[type]);

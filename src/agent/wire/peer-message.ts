@@ -18,10 +18,10 @@
  */
 import { MalformedError, Reader, Writer } from './byte-cursor.ts';
 
-/** An override or a tombstone for one realserver. Times are epoch ms. */
+/** A weight override for one realserver, or a tombstone that records the removal of an override. Times are epoch ms. */
 export interface PeerOverrideEntry {
   readonly realserver: string;
-  /** null means every service. */
+  /** The service that the override applies to, or null for every service. */
   readonly service: string | null;
   /** null marks a tombstone: the override was removed. */
   readonly weight: number | null;
@@ -48,8 +48,8 @@ export interface PeerSyncMessage {
    */
   readonly masters: readonly string[];
   /**
-   * The first address of each virtual router whose realservers the sender cannot reach well, or null if the sender does
-   * not report this.
+   * The first address of each virtual router that has a service whose realservers are poorly reachable from the sender.
+   * null if the sender does not report reachability.
    */
   readonly degradedVips: readonly string[] | null;
   readonly entries: readonly PeerOverrideEntry[];
@@ -58,14 +58,14 @@ export interface PeerSyncMessage {
 const MAGIC = 0x4c56_5358;
 const VERSION = 1;
 const FIXED_BYTES = 40;
-/** The type of the optional part that lists virtual routers with degraded reachability. */
+/** The type code of the optional message part that carries `degradedVips`. */
 const PART_DEGRADED = 1;
 /** Entry flags. A cleared bit means that the field is null. */
 const [HAS_SERVICE, HAS_WEIGHT, HAS_REASON, HAS_UNTIL] = [1, 2, 4, 8] as const;
 
 /**
  * Encodes a message without its HMAC. Limits: integers from 0 to 2^53 − 1, 32-bit weights, strings of up to 65,535
- * bytes, and 255 masters.
+ * bytes, and 255 addresses in `masters`.
  */
 export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
   const writer = new Writer(512).u32(MAGIC).u8(VERSION).u8(message.masters.length).u16(message.entries.length);

@@ -17,7 +17,7 @@ export const RTM_GETADDR: number = MessageType.GETADDR;
 
 const AF_INET = 2;
 const AF_INET6 = 10;
-/** uapi/linux/if_addr.h. */
+/** The lifetime value of an address that never expires (uapi/linux/if_addr.h). */
 const INFINITY_LIFE_TIME = 0xffff_ffff;
 
 const SCOPES = {
@@ -76,11 +76,11 @@ export function encodeAddress(request: AddressRequestMessage): Uint8Array {
     address: bytes,
     ...(broadcast === null ? {} : { broadcast: Buffer.from(addressToBytes(broadcast)) }),
     ...(label === null ? {} : { label }),
-    // Skip duplicate address detection (RFC 4862): the VIP would be unusable while it runs, and VRRP has already
-    // decided who holds the address.
+    // Skip duplicate address detection (RFC 4862). The VIP would be unusable during the detection, and VRRP has already
+    // decided which router gets the address.
     ...(isIpv6 ? { flags: { nodad: true } as const } : {}),
-    // Deprecate an IPv6 VIP, so that the host does not use it as a source address (RFC 6724 rule 3). IPv4 uses the
-    // interface's first address, which is not a VIP.
+    // Deprecate an IPv6 VIP, so that the host does not use it as a source address (RFC 6724 rule 3). For IPv4 the
+    // source is the interface's first address, which is not a VIP.
     cacheInfo: { ifaPrefered: isIpv6 ? 0 : valid, ifaValid: valid },
   };
   const out = new AttrStream();

@@ -87,8 +87,8 @@ export function decodeLink(payload: Uint8Array): LinkMessage {
 }
 
 /**
- * The package's parseLinkAttrs also validates statistics, SR-IOV and XDP attributes. An unexpected layout in any of
- * them, on any link of the host, would fail the whole dump, so only the attributes that the agent uses are parsed.
+ * Parses only the link attributes that the agent uses. The package's parseLinkAttrs also validates statistics, SR-IOV
+ * and XDP attributes. An unexpected layout in any of them, on any link of the host, would fail the whole dump.
  */
 function parseUsedAttributes(buffer: Buffer): LinkAttrs {
   return getObject<LinkAttrs>(buffer, {
@@ -123,10 +123,10 @@ export interface MacvlanRequest {
 }
 
 /**
- * Encodes a request to create a macvlan that is down, in VEPA mode. VEPA is the only non-bridging mode in which the
- * parent interface receives what another MASTER sends from the same virtual MAC. In private mode the kernel treats
- * those frames as the macvlan's own (drivers/net/macvlan.c, macvlan_handle_frame), so two MASTERs would never detect
- * each other.
+ * Encodes a request to create a macvlan interface in VEPA mode. The new interface is down. VEPA is the only
+ * non-bridging mode in which the parent interface receives the frames that another MASTER sends from the same virtual
+ * MAC. In private mode the kernel assumes that the macvlan itself sent those frames (drivers/net/macvlan.c,
+ * macvlan_handle_frame). Two MASTERs would then never detect each other.
  */
 export function encodeMacvlan({ name, baseIndex, mac }: MacvlanRequest): Uint8Array {
   const address = Buffer.from(mac.replaceAll(':', ''), 'hex');
@@ -169,7 +169,10 @@ function encodeLink(data: Link, attrs: LinkAttrs): Uint8Array {
   return Uint8Array.from(concatenate((out) => formatLinkMessage({ kind: 'link', data, attrs }, out)));
 }
 
-/** Serializes a formatter's output and pads it to 4 bytes, which the package omits after the last attribute. */
+/**
+ * Serializes the output of one of the package's formatters and pads it to a multiple of 4 bytes. The package omits the
+ * padding after the last attribute.
+ */
 function concatenate(data: StreamData): Buffer {
   const out = new AttrStream();
   out.emit(data);

@@ -14,7 +14,8 @@ export function encodeLocalRouteDump(): Uint8Array {
 }
 
 /**
- * @returns undefined for any other route; kernels before 4.20 ignore the dump's filter and list them all
+ * Decodes a local IPv6 route.
+ * @returns undefined for any other route; kernels before 4.20 ignore the filter in the request and list all routes
  * @throws MalformedError
  */
 export function decodeLocalRoute(payload: Uint8Array): { address: Address; ifindex: number } | undefined {

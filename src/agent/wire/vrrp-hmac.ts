@@ -34,7 +34,7 @@ const CHECKSUM_OFFSET = 6;
 export type HmacSha256 = (key: Uint8Array, bytes: Uint8Array) => Uint8Array;
 
 export interface Trailer {
-  /** 1 to 255 from a valid sender. */
+  /** The key ID. A valid sender uses 1 to 255. */
   readonly keyId: number;
   /** 64 bits: seconds, fraction, counter. */
   readonly sequence: bigint;
@@ -63,7 +63,10 @@ export function splitTrailer(
   return { message: payload.subarray(0, length), trailer: payload.subarray(length) };
 }
 
-/** The message length as in vrrp.ts: an 8-byte header, the addresses and, in version 2, the authentication data. */
+/**
+ * Computes the message length from the header, as vrrp.ts does: 8 header bytes, the addresses and, in version 2, the
+ * authentication data.
+ */
 function getDeclaredLength(payload: Uint8Array, family: Family): number {
   const [first = 0, , , count = 0] = payload;
   return 8 + count * (family === 4 ? 4 : 16) + (first >> 4 === 2 ? 8 : 0);

@@ -40,7 +40,10 @@ export interface Advertisement {
   readonly priority: number;
   /** A valid packet has at least one address. */
   readonly addresses: readonly Address[];
-  /** A multiple of 1000 up to 255,000 (version 2) or of 10 up to 40,950 (version 3). */
+  /**
+   * The advertisement interval. In version 2 it is a multiple of 1000, up to 255,000. In version 3 it is a multiple of
+   * 10, up to 40,950.
+   */
   readonly advertIntervalMs: number;
   /** Version 2 only, null in version 3. */
   readonly authentication: Authentication | null;
@@ -177,7 +180,8 @@ function selectChecksumForm(version: 2 | 3, form: ChecksumForm, endpoints: Endpo
 }
 
 /**
- * The checksum covers the trailer over IPv6, where the kernel computes it, but not over IPv4 (as in keepalived 2.4.2).
+ * Computes the VRRP checksum. Over IPv6 the checksum includes the HMAC trailer, because the kernel computes the
+ * checksum. Over IPv4 it does not, as in keepalived 2.4.2.
  */
 function messageChecksum(bytes: Uint8Array, trailer: Uint8Array, form: ChecksumForm, endpoints: Endpoints): number {
   const message = bytes.slice();
@@ -187,7 +191,10 @@ function messageChecksum(bytes: Uint8Array, trailer: Uint8Array, form: ChecksumF
   return form === 'plain' ? internetChecksum(...parts) : internetChecksum(pseudoHeader(endpoints, length), ...parts);
 }
 
-/** IPv4: RFC 5798 section 5.2.8, laid out as TCP's; IPv6: RFC 8200 section 8.1. */
+/**
+ * Builds the pseudo-header for the checksum. For IPv4 it has the same layout as in TCP (RFC 5798 section 5.2.8). For
+ * IPv6, see RFC 8200 section 8.1.
+ */
 function pseudoHeader({ source, destination }: Endpoints, length: number): Uint8Array {
   const [from, to] = [addressToBytes(source), addressToBytes(destination)];
   const tail =

@@ -1,7 +1,10 @@
 /** Extracts the error from an agent's HTTP response. */
 import { parseRawHttpResponse } from '../host/facts/http-response.ts';
 
-/** Parses the output of an agent request step. Returns null if the request succeeded. */
+/**
+ * Parses the output of a script step that sent a request to the agent. Returns the error, or null if the request
+ * succeeded.
+ */
 export function parseAgentError(output: string): string | null {
   const response = parseRawHttpResponse(output);
   if (response === null) return 'no response';

@@ -1,6 +1,6 @@
 /**
  * The number of hosts per batch, for `maintain --serial` and a play's `serial`: `2`, `25%`, or a list such as `1,2,50%`
- * whose last entry repeats. Pure.
+ * whose last entry repeats. Does no I/O.
  */
 
 export type BatchSize = { readonly count: number } | { readonly percent: number };

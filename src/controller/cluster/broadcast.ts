@@ -1,10 +1,15 @@
-/** Sends the same request to all directors and polls their states. A director that fails is recorded and dropped. */
+/**
+ * Sends the same request to all directors and polls their states. If a director fails, the failure is recorded and that
+ * director is no longer contacted.
+ */
 import type { AgentState } from '../../model/status/agent-state.ts';
 import type { DirectorAgent } from './director-agent.ts';
 import { HostError, type HostFailure, toHostFailure } from './failure.ts';
 import type { PollClock } from './poll-clock.ts';
 
-/** How long an agent may be unresponsive before it is dropped. An agent restart takes much less. */
+/**
+ * How long an agent may be unresponsive before its director counts as failed. An agent restart takes much less time.
+ */
 const AGENT_TIMEOUT_MS = 30_000;
 
 /** A director that rejected the request or stopped responding later. */
@@ -13,7 +18,7 @@ export interface DirectorFailure extends HostFailure {
   readonly knows: boolean;
 }
 
-/** Tracks the remaining directors and the latest state of each. */
+/** Tracks the directors that have not failed, and the latest state of each. */
 export class DirectorBroadcast {
   readonly failures: DirectorFailure[] = [];
   readonly #agents: Map<string, DirectorAgent>;
@@ -40,12 +45,15 @@ export class DirectorBroadcast {
     return this.#unresponsiveSince.size === 0;
   }
 
-  /** Whether all directors have been dropped. */
+  /** Whether all directors have failed. */
   get isEmpty(): boolean {
     return this.#agents.size === 0;
   }
 
-  /** Sends the requests to all directors in parallel, then polls. A director whose request fails is dropped. */
+  /**
+   * Sends the requests to all directors in parallel, then polls their states. A director whose request fails is no
+   * longer contacted.
+   */
   async send(path: string, bodies: readonly object[]): Promise<void> {
     await Promise.all(
       [...this.#agents].map(async ([director, agent]) => {
@@ -98,8 +106,8 @@ export class DirectorBroadcast {
   }
 
   /**
-   * Tolerates an agent error for a while, since the agent may be restarting. A broken connection drops the director
-   * immediately.
+   * Tolerates an agent error for a while, because the agent may be restarting. If the connection is broken, the
+   * director counts as failed immediately.
    */
   #handlePollError(director: string, error: unknown): void {
     const nowMs = this.#time.now();

@@ -14,7 +14,7 @@ const MAX_RETRY_DELAY_MS = 15_000;
 
 export interface EventListener {
   readonly onEvent: (event: AgentEvent) => void;
-  /** Called once when the stream is lost, and not again until it has been restored. */
+  /** Called once when the event stream is lost. It is not called again until the stream has been restored. */
   readonly onLost: (failure: HostFailure) => void;
   readonly onBack: () => void;
 }

@@ -1,8 +1,14 @@
-/** Errors and failure records for hosts that drop out of a run. */
+/** Types and errors that describe why a host failed during a run. */
 
 export interface HostFailure {
   readonly host: string;
-  /** unreachable: no connection; refused: host key or authentication error; failed: an operation on the host failed. */
+  /**
+   * The kind of failure:
+   * - unreachable: no connection could be made.
+   * - refused: the host key or the authentication was rejected.
+   * - failed: an operation on the host failed.
+   * - interrupted: the run was interrupted.
+   */
   readonly kind: 'unreachable' | 'refused' | 'failed' | 'interrupted';
   /** One sentence that names the host and the cause. */
   readonly message: string;

@@ -1,7 +1,7 @@
 /**
  * Logs each change on the host itself, for administrators who do not use lvsctl. Lines are written before the changes
  * are made, so the log shows what was in progress after a power failure. A failure to write the log does not stop the
- * changes. Pure.
+ * changes. Does no I/O.
  */
 import { toSingleLine } from '../../model/single-line.ts';
 import type { Change } from '../host/operations/operation.ts';

@@ -27,8 +27,8 @@ export interface ReadOptions {
   readonly connect: Connect;
   readonly signal?: AbortSignal;
   /**
-   * Hash of the release for the local architecture. If a director already has it, facts needed only for an upload are
-   * skipped.
+   * The hash of the agent release for this machine's architecture. If a director already has that release, the facts
+   * that only an upload needs are not read.
    */
   readonly release: Promise<string | null>;
 }

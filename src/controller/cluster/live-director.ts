@@ -1,6 +1,6 @@
 /**
- * Follows a director for long periods over one connection on which the agent streams its state. Reconnects indefinitely
- * when the connection breaks or times out.
+ * Monitors a director for long periods. The agent streams its state over one connection. If the connection breaks or
+ * times out, it is reopened, with no limit on retries.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { AgentState } from '../../model/status/agent-state.ts';
@@ -23,7 +23,7 @@ export interface LiveOptions {
   readonly onUpdate: (update: LiveUpdate) => void;
 }
 
-/** Added to the update interval. An agent that sends nothing for longer is considered unreachable. */
+/** An agent is considered unreachable if it sends nothing for the update interval plus this time. */
 const STREAM_TIMEOUT_MS = 5_000;
 const CONNECT_TIMEOUT_MS = 8_000;
 const MIN_RETRY_MS = 500;
@@ -128,13 +128,13 @@ export class LiveDirector {
         this.#options.onUpdate({ type: 'event', event: event.data });
       }
     } catch {
-      // The state stream reports the failure.
+      // Ignore the error, because the state stream reports the same failure.
     }
   }
 
   /**
-   * Falls back to a poll if the connection still works. The poll detects keepalived and reads older agents that have no
-   * state stream.
+   * Reports a failure of the state stream. If the connection still works, the director is polled once instead. Polling
+   * detects keepalived, and also works with older agents that cannot stream their state.
    */
   async #reportStreamFailure(error: unknown): Promise<void> {
     const failure = { director: this.name, state: null, silence: (error as Error).message };

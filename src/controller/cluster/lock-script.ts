@@ -18,9 +18,10 @@ const START_TIME_FUNCTION = `start_time() {
 }`;
 
 /**
- * `dead_connection_pids PID` prints the ancestor processes that hold the shell's SSH connection, if that connection is
- * dead. The kernel would detect this only after two hours (TCP keepalive). ss(8) gives the milliseconds since the last
- * data and the last ACK.
+ * Defines the shell function `dead_connection_pids PID`. If the SSH connection of the shell with that PID is dead, the
+ * function prints the ancestor processes that have the connection open. The kernel would detect a dead connection only
+ * after two hours (TCP keepalive). The function uses ss(8), which shows the milliseconds since the last data and the
+ * last ACK.
  */
 const DEAD_CONNECTION_FUNCTION = `dead_connection_pids() {
   ancestors=
@@ -56,8 +57,9 @@ const DEAD_CONNECTION_FUNCTION = `dead_connection_pids() {
 }`;
 
 /**
- * Removes a lock whose shell has exited or whose connection is dead, after killing the remaining processes. If several
- * runs find the stale lock, only the one that creates the marker folder removes it, and only if the lock is unchanged.
+ * Builds a script that removes a stale lock and first kills the remaining processes of its holder. A lock is stale if
+ * the shell that holds it has exited or has a dead SSH connection. If several runs find the stale lock, only the run
+ * that manages to create a marker folder removes the lock. That run first checks that the lock has not changed.
  */
 export function buildSweepScript(folder: string): string {
   return `${START_TIME_FUNCTION}
@@ -76,8 +78,9 @@ fi`;
 }
 
 /**
- * Acquires the lock after removing a stale one. Prints nothing on success, otherwise `held` and the holder record.
- * @param line - the holder record; must not contain a single quote
+ * Builds a script that removes any stale lock and acquires the lock. The script prints nothing on success. Otherwise it
+ * prints `held` and the line that describes the current holder.
+ * @param line - describes this run as the lock holder; must not contain a single quote
  */
 export function buildAcquireScript(folder: string, line: string): string {
   return `${buildSweepScript(folder)}
@@ -98,7 +101,7 @@ else mkdir ${folder}; fi`;
  */
 export const HOLDER_STATES = ['lives', 'deaf', 'gone'] as const;
 
-/** Prints the holder's state and record, or nothing if there is no lock. */
+/** Builds a script that prints the state and the description of the lock holder, or nothing if there is no lock. */
 export function buildInspectScript(folder: string): string {
   return `${START_TIME_FUNCTION}
 ${DEAD_CONNECTION_FUNCTION}

@@ -1,8 +1,8 @@
 /**
  * The cluster lock is a folder in /run on each director. Directors are locked in name order, so that two runs cannot
- * deadlock. The lock records the process ID and start time of the shell that acquired it. If the run, the connection or
- * the host dies, that shell dies too and the next run takes over the lock. The next run waits briefly, because the
- * shell of a killed or disconnected run may still be exiting.
+ * deadlock. The lock stores the process ID and start time of the shell that acquired it. If the run, the connection or
+ * the host dies, that shell dies too, and the next run takes over the lock. A run that finds the lock taken waits
+ * briefly, because the shell of a killed or disconnected run may still be exiting.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { LOCK_FOLDER as FOLDER } from '../host/facts/lock-paths.ts';
@@ -148,7 +148,10 @@ export async function breakLock(connection: Connection): Promise<void> {
   if (failed) throw new HostError(connection.host.name, `cannot remove the lock: ${extractErrorCause(failed.stderr)}`);
 }
 
-/** Removes stale locks that the facts revealed. Errors are ignored, since acquiring a lock also removes a stale one. */
+/**
+ * Removes stale locks from the hosts whose facts show a lock. Errors are ignored, because acquiring a lock also removes
+ * a stale one.
+ */
 export async function removeStaleLocks(snapshots: readonly HostSnapshot[]): Promise<void> {
   const locked = snapshots.flatMap((snapshot) =>
     'facts' in snapshot && snapshot.facts.isLocked ? [snapshot.connection] : [],

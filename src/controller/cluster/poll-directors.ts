@@ -49,7 +49,7 @@ export function reconnectDirectors(directors: readonly PolledDirector[], connect
   }
 }
 
-/** Polls all directors once. A broken connection is reported in the view and is not reopened here. */
+/** Polls all directors once. A broken connection is reported in that director's result and is not reopened here. */
 export async function pollDirectors(directors: readonly PolledDirector[]): Promise<DirectorView[]> {
   return Promise.all(directors.map(pollDirector));
 }

@@ -1,4 +1,4 @@
-/** Redacts topology secrets in the output of agents and other programs, which may echo their input. Pure. */
+/** Redacts topology secrets in the output of agents and other programs, which may echo their input. Does no I/O. */
 import type { SecretSource } from '../../model/config/secret-source.ts';
 
 const MASK = '***';

@@ -77,8 +77,8 @@ function prune(folder: string): void {
 }
 
 /**
- * Returns the hosts that failed in the cluster's latest run or were in progress when it was killed. Returns null if
- * there is no run.
+ * Returns the hosts that failed in the cluster's latest run, and the hosts that were still being changed if that run
+ * was killed. Returns null if the history has no run for the cluster.
  */
 export async function findLastFailedHosts(cluster: string, folder = getRunHistoryFolder()): Promise<string[] | null> {
   const files = (await readdir(folder).catch(() => [])).filter((name) => HISTORY_FILE_PATTERN.test(name)).sort();

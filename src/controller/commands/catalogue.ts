@@ -1,6 +1,6 @@
 /**
- * The list of all commands with their one-line summaries. A command's module is loaded only when it runs, so that
- * `--help` does not load the YAML parser, SSH or the terminal UI.
+ * The list of all commands with their one-line summaries. A command's module is loaded only when the command runs, so
+ * that `--help` does not load the YAML parser, SSH or the terminal UI.
  */
 import type { Command } from 'commander';
 

@@ -1,4 +1,4 @@
-/** `lvsctl destroy`: removes everything that apply installed, and nothing else. */
+/** `lvsctl destroy`: removes everything that `lvsctl apply` installed, and nothing else. */
 
 import { Command } from 'commander';
 import { destroyHosts, listRemainingModules, planDestroy } from '../cluster/destroy/destroy.ts';
@@ -100,11 +100,11 @@ interface DestroyPlan {
   readonly failures: readonly HostFailure[];
   /** Reasons why the selected hosts are still in use. */
   readonly needs: readonly InUseReason[];
-  /** The hosts selected by --limit. null means all hosts, which ends the service. */
+  /** The hosts selected by --limit. null means all hosts, in which case the cluster stops serving traffic. */
   readonly only: readonly string[] | null;
 }
 
-/** @param isSelected - null selects all hosts */
+/** @param isSelected - tests whether a host is selected; if null, all hosts are selected */
 function buildDestroyPlan(snapshot: RefreshableSnapshot, isSelected: LoadedCluster['isSelected'] | null): DestroyPlan {
   const { config, hostSnapshots } = snapshot;
   const selected = hostSnapshots.filter(({ target }) => isSelected?.(target.wanted.host) ?? true);

@@ -108,8 +108,8 @@ async function printStoredEvents(
 }
 
 /**
- * Events are buffered this long so that they can be sorted. Covers the latency of a distant director while still
- * feeling live.
+ * Events are buffered for this long so that they can be sorted. The time is long enough for the latency of a distant
+ * director, and short enough that the output still appears immediate.
  */
 const REORDER_WINDOW_MS = 300;
 

@@ -98,7 +98,8 @@ const include: IncludeResolver = (pattern, from) => {
 function printImportResult({ topology, notes }: ImportResult, output: Output): number {
   if (topology === null) {
     output.document({ schema: 1, topology: null, notes, warnings: [] });
-    // If nothing could be imported, the `lost` notes may be the reason, so print them with the errors.
+    // If nothing could be imported, the skipped statements (notes of kind `lost`) may be the reason. Print those notes
+    // together with the errors.
     const blockingNotes = notes.filter(({ kind }) => kind === 'wrong' || kind === 'lost');
     for (const note of blockingNotes) output.messages.write(`${escapeControlChars(formatImportNote(note))}\n`);
     throw new Failure(EXIT.badInput, 'nothing was imported', [

@@ -49,7 +49,10 @@ function formatInline(draft: Draft): string {
   return `{ ${draft.entries.map((entry) => `${formatScalar(entry.key)}: ${formatInline(entry.draft)}`).join(', ')} }`;
 }
 
-/** Quotes a scalar if needed. The result is also valid in flow style; `10.0.0.1:80` and paths stay unquoted. */
+/**
+ * Quotes a scalar if needed. The result is also valid in YAML flow style. Paths and values such as `10.0.0.1:80` stay
+ * unquoted.
+ */
 function formatScalar(value: string | number | boolean): string {
   if (typeof value !== 'string') return String(value);
   if (/^[A-Za-z0-9/_][A-Za-z0-9._/+-]*(:\d+[A-Za-z0-9._/+-]*)?$/.test(value) && parsesAsString(value)) return value;

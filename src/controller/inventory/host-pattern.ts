@@ -1,9 +1,12 @@
 /**
- * Matches Ansible host patterns such as `web:db:&eu:!web3` (commas also separate terms). A term is a host, a group, a
- * glob (`web*`, `db[12]`), `~regex`, a subscript (`web[0]`, `web[-1]`, `web[0:3]` with both ends included), `all`, or
- * `@name` for a set supplied by the caller, such as `@failed`. Regardless of their order, plain terms are combined
- * first, then `&` intersects and `!` excludes. Unlike in Ansible, an unknown name is an error, so that a typo is not
- * silently ignored.
+ * Matches Ansible host patterns such as `web:db:&eu:!web3`. Colons or commas separate the terms. A term is one of:
+ * - a host, a group or `all`
+ * - a glob (`web*`, `db[12]`) or `~regex`
+ * - a subscript (`web[0]`, `web[-1]`, or `web[0:3]` with both ends included)
+ * - `@name`, a set of hosts that the caller supplies, such as `@failed`
+ *
+ * The order of the terms does not affect precedence: plain terms are combined first, then `&` intersects and `!`
+ * excludes. Unlike in Ansible, an unknown name is an error, so that a typo is not silently ignored.
  */
 import { suggestName } from '../../model/config/suggest-name.ts';
 
@@ -78,8 +81,8 @@ function omitGlobFlag({ message, suggestion }: { message: string; suggestion: st
 }
 
 /**
- * A colon separates terms, except inside brackets, in a host named by an IPv6 address, or in a regex in a
- * comma-separated pattern.
+ * Splits a pattern into terms. A colon separates terms, with three exceptions: inside brackets, in a host name that is
+ * an IPv6 address, and in a regex if the pattern is comma-separated.
  */
 function splitPattern(pattern: string, known: KnownNames): PatternTerm[] {
   const hasCommas = pattern.includes(',');

@@ -1,7 +1,10 @@
 /** Expands host ranges in Ansible inventories: `web[01:50].example.com`, `db[a:f]`, `n[0:10:2]`. */
 
 const RANGE = /\[([^[\]]*)\]/;
-/** Several ranges in one name multiply. A larger result is assumed to be a mistake. */
+/**
+ * The maximum number of hosts that one name may expand to. Several ranges in one name multiply the count. A larger
+ * result is assumed to be a mistake.
+ */
 const MAX_HOSTS = 100_000;
 
 export interface ExpandedHosts {

@@ -11,11 +11,11 @@ export interface Host {
   readonly identity: string | null;
   /** Login password (ansible_password). */
   readonly password: string | null;
-  /** Command for sh. The tokens %h, %p, %r and %n are not expanded yet. */
+  /** The proxy command, to be run by sh. The tokens %h, %p, %r and %n are not expanded yet. */
   readonly proxyCommand: string | null;
   /** Comma-separated jump hosts in connection order, each as [user@]host[:port]. */
   readonly jump: string | null;
-  /** ~ is not expanded. Null selects the two default known_hosts files. */
+  /** Paths of the known_hosts files; ~ is not expanded. Null selects the two default files. */
   readonly knownHostsFiles: readonly string[] | null;
   readonly hostKeyPolicy: 'strict' | 'accept-new' | 'off' | null;
   readonly identitiesOnly: boolean | null;
@@ -24,7 +24,10 @@ export interface Host {
   /** How to become root. Null means `none` if the user is root, otherwise `sudo`. */
   readonly become: 'none' | 'sudo' | 'doas' | null;
   readonly becomePassword: string | null;
-  /** Inventory variables, merged in the order all < parent group < child group < host. */
+  /**
+   * Inventory variables. From lowest to highest precedence, they come from `all`, parent groups, child groups and the
+   * host.
+   */
   readonly vars: Readonly<Record<string, unknown>>;
   /** Inventory groups (`all` included), then `directors`, `realservers` and the topology's groups. */
   readonly groups: readonly string[];
@@ -33,7 +36,7 @@ export interface Host {
 export interface InventoryHost {
   readonly name: string;
   readonly vars: Readonly<Record<string, unknown>>;
-  /** Ordered from `all` down to the most deeply nested group. */
+  /** The host's groups, ordered from `all` down to the most deeply nested group. */
   readonly groups: readonly string[];
 }
 

@@ -12,7 +12,10 @@ export interface InventoryGroup {
   readonly hosts: Set<string>;
   /** The child groups, each with the position where it is declared. */
   readonly children: Map<string, FilePosition>;
-  /** ansible_group_priority: between groups of equal depth, the higher priority wins. */
+  /**
+   * The value of ansible_group_priority. If two groups of equal depth define a variable, the group with the higher
+   * priority wins.
+   */
   priority: number;
 }
 

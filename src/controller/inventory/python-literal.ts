@@ -1,7 +1,7 @@
 /**
- * Parses values in INI inventories. Like Ansible, it converts whatever Python's `ast.literal_eval` accepts and keeps
- * anything else as a string. So `True`, `5`, `['a', 'b']` and `{'x': 1}` are typed, while `true`, `yes`, `0644` and
- * `10.0.0.1` are strings.
+ * Parses values in INI inventories. As in Ansible, a value is converted if Python's `ast.literal_eval` accepts it. Any
+ * other value stays a string. For example, `True`, `5`, `['a', 'b']` and `{'x': 1}` are converted, while `true`, `yes`,
+ * `0644` and `10.0.0.1` stay strings.
  */
 
 const MAX_DEPTH = 32;

@@ -5,8 +5,9 @@ import type { Host, Inventory, InventoryHost } from './host.ts';
 import { parseSshArguments } from './ssh-arguments.ts';
 
 /**
- * Returns the topology's hosts without duplicates: directors first, then realservers. A host's own `ssh` section in the
- * topology overrides the inventory, which overrides the topology's top-level `ssh` section.
+ * Returns the topology's hosts without duplicates: directors first, then realservers. Connection settings come from
+ * these sources, highest precedence first: the host's own `ssh` section in the topology, the inventory, and the
+ * topology's top-level `ssh` section.
  */
 export function resolveHosts(config: Config, inventory: Inventory | null): Host[] {
   const known = new Map((inventory?.hosts ?? []).map((host) => [host.name, host]));
@@ -27,7 +28,7 @@ export function resolveHosts(config: Config, inventory: Inventory | null): Host[
   );
 }
 
-/** Returns the hosts of an inventory without a topology, for use by playbooks. */
+/** Returns the hosts of an inventory, for playbooks that run without a topology. */
 export function resolveInventoryHosts(inventory: Inventory | null): Host[] {
   return (inventory?.hosts ?? []).map((host) => mergeHostSettings(host.name, [], [getInventorySettings(host)], host));
 }
@@ -85,7 +86,10 @@ function mergeHostSettings(
   };
 }
 
-/** A host that belongs to a topology group is removed from `ungrouped`. */
+/**
+ * Merges a host's groups from the inventory and the topology. A host that belongs to a topology group is removed from
+ * `ungrouped`.
+ */
 function mergeGroups(inventory: readonly string[], topology: readonly string[]): readonly string[] {
   const all = new Set([...inventory, ...topology]);
   if (topology.length > 0) all.delete('ungrouped');
@@ -106,7 +110,10 @@ function getVariable(host: InventoryHost, setting: keyof typeof CONNECTION_VARIA
   return typeof value === 'string' ? substituteVariables(value, host) : value;
 }
 
-/** The types of the variables were already validated when the inventory was parsed. */
+/**
+ * Returns the connection settings from a host's inventory variables. The types of the variables were already validated
+ * when the inventory was parsed.
+ */
 function getInventorySettings(host: InventoryHost | undefined): ConnectionSettings {
   if (host === undefined) return {};
   const words = CONNECTION_VARIABLES.arguments.map((name) =>
@@ -146,7 +153,10 @@ function getHostKeyChecking(host: InventoryHost): string | undefined {
   return checking === undefined || isTrue(checking) ? undefined : 'no';
 }
 
-/** `ask` is treated as strict, because lvsctl does not prompt for host keys. */
+/**
+ * Converts a StrictHostKeyChecking value to a host key policy. `ask` is treated as `strict`, because lvsctl does not
+ * prompt for host keys.
+ */
 function toHostKeyPolicy(value: string | undefined): Host['hostKeyPolicy'] {
   const word = value?.toLowerCase();
   if (word === undefined) return null;
@@ -154,7 +164,10 @@ function toHostKeyPolicy(value: string | undefined): Host['hostKeyPolicy'] {
   return word === 'no' || word === 'off' ? 'off' : 'strict';
 }
 
-/** lvsctl always needs root, so `ansible_become: false` only leaves the method unset. */
+/**
+ * Returns the privilege escalation method. lvsctl always needs root, so `ansible_become: false` does not disable
+ * escalation. It only leaves the method unset.
+ */
 function getBecomeMethod(host: InventoryHost): Host['become'] {
   const method = getVariable(host, 'becomeMethod');
   if (method === 'sudo' || method === 'doas') return method;

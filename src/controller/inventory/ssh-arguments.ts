@@ -1,15 +1,15 @@
 /** Converts ssh(1) arguments, as found in ansible_ssh_common_args and similar variables, into ssh_config(5) options. */
 
 export interface SshArguments {
-  /** Keyed by lower-case keyword. As in OpenSSH, the first occurrence wins. */
+  /** The ssh_config options, keyed by lower-case keyword. As in OpenSSH, the first occurrence of an option wins. */
   readonly options: ReadonlyMap<string, string>;
   /** Error messages for unsupported or malformed arguments. */
   readonly problems: readonly string[];
 }
 
 /**
- * Flags without a value. They are ignored, because none affects how a host is reached (for -4 and -6, the address
- * decides).
+ * The ssh(1) flags that take no value. They are ignored, because none of them affects how a host is reached. This
+ * includes -4 and -6, because the host's address determines the address family.
  */
 const FLAGS = /^-[1246AaCfGgKkMNnqsTtVvXxYy]+$/;
 /** Short options and their ssh_config keywords. */

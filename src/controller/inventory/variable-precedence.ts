@@ -1,8 +1,13 @@
 /**
  * Builds the final hosts from the parsed inventory by applying Ansible's variable precedence. From lowest to highest:
- * group variables in the inventory (from `all` down), group_vars/all, group_vars of the other groups, host variables in
- * the inventory, host_vars. Between groups of equal depth, the higher ansible_group_priority wins, then the name that
- * sorts last.
+ * - group variables in the inventory, from `all` down to the deepest group
+ * - group_vars/all
+ * - group_vars of the other groups
+ * - host variables in the inventory
+ * - host_vars
+ *
+ * Between groups of equal depth, the higher ansible_group_priority wins. If the priorities are equal too, the group
+ * whose name sorts last wins.
  */
 import type { Problem } from '../../model/config/problem.ts';
 import { findBrokenReferences } from './connection-variables.ts';
@@ -37,7 +42,10 @@ export function assembleInventory(
   return problems.length > 0 ? { problems } : { inventory: { file, hosts, groups: members } };
 }
 
-/** These problems appear only after variables are merged, so they have no line number of their own. */
+/**
+ * Creates a problem that refers to the whole file. It is used for errors that appear only after variables are merged,
+ * and therefore have no line number.
+ */
 function toFileProblem(file: string, message: string): Problem {
   return { file, line: 1, column: 1, path: '', message, expected: null, suggestion: null, severity: 'error' };
 }

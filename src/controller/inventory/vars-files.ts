@@ -13,8 +13,8 @@ export interface VarsFile {
   /** The directory that contains group_vars and host_vars. */
   readonly folder: string;
   /**
-   * The file or directory directly under group_vars or host_vars, such as `web` or `web.yml`. The files of a directory
-   * are listed in precedence order.
+   * The name of the file or directory directly under group_vars or host_vars, such as `web` or `web.yml`. All files in
+   * a directory have the same `entry`, and are listed in precedence order.
    */
   readonly entry: string;
 }
@@ -22,7 +22,7 @@ export interface VarsFile {
 type Vars = readonly [string, unknown][];
 
 export interface VarsFiles {
-  /** Ordered from lowest to highest precedence. */
+  /** The directories that contain group_vars and host_vars, from lowest to highest precedence. */
   readonly folders: readonly string[];
   /** Returns the variables that a folder defines for a group or a host. */
   readonly get: (kind: VarsFile['kind'], folder: string, name: string) => Vars;
@@ -30,12 +30,15 @@ export interface VarsFiles {
   readonly problems: readonly Problem[];
 }
 
-/** As in Ansible, only the first match is used: `web/` hides `web.yml`. */
+/**
+ * The file extensions to try, in order. As in Ansible, only the first match is used: if `web/` exists, `web.yml` is
+ * ignored.
+ */
 const EXTENSIONS = ['', '.yml', '.yaml', '.json'];
 
 /**
- * Parses files on demand, because unused files may belong to other inventories and have content that lvsctl cannot
- * read.
+ * Indexes the files and parses each one only when it is needed. Unused files may belong to other inventories and have
+ * content that lvsctl cannot read.
  */
 export function indexVarsFiles(files: readonly VarsFile[]): VarsFiles {
   const entries = Map.groupBy(files, ({ kind, folder, entry }) => JSON.stringify([kind, folder, entry]));

@@ -70,7 +70,7 @@ function parseGroup(name: string, raw: Raw, context: ParseContext): void {
   }
 }
 
-/** `hosts: web1` is short for `hosts: { web1: }`. */
+/** Parses a section whose value is a scalar instead of a mapping. `hosts: web1` is short for `hosts: { web1: }`. */
 function parseScalarSection(section: string, raw: Raw, group: InventoryGroup, context: ParseContext): void {
   if (section !== 'vars' && raw.kind === 'scalar' && typeof raw.value === 'string') {
     const position = raw.position;

@@ -21,7 +21,8 @@ export const EXIT = {
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
 
 /**
- * The result of a run or host, before it is mapped to an exit code. Code 2 has two outcomes with different precedence.
+ * The result of a run or of one host, before it is mapped to an exit code. Two outcomes, failure and differences found,
+ * share exit code 2 but have different precedence.
  */
 export type Outcome =
   | 'done'
@@ -35,7 +36,7 @@ export type Outcome =
   | 'unexpected'
   | 'interrupted';
 
-/** Ordered from lowest to highest precedence. */
+/** The outcomes and their exit codes, from lowest to highest precedence. */
 const RANKS: readonly (readonly [Outcome, ExitCode])[] = [
   ['done', EXIT.success],
   ['differences', EXIT.failed],
@@ -53,8 +54,9 @@ const CODES: ReadonlyMap<Outcome, ExitCode> = new Map(RANKS);
 const RANK: ReadonlyMap<Outcome, number> = new Map(RANKS.map(([outcome], rank) => [outcome, rank]));
 
 /**
- * Returns the exit code of the outcome with the highest precedence. 130 and 1 come first, because the run itself ended
- * abnormally. Then: 7 > 6 > 5 > 3 > 2 (failed) > 4 > 2 (differences) > 0.
+ * Returns the exit code of the outcome with the highest precedence. Codes 130 and 1 have the highest precedence,
+ * because they mean that the run itself ended abnormally. The other codes follow in this order: 7, 6, 5, 3, 2 (failed),
+ * 4, 2 (differences found), 0.
  */
 export function toExitCode(outcomes: Iterable<Outcome>): ExitCode {
   let worst: Outcome = 'done';
@@ -70,7 +72,7 @@ export function exitCodeToOutcome(code: ExitCode): Outcome {
   return RANKS.find(([, other]) => other === code)?.[0] ?? 'unexpected';
 }
 
-/** Maps the way in which an apply, destroy or migration ended to its outcome. */
+/** Converts the final status of an apply, destroy or migration run to an outcome. */
 export function getRunOutcome(ended: 'done' | 'failed' | 'stopped'): Outcome {
   return ended === 'stopped' ? 'interrupted' : ended;
 }

@@ -2,8 +2,8 @@
 import type { Sink } from './output.ts';
 
 /**
- * ANSI sequences: erase to the end of the screen, and switch line wrapping (DECAWM) off so that each line takes one
- * row.
+ * ANSI escape sequences that erase to the end of the screen and control line wrapping (DECAWM). Wrapping is switched
+ * off so that each line takes exactly one row.
  */
 const ERASE_BELOW = '\x1b[J';
 const NO_WRAP = '\x1b[?7l';
@@ -17,12 +17,15 @@ export class LiveLines {
     this.#sink = sink;
   }
 
-  /** Whether any live lines are on the screen. */
+  /** Whether any redrawable lines are on the screen. */
   get areShown(): boolean {
     return this.#lineCount > 0;
   }
 
-  /** The maximum number of live lines. The cursor cannot reach lines that have scrolled off the top. */
+  /**
+   * The maximum number of redrawable lines. They must fit on the screen, because the cursor cannot reach lines that
+   * have scrolled off the top.
+   */
   get room(): number {
     return Math.max(1, (this.#sink.rows || 24) - 2);
   }
@@ -31,7 +34,7 @@ export class LiveLines {
     return this.#sink.columns || 80;
   }
 
-  /** @param above - permanent text to print above the live lines, including its newline */
+  /** @param above - permanent text to print above the redrawable lines, including its newline */
   paint(lines: readonly string[], above = ''): void {
     const up = this.#lineCount > 0 ? `\x1b[${this.#lineCount}A\r` : '';
     this.#sink.write(`${up}${ERASE_BELOW}${above}${NO_WRAP}${lines.map((line) => `${line}\n`).join('')}${WRAP}`);

@@ -1,7 +1,7 @@
 /**
- * All output goes through this module. stdout carries data: text, one JSON document with --json, or NDJSON for streams.
- * Everything else goes to stderr, so a pipe never receives a message. If the reader closes the pipe (`| head`),
- * printing stops but the work continues.
+ * All output goes through this module. Only data goes to stdout: text, one JSON document with --json, or NDJSON for
+ * streams. All messages go to stderr, so they never mix with piped data. If the reader closes the pipe (`| head`),
+ * printing stops but the command continues.
  */
 import { escapeControlChars } from './escape-control.ts';
 import { createStyle, isUtf8Locale, type Style, shouldUseColor } from './style.ts';
@@ -9,14 +9,14 @@ import { createStyle, isUtf8Locale, type Style, shouldUseColor } from './style.t
 /** The options of the root command, as parsed by commander. */
 export interface GlobalOptions {
   readonly json?: boolean | undefined;
-  /** false with --no-color. */
+  /** Whether colour is allowed. --no-color sets it to false. */
   readonly color?: boolean | undefined;
   /** The number of -v flags. */
   readonly verbose?: number | undefined;
   readonly quiet?: boolean | undefined;
 }
 
-/** The part of process.stdout and process.stderr that is needed. */
+/** The subset of the process.stdout and process.stderr interface that this module uses. */
 export interface Sink {
   readonly isTTY?: boolean;
   readonly columns?: number;
@@ -27,9 +27,9 @@ export interface Sink {
 
 export interface Output {
   readonly json: boolean;
-  /** -1 quiet, 0 normal, 1 verbose, 2 verbose with stack traces. */
+  /** The verbosity level: -1 is quiet, 0 is normal, 1 is verbose, and 2 is verbose with stack traces. */
   readonly verbosity: number;
-  /** Whether stderr is a terminal that supports live lines. */
+  /** Whether stderr is a terminal on which lines can be redrawn in place. */
   readonly interactive: boolean;
   /** The capabilities of the terminal on stderr. */
   readonly screen: TerminalCapabilities;
@@ -119,8 +119,8 @@ const failedSinks = new WeakSet<Sink>();
 const watchedSinks = new WeakSet<Sink>();
 
 /**
- * Returns a writer that silently drops output once the stream has failed (EPIPE, full disk), as the error cannot be
- * reported.
+ * Returns a writer that discards output after the stream has failed (EPIPE, full disk). There is nowhere to report such
+ * an error.
  */
 function createSafeWriter(sink: Sink): (text: string) => void {
   if (!watchedSinks.has(sink)) {

@@ -1,6 +1,6 @@
 /**
- * Throttles progress for plain output, where every update is a new line. A new message is printed at once; a message in
- * which only numbers changed is printed at most every 10 seconds.
+ * Limits the rate of progress messages in plain output, where every update is a new line. A new message is printed
+ * immediately. A message that differs from the previous one only in its numbers is printed at most every 10 seconds.
  */
 
 const THROTTLE_MS = 10_000;

@@ -1,6 +1,6 @@
 /**
- * Per-host progress output. On a terminal, each busy host has a live line and finished steps are printed above.
- * Otherwise each event is a plain line with a timestamp.
+ * Shows the progress of each host. On a terminal, each busy host has a live line, which is redrawn in place. Finished
+ * steps are printed above the live lines. Without a terminal, each event is printed as a plain line with a timestamp.
  */
 
 import { escapeControlChars } from './escape-control.ts';
@@ -24,8 +24,8 @@ export interface Progress {
 }
 
 /**
- * Creates the terminal renderer. The default one in this file erases its lines at the end; tui/hosts-progress.ts keeps
- * them.
+ * Creates the progress renderer for a terminal. The default renderer in this file erases its lines at the end. The
+ * renderer in tui/hosts-progress.ts leaves its lines on the screen.
  */
 export type LiveProgressFactory = (output: Output) => Progress;
 
@@ -40,12 +40,15 @@ export function createProgress(output: Output, options: ProgressOptions = {}): P
   return withRunLog(isLive(output) ? live(output) : createPlainProgress(output, now));
 }
 
-/** Whether lines may be redrawn in place. A screen reader would read every redraw aloud. */
+/** Whether lines may be redrawn in place. Always false with a screen reader, which would read every redraw aloud. */
 export function isLive({ interactive, screen }: Output): boolean {
   return interactive && !screen.screenReader;
 }
 
-/** Also writes progress to the run log, which `lvsctl top` shows in its runs view, even in another terminal. */
+/**
+ * Wraps `progress` so that each update is also written to the run log. `lvsctl top` shows that log in its runs view,
+ * even in another terminal.
+ */
 function withRunLog(progress: Progress): Progress {
   return {
     doing: (host, what) => {

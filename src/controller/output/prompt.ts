@@ -33,7 +33,7 @@ export async function confirm(question: string, signal?: AbortSignal): Promise<b
   }
 }
 
-/** The part of process.stdin that is needed to read keys. */
+/** The subset of the process.stdin interface that is needed to read key presses. */
 export interface KeyInput {
   setRawMode(raw: boolean): unknown;
   on(event: 'data', listener: (chunk: Buffer) => void): unknown;
@@ -84,7 +84,9 @@ interface InputLine {
   readonly end?: 'entered' | 'interrupted';
 }
 
-/** Returns the line after one more key press. Keys after the end of the line are ignored. */
+/**
+ * Applies one key press to the input line and returns the new line. Key presses are ignored after the input has ended.
+ */
 function applyKey(line: InputLine, key: string): InputLine {
   if (line.end !== undefined) return line;
   switch (key) {

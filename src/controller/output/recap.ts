@@ -1,4 +1,7 @@
-/** Formats PLAY RECAP with Ansible's columns, because operators and scripts grep for them. */
+/**
+ * Formats the PLAY RECAP summary with the same columns as Ansible, because operators and scripts search the output for
+ * these columns.
+ */
 import type { Outcome } from './exit-code.ts';
 import type { Style } from './style.ts';
 

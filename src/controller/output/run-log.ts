@@ -9,9 +9,9 @@ import { join } from 'node:path';
 import { getStateFolder } from '../state-folder.ts';
 
 export interface RunEvent {
-  /** Epoch ms. */
+  /** The time of the event, in milliseconds since the Unix epoch. */
   readonly at: number;
-  /** null for an event about the whole run. */
+  /** The host name, or null for an event about the whole run. */
   readonly host: string | null;
   readonly what: string;
   /** The host's final status, or null while it is in progress. */
@@ -19,22 +19,22 @@ export interface RunEvent {
 }
 
 export interface RunRecord {
-  /** Start time and process ID, such as `1766118000000-4711`. */
+  /** The run ID, which consists of the start time and the process ID, such as `1766118000000-4711`. */
   readonly id: string;
   readonly command: string;
   readonly events: readonly RunEvent[];
   readonly isRunning: boolean;
 }
 
-/** Older run logs are deleted. */
+/** The number of run logs to keep. Older logs are deleted. */
 const MAX_RUNS = 30;
 
 let logFile: string | null = null;
 const lastEventByHost = new Map<string, Omit<RunEvent, 'at'>>();
 
 /**
- * Only the built program writes the log. Code that runs from source is a test, and must not appear in the operator's
- * runs.
+ * Appends an event to the run log. Only a built lvsctl writes the log. Only tests run the source code directly, and
+ * their runs must not appear in the operator's list of runs.
  */
 export function logRun(event: Omit<RunEvent, 'at'>): void {
   if (process.env['LVSCTL_VERSION'] === undefined) return;
@@ -43,7 +43,7 @@ export function logRun(event: Omit<RunEvent, 'at'>): void {
     if (event.host !== null) lastEventByHost.set(event.host, event);
     appendFileSync(logFile, `${JSON.stringify({ at: Date.now(), ...event })}\n`, { mode: 0o600 });
   } catch {
-    // A full disk must not stop an apply.
+    // Ignore write errors: a full disk must not stop `lvsctl apply`.
   }
 }
 
@@ -56,7 +56,10 @@ function createLogFile(): string {
   return join(folder, `${Date.now()}-${process.pid}-${command}.ndjson`);
 }
 
-/** Not every command reports the end of each host. On a successful exit, mark the unfinished hosts as good. */
+/**
+ * On a successful exit, logs every unfinished host as successful. This is needed because some commands do not report
+ * when each host finishes.
+ */
 function finishAll(exitCode: number): void {
   if (exitCode !== 0) return;
   for (const event of lastEventByHost.values()) if (event.finish === null) logRun({ ...event, finish: 'good' });
@@ -77,7 +80,9 @@ export function readRuns(): RunRecord[] {
   }
 }
 
-/** Skips a partly written line; the next read picks it up. */
+/**
+ * Reads the events of one run. A partly written line is skipped, and is returned by a later read once it is complete.
+ */
 function readEvents(file: string): RunEvent[] {
   return readFileSync(file, 'utf8')
     .split('\n')

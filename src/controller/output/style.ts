@@ -1,4 +1,7 @@
-/** Semantic text colours. Uses only the 16 basic colours, which follow the terminal's light or dark theme. */
+/**
+ * Text colours, named after their meaning. Uses only the 16 basic colours, which follow the terminal's light or dark
+ * theme.
+ */
 import { styleText } from 'node:util';
 
 /** Each function returns its text unchanged if colour is disabled. */
@@ -39,7 +42,9 @@ export function shouldUseColor(
   return isTty && allowed && !env['NO_COLOR'] && env['TERM'] !== 'dumb';
 }
 
-/** The locale determines the terminal's encoding (see locale(7)). If none is set, the C locale applies. */
+/**
+ * Whether the terminal uses UTF-8, according to the locale (see locale(7)). If no locale is set, the C locale applies.
+ */
 export function isUtf8Locale(env: Readonly<Record<string, string | undefined>>): boolean {
   return /utf-?8/i.test(env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '');
 }

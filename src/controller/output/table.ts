@@ -27,7 +27,10 @@ export function formatTable(rows: readonly (readonly string[])[], options: Table
   return rows.map(line).join('\n');
 }
 
-/** Counts code points, which is enough because these tables hold ASCII names and addresses. */
+/**
+ * Returns the display width of a cell by counting code points. This is accurate enough, because these tables contain
+ * only ASCII names and addresses.
+ */
 function getVisibleWidth(cell: string): number {
   return [...stripVTControlCharacters(cell)].length;
 }

@@ -1,12 +1,16 @@
-/** A playbook identifies its own drains by their reason and leaves other drains in place. Does no I/O. */
+/**
+ * Separates the drains that a playbook created from all other drains, so that the playbook leaves the others in place.
+ * A playbook recognizes its drains by their `reason` text. Does no I/O.
+ */
 
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { findActiveDrain } from '../../model/status/drain.ts';
 import type { DrainTarget } from '../cluster/drain/drain-plan.ts';
 
 /**
- * Removes the services in which the realserver is already drained indefinitely for another reason. A drain that covered
- * all services could only be removed together with those other drains.
+ * Returns the drain target without the services in which the realserver already has a drain with another reason and no
+ * end time. Otherwise the playbook could create a drain for all services, and removing that drain would also remove
+ * those existing drains.
  */
 export function excludeForeignDrains(
   states: readonly AgentState[],
@@ -26,13 +30,15 @@ export function excludeForeignDrains(
 export interface UndrainDecision {
   readonly target: DrainTarget;
   /**
-   * The drains to remove on the directors. Null means all and an empty list means none. A null entry means only the
-   * drain that covers all services.
+   * The services whose drains must be removed on the directors. Null removes all drains, and an empty list removes
+   * none. A null entry in the list selects only the drain that covers all services.
    */
   readonly services: readonly (string | null)[] | null;
-  /** True if one drain covers all services but only some services were requested. */
+  /** True if the request is refused: it names only some services, but a single drain covers all services. */
   readonly isRefused: boolean;
-  /** Names the owner and reason of another drain that remains in place. Null if there is none. */
+  /**
+   * A message about another drain that remains in place, with that drain's creator and reason. Null if there is none.
+   */
   readonly stillDrainedMessage: string | null;
 }
 

@@ -39,8 +39,8 @@ function findRealserverProblem(
 }
 
 /**
- * A director is healthy if its agent could become MASTER of each of its VRRP instances, and each instance has exactly
- * one MASTER.
+ * A director is healthy if it is able to become MASTER of each of its VRRP instances, and each of these instances has
+ * exactly one MASTER.
  */
 function findDirectorProblem({ instances }: Config, states: readonly AgentState[], host: string): string | null {
   const state = states.find(({ director }) => director === host);

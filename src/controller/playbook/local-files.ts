@@ -58,7 +58,7 @@ function statLocalFile(path: string) {
   return { mode: stats.mode & 0o777, isFolder: stats.isDirectory() };
 }
 
-/** Aborts reading a directory, so that an incomplete directory is never copied. */
+/** Thrown to abort the reading of a directory, so that an incomplete directory is never copied. */
 class FolderError extends Error {}
 
 function* readFolder(folder: string, ancestors: readonly string[]): Generator<readonly [string, LocalFile]> {

@@ -25,12 +25,15 @@ export interface HostProgressRow extends HostActivity {
 
 export interface HostsProgressOptions {
   readonly now?: () => number;
-  /** Whether the table stays at the end. Use false if other output reports each host's result. @default true */
+  /**
+   * Whether the table stays on the screen at the end. Use false if other output reports each host's result.
+   * @default true
+   */
   readonly keepsLines?: boolean;
 }
 
 export interface HostsProgress extends Progress {
-  /** Redraws the lines of busy hosts after `pause`, and removes the others. */
+  /** Resumes the display after `pause`. Redraws the lines of busy hosts and removes the lines of all other hosts. */
   resume(isBusy: (host: string) => boolean): void;
 }
 
@@ -90,13 +93,13 @@ function toFinalRows(hostAtWork: HostProgressRow): HostProgressRow[] {
 
 export interface Frame {
   readonly width: number;
-  /** The maximum number of lines. Busy and failed hosts have priority. */
+  /** The maximum number of lines. If not all hosts fit, busy and failed hosts are shown in preference to the others. */
   readonly room: number;
   readonly nowMs: number;
   readonly theme: Theme;
 }
 
-/** Lines are truncated to the width. */
+/** Renders one line per host, truncated to the width. */
 export function renderHostLines(hosts: readonly HostProgressRow[], { width, room, nowMs, theme }: Frame): string[] {
   if (hosts.length === 0) return [];
   const fitsAll = hosts.length <= room;

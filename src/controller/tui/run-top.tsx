@@ -1,4 +1,4 @@
-/** Runs the full-screen UI of `lvsctl top`, and restores the terminal however it ends. */
+/** Runs the full-screen UI of `lvsctl top`. The terminal is always restored, regardless of how the UI ends. */
 
 import { render, type useApp } from 'ink';
 import { EXIT } from '../output/exit-code.ts';

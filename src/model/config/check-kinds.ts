@@ -8,7 +8,7 @@ type Check<Kind extends KindName> = Extract<CheckKind, { kind: Kind }>;
 type Raw<Kind extends KindName> = Extract<RawCheck, { kind: Kind }>;
 
 interface CheckKindProperties<Kind extends KindName> {
-  /** The transport protocol of the probe. With null, the kind has no port and does not support `via: vip`. */
+  /** The transport protocol of the probe. If null, this kind of check has no port and does not support `via: vip`. */
   readonly protocol: 'tcp' | 'udp' | null;
   /** Whether starting a probe takes so much CPU time that it would delay a batch of other probes. */
   readonly isExpensive: boolean;
@@ -109,7 +109,7 @@ function resolveHttpOptions(raw: Raw<'http' | 'https'>): HttpExpectation {
   };
 }
 
-/** Converts the payload and the expected reply to hex, whether the topology gives them as text or as hex. */
+/** Converts the payload and the expected reply to hex. The topology may give them as text or as hex. */
 function resolveDatagrams({ udp, expect }: Raw<'udp'>): {
   readonly sendHex: string;
   readonly expectHex: string | null;

@@ -1,10 +1,11 @@
 /**
- * The validated topology: defaults applied, ranges checked, references resolved, and durations in integer milliseconds.
- * Code outside this folder never sees the raw topology. A Config is plain JSON, and lvsctl sends it to the agents
- * unchanged.
+ * The validated topology: defaults are applied, ranges are checked, references are resolved, and durations are integer
+ * milliseconds. Code outside this folder never sees the raw topology. A Config is plain JSON, and lvsctl sends it to
+ * the agents unchanged.
  *
- * The types are inferred from the schemas, which the agent uses to reject a corrupt or malicious document. lvsctl imports
- * only the types, so it does not load zod for them. Fields that the agent does not validate are marked `unchecked`.
+ * The types are inferred from the schemas. The agent uses the schemas to reject a corrupt or malicious document. lvsctl
+ * imports only the types, so it does not need to load zod for them. Fields that the agent does not validate are marked
+ * `unchecked`.
  */
 import * as z from 'zod/mini';
 import type { Address } from '../address.ts';
@@ -46,8 +47,8 @@ export interface RealserverConfig {
   readonly rips: readonly Address[];
   readonly weight: number;
   /**
-   * The gateway for NAT replies. Scope `rip` adds a policy rule for packets from the RIP; `host` also changes the
-   * default route.
+   * The gateway for replies in NAT mode. Scope `rip` adds a policy routing rule for packets from the RIP. Scope `host`
+   * also changes the default route.
    */
   readonly gateway: { readonly via: Address; readonly scope: 'rip' | 'host' } | null;
   readonly groups: readonly string[];
@@ -57,9 +58,12 @@ export interface RealserverConfig {
 
 const directorSchema = z.object({
   name: nameSchema,
-  /** The director's own IP addresses, in topology order. VRRP uses the first one unless an instance overrides it. */
+  /**
+   * The director's own IP addresses, in topology order. VRRP uses the first address, unless an instance specifies
+   * another one.
+   */
   dips: z.array(z.object({ interface: nameSchema, address: addressSchema })),
-  /** Static VIPs, which this director holds without VRRP. */
+  /** Static VIPs, which are always assigned to this director and are not managed by VRRP. */
   vips: z.array(vipSchema),
   ssh: unchecked<SshConfig>(),
   /** Additional sysctls from the topology. */
@@ -69,7 +73,7 @@ export type DirectorConfig = Infer<typeof directorSchema>;
 
 const connectionSyncSchema = z.object({
   enabled: z.boolean(),
-  /** If null, each director uses the interface of its last `dip`. */
+  /** The interface for sync messages. If null, each director uses the interface of its last `dip`. */
   interface: z.nullable(nameSchema),
   id: integer(0, 255),
   /**
@@ -95,7 +99,10 @@ const ipvsSchema = z.object({
   connectionTableBits: unchecked<number | null>(),
   onStart: z.literal(['adopt', 'flush']),
   onStop: z.literal(['keep', 'flush']),
-  /** The range of firewall marks reserved for in-path probes, as a base and a prefix length of the 32-bit mark. */
+  /**
+   * The range of firewall marks reserved for health checks that go through the VIP (`via: vip`). It is given as a base
+   * value and a prefix length of the 32-bit mark.
+   */
   probeMarks: z.object({ base: integer(0, 0xffff_ffff), prefixLength: integer(0, 32) }),
   /**
    * The net.ipv4.vs.* sysctls, keyed by name without that prefix. Includes both defaults and values from the topology.
@@ -105,10 +112,13 @@ const ipvsSchema = z.object({
 export type IpvsConfig = Infer<typeof ipvsSchema>;
 
 const metricsSchema = z.object({
-  /** TCP port. The agent listens on the `dip` of `interface`, or on its last `dip` if `interface` is null. */
+  /**
+   * The TCP port for metrics. The agent listens on the director's own address (`dip`) on `interface`. If `interface` is
+   * null, the agent listens on the director's last `dip`.
+   */
   port: z.nullable(portSchema),
   interface: z.nullable(nameSchema),
-  /** Absolute path on the directors. */
+  /** The absolute path of the metrics text file on the directors. */
   textfile: z.nullable(z.string()),
 });
 /** Metrics outputs in addition to the control socket. An output is disabled when its port or path is null. */
@@ -155,7 +165,7 @@ export const configSchema = z.object({
   ipvs: ipvsSchema,
   alerts: alertsSchema,
   metrics: addedLater(metricsSchema),
-  /** Records for `export dns`: name → addresses. */
+  /** The DNS records for `lvsctl export dns`: the addresses of each name. */
   dns: unchecked<Record<string, Address[]>>(),
   services: z.array(serviceSchema),
 });

@@ -12,14 +12,14 @@ export function waitsForPersistentClients({ persistence, drain }: PersistenceSet
   return persistence != null && drain.persistent === 'wait';
 }
 
-/** The fields that a raw service and a resolved service have in common. */
+/** The fields that a service has both as parsed from the topology and after it is resolved. */
 interface PersistenceSettings {
   readonly persistence?: object | null | undefined;
   readonly drain: Pick<ServiceConfig['drain'], 'persistent'>;
 }
 
 /**
- * Returns one message per objection. An empty list means that the drain is safe.
+ * Returns one message for each reason why the drain would harm the service. An empty list means that the drain is safe.
  * @param draining - names of the realservers that will get weight 0
  * @param serving - names of the realservers whose weight is now above 0, including those to be drained
  */
@@ -41,7 +41,10 @@ function findSchedulerObjections({ name, scheduler, schedulerFallback }: Service
   ];
 }
 
-/** Uses configured weights, because a realserver in slow start will reach its configured weight soon. */
+/**
+ * Checks whether the drain would make the service lose its quorum. Uses the configured weights, because a realserver in
+ * slow start will soon reach its configured weight.
+ */
 function findQuorumObjections(
   { name, realservers, quorum }: ServiceConfig,
   draining: ReadonlySet<string>,

@@ -3,7 +3,10 @@ import type { Argv } from './vrrp-instance.ts';
 
 const INTERPRETER = /^((ba|da|a|k|z)?sh|python[\d.]*|perl[\d.]*|ruby[\d.]*|lua[\d.]*|php[\d.]*|node|tclsh[\d.]*)$/;
 
-/** Returns the program. For an interpreter, also returns the script if it is given as an absolute path. */
+/**
+ * Returns the path of the program. If the program is an interpreter, also returns the script, provided that the
+ * script's path is absolute.
+ */
 export function listExecutedFiles([program = '', ...rest]: Argv): string[] {
   const script = INTERPRETER.test(program.slice(program.lastIndexOf('/') + 1))
     ? rest.find((word) => !word.startsWith('-'))

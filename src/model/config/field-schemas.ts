@@ -50,8 +50,8 @@ export function dictionary<Entry extends z.ZodMiniType>(entry: Entry) {
 }
 
 /**
- * A field that lvsctl always writes but an older release did not. It is required in the type and may be missing in a
- * document, so the agent must supply a default (see `upgradeConfig`).
+ * Marks a field that lvsctl always writes, but that older releases did not write. The type requires the field, although
+ * a document may lack it. The agent must therefore supply a default (see `upgradeConfig`).
  */
 export function addedLater<Field extends z.ZodMiniType>(field: Field) {
   return z.pipe(z.optional(field), z.custom<z.output<Field>>());
@@ -62,7 +62,7 @@ export function unchecked<T>() {
   return addedLater(z.custom<T>());
 }
 
-/** One year. A longer duration is a mistake, and timers have only 53 bits. */
+/** The longest allowed duration: one year. A longer duration is a mistake, and timer values have only 53 bits. */
 export const MAX_DURATION_MS = 31_622_400_000;
 
 export const nameSchema = matching((value) => value !== '' && value.length <= 255, 'a name');

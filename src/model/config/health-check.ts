@@ -39,7 +39,7 @@ const targetSchema = z.object({
   mark: z.nullable(markSchema),
   via: z.literal(['rip', 'vip']),
 });
-/** The target and source of a probe. A null address or port means that of the realserver. */
+/** The target and source of a probe. A null address or port means that the realserver's is used. */
 export type CheckTarget = Infer<typeof targetSchema>;
 
 const httpSchema = z.object({
@@ -47,7 +47,7 @@ const httpSchema = z.object({
   host: z.nullable(z.string()),
   method: z.string(),
   headers: dictionary(z.string()),
-  /** Inclusive ranges. */
+  /** The accepted HTTP status codes, as inclusive ranges. */
   status: z.array(z.tuple([httpStatus, httpStatus], httpStatus, 'a list of two HTTP statuses')),
   md5: z.nullable(z.string()),
   sha256: z.nullable(z.string()),

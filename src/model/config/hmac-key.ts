@@ -1,6 +1,6 @@
 /**
- * Parses the shared key for signed VRRP advertisements. The format follows `key` in keepalived.conf: either `hex:` and
- * hex digits, optionally preceded by the key ID (`2 hex:00…`), or a passphrase.
+ * Parses the shared key for signed VRRP advertisements. The format is that of `key` in keepalived.conf. A key is either
+ * a passphrase or `hex:` followed by hex digits. The hex form may start with the key ID, as in `2 hex:00…`.
  */
 
 export interface HmacKey {
@@ -9,7 +9,10 @@ export interface HmacKey {
   readonly bytes: Uint8Array;
 }
 
-/** The same limits as keepalived. The minimum allows for quantum attacks, which halve the strength of a key. */
+/**
+ * The key length limits, which are the same as in keepalived. The minimum is long enough to resist quantum attacks,
+ * which halve the strength of a key.
+ */
 const [MIN_KEY_BYTES, MAX_KEY_BYTES] = [32, 64] as const;
 
 const HEX = /^(?:(\d{1,3})[ \t]+)?hex:([0-9a-f]*)$/i;

@@ -1,6 +1,7 @@
 /**
- * Lists the in-path probes (`via: vip`) and selects their source addresses. An in-path probe connects to the VIP like a
- * client. A dedicated firewall mark steers it through IPVS on this director to one specific realserver.
+ * Lists the in-path probes and selects their source addresses. An in-path probe is a health check with `via: vip`,
+ * which connects to the VIP like a client. A dedicated firewall mark makes IPVS on this director forward the probe to
+ * one specific realserver.
  */
 
 import { type Address, commonPrefixLength, type Family, getFamily } from '../address.ts';
@@ -11,8 +12,8 @@ import type { Listener } from './listener.ts';
 import type { Mode, ServiceConfig } from './virtual-service.ts';
 
 /**
- * How IPVS forwards to one realserver. Each path needs one firewall mark, shared by all services and listeners that use
- * it.
+ * A probe path: the way in which IPVS forwards probes to one realserver. Each path needs one firewall mark. All
+ * services and listeners that use the path share this mark.
  */
 export interface ProbePath {
   /** Address family of the VIP. */
@@ -40,7 +41,8 @@ export interface ProbeEndpoint {
 }
 
 /**
- * Returns the listeners that an in-path check probes: all that match its protocol, and its port if it specifies one.
+ * Returns the listeners that a check with `via: vip` probes. These are all listeners with the check's protocol. If the
+ * check specifies a port, the port must match too.
  */
 export function listProbeEndpoints({ kind, target }: CheckConfig, listen: readonly Listener[]): ProbeEndpoint[] {
   const protocol = CHECK_KINDS[kind].protocol;
@@ -80,7 +82,7 @@ export interface InPathProbe {
   readonly endpoint: ProbeEndpoint;
 }
 
-/** Lists the in-path probes of all services, without duplicates. */
+/** Lists the probes of all checks with `via: vip` in all services, without duplicates. */
 export function listInPathProbes(services: readonly ServiceConfig[]): InPathProbe[] {
   const found = new Map<string, InPathProbe>();
   for (const { listen, mode, tunnel, realservers, sorry } of services) {
@@ -103,9 +105,9 @@ export function listInPathProbes(services: readonly ServiceConfig[]): InPathProb
 type Dip = DirectorConfig['dips'][number];
 
 /**
- * Selects the source address of a probe: the director's `dip` in the VIP's family that shares the longest prefix with
- * the realserver. Without an explicit source, the kernel on the MASTER would use the VIP, and the replies would never
- * leave the realserver.
+ * Selects the source address of a probe. Among the director's own addresses (`dip`) in the VIP's family, it picks the
+ * one that shares the longest prefix with the realserver. Without an explicit source, the kernel on the MASTER would
+ * use the VIP, and the replies would never leave the realserver.
  */
 export function selectProbeSource(
   { dips }: Pick<DirectorConfig, 'dips'>,
@@ -124,8 +126,9 @@ export function getReservedMarks({ probeMarks: { base, prefixLength } }: Config[
 }
 
 /**
- * Counts the marks available for probes. The last marks of the range, one per instance, are used to relay traffic
- * during planned failovers.
+ * Counts the firewall marks that are available for probes. The last marks of the range, one per VRRP instance, are not
+ * available. During a planned failover, the new MASTER uses them to forward existing connections to the previous
+ * MASTER.
  */
 export function countProbeMarks({ ipvs, instances }: Pick<Config, 'ipvs' | 'instances'>): number {
   const { first, last } = getReservedMarks(ipvs);
@@ -133,14 +136,14 @@ export function countProbeMarks({ ipvs, instances }: Pick<Config, 'ipvs' | 'inst
 }
 
 /**
- * Source ports of in-path probes. They are above Linux's ephemeral range (ip_local_port_range ends at 60999), so that
- * an IPVS connection entry left by another program cannot send a probe to the wrong realserver.
+ * The source ports of probes that go through the VIP. They are above Linux's ephemeral range (ip_local_port_range ends
+ * at 60999). An IPVS connection entry left by another program therefore cannot send a probe to the wrong realserver.
  */
 export const PROBE_PORTS = { first: 61_000, last: 65_535 } as const;
 
 /**
- * Each path has this many dedicated source ports per listener, so a leftover connection entry always leads to the same
- * realserver.
+ * The number of source ports reserved for each probe path on each listener. A port is never used for another path, so a
+ * leftover IPVS connection entry always leads to the same realserver.
  */
 export const PORTS_PER_PATH = 4;
 

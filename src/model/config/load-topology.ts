@@ -1,7 +1,7 @@
 /**
- * Turns topology text into a Config, or returns all problems at once. The caller reads the file, expands `~` and
- * fetches secrets. Three passes add to one list of findings: YAML syntax, value parsing, then references and validation
- * rules.
+ * Converts the text of a topology to a Config, or returns all problems at once. The caller reads the file, expands `~`
+ * and fetches secrets. Problems are collected in three passes. The first checks the YAML syntax, the second parses the
+ * values, and the third checks references and validation rules.
  */
 import type { Config } from './config.ts';
 import { getParentFolder } from './file-path.ts';

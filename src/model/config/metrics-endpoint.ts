@@ -1,6 +1,6 @@
 /**
- * Selects the address on which an agent serves Prometheus metrics. It is always a `dip`, never a VIP or the wildcard
- * address.
+ * Selects the address on which an agent serves Prometheus metrics. It is always one of the director's own addresses
+ * (`dip`), never a VIP or the wildcard address.
  */
 import type { Address } from '../address.ts';
 import type { Config } from './config.ts';

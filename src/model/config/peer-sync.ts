@@ -1,14 +1,20 @@
 /**
- * Endpoints and key file format for peer state sync, which the agents use to share their configuration version and
- * drains.
+ * The network endpoints and the key file format of peer sync. Peer sync is the protocol with which the agents share
+ * their configuration version and their drains.
  */
 import type { Address } from '../address.ts';
 import type { Config } from './config.ts';
 
-/** UDP port on each director's first `dip`. The number 8112 echoes IP protocol 112 (VRRP). */
+/**
+ * The UDP port on each director's first `dip`. The number 8112 was chosen to resemble the IP protocol number of VRRP,
+ * 112.
+ */
 export const PEER_SYNC_PORT = 8112;
 
-/** How long a starting agent waits for a message from a peer before it may become MASTER. It waits only once. */
+/**
+ * How long a starting agent waits for a message from a peer before its director may become MASTER. The agent waits only
+ * once.
+ */
 export const WAIT_FOR_PEERS_MS = 2_000;
 
 export interface PeerSyncEndpoint {

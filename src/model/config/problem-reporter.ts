@@ -1,6 +1,6 @@
 /**
- * Lets validation rules and resolvers report a problem by key path. The position is that of the deepest key that
- * exists.
+ * Lets validation rules and resolvers report a problem by key path. The problem gets the file position of the deepest
+ * key in that path that exists.
  */
 
 import { findClosestNode, type PathStep, type Raw } from './parser/raw-tree.ts';
@@ -28,14 +28,17 @@ export function createProblemReporter(root: Raw, findings: Finding[]): ProblemRe
   };
 }
 
-/** `['services', 'http', 'checks', 0]` → `services.http.checks[0]` */
+/** Formats a key path. For example, `['services', 'http', 'checks', 0]` becomes `services.http.checks[0]`. */
 export function formatKeyPath(steps: readonly PathStep[]): string {
   return steps
     .map((step, index) => (typeof step === 'number' ? `[${step}]` : `${index === 0 ? '' : '.'}${step}`))
     .join('');
 }
 
-/** Whether a single value stands for a list. `listen: X` means `[X]`, but is reported as `listen`, not `listen[0]`. */
+/**
+ * Whether a single value stands for a list. `listen: X` means `listen: [X]`, but its errors are reported at `listen`,
+ * not at `listen[0]`.
+ */
 function isImplicitList(raw: Raw, steps: readonly PathStep[]): boolean {
   return raw.kind !== 'list' && steps.at(-1) === 0 && raw.path === formatKeyPath(steps.slice(0, -1));
 }

@@ -22,7 +22,7 @@ export interface Problem extends Position {
 /** A problem without a file name, as the parsers and validation rules produce it. */
 export type Finding = Omit<Problem, 'file'>;
 
-/** `file:line:col: path: message (expected …; did you mean …?)` */
+/** Formats a problem as `file:line:col: path: message (expected …; did you mean …?)`. */
 export function formatProblem(problem: Problem): string {
   const where = `${problem.file}:${problem.line}:${problem.column}`;
   const label = problem.severity === 'warning' ? 'warning: ' : '';

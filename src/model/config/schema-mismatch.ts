@@ -7,7 +7,10 @@ export interface Mismatch {
   readonly expected: string;
 }
 
-/** Without `abortEarly`, zod would collect one issue for every invalid entry of a list, however long it is. */
+/**
+ * `abortEarly` stops at the first problem. Otherwise zod would collect one issue for every invalid entry, even in a
+ * very long list.
+ */
 const PARSE_OPTIONS = { error: describeExpected, abortEarly: true };
 
 export function findMismatch(schema: z.ZodMiniType, value: unknown): Mismatch | undefined {
@@ -24,7 +27,10 @@ const TYPE_NAMES: Readonly<Record<string, string>> = {
   record: 'an object',
 };
 
-/** Supplies the text for schemas that have none of their own. It must not use `issue.input`, which may be a secret. */
+/**
+ * Describes the expected value for schemas that have no error text of their own. It must not use `issue.input`, which
+ * may be a secret.
+ */
 function describeExpected(issue: z.core.$ZodRawIssue): string {
   if (issue.code === 'invalid_type') return TYPE_NAMES[issue.expected] ?? issue.expected;
   if (issue.code === 'invalid_value') return issue.values.map(String).join(' or ');

@@ -26,8 +26,8 @@ export function editDistance(left: string, right: string): number {
 const MAX_NAME_LENGTH = 64;
 
 /**
- * Returns the closest known name within an edit distance of a third of the length (at least 1, or 2 from four letters
- * on), or null.
+ * Returns the known name that is closest to the input, or null if none is close enough. The maximum edit distance is 1
+ * for an input of up to three characters. For a longer input it is a third of the length, but at least 2.
  */
 export function suggestName(input: string, known: Iterable<string>): string | null {
   if (input.length > MAX_NAME_LENGTH) return null;

@@ -1,7 +1,7 @@
 /**
- * Applies sync group semantics to a VRRP instance. All members fail over together, so the tracker weights of one member
- * apply to all, and the group preempts if any member does. FAULT needs no handling here, because it already spreads to
- * all members.
+ * Applies the settings of a sync group to one of its VRRP instances. All members fail over together, so the tracker
+ * weights of one member apply to all members. The group preempts if any member is configured to preempt. FAULT needs no
+ * handling here, because it already spreads to all members.
  */
 import type { Config } from './config.ts';
 import type { InstanceConfig } from './vrrp-instance.ts';

@@ -6,7 +6,7 @@ import type { TrackScriptConfig } from './vrrp-instance.ts';
 export interface TrackedObjects {
   readonly scripts: readonly TrackScriptConfig[];
   readonly services: readonly ServiceConfig[];
-  /** Absolute paths. */
+  /** The absolute paths of the tracked files. */
   readonly files: readonly string[];
 }
 

@@ -17,8 +17,11 @@ export function getVirtualInterfaceName(family: Family, vrid: number): string {
 }
 
 /**
- * IPv4 sysctls of the virtual MAC interface. Its network is routed through the base interface, so strict reverse-path
- * filtering (rp_filter 1; the higher of `all` and the interface applies) would drop incoming packets, and arp_filter
- * would suppress all ARP replies. arp_ignore 1 stops it from answering ARP for the director's own address.
+ * The IPv4 sysctls of the virtual MAC interface. The route to the interface's network goes through the base interface,
+ * which affects the first two settings:
+ * - rp_filter is 2, because strict reverse path filtering (1) would drop incoming packets. The kernel uses the higher
+ * of the `all` value and the interface's value.
+ * - arp_filter is 0, because it would suppress all ARP replies.
+ * - arp_ignore is 1, so that the interface does not answer ARP requests for the director's own address.
  */
 export const VIRTUAL_INTERFACE_IPV4_SYSCTLS = { rp_filter: 2, arp_filter: 0, arp_ignore: 1 } as const;

@@ -51,8 +51,8 @@ const destinationSchema = z.object({
   name: nameSchema,
   address: addressSchema,
   /**
-   * The destination port; null uses each listener's port. Only NAT can change it. With a firewall mark it defaults to 0
-   * (unchanged).
+   * The destination port. If null, the port of each listener is used. Only NAT mode can change the port. In a firewall
+   * mark service the default is 0, which leaves the port unchanged.
    */
   port: z.nullable(portSchema),
   weight: weightSchema,
@@ -105,8 +105,8 @@ export const serviceSchema = z.object({
     onStop: addedLater(z.literal(['down', 'none'])),
   }),
   /**
-   * Fail-open threshold (0–1): if this share of realservers fails within one interval, the last healthy set keeps
-   * serving. 1 disables it.
+   * The fail-open threshold, from 0 to 1. If this fraction of the realservers fails within one check interval, the
+   * realservers that were last healthy keep receiving traffic. The value 1 disables fail-open.
    */
   failOpenShare: addedLater(decimal(0, 100)),
   sorry: addedLater(z.nullable(sorrySchema)),

@@ -12,22 +12,28 @@ export interface VrrpParameters {
   /** The multicast group; null for unicast. */
   readonly group: string | null;
   /**
-   * Set only for version 2, which rejects a different interval (RFC 3768 section 7.1). Version 3 learns the MASTER's
-   * interval.
+   * The advertisement interval. It is set only for version 2, which rejects advertisements with a different interval
+   * (RFC 3768 section 7.1). Version 3 uses the MASTER's interval.
    */
   readonly advertIntervalMs: number | null;
   /** A 16-bit hash of the version 2 password: enough to detect a change, too short to reveal the password. */
   readonly secret: string | null;
   /**
-   * A 16-bit hash of the HMAC key and mode. During key rotation a director still accepts the previous key, but a newly
-   * added director never had it. Agents of older releases omit this field.
+   * A 16-bit hash of the HMAC key and mode. During a key rotation, the existing directors still accept the previous
+   * key, but a newly added director does not know that key. Agents of older releases omit this field.
    */
   readonly hmac?: string | null | undefined;
-  /** The VRRP routers: director name → source address of its advertisements, or null for its link-local address. */
+  /**
+   * The VRRP routers, keyed by director name. Each value is the source address of that director's advertisements, or
+   * null if the director uses its link-local address.
+   */
   readonly speakers: Readonly<Record<string, string | null>>;
 }
 
-/** The secrets of the instance must already be resolved. */
+/**
+ * Returns the parameters that all directors of the instance must share. The secrets of the instance must already be
+ * resolved.
+ */
 export function getVrrpParameters(instance: InstanceConfig): VrrpParameters {
   const { vrid, version, family, transport, multicastGroup, advertIntervalMs, speakers } = instance;
   return {
@@ -44,8 +50,8 @@ export function getVrrpParameters(instance: InstanceConfig): VrrpParameters {
 }
 
 /**
- * Describes each difference that stops routers with `before` and `after` from accepting each other. Empty if they are
- * compatible.
+ * Compares the parameter sets `before` and `after`. Describes each difference that would make routers reject each
+ * other's advertisements. Returns an empty list if the sets are compatible.
  */
 export function findVrrpIncompatibilities(before: VrrpParameters, after: VrrpParameters): string[] {
   const describeChange = (label: string, from: unknown, to: unknown): string[] =>
@@ -65,8 +71,9 @@ export function findVrrpIncompatibilities(before: VrrpParameters, after: VrrpPar
 }
 
 /**
- * With unicast, advertisements from an unknown source are rejected, so adding or removing a director is incompatible.
- * With multicast it is compatible, unless a director is added while the HMAC key changes.
+ * Finds incompatible changes to the set of directors. With unicast, adding or removing a director is incompatible,
+ * because advertisements from an unknown source are rejected. With multicast, the only incompatible change is adding a
+ * director while the HMAC key changes.
  */
 function findRouterChanges(before: VrrpParameters, after: VrrpParameters): string[] {
   const names = [...new Set([...Object.keys(before.speakers), ...Object.keys(after.speakers)])];

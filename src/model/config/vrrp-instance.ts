@@ -1,6 +1,7 @@
 /**
- * VRRP instances (virtual routers), their trackers and sync groups. Without validation, an instance with no version
- * would stop advertising and its peer would take over.
+ * The schemas of VRRP instances (virtual routers), their trackers and sync groups. The agent validates them because a
+ * bad value can cause a failover. For example, an instance without a version would stop advertising, and its peer would
+ * take over.
  */
 import * as z from 'zod/mini';
 import {
@@ -30,7 +31,10 @@ export const vipSchema = z.object({
   address: addressSchema,
   /** Defaults to 32 (IPv4) or 128 (IPv6). */
   prefixLength: integer(0, 128),
-  /** If null, the director uses the interface whose network contains the address, or else the instance's interface. */
+  /**
+   * The interface for the VIP. If null, the director uses the interface whose network contains the address. If there is
+   * no such interface, it uses the instance's interface.
+   */
   interface: z.nullable(nameSchema),
   label: z.nullable(nameSchema),
   scope: z.literal(['global', 'link', 'host']),
@@ -46,15 +50,15 @@ const routerSchema = z.object({
    * address.
    */
   source: z.nullable(addressSchema),
-  /** 1–255; 255 is the address owner. */
+  /** The priority, from 1 to 255. Priority 255 marks the address owner. */
   priority: integer(1, 255),
 });
 export type VrrpRouterConfig = Infer<typeof routerSchema>;
 
 const garpSchema = z.object({
   /**
-   * Gratuitous ARP is sent in rounds: `count` packets immediately, `again` packets after `againAfterMs`, then
-   * `refreshCount` packets every `refreshMs`.
+   * Gratuitous ARP is sent in three stages. First, `count` packets are sent immediately. After `againAfterMs`, the
+   * number of packets set in `again` is sent. After that, `refreshCount` packets are sent every `refreshMs`.
    */
   count,
   againAfterMs: durationSchema,
@@ -95,7 +99,10 @@ export const instanceSchema = z.object({
   foreignPeers: z.array(addressSchema),
   transport: z.literal(['unicast', 'multicast']),
   multicastGroup: addressSchema,
-  /** A multiple of 1000 for version 2 (whole seconds in 8 bits) or of 10 for version 3 (centiseconds in 12 bits). */
+  /**
+   * The advertisement interval. For version 2 it is a multiple of 1000, because the packet holds whole seconds in 8
+   * bits. For version 3 it is a multiple of 10, because the packet holds centiseconds in 12 bits.
+   */
   advertIntervalMs: decimal(10, 255_000),
   checksum: z.literal(['pseudo-header', 'plain']),
   /** Version 2 simple password, at most 8 bytes. */
@@ -125,15 +132,15 @@ export const trackScriptSchema = z.object({
   intervalMs: decimal(10, MAX_DURATION_MS),
   timeoutMs: decimal(1, MAX_DURATION_MS),
   /**
-   * With weight 0, a failure causes FAULT. A positive weight is added to the priority while up, a negative one while
-   * down.
+   * With weight 0, a failure of the script puts the instance into FAULT. A positive weight is added to the priority
+   * while the script is up. A negative weight is added while the script is down.
    */
   weight: unchecked<number>(),
   reverse: z.boolean(),
   rise: integer(1, 1_000),
   fall: integer(1, 1_000),
   user: nameSchema,
-  /** The state until the first run finishes. */
+  /** The script's assumed state until its first run finishes. */
   start: z.literal(['up', 'down', 'unknown']),
 });
 export type TrackScriptConfig = Infer<typeof trackScriptSchema>;

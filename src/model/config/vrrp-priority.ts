@@ -1,10 +1,11 @@
 /**
- * Computes the VRRP priority from tracker weights. The VRRP process and the validation-time simulation share this rule.
- * A tracker with weight 0 does not affect the priority: when it is down, the instance goes to FAULT.
+ * Computes the VRRP priority from tracker weights. The VRRP process and the election simulation of `lvsctl validate`
+ * both use this code. A tracker with weight 0 does not affect the priority. When such a tracker is down, the instance
+ * goes to FAULT.
  */
 
 export interface WeightedTracker {
-  /** −253 to 253. */
+  /** The tracker's weight, from −253 to 253. */
   readonly weight: number;
   readonly isDown: boolean;
 }
@@ -15,8 +16,8 @@ export const OWNER_PRIORITY = 255;
 const [MIN_PRIORITY, MAX_PRIORITY] = [1, 254];
 
 /**
- * Follows keepalived: a positive weight is added while up, a negative one while down, and the result is clamped to
- * 1–254.
+ * Computes the priority like keepalived. A positive weight is added while its tracker is up, and a negative weight
+ * while its tracker is down. The result is limited to 1–254.
  */
 export function computeEffectivePriority(base: number, trackers: readonly WeightedTracker[]): number {
   return base === OWNER_PRIORITY ? base : clampPriority(addTrackerWeights(base, trackers));

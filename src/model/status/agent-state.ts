@@ -10,7 +10,7 @@ import { type destinationState, serviceState } from './ipvs-state.ts';
 
 const overrideState = z.object({
   realserver: z.string(),
-  /** null means all services. */
+  /** The service that the override applies to. null means all services. */
   service: z.string().nullable(),
   weight: z.number().int(),
   owner: z.string(),
@@ -20,12 +20,12 @@ const overrideState = z.object({
 });
 
 const holdState = z.object({
-  /** null means all instances. */
+  /** The VRRP instance in which the hold keeps this director from becoming MASTER. null means all instances. */
   instance: z.string().nullable(),
   owner: z.string(),
   reason: z.string().nullable(),
   since: z.number(),
-  /** null means that the hold lasts as long as its condition is true. */
+  /** When the hold ends. If null, the hold has no end time and lasts as long as its condition is true. */
   until: z.number().nullable(),
   /** The hold lasts as long as another director reports that it is MASTER of one of these VIPs. */
   whileServed: z.array(z.string()).optional(),
@@ -40,9 +40,9 @@ const exchangeState = z.object({
       address: z.string(),
       /** When the last valid message from this peer arrived, or null if never. */
       heardAt: z.number().nullable(),
-      /** Generation of the peer's configuration. */
+      /** The generation (version number) of the peer's configuration. */
       generation: z.number().int().nullable(),
-      /** Whether the peer is reachable and in sync: it has the same configuration and overrides. */
+      /** Whether the peer is reachable and has the same configuration and the same weight overrides, such as drains. */
       agrees: z.boolean(),
     }),
   ),
@@ -67,7 +67,7 @@ export const agentState = z.object({
   vrrp: z.object({
     /** Whether the VRRP process responds. */
     alive: z.boolean(),
-    /** The release of the VRRP process. After an upgrade it changes shortly after the agent's. */
+    /** The release that the VRRP process runs. After an upgrade, it changes shortly after the agent's release. */
     release: z.string().optional(),
     latenessMs: z.object({ last: z.number(), worst: z.number() }),
     instances: z.array(instanceState),
@@ -80,7 +80,7 @@ export const agentState = z.object({
     leaving: z.array(z.string()),
     services: z.array(serviceState),
   }),
-  /** Planned hand-overs whose connections are still being relayed to the previous MASTER. */
+  /** The planned failovers after which this director still forwards existing connections to the previous MASTER. */
   relays: z
     .array(
       z.object({
@@ -93,7 +93,10 @@ export const agentState = z.object({
       }),
     )
     .optional(),
-  /** Sysctls that the agent has temporarily set for a hand-over or a drain, or has just restored. */
+  /**
+   * The sysctls that the agent has changed temporarily for a planned failover or a drain. Also includes those that it
+   * has just restored.
+   */
   lent: z.record(z.string(), z.object({ before: z.string(), now: z.string() })).optional(),
   /**
    * The last known state of IPVS connection sync (`ipvsadm --daemon`). Absent if the director has no peer or runs an
@@ -116,7 +119,10 @@ export const agentState = z.object({
    */
   waiting: z.array(z.string()).optional(),
   overrides: z.array(overrideState),
-  /** Holds that keep this director's instances from becoming MASTER. Older agents do not report them. */
+  /**
+   * The holds on this director. A hold temporarily keeps a VRRP instance from becoming MASTER. Older agents do not
+   * report holds.
+   */
   holds: z.array(holdState).optional(),
   /** The state of peer sync with the other directors. Older agents do not have peer sync. */
   exchange: exchangeState.optional(),

@@ -20,11 +20,14 @@ export const alert = z.object({
   service: z.string().nullable(),
   /** The previous state, or null if it is unknown or the object is new. */
   from: z.string().nullable(),
-  /** The new state: MASTER, BACKUP, FAULT or STOP, or else up or down. */
+  /**
+   * The new state: MASTER, BACKUP, FAULT or STOP for an instance or sync group, and `up` or `down` for a realserver or
+   * service.
+   */
   to: z.string(),
   /** The cause, in one sentence. */
   cause: z.string(),
-  /** Whether the change happened while the supervisor was not running and was detected later. */
+  /** Whether the change was detected late, because it happened while the agent's supervisor process was not running. */
   late: z.boolean(),
   /** A one-sentence summary of the alert. */
   message: z.string(),

@@ -1,12 +1,16 @@
 /** Formats the alarm for realserver certificates that expire soon. */
 import type { CheckState } from './agent-state.ts';
 
-/** Leaves time to renew, and comes after any automatic renewal should have run. */
+/**
+ * How long before a certificate expires the alarm appears. This leaves time to renew the certificate. Any automatic
+ * renewal should already have run by then.
+ */
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
 
 /**
- * Returns at most one alarm. It omits the service, so that services sharing a check give the same text.
- * @param nowMs - epoch ms
+ * Returns at most one alarm. The alarm does not name the service, so that services that share a check produce the same
+ * text.
+ * @param nowMs - the current time in milliseconds since the Unix epoch
  */
 export function formatCertificateAlarm({ realserver, check, certificateUntil }: CheckState, nowMs: number): string[] {
   if (certificateUntil === undefined || certificateUntil - nowMs > EXPIRY_WARNING_MS) return [];

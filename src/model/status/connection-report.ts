@@ -18,7 +18,7 @@ const connectionGroup = z.object({
 
 export const connectionReport = z.object({
   schema: z.literal(1),
-  /** Epoch ms. */
+  /** The time of the report, in milliseconds since the Unix epoch. */
   at: z.number(),
   /** Number of table entries that were read. */
   read: z.number().int(),

@@ -1,12 +1,15 @@
 /** Formats alarms for services that have lost most of their realservers, which may overload the remaining ones. */
 import type { CheckState } from './agent-state.ts';
 
-/** A fraction of the realservers that have checks. */
+/**
+ * A service gets an alarm if a smaller fraction of its realservers is healthy. Only realservers that have checks are
+ * counted.
+ */
 const MIN_HEALTHY_FRACTION = 0.5;
 
 /**
- * Returns an alarm for each service with less than half of its realservers healthy. If none is healthy, the quorum
- * alarm reports it instead.
+ * Returns an alarm for each service in which less than half of the realservers are healthy. A service without any
+ * healthy realserver is skipped, because the quorum alarm covers that case.
  */
 export function formatDegradedServiceAlarms(checks: readonly CheckState[]): string[] {
   const services = Map.groupBy(checks, ({ service }) => service);

@@ -12,8 +12,8 @@ export interface ConnectionCounts {
 }
 
 /**
- * Returns a realserver's connection counts on one director, summed over all listeners of the services, and its highest
- * weight.
+ * Returns a realserver's connection counts on one director, summed over all listeners of the given services. Also
+ * returns the realserver's highest weight in these services.
  */
 export function countConnections(
   { ipvs }: AgentState,

@@ -1,4 +1,4 @@
-/** Filters the events of several directors and merges them in time order. Pure. */
+/** Filters the events of several directors and merges them in time order. Does no I/O. */
 import type { AgentEvent } from './event.ts';
 
 export interface EventFilter {

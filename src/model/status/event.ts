@@ -7,14 +7,14 @@ import { z } from 'zod';
 export const agentEvent = z.object({
   /** Increases by one per event, also across agent restarts. Used by `?since=`. */
   seq: z.number().int(),
-  /** Epoch ms. */
+  /** The time of the event, in milliseconds since the Unix epoch. */
   at: z.number(),
   director: z.string(),
   level: z.enum(['error', 'warning', 'notice', 'info']),
   kind: z.enum(['agent', 'alert', 'check', 'config', 'ipvs', 'notify', 'override', 'tracker', 'vrrp']),
   /** Stable identifier of the event type, such as `ipvs.external_change`. Events of release 0.1.0 have none. */
   code: z.string().optional(),
-  /** One sentence, with the cause. */
+  /** One sentence that describes the event and its cause. */
   message: z.string(),
   /** Names and values of the objects involved, such as the instance or realserver. */
   fields: z.record(z.string(), z.union([z.string(), z.number()])),

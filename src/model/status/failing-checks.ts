@@ -1,4 +1,7 @@
-/** Builds the table of failing checks for `lvsctl status`, which explains why a realserver has no weight. Pure. */
+/**
+ * Builds the table of failing checks for `lvsctl status`. The table explains why a realserver receives no traffic. Does
+ * no I/O.
+ */
 
 import type { AgentState } from './agent-state.ts';
 import { formatUtcTime } from './drain.ts';

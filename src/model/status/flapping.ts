@@ -1,7 +1,10 @@
 /** Formats the alarm for a flapping check. */
 import type { CheckState } from './agent-state.ts';
 
-/** Returns at most one alarm. It omits the service, so that services sharing a check give the same text. */
+/**
+ * Returns at most one alarm. The alarm does not name the service, so that services that share a check produce the same
+ * text.
+ */
 export function formatFlappingAlarm({ realserver, check, flapping }: CheckState): string[] {
   if (flapping === undefined) return [];
   const { falls, rise } = flapping;

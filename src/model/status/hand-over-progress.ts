@@ -1,13 +1,16 @@
-/** Tracks the progress of a requested hand-over from successive states of the old MASTER. Pure. */
+/**
+ * Tracks the progress of a requested hand-over (planned failover) from the successive states that the old MASTER
+ * reports. Does no I/O.
+ */
 import type { InstanceState } from './agent-state.ts';
 
 export interface HandOverProgress {
-  /** Whether the MASTER has been seen handing over. */
+  /** Whether the MASTER has reported that the hand-over has started. */
   readonly hasBegun: boolean;
   readonly outcome: 'waiting' | 'given' | 'kept';
 }
 
-/** An agent that has not started the hand-over by this time is not going to. */
+/** If the agent has not started the hand-over within this time, it is assumed to keep the MASTER role. */
 const START_TIMEOUT_MS = 3_000;
 
 export const NEW_HAND_OVER: HandOverProgress = { hasBegun: false, outcome: 'waiting' };

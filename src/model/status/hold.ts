@@ -1,10 +1,13 @@
-/** Formats the alarm for a hold, which keeps a director from becoming MASTER. */
+/** Formats the alarm for a hold, which is a temporary block that keeps a director from becoming MASTER. */
 import type { HoldState } from './agent-state.ts';
 
-/** The owner of the holds that an agent places itself when its configuration is out of date. */
+/** The `owner` value of the holds that an agent places on its own director when its configuration is out of date. */
 export const AGENT_HOLD_OWNER = 'lvs-agent';
 
-/** Skips the agent's own holds, because the agent reports those in its own alarms. */
+/**
+ * Returns the alarm for a hold. Holds that the agent placed itself are skipped, because the agent already reports
+ * alarms for them.
+ */
 export function formatHoldAlarm({ instance, owner, reason, until, whileServed }: HoldState): string[] {
   if (owner === AGENT_HOLD_OWNER) return [];
   const summary = `${instance ?? 'every instance'} is held as BACKUP by ${owner}${reason === null ? '' : ` (${reason})`}`;

@@ -4,13 +4,13 @@ import { VRRP_STATES } from './vrrp-state.ts';
 
 export const trackerState = z.object({
   kind: z.enum(['interface', 'script', 'service', 'file']),
-  /** For a file tracker, the path. */
+  /** The name of the tracked object, or the path for a file tracker. */
   name: z.string(),
-  /** With weight 0, a down tracker puts the instance into FAULT. */
+  /** The tracker's weight. With weight 0, the instance goes to FAULT when the tracker is down. */
   weight: z.number().int(),
-  /** A file tracker is down while the file exists. */
+  /** The state of the tracked object. A file tracker is down while the file exists. */
   state: z.enum(['up', 'down', 'unknown']),
-  /** Whether the tracker counts as down. A reversed script counts as down while it succeeds. */
+  /** Whether the tracker counts as down. A script with `reverse` counts as down while it succeeds. */
   isDown: z.boolean(),
   /** The script's last error, or why the file cannot be checked. */
   error: z.string().nullable(),
@@ -39,7 +39,7 @@ const hmacState = z.object({
   keyId: z.number().int().nullable(),
   /** ID of the key in use, or null if advertisements are sent unsigned. */
   signsWith: z.number().int().nullable(),
-  /** Whether all directors have this configuration, so that it is used for sending. */
+  /** Whether all directors have these HMAC settings. Only then are the settings used to send advertisements. */
   agreed: z.boolean(),
   /** Whether the rotation is complete: the previous settings are no longer accepted. */
   settled: z.boolean(),
@@ -69,7 +69,7 @@ export const instanceState = z.object({
   advertsReceived: z.number().int(),
   /** Number of rejected packets, by reason. */
   dropped: z.record(z.string(), z.number().int()),
-  /** What the start gate is waiting for before the instance may become MASTER, or null. */
+  /** The start-up condition that must be met before the instance may become MASTER, or null if there is none. */
   waitingFor: z.string().nullable(),
   /** Number of state changes since the VRRP process started. Older agents report neither this nor `trackers`. */
   transitions: z.number().int().default(0),
@@ -78,8 +78,8 @@ export const instanceState = z.object({
   /** The interface that carries the VIPs with the virtual router MAC address. Absent if no virtual MAC is used. */
   virtualMac: z.object({ interface: z.string(), mac: z.string() }).optional(),
   /**
-   * Source address of its own advertisements. This and the next two fields are absent if an older VRRP process is
-   * running.
+   * The source address of this director's advertisements. This field and the next two are absent if an older VRRP
+   * process is running.
    */
   source: z.string().optional(),
   /** The last accepted advertisement from another router, or null if none was received. */
@@ -87,11 +87,11 @@ export const instanceState = z.object({
   /** Source and time of the last rejected packet, by reason. */
   lastDropped: z.record(z.string(), z.object({ source: z.string(), at: z.number() })).optional(),
   /**
-   * Conflicting hosts that were using its VIPs before it first became MASTER, which causes FAULT. Absent with an older
-   * VRRP process.
+   * Other hosts that were already using the instance's VIPs before the instance first became MASTER. Such a conflict
+   * puts the instance into FAULT. Absent if an older VRRP process is running.
    */
   owners: z.array(z.object({ address: z.string(), interface: z.string(), mac: z.string().nullable() })).optional(),
-  /** Unknown or mismatched VRRP routers that advertised this VRID in the last minute. */
+  /** The VRRP routers that advertised this VRID in the last minute and that are unknown or have different settings. */
   strangers: z
     .array(
       z.object({
@@ -109,12 +109,18 @@ export const instanceState = z.object({
   /** The configured VRRP protocol parameters. Older agents do not report them. */
   speech: protocolParameters.optional(),
   /**
-   * The HMAC state, or null if advertisements are not signed. Contains only key IDs, which every advertisement shows
-   * anyway.
+   * The HMAC state, or null if advertisements are not signed. It contains no keys, only key IDs, which are visible in
+   * every advertisement.
    */
   hmac: hmacState.nullable().optional(),
-  /** Present during a hand-over: the MASTER keeps serving until a successor takes over or the deadline passes. */
+  /**
+   * Present during a hand-over (planned failover). The MASTER keeps serving until another director takes over or the
+   * deadline passes.
+   */
   handingOver: z.object({ since: z.number(), deadline: z.number(), cause: z.string() }).optional(),
-  /** Present after a hand-over: until this time, the old MASTER serves connections that its successor relays to it. */
+  /**
+   * Present after a hand-over. Until this time, the old MASTER still serves its existing connections, which the new
+   * MASTER forwards to it.
+   */
   lameDuckUntil: z.number().optional(),
 });

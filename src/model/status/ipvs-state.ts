@@ -25,7 +25,7 @@ export const destinationState = z.object({
   outPackets: z.number(),
   inBytes: z.number(),
   outBytes: z.number(),
-  /** Absent if all rates are 0. */
+  /** The traffic rates. Absent if all rates are 0. */
   rates: rates.optional(),
 });
 
@@ -33,13 +33,13 @@ export const serviceState = z.object({
   /** The service name, or null for an entry that is not in the topology. */
   name: z.string().nullable(),
   protocol: z.enum(['tcp', 'udp', 'sctp', 'fwm']),
-  /** Empty for a firewall mark. */
+  /** The VIP. Empty for a firewall mark service. */
   address: z.string(),
   port: z.number().int(),
   mark: z.number().int().nullable(),
   scheduler: z.string(),
   flags: z.array(z.string()),
-  /** 0 if the service is not persistent. */
+  /** The persistence timeout, or 0 if the service is not persistent. */
   persistenceMs: z.number(),
   destinations: z.array(destinationState),
 });

@@ -5,10 +5,10 @@
  * - a scalar, which replaces the old value
  * - `[value]`, which replaces the old value with any value
  * - `[]`, which deletes the field
- * - an object of patches by key; for an array the keys are indexes, and `length` truncates it
+ * - an object of patches by key; for an array, the keys are indexes and `length` truncates the array
  *
- * Identical objects are not compared deeply, and applying a patch preserves the identity of unchanged objects.
- * Producers and consumers of states rely on both.
+ * If two values are the same object (`===`), their contents are not compared. Applying a patch reuses the unchanged
+ * objects instead of copying them. The code that produces and consumes states relies on both properties.
  */
 
 export type Patch = string | number | boolean | null | readonly unknown[] | { readonly [key: string]: Patch };

@@ -1,4 +1,7 @@
-/** Generates JSON Schemas for the output of lvsctl and its agents from the zod schemas that lvsctl parses it with. */
+/**
+ * Generates JSON Schemas for the output of lvsctl and its agents. They are derived from the zod schemas that lvsctl
+ * uses to parse this output.
+ */
 import { z } from 'zod';
 import { agentState } from './agent-state.ts';
 import { alert } from './alert.ts';

@@ -1,4 +1,4 @@
-/** Converts an agent's state to Prometheus metrics for `GET /v1/metrics`. Pure. */
+/** Converts an agent's state to Prometheus metrics for `GET /v1/metrics`. Does no I/O. */
 
 import { formatEndpoint } from '../address.ts';
 import type {
@@ -13,8 +13,8 @@ import { formatExposition, type MetricFamily, type Sample } from './prometheus-f
 import { VRRP_STATES } from './vrrp-state.ts';
 
 /**
- * Resource usage of the agent. The metrics avoid the usual `process_` names, which would collide with node_exporter's
- * own when it reads them from a text file.
+ * The resource usage of the agent. The metric names do not use the usual `process_` prefix. Such names would collide
+ * with the metrics of node_exporter itself when it reads the agent's metrics from a text file.
  */
 export interface ProcessUsage {
   readonly cpuSeconds: number;
@@ -23,8 +23,8 @@ export interface ProcessUsage {
 }
 
 /**
- * The number of series depends on the topology, never on clients. Above this many destinations, IPVS metrics are summed
- * per service and `destination` is empty.
+ * With more destinations than this, IPVS metrics are summed per service and the `destination` label is empty. The
+ * number of series depends only on the topology, never on the clients.
  */
 export const MAX_DESTINATIONS = 2_000;
 
@@ -166,7 +166,10 @@ function gauge(name: string, help: string, samples: readonly Sample[]): MetricFa
   return { type: 'gauge', name, help, samples };
 }
 
-/** Returns one series per state, with value 1 for the current state, so that a single query finds it. */
+/**
+ * Returns one series per possible state. The series of the current state has the value 1, so a single query finds the
+ * current state.
+ */
 function buildStateSamples<State extends string>(
   all: readonly State[],
   now: State,
@@ -273,7 +276,10 @@ function buildCheckFamilies(checks: readonly CheckState[]): MetricFamily[] {
   ];
 }
 
-/** Uses the agent's rule: down if any check is down, otherwise unknown if any is unknown. */
+/**
+ * Combines check results like the agent does. The result is `down` if any check is down. Otherwise it is `unknown` if
+ * any check is unknown, and `up` if all checks are up.
+ */
 function combineVerdicts(checks: readonly CheckState[]): CheckState['verdict'] {
   const has = (verdict: CheckState['verdict']): boolean => checks.some((check) => check.verdict === verdict);
   if (has('down')) return 'down';

@@ -16,8 +16,8 @@ export interface MetricFamily {
 }
 
 /**
- * Omits families without samples. Of samples with identical labels only the first is kept, because a duplicate would
- * fail the scrape.
+ * Formats the metric families, and omits those without samples. If several samples have identical labels, only the
+ * first is kept, because a duplicate would make the scrape fail.
  */
 export function formatExposition(families: readonly MetricFamily[]): string {
   return families

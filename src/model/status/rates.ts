@@ -1,6 +1,7 @@
 /**
- * Traffic rates from the kernel's estimator, as in `ipvsadm -Ln --rate`. Rates are not derived from counters: the
- * kernel updates those every two seconds, so one-second differences would alternate between zero and double. Pure.
+ * Traffic rates from the kernel's estimator, as in `ipvsadm -Ln --rate`. Rates are not computed from the counters,
+ * because the kernel updates the counters only every two seconds. Differences over one second would alternate between
+ * zero and twice the real rate. Does no I/O.
  */
 import { formatEndpoint } from '../address.ts';
 import type { DestinationState, ServiceState } from './agent-state.ts';

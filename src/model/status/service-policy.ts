@@ -32,7 +32,7 @@ const SORRY_SERVER_SUFFIXES = {
   down: '; the sorry server is also down',
 } as const;
 
-/** Returns notes about states that are normal but affect the table. */
+/** Returns notes about normal states that affect the IPVS table. */
 export function formatPolicyNotes({ policies = [], waiting = [] }: AgentState): string[] {
   return [
     ...policies.flatMap(formatSlowStartNotes),

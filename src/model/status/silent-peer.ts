@@ -1,6 +1,7 @@
 /**
- * The alarm about a peer whose agent is silent. Alarms are plain strings in the released state format, so the agent and
- * lvsctl both take the identifying words from here. Agents of release 0.1.0 send the same words: do not change them.
+ * Formats the alarm about a peer director from whose agent no messages arrive. Alarms are plain strings without a code,
+ * so lvsctl recognizes this alarm by its wording. The agent and lvsctl both take the wording from here. Do not change
+ * it: agents of release 0.1.0 send the same text.
  */
 
 export function formatSilentPeer(director: string): string {

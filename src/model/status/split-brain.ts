@@ -7,7 +7,7 @@ import type { AgentState, InstanceState } from './agent-state.ts';
 /** A director that is MASTER. */
 export interface Master {
   readonly director: string;
-  /** When it reported this state, by its own clock. */
+  /** When the director reported this state, according to its own clock. */
   readonly at: number;
   readonly instance: InstanceState;
 }
@@ -17,7 +17,10 @@ export function findMasterInstance(name: string, director: string, state: AgentS
   return state === null || instance === undefined ? [] : [{ director, at: state.at, instance }];
 }
 
-/** A director that became MASTER this recently may have taken over between two responses of the same poll. */
+/**
+ * If a director became MASTER within this time, the split brain may not be real. The takeover may have happened between
+ * the responses of two directors to the same poll.
+ */
 const RECENT_TAKEOVER_MS = 3_000;
 
 /** @param masters - at least two directors */
@@ -61,7 +64,7 @@ function describeReception(receiver: Master, sender: Master): AdvertReception | 
   const { lastAdvert, lastDropped = {}, advertIntervalMs } = receiver.instance;
   const { source } = sender.instance;
   if (source === undefined || lastAdvert === undefined) return undefined;
-  // Allow the master-down interval, plus a second for clock differences.
+  // An advertisement counts as recent for the master-down interval, plus one second for clock differences.
   const isFresh = ({ at }: { readonly at: number }): boolean => receiver.at - at <= 4 * advertIntervalMs + 1_000;
   if (lastAdvert?.source === source && isFresh(lastAdvert)) {
     return {

@@ -1,7 +1,7 @@
 /**
- * Decodes `GET /v1/state/stream?every=MS` (NDJSON). The first line is the full state and each later line is a patch
+ * Decodes `GET /v1/state/stream?every=MS` (NDJSON). The first line is the full state, and each later line is a patch
  * (json-patch.ts). A patch is sent even if only the time has changed, so a pause in the stream indicates a failure.
- * Pure.
+ * Does no I/O.
  */
 
 import { type AgentState, agentState } from './agent-state.ts';
@@ -34,8 +34,8 @@ function isFields(value: unknown): value is Fields {
 }
 
 /**
- * Removes list items that were already validated in the previous state, so that few of ten thousand realservers need
- * validation. A value with an unexpected structure is kept, so that the schema rejects it.
+ * Removes the list items that were already validated in the previous state. Even with ten thousand realservers, only a
+ * few then need validation. A value with an unexpected structure is kept, so that the schema rejects it.
  */
 function omitValidatedItems(before: AgentState | null, value: unknown): unknown {
   if (before === null || !isFields(value) || !isFields(value['ipvs'])) return value;

@@ -89,7 +89,8 @@ function formatHeldVips({ vips, virtualMac }: InstanceState): string {
 }
 
 /**
- * Returns text such as `MASTER (handing over)` or `BACKUP (lame duck, 12 connections)`. The count is of relayed
+ * Returns text such as `MASTER (handing over)` or `BACKUP (lame duck, 12 connections)`. A lame duck is a previous
+ * MASTER that still serves the connections that the new MASTER forwards to it. The text shows the number of these
  * connections.
  */
 function formatRole(
@@ -110,8 +111,8 @@ export function collectClusterAlarms(views: readonly DirectorView[]): string[] {
   );
   const names = [...new Set(views.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []))];
   const instances = names.flatMap((name) => findMasterAlarm(name, views));
-  // A director that runs keepalived sends no peer messages, so suppress the alarms about that. Alarms have no
-  // code, and agents of all releases use this wording.
+  // A director that runs keepalived sends no peer sync messages, so suppress the alarms about the missing messages.
+  // Alarms have no code and are matched by their text, which is the same in all agent releases.
   const expectedAlarms = views.flatMap(({ director, foreign }) =>
     foreign ? [`: ${formatSilentPeer(director)} `] : [],
   );
@@ -149,7 +150,7 @@ function collectDirectorAlarms(
   return [...new Set(found)].map((alarm) => `${director}: ${alarm}`);
 }
 
-/** Transport errors already start with the host name. */
+/** Adds the host name to the start of a sentence, unless it is already there, as in transport errors. */
 function prefixWithHost(host: string, sentence: string): string {
   return sentence.startsWith(`${host}:`) || sentence.startsWith(`${host} (`) ? sentence : `${host}: ${sentence}`;
 }

@@ -9,8 +9,8 @@ export interface UnmanagedDirector {
 }
 
 /**
- * Returns the instance state of an agent that currently receives this director's advertisements, or undefined if there
- * is none.
+ * Finds an agent that currently receives the advertisements of this keepalived director. Returns the instance state
+ * that the agent reports, or undefined if there is no such agent.
  */
 export function findAdvertReceiver(
   name: string,
@@ -21,7 +21,7 @@ export function findAdvertReceiver(
     const instance = state?.vrrp.instances.find((candidate) => candidate.name === name);
     const { lastAdvert } = instance ?? {};
     if (state == null || instance === undefined || lastAdvert == null) continue;
-    // Allow the master-down interval, plus a second for clock differences.
+    // An advertisement counts as recent for the master-down interval, plus one second for clock differences.
     const isFresh = state.at - lastAdvert.at <= 4 * instance.advertIntervalMs + 1_000;
     if (isFresh && lastAdvert.priority > 0 && addresses.includes(lastAdvert.source)) return { ...instance, lastAdvert };
   }

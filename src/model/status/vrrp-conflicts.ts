@@ -8,7 +8,10 @@ type ConflictingRouter = Omit<NonNullable<InstanceState['strangers']>[number], '
   readonly addresses: readonly string[];
 };
 
-/** The address list comes from an untrusted packet, so its length is limited. */
+/**
+ * The maximum number of addresses to list in an alarm. The limit is needed because the addresses come from an untrusted
+ * packet.
+ */
 const MAX_LISTED_ADDRESSES = 4;
 
 /** Formats the alarm for an unknown router that uses our VRID, or a known one whose settings differ. */

@@ -1,6 +1,6 @@
 /**
- * The state machine of one health check. Pure: it takes a result and the time, and returns the new state with the time
- * of the next probe. All times are milliseconds on one monotonic clock.
+ * The state machine of one health check. It takes a probe result and the current time, and returns the new state, which
+ * includes the time of the next probe. All times are milliseconds on one monotonic clock. Does no I/O.
  *
  * - unknown → up or down: the first result decides
  * - up → down: 1 + `retries` consecutive failures
@@ -46,7 +46,9 @@ export interface CheckState {
   readonly lastError: string | null;
   /** The latency of the last successful probe. */
   readonly latencyMs: number | null;
-  /** The flap count: failures with less than five minutes of uptime between them (flap-damping.ts). */
+  /**
+   * The flap count: how often the check has gone down without staying up for five minutes in between (flap-damping.ts).
+   */
   readonly falls: number;
   /** The weight set by the last successful probe (`sets_weight`), or null to use the configured weight. */
   readonly weight: number | null;
@@ -55,8 +57,8 @@ export interface CheckState {
 }
 
 /**
- * Returns the state before the first probe. That probe runs after a random part of the warmup, so that checks
- * configured together do not all run at once.
+ * Returns the state before the first probe. The first probe runs at a random time within the warm-up period, so that
+ * checks configured together do not all run at once.
  * @param verdict - `unknown` for a new check, or the status inferred from the kernel's table after a restart
  * @param random - 0 ≤ random < 1
  */
@@ -81,7 +83,8 @@ export function createCheckState(
 
 /**
  * Returns the state after a probe that ran from `startedMs` to `endedMs`.
- * @param useDamping - whether flap damping raises `rise`; false when the service has no healthier realserver
+ * @param useDamping - whether a flapping check needs more than `rise` successes to come up. It is false when the
+ * service has no healthier realserver.
  */
 export function updateCheckState(
   state: CheckState,
@@ -119,8 +122,8 @@ function countResultsNeeded({ verdict, falls }: CheckState, timing: CheckTiming,
 }
 
 /**
- * All checks of a destination must pass: any down gives down, otherwise any unknown gives unknown. Without checks the
- * status is up.
+ * Combines the statuses of all checks of a destination. The result is down if any check is down. Otherwise it is
+ * unknown if any check is unknown. In all other cases, including no checks, it is up.
  */
 export function combineStatuses(statuses: readonly HealthStatus[]): HealthStatus {
   if (statuses.includes('down')) return 'down';

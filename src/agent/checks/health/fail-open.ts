@@ -1,10 +1,11 @@
 /**
- * Fail-open. When nearly all realservers of a service fail at once, the check or the network is probably broken, so the
- * last healthy set keeps serving. Pure: each update returns the next state.
+ * Fail-open. When nearly all realservers of a service fail at once, the check or the network is probably broken. The
+ * realservers that were healthy just before therefore keep serving. Pure: each update returns the next state.
  *
- * Fail-open starts when at least two realservers, and at least `share` of the healthy ones, go down within one window.
- * It ends when none of them is failing, or when fewer than `share` have been failing for the length of a recovery. In
- * that case the recovered realservers prove that the check works, and those that still fail are taken out of service.
+ * Fail-open starts when at least two realservers go down within `windowMs`, and they make up at least the fraction
+ * `share` of the healthy realservers. It ends when none of them is failing any more. It also ends when the failing
+ * fraction has been below `share` for `settleMs`. In that case the recovered realservers prove that the check works,
+ * and the realservers that still fail are taken out of service.
  */
 
 import type { CheckTiming } from '../../../model/config/health-check.ts';
@@ -12,7 +13,10 @@ import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { HealthStatus } from './check-state.ts';
 
 export interface FailOpenRules {
-  /** The fraction of realservers that must fail, from 0 to 1. A value of 1 or more disables fail-open. */
+  /**
+   * The fraction of realservers that must fail to start fail-open, from 0 to 1. A value of 1 or more disables
+   * fail-open.
+   */
   readonly share: number;
   /** Failures within this window count as simultaneous. */
   readonly windowMs: number;
@@ -25,7 +29,7 @@ export interface FailOpenState {
   readonly up: ReadonlySet<string>;
   /** When each down realserver went from up to down. Realservers that were never up are not listed. */
   readonly failedAtMs: ReadonlyMap<string, number>;
-  /** null while fail-open is inactive. */
+  /** The state of the active fail-open, or null while fail-open is inactive. */
   readonly open: ActiveFailOpen | null;
 }
 
@@ -48,9 +52,9 @@ export interface RealserverSample {
 export const INITIAL_FAIL_OPEN_STATE: FailOpenState = { up: new Set(), failedAtMs: new Map(), open: null };
 
 /**
- * Derives the fail-open times from the check timings. Probes are spread over their interval, so a common failure is
- * first seen within one interval and is then retried `retries` times. A realserver that refuses connections goes down
- * earlier than one that times out.
+ * Derives the fail-open times from the check timings. Probes are spread over their interval. A failure of all
+ * realservers is therefore first seen within one interval, and each failed probe is then retried `retries` times. A
+ * realserver that refuses connections goes down earlier than one that times out.
  */
 export function computeFailOpenRules({ failOpenShare, realservers }: ServiceConfig): FailOpenRules {
   const timings = realservers.flatMap(({ checks }) => checks.map(({ timing }) => timing));
@@ -91,7 +95,7 @@ export function updateFailOpen(
     before.open === null
       ? tryStartFailOpen(rules, up, failedAtMs, nowMs)
       : continueFailOpen(before.open, rules, up, failedAtMs, nowMs);
-  // Realservers that still fail when fail-open ends have failed individually, and must not start it again.
+  // Realservers that still fail when fail-open ends have failed individually. They must not start a new fail-open.
   const hasEnded = before.open !== null && open === null;
   return { up, failedAtMs: hasEnded ? new Map() : failedAtMs, open };
 }

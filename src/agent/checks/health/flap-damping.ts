@@ -1,7 +1,7 @@
 /**
  * Flap damping. Each time a realserver fails soon after it came up, it needs twice as many consecutive successes to
  * come up again. The count resets after five minutes of being up, and the wait never exceeds five minutes. The prober
- * skips damping when the service has no healthier realserver left. Pure.
+ * skips damping when the service has no healthier realserver left. Does no I/O.
  */
 import type { CheckTiming } from '../../../model/config/health-check.ts';
 

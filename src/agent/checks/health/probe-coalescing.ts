@@ -1,20 +1,23 @@
 /**
- * Probe coalescing. A wake-up costs more than a probe, so a probe that is almost due runs together with those that are
- * due. After that they stay aligned, each at its own interval. Pure.
+ * Runs probes in batches. Waking the process costs more CPU than a probe, so a probe that is almost due runs together
+ * with the probes that are due. These probes then stay synchronised, although each keeps its own interval. Does no I/O.
  */
 
 import { CHECK_KINDS } from '../../../model/config/check-kinds.ts';
 import type { CheckState } from './check-state.ts';
 import type { ProbeSpec } from './probe-plan.ts';
 
-/** How far to look ahead, and the maximum batch size. Larger batches would hit the realservers in bursts. */
+/**
+ * How far ahead to look for probes that are almost due, and the maximum batch size. Larger batches would reach the
+ * realservers as bursts.
+ */
 export const COALESCING = { aheadMs: 50, size: 32 } as const;
 /** The fraction of its interval by which a probe may run early. */
 const MAX_EARLY_SHARE = 1 / 20;
 
 /**
- * Excludes checks that are about to change status, because their retry delays are guaranteed. Excludes scripts and TLS
- * handshakes, which would delay the batch.
+ * Whether a probe may run early, in a batch with other probes. A check that is about to change status may not, because
+ * its retry delay must be respected. Scripts and TLS handshakes may not either, because they would delay the batch.
  */
 export function canCoalesce(
   { check, timing }: ProbeSpec,

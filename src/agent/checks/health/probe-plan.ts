@@ -9,19 +9,21 @@ import type { CheckConfig, CheckTiming } from '../../../model/config/health-chec
 import { buildProbePath, listProbeEndpoints, type ProbePath } from '../../../model/config/in-path-probes.ts';
 import type { DestinationConfig, Mode, ServiceConfig } from '../../../model/config/virtual-service.ts';
 
-/** A check with its target resolved. */
+/** A health check together with the address and port to probe. */
 export interface ProbeSpec {
   readonly key: string;
   readonly check: CheckConfig;
   readonly address: string;
-  /** 0 for kinds that have no port (ping, script, file). */
+  /** The port to probe, or 0 for check kinds that have no port (ping, script, file). */
   readonly port: number;
   readonly timing: CheckTiming;
-  /** Set for an in-path probe. `address` and `port` are then those of a listener. */
+  /**
+   * Set for a probe that goes through IPVS (`via: vip`). `address` and `port` are then the VIP and port of a listener.
+   */
   readonly path?: ProbePath;
 }
 
-/** The name under which a sorry server is listed among the realservers. It is not a valid realserver name. */
+/** The name under which a sorry server is listed among the realservers. No realserver can have this name. */
 export const SORRY_SERVER_NAME = 'sorry server';
 
 /** A destination of a service and the keys of its probes. */
@@ -98,7 +100,10 @@ function buildSpecs(check: CheckConfig, destination: ProbeTarget, service: Servi
   });
 }
 
-/** Builds one probe per listener, because a realserver can have one VIP and lack another. */
+/**
+ * Builds the probes for a `via: vip` check. There is one probe per listener, because a realserver can have one VIP
+ * configured and lack another.
+ */
 function buildInPathSpecs(
   check: CheckConfig,
   destination: ProbeTarget,

@@ -1,12 +1,13 @@
 /**
- * Rates how well this director can reach the realservers of a service. If nearly all of them fail on only one director,
- * the fault is at that director and it should not be MASTER. Pure.
+ * Rates how well this director can reach the realservers of a service. If nearly all realservers fail their checks on
+ * only one director, the fault is at that director, so it should not be MASTER. Does no I/O.
  */
 import type { ServiceHealth, ServiceRules } from './service-health.ts';
 
 /**
- * `failing`: fail-open has lasted long enough for every other director to detect the same failure. `poor`: between
- * `well` and `failing`.
+ * - `well`: the service has quorum, and at least half of its undrained realservers are up.
+ * - `failing`: fail-open has lasted long enough for every other director to detect the same failure.
+ * - `poor`: any other case.
  */
 export type Reachability = 'well' | 'poor' | 'failing';
 

@@ -1,6 +1,6 @@
 /**
  * The state of a tracked script. It goes down after `fall` consecutive failures and up after `rise` consecutive
- * successes. While the state is unknown, the first result decides, as in keepalived's vrrp_script. Pure.
+ * successes. While the state is unknown, the first result decides, as in keepalived's vrrp_script. Does no I/O.
  */
 import type { TrackScriptConfig } from '../../../model/config/vrrp-instance.ts';
 import type { HealthStatus } from './check-state.ts';
@@ -10,8 +10,8 @@ export interface ScriptTrackerState {
   /** The number of consecutive results that contradict the state. */
   readonly contraryResults: number;
   /**
-   * Whether results have confirmed the state. Until then it is only the configured start value and must not replace an
-   * earlier known state.
+   * Whether script results have confirmed the state. Until then, the state is only the configured initial value and
+   * must not replace a state that was known earlier.
    */
   readonly isSettled: boolean;
 }

@@ -1,4 +1,4 @@
-/** Describes changes of a service's health (fail-open, quorum, sorry server) as event messages. Pure. */
+/** Describes changes of a service's health (fail-open, quorum, sorry server) as event messages. Does no I/O. */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { ServiceHealth, ServiceRules } from './service-health.ts';
 

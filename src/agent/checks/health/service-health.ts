@@ -13,7 +13,7 @@ export interface ServiceHealth {
   readonly quorum: Quorum;
   /** When `quorum` last changed. */
   readonly quorumSinceMs: number;
-  /** The total weights of the healthy and the undecided realservers. */
+  /** The total weight of the healthy realservers, and that of the realservers without a check result. */
   readonly healthyWeight: HealthyWeight;
   readonly failOpen: FailOpenState;
   /** Whether the sorry server is replacing the realservers. */
@@ -26,9 +26,15 @@ export interface ServiceHealth {
 export interface ServiceMember {
   readonly name: string;
   readonly verdict: HealthStatus;
-  /** Assumed down because it had weight 0 in the kernel when the agent started. No check has confirmed it yet. */
+  /**
+   * True if the realserver is assumed to be down because it had weight 0 in the kernel when the agent started. No check
+   * has confirmed this yet.
+   */
   readonly isPresumed: boolean;
-  /** Down because a `file` check fails. That is deliberate, so it does not count towards fail-open. */
+  /**
+   * True if the realserver is down because a `file` check fails. Operators cause such a failure on purpose, so it does
+   * not count towards fail-open.
+   */
   readonly isDeliberate: boolean;
   readonly sinceMs: number;
   /** The weight while the realserver is healthy; 0 if it is drained. */
@@ -58,7 +64,10 @@ export function createServiceHealth(nowMs: number, adopted: Partial<ServiceHealt
   };
 }
 
-/** @param sorry - the status of the sorry server; a failed one does not replace the remaining realservers */
+/**
+ * @param sorry - the status of the sorry server. A sorry server that is down does not replace the remaining
+ * realservers.
+ */
 export function updateServiceHealth(
   before: ServiceHealth,
   rules: ServiceRules,
@@ -79,7 +88,8 @@ export function updateServiceHealth(
     ),
   };
   const quorum = updateQuorum(before.quorum, healthyWeight, rules.quorum);
-  // An unchecked sorry server is not activated, but one that is already active stays so until its check fails.
+  // A sorry server without a check result is not activated. If it is already active, it stays active until its check
+  // fails.
   const canServe = sorry === 'up' || (sorry === 'unknown' && before.isSorryActive);
   const isSorryActive = rules.hasSorry && quorum === 'down' && canServe;
   const serving = isSorryActive ? [] : undrained.filter(isHealthy);

@@ -1,7 +1,7 @@
 /**
- * Evaluates a service that a VRRP instance tracks. The service is up if its healthy weight reaches the `quorum` weight.
- * That is 1 by default, which normally means one realserver. Drains are ignored, because draining should not move the
- * VIP. Pure.
+ * Evaluates a service that a VRRP instance tracks. The service is up if the total weight of its healthy realservers
+ * reaches the weight set in `quorum`. The default is 1, which normally means one realserver. Drains are ignored,
+ * because draining should not move the VIP. Does no I/O.
  */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { HealthStatus } from './check-state.ts';
@@ -14,14 +14,18 @@ export interface HealthyWeight {
   readonly undecided: number;
 }
 
-/** Returns `unknown` while the pending first results could still reach the needed weight. */
+/**
+ * Compares the healthy weight with the needed weight. Returns `unknown` while the realservers without a check result
+ * could still supply the missing weight.
+ */
 export function evaluateHealthyWeight({ alive, undecided }: HealthyWeight, needed: number): HealthStatus {
   if (alive >= needed) return 'up';
   return alive + undecided >= needed ? 'unknown' : 'down';
 }
 
 /**
- * @param destinations - the checked destinations of this service; a realserver that is not listed yet is undecided
+ * @param destinations - the checked destinations of this service. A realserver that is not listed yet counts as having
+ * no check result.
  * @param getHealth - returns the combined status of a realserver's probes
  */
 export function evaluateTrackedService(

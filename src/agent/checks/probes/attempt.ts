@@ -62,7 +62,7 @@ function formatTimeout(spec: ProbeSpec, stage: string): string {
   return `${describeTarget(spec)} did not answer within ${spec.timing.timeoutMs} ms${stage === '' ? '' : ` (${stage})`}`;
 }
 
-/** Names the target in messages: `10.77.1.21:80`, plus the realserver for an in-path probe. */
+/** Names the target in messages, such as `10.77.1.21:80`. For a `via: vip` probe, it also names the realserver. */
 export function describeTarget(spec: ProbeSpec): string {
   return spec.path === undefined
     ? formatProbeEndpoint(spec)

@@ -1,6 +1,6 @@
 /**
- * Shares one clock reading between all probes that start or finish together. Where reading the clock needs a system
- * call, as on some virtual machines, the readings would be more than half of a probe's system calls.
+ * Shares one clock reading between all probes that start or finish together. On some virtual machines, reading the
+ * clock needs a system call. Without sharing, these calls would be more than half of all system calls of a probe.
  */
 
 /** @returns a clock that gives the same time until the current code and the already queued microtasks have run */

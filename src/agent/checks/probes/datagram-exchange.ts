@@ -13,9 +13,9 @@ import { withEndpointLock } from './endpoint-mutex.ts';
 export interface DatagramExchange {
   readonly kind: ProbePeer['kind'];
   readonly request: Uint8Array;
-  /** Called for each datagram received, until it settles the attempt. */
+  /** Called for each datagram received, until this handler ends the probe attempt. */
   readonly onData: (bytes: Uint8Array, current: Attempt) => void;
-  /** Treat a timeout as a success, because no error came back. */
+  /** If true, a timeout counts as a success, because no ICMP error came back. */
   readonly passesOnTimeout?: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Evaluates a DNS response against a check. Pure. */
+/** Evaluates a DNS response against a check. Does no I/O. */
 
 import { parseAddress } from '../../../model/address.ts';
 import type { CheckKind } from '../../../model/config/health-check.ts';
@@ -18,7 +18,10 @@ export function isAnswerTo({ id, isResponse, question }: DnsAnswer, sentId: numb
   return question === null || (question.name === normalizeName(name) && question.type === RECORD_TYPES[type]);
 }
 
-/** @returns the problem, phrased to follow the server's address, or undefined if the response passes */
+/**
+ * @returns the problem, or undefined if the response passes. The text continues a sentence that starts with the
+ * server's address.
+ */
 export function findAnswerProblem({ rcode, records }: DnsAnswer, { type, expect }: DnsCheck): string | undefined {
   if (rcode !== 0) return `answered ${RCODES[rcode] ?? `with response code ${rcode}`}`;
   if (expect === null) return undefined;

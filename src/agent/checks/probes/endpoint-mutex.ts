@@ -6,7 +6,9 @@
 /** The last queued task for each pair of endpoints. */
 const queues = new Map<string, Promise<unknown>>();
 
-/** Rejects only if `run` does. */
+/**
+ * Runs `run` after the earlier tasks for the same endpoints have finished. The promise rejects only if `run` rejects.
+ */
 export async function withEndpointLock<Result>(endpoints: string, run: () => Promise<Result>): Promise<Result> {
   const previous = queues.get(endpoints);
   const result = previous === undefined ? run() : previous.then(run);

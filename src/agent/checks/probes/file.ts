@@ -4,7 +4,7 @@ import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
 import { runAttempt } from './attempt.ts';
 
-/** One stat per path at a time, so that a hung file system does not tie up more and more threads. */
+/** Only one stat call runs per path at a time, so that a hung file system does not block more and more threads. */
 const pendingStats = new Map<string, Promise<string | undefined>>();
 
 export function runFileProbe(spec: ProbeSpec, path: string, signal: AbortSignal): Promise<ProbeResult> {

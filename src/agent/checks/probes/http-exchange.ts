@@ -7,7 +7,7 @@ import { type Attempt, describeTarget, formatProbeEndpoint } from './attempt.ts'
 import { type ResponseHead, ResponseReader } from './http-response.ts';
 import { formatSocketError } from './tcp-connection.ts';
 
-/** If the check does not inspect the body, read only this much to confirm that it arrives. */
+/** If the check does not inspect the body, the probe reads only this many bytes, to confirm that the body arrives. */
 const MAX_UNCHECKED_BODY_BYTES = 262_144;
 /** The largest body that is buffered or hashed for matching. */
 const MAX_BODY_BYTES = 16_777_216;
@@ -18,7 +18,7 @@ export function exchangeHttp(
   stream: ProbeConnection,
   attempt: Attempt,
 ): void {
-  // With TLS, data and end events can still arrive after the probe has settled.
+  // With TLS, data and end events can still arrive after the probe has ended.
   let isSettled = false;
   const settle = (error?: string): void => {
     isSettled = true;
@@ -62,7 +62,10 @@ function findStatusProblem({ status: ranges }: HttpExpectation, { status, reason
   return `answered ${status}${reason === '' ? '' : ` ${reason.slice(0, 60)}`}, expected ${wanted}`;
 }
 
-/** The `Host` header is the check's `host`, or else the target in URL notation (RFC 9110 section 7.2). */
+/**
+ * Formats the HTTP request. The `Host` header is the check's `host` setting. Without that setting, it is the target in
+ * URL notation (RFC 9110 section 7.2).
+ */
 export function formatRequest(spec: ProbeSpec, expected: HttpExpectation): string {
   const defaultPort = spec.check.kind === 'https' ? 443 : 80;
   const target =

@@ -36,7 +36,7 @@ export async function runHttpsProbe(
 }
 
 function startHandshake(spec: ProbeSpec, check: HttpsCheck, attempt: SocketAttempt): TLSSocket {
-  // The name to verify is the SNI name, or else the Host header, or else the address.
+  // Verify the certificate against the first of these that is set: the SNI name, the Host header, the address.
   const name = check.sni ?? stripPort(check.host);
   const tls = connect({
     socket: attempt.socket,

@@ -1,7 +1,7 @@
 /**
  * In-path probes (`via: vip`) take the same path as clients: through IPVS on this director to one realserver. A result
- * counts only if that path was intact for the whole probe. Otherwise the response may have come from another
- * realserver, or from none.
+ * counts only if the IPVS entries for that path were correct during the whole probe. Otherwise the probe may have
+ * reached another realserver, or no realserver at all.
  */
 
 import type { Address } from '../../../model/address.ts';
@@ -22,7 +22,7 @@ export interface PathReservation {
 }
 
 export interface PathReservations {
-  /** Never rejects. */
+  /** Reserves a firewall mark and a source port for one probe. The promise never rejects. */
   reserve(spec: ProbeSpec): Promise<PathReservation | SkippedProbe>;
 }
 

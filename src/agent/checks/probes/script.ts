@@ -1,6 +1,7 @@
 /**
  * The script probe runs a command and evaluates its exit code like keepalived's MISC_CHECK: 0 is up and anything else
- * is down. With `sets_weight`, 1 is down, and 2 to 255 are up with a weight of the exit code − 2.
+ * is down. With `sets_weight`, only exit code 1 is down. Exit codes 2 to 255 are then up, and set the weight to the
+ * exit code minus 2.
  */
 import type { CheckKind } from '../../../model/config/health-check.ts';
 import type { ProbeResult } from '../health/check-state.ts';

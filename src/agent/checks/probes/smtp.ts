@@ -15,7 +15,7 @@ interface Step {
   /** The command to send before waiting for the reply. */
   readonly command: string;
   readonly expected: number;
-  /** Ends the error message, as in `answered 554 … to HELO`. */
+  /** The last words of the error message, such as `to HELO` in `answered 554 … to HELO`. */
   readonly context: string;
 }
 

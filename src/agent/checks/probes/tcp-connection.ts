@@ -1,5 +1,5 @@
 /**
- * Opens the TCP connection for one probe. The socket is always closed when the promise settles. It is closed with a
+ * Opens the TCP connection for one probe. The socket is always closed when the probe ends. It is closed with a TCP
  * reset, so that a thousand probes per second leave no TIME_WAIT entries.
  */
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';

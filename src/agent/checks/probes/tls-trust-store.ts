@@ -1,6 +1,7 @@
 /**
- * The CAs that HTTPS probes trust: the system's store, where administrators can add their own, or Node's bundled CAs if
- * that store is empty. Loaded once on first use, because a few hundred certificates take a tenth of a second.
+ * The CAs that HTTPS probes trust. They come from the system's store, where administrators can add their own CAs. If
+ * that store is empty, Node's bundled CAs are used. They are loaded once, on first use, because loading a few hundred
+ * certificates takes a tenth of a second.
  */
 import { createSecureContext, getCACertificates, rootCertificates, type SecureContext } from 'node:tls';
 

@@ -1,8 +1,10 @@
 /**
- * The UDP probe sends one datagram and checks the response. Without `expect`, any response passes, and so does no
- * response: many UDP servers ignore unknown requests, and only an ICMP error shows that nothing is listening. The probe
- * then waits until the kernel would have given up on a dead host (three ARP or neighbour discovery requests, one second
- * apart). Otherwise a dead host would never be detected.
+ * The UDP probe sends one datagram and checks the response. Without `expect`, any response passes. The probe also
+ * passes if no response arrives, because many UDP servers ignore unknown requests. Only an ICMP error shows that
+ * nothing is listening.
+ *
+ * Without `expect`, the probe waits at least as long as the kernel needs to declare a host unreachable (three ARP or
+ * neighbour discovery requests, one second apart). With a shorter wait, a dead host would never be detected.
  */
 import type { CheckKind } from '../../../model/config/health-check.ts';
 import type { ProbeSockets } from '../../kernel/probe-sockets.ts';

@@ -1,6 +1,6 @@
 /**
  * Caches the desired IPVS table. The table is needed twice a second and few services change in that time, so only
- * changed services are recomputed. Unchanged services keep their object identity, and so does an unchanged table.
+ * changed services are recomputed. For an unchanged service or an unchanged table, the same object is returned again.
  */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { buildDesiredTable, type DesiredService, isTimeDependent, type TableInputs } from './desired-table.ts';

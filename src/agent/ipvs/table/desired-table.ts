@@ -1,6 +1,6 @@
 /**
  * Computes the desired IPVS table from the configuration, the health of the realservers and the operators' overrides.
- * Pure. table-diff.ts compares the result with the kernel's table.
+ * Does no I/O. table-diff.ts compares the result with the kernel's table.
  */
 
 import { getFamily } from '../../../model/address.ts';
@@ -50,7 +50,7 @@ export interface ServicePolicy {
 
 export interface TableInputs {
   readonly getHealth: (service: string, realserver: string) => RealserverHealth;
-  /** Without a policy, each health status takes effect immediately. */
+  /** Returns the service-wide decisions for a service. If it is absent, each health status takes effect immediately. */
   readonly policy?: (service: string) => ServicePolicy;
   readonly overrides: readonly Override[];
   /** The current time in epoch ms, used to expire overrides. */
@@ -81,8 +81,8 @@ interface KernelService {
 }
 
 /**
- * Returns one kernel service per listener. A fwmark service is a single kernel service with port 0, so packets keep
- * their port.
+ * Returns one kernel service per listener. The exception is a fwmark service, which is a single kernel service. It uses
+ * port 0, so packets keep their port.
  */
 function listKernelServices(service: ServiceConfig): KernelService[] {
   const [first] = service.listen;
@@ -128,7 +128,8 @@ function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number
 
 function toIpvsService(service: ServiceConfig, id: ServiceId): IpvsService {
   const { scheduler, persistence } = service;
-  // Scheduler flags 1 and 2 only apply to sh and mh. On other schedulers they would cause a false difference.
+  // Scheduler flags 1 and 2 apply only to sh and mh. With other schedulers, they would make the service appear to
+  // differ from the kernel's.
   const isHashScheduler = scheduler === 'sh' || scheduler === 'mh';
   return {
     id,
@@ -145,8 +146,9 @@ function toIpvsService(service: ServiceConfig, id: ServiceId): IpvsService {
 
 /**
  * Whether clients stay on a realserver that has weight 0. If so, a failed realserver must be deleted from the table.
- * This applies to persistent clients that a drain waits for, and to UDP clients that keep their source port: UDP has no
- * handshake at which the kernel would schedule again.
+ * There are two such cases:
+ * - The service is persistent, and its drains wait for persistent clients.
+ * - UDP clients keep their source port. UDP has no handshake at which the kernel would choose a new realserver.
  */
 function hasStickyClients(service: ServiceConfig, id: ServiceId): boolean {
   const protocols = id.kind === 'address' ? [id.protocol] : service.listen.map(({ protocol }) => protocol);
@@ -173,8 +175,8 @@ function computeWeight(
   const isAlive = verdict === 'up' || (verdict === 'unknown' && service.start === 'up') || isFailOpen(name);
   const { action, afterMs } = service.onFail;
   const shouldRemove = verdict === 'down' && (action === 'remove' ? forMs >= afterMs : isSticky);
-  // Keep a drained realserver in the table unless its clients are sticky: its connections continue, and drain progress
-  // is read from the table.
+  // Keep a drained realserver in the table, because its connections continue and the drain progress is read from the
+  // table. The exception is a service whose clients would stay on that realserver.
   if (!isAlive && shouldRemove && (overrideWeight !== 0 || isSticky)) return 'removed';
   if (isSorryActive) return quiescesRealservers(service) || overrideWeight === 0 ? 0 : 'leaving';
   if (!isAlive) return 0;

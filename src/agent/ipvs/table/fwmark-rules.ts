@@ -1,4 +1,4 @@
-/** Lists the firewall rules that mark packets for fwmark services. The rules for relays are in relay.ts. */
+/** Lists the firewall rules that mark packets for fwmark services. The rules for hand-overs are in relay.ts. */
 
 import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
@@ -7,7 +7,7 @@ import type { Protocol } from '../../../model/config/listener.ts';
 export interface FwmarkRule {
   readonly address: Address;
   readonly protocol: Protocol;
-  /** 0 matches every port. */
+  /** The destination port. 0 matches every port. */
   readonly port: number;
   readonly mark: number;
   /** Match only TCP packets that do not open a connection. */

@@ -1,8 +1,8 @@
 /**
- * Builds the IPVS services that carry in-path probes: one fwmark service per path, with a single realserver and the
- * forwarding method of the real service. The kernel looks up marks before addresses (net/netfilter/ipvs/ip_vs_ctl.c,
- * ip_vs_service_find). A marked probe to a VIP therefore reaches that realserver, regardless of the scheduler and
- * weights of the VIP's own service. Pure.
+ * Builds the IPVS services that carry `via: vip` probes. Each probe path (the route to one realserver) gets a fwmark
+ * service with only that realserver and with the forwarding method of the real service. The kernel looks up marks
+ * before addresses (net/netfilter/ipvs/ip_vs_ctl.c, ip_vs_service_find). A marked probe to a VIP therefore reaches that
+ * realserver, regardless of the scheduler and weights of the VIP's own service. Does no I/O.
  */
 
 import type { Config } from '../../../model/config/config.ts';

@@ -1,4 +1,4 @@
-/** Counts the connections to the VIPs of a VRRP instance, across all services. Pure. */
+/** Counts the connections to the VIPs of a VRRP instance, across all services. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceEntry } from '../../wire/ipvs.ts';
 

@@ -1,23 +1,25 @@
 /**
- * Assigns a stable number to each name. Pure.
+ * Assigns a stable number to each name, for example a firewall mark to a probe. Such an assignment is called a lease.
+ * Does no I/O.
  *
- * The kernel's connection table remembers a number for minutes, and those entries must keep referring to the same name.
- * So a name keeps its number, and an unused number is reassigned only when no free one is left, starting with the one
- * unused for longest. Unless there is a collision, a name gets the same number on every director.
+ * The kernel's connection table remembers a number for minutes, and its entries must keep referring to the same name. A
+ * name therefore keeps its number. A number that is no longer used is reassigned only when no free number is left,
+ * starting with the number that has been unused longest. Unless two names collide, a name gets the same number on every
+ * director.
  */
 import { hashName } from '../../../model/config/name-hash.ts';
 
 export interface Lease {
-  /** 0 ≤ n < count. */
+  /** The assigned number, from 0 to `count` − 1. */
   readonly number: number;
   /** When the name was last in use (epoch ms), or null while it is in use. */
   readonly unwantedSince: number | null;
 }
 
-/** Leases by name. */
+/** The assigned numbers, keyed by name. */
 export type Leases = Readonly<Record<string, Lease>>;
 
-/** Returns the updated leases. A wanted name has no lease if all `count` numbers are taken. */
+/** Returns the updated assignments. A wanted name gets no number if all `count` numbers are taken. */
 export function assignLeases(before: Leases, wanted: readonly string[], count: number, wallMs: number): Leases {
   const names = new Set(wanted);
   const leases = new Map<string, Lease>();

@@ -1,7 +1,7 @@
 /**
- * The set of overrides and tombstones that directors replicate to each other. For each realserver and service, the
- * newest entry wins. Directors that received different commands, or were offline, converge by exchanging their full
- * sets, in any order and any number of times. Pure.
+ * The set of weight overrides and tombstones (markers for removed overrides) that directors replicate to each other.
+ * For each realserver and service, the newest entry wins. Directors that received different commands, or were offline,
+ * reach the same state by exchanging their full sets. The order and number of exchanges do not matter. Does no I/O.
  */
 import { toCanonicalJson } from '../../../model/config/canonical-json.ts';
 import { hasExpired, type Override } from './override.ts';
@@ -9,7 +9,7 @@ import { hasExpired, type Override } from './override.ts';
 /** Records that an override was removed, so that a director that was offline does not restore it. */
 export interface Tombstone {
   readonly realserver: string;
-  /** null refers to the override for all services. */
+  /** The service of the removed override, or null if the override applied to all services. */
   readonly service: string | null;
   /** Epoch ms. */
   readonly since: number;
@@ -21,8 +21,8 @@ export interface OverrideSet {
 }
 
 /**
- * 30 days. A director that was offline for longer has probably been reinstalled. There is at most one tombstone per
- * realserver and service.
+ * Tombstones are kept for 30 days. A director that was offline for longer has probably been reinstalled. There is at
+ * most one tombstone per realserver and service.
  */
 export const TOMBSTONE_TTL_MS = 2_592_000_000;
 
@@ -45,8 +45,8 @@ export function serializeOverrideSet(set: OverrideSet, wallMs: number): string {
 }
 
 /**
- * Gives each override a timestamp later than any known entry for its target, because an earlier writer's clock may have
- * been ahead.
+ * Gives each override a timestamp later than that of any known entry for the same realserver and service. The director
+ * that wrote the known entry may have had a clock that was ahead.
  */
 export function stampOverrides(overrides: readonly Override[], known: OverrideSet): Override[] {
   return overrides.map((override) => ({ ...override, since: findNextTimestamp(override, override.since, known) }));

@@ -3,7 +3,7 @@
 /** The realserver and service that an override applies to. */
 export interface OverrideTarget {
   readonly realserver: string;
-  /** null means every service. */
+  /** The service name, or null for every service. */
   readonly service: string | null;
 }
 
@@ -18,8 +18,8 @@ export interface Override extends OverrideTarget {
 }
 
 /**
- * Finds the active override for a realserver in a service. Precedence: a drain in all services, an override for this
- * service, an override for all services.
+ * Finds the active override for a realserver in a service. The first of these that exists is used: a drain in all
+ * services, an override for this service, an override for all services.
  */
 export function findOverride(
   overrides: readonly Override[],
@@ -43,8 +43,8 @@ export function withOverrides(overrides: readonly Override[], added: readonly Ov
 }
 
 /**
- * Removes the overrides of these realservers. If `services` is a list, removes only those; a null item selects the
- * all-services override.
+ * Removes the overrides of these realservers. If `services` is a list, only the overrides for those services are
+ * removed. A null item in the list selects the override that applies to all services.
  */
 export function withoutOverrides(
   overrides: readonly Override[],

@@ -1,7 +1,7 @@
 /**
- * Records which IPVS services the agent owns and which of their destinations are being drained for removal. The record
- * survives restarts, so that services of an earlier configuration are cleaned up and those of other programs are never
- * touched.
+ * The list of IPVS services that the agent manages (owns), with the destinations that are being drained for removal.
+ * The list is saved across restarts. The agent can therefore remove the services of an earlier configuration, and never
+ * touches the services of other programs.
  */
 
 export interface OwnedService {
@@ -10,5 +10,5 @@ export interface OwnedService {
   readonly leaving: Readonly<Record<string, number>>;
 }
 
-/** Owned services by service key (`tcp 10.77.1.100:80`). */
+/** The services that the agent manages, by service key (`tcp 10.77.1.100:80`). */
 export type TableOwnership = Readonly<Record<string, OwnedService>>;

@@ -1,20 +1,25 @@
-/** Decides when a relay (see relay.ts) is no longer needed. Pure; times are epoch ms. */
+/**
+ * Decides when to stop forwarding existing connections to the previous MASTER after a hand-over (the relay, see
+ * relay.ts). Times are epoch ms. Does no I/O.
+ */
 import type { RelayRequest } from './relay.ts';
 
 export interface RelayProgress {
   readonly order: RelayRequest;
-  /** Whether this director has been MASTER since the relay started. */
+  /** Whether this director has been MASTER at any time since the relay started. */
   readonly wasMaster: boolean;
-  /** When the last relayed connection ended, or null while there are some. */
+  /** When the last relayed connection ended, or null while relayed connections exist. */
   readonly quietSince: number | null;
 }
 
 export interface RelayObservation {
   readonly wall: number;
-  /** undefined if the VRRP process has not reported the role. */
+  /** Whether this director is MASTER, or undefined if the VRRP process has not reported the role. */
   readonly isMaster: boolean | undefined;
   readonly connections: number;
-  /** Whether connection sync is on. The new MASTER then learns each connection that passes through the old one. */
+  /**
+   * Whether connection sync is on. The new MASTER then learns about each connection that passes through the old MASTER.
+   */
   readonly syncs: boolean;
   readonly advertIntervalMs: number;
 }
@@ -24,7 +29,10 @@ export interface RelayObservation {
  * nginx).
  */
 const IDLE_TIMEOUT_MS = 80_000;
-/** Matches the default time for which the old MASTER keeps serving relayed connections. */
+/**
+ * The maximum lifetime of a relay. It equals the default time for which the old MASTER keeps serving relayed
+ * connections.
+ */
 const MAX_RELAY_MS = 600_000;
 /** If the clock is set back by more than this, the recorded times are meaningless. */
 const MAX_CLOCK_STEP_MS = 60_000;

@@ -1,16 +1,18 @@
 /**
- * Builds the relay for a planned failover. For a limited time, the new MASTER forwards packets of unknown TCP
- * connections to the previous MASTER, which still knows them and keeps the VIPs on its loopback interface. A firewall
- * rule marks packets that do not open a connection, and a fwmark service has the previous MASTER as its only
- * destination. Connections that are already in the table ignore the mark. This works for DR and TUN only: in NAT mode
- * the replies pass through the gateway address, which has moved.
+ * Builds the relay for a planned failover. The relay is an IPVS service on the new MASTER that, for a limited time,
+ * forwards packets of unknown TCP connections to the previous MASTER. The previous MASTER still knows these connections
+ * and keeps the VIPs on its loopback interface.
+ *
+ * A firewall rule marks the packets that do not open a connection, and a fwmark service has the previous MASTER as its
+ * only destination. For connections that are already in the connection table, the kernel ignores the mark. This works
+ * for DR and TUN only. In NAT mode the replies pass through the gateway address, which has moved to the new MASTER.
  *
  * Marks belong to a VRRP instance and not to a director, so every possible successor can install the rules in advance.
  * On a busy host, running the firewall tools takes seconds, while adding a service takes a millisecond. A mark has no
  * effect without its service.
  *
- * The service is persistent so that, with `net.ipv4.vs.sync_persist_mode` 1, relayed connections are not synced
- * (net/netfilter/ipvs/ip_vs_sync.c, in_persistence). Otherwise they would overwrite the previous MASTER's own entries,
+ * The service is persistent. With `net.ipv4.vs.sync_persist_mode` set to 1, relayed connections are then not synced
+ * (net/netfilter/ipvs/ip_vs_sync.c, in_persistence). Synced entries would overwrite the previous MASTER's own entries,
  * which point to the realservers.
  */
 
@@ -40,8 +42,9 @@ interface RelayedListener {
 }
 
 /**
- * Finds the director that advertises from `source`. Link-local sources are not configured, so one matches only if it is
- * not a foreign peer and there is a single candidate.
+ * Finds the director that sends advertisements from `source`. Link-local source addresses are not in the configuration.
+ * An unknown address therefore matches only if exactly one other director has no configured source, and the address
+ * does not belong to a router that lvsctl does not manage.
  */
 export function findDirectorBySource(config: Config, self: string, name: string, source: Address): string | undefined {
   const { speakers = [], foreignPeers = [] } = config.instances.find((instance) => instance.name === name) ?? {};
@@ -77,7 +80,7 @@ export function buildRelayServices(config: Config, orders: readonly RelayRequest
   return orders.flatMap((order) => buildServicesForRelay(config, order));
 }
 
-/** Whether the instance has any listener that can be relayed. */
+/** Whether the instance has any listener whose connections can be forwarded to the previous MASTER. */
 export function isRelayed(config: Config, order: RelayRequest): boolean {
   return buildServicesForRelay(config, order).length > 0;
 }
@@ -97,7 +100,10 @@ export function isReservedMark({ ipvs }: Config, mark: number): boolean {
   return mark >= first && mark <= last;
 }
 
-/** Relay marks are allocated from the end of the reserved range. In-path probes use the rest. */
+/**
+ * Returns the firewall mark for an instance's relay. These marks are allocated from the end of the reserved range.
+ * `via: vip` probes use the rest of the range.
+ */
 function getRelayMark({ ipvs, instances }: Config, instance: InstanceConfig): number {
   const { first, last } = getReservedMarks(ipvs);
   return Math.max(first, last - instances.indexOf(instance));
@@ -136,12 +142,15 @@ function findDipForVip({ dips }: DirectorConfig, vip: VipConfig): Address | unde
     ?.address;
 }
 
-/** Longer than any pause within a request. An expired persistence template does no harm. */
+/**
+ * The persistence timeout of the relay service. It is longer than any pause within a request. An expired persistence
+ * template does no harm.
+ */
 const PERSISTENCE_MS = 60_000;
 /**
- * Delete the relay service immediately when the relay ends. The remaining entries belong to connections whose last
- * packets were relayed. For minutes they would send new connections from the same ports to a director that no longer
- * accepts them.
+ * Delete the relay service immediately when the relay ends. The remaining connection entries belong to connections
+ * whose last packets were relayed. If these entries stayed, they would catch new connections from the same ports for
+ * minutes, and send them to a director that no longer accepts them.
  */
 const DRAIN_MS = 0;
 

@@ -1,5 +1,5 @@
 /**
- * Detects when clients that reuse source ports could stay on a realserver that has weight 0. Pure.
+ * Detects when clients that reuse source ports could stay on a realserver that has weight 0. Does no I/O.
  *
  * conn_reuse_mode reschedules a connection from a known source port only if the director saw the old connection end,
  * and never in a persistent service (net/netfilter/ipvs/ip_vs_core.c, is_new_conn_expected). In DR and TUN mode the
@@ -10,10 +10,10 @@ import { destinationKey, type ServiceEntry, serviceKey } from '../../wire/ipvs.t
 import type { DesiredService } from './desired-table.ts';
 
 /**
- * Whether any connection entry still points to a destination with weight 0. Ignores destinations that `on_fail: remove`
- * is about to delete, because their connections should wait for the realserver to return. Also ignores UDP, which has
- * no handshake at which to reschedule.
- * @param isOwned - whether the agent owns the service with this {@link serviceKey}
+ * Whether any connection entry still points to a destination with weight 0. Destinations that `on_fail: remove` is
+ * about to delete are ignored, because their connections should wait for the realserver to return. UDP is also ignored,
+ * because it has no handshake at which the kernel could choose a new realserver.
+ * @param isOwned - whether the agent manages the service with this {@link serviceKey}
  */
 export function hasEntriesAtZeroWeight(
   kernel: readonly ServiceEntry[],

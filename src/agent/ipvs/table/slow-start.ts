@@ -1,7 +1,8 @@
 /**
- * Slow start: the weight of a realserver that has just started serving rises linearly over the `slow_start` time. The
- * weight is an integer, so the kernel is updated only when it changes, and it depends only on the elapsed time. It
- * never drops to 0, which would be a drain, so a weight of 1 is not ramped.
+ * Slow start: the weight of a realserver that has just started serving rises linearly during the time set in
+ * `slow_start`. The weight depends only on the elapsed time. It is an integer, and the kernel is updated only when that
+ * integer changes. The weight is never 0, because 0 would drain the realserver. A configured weight of 1 therefore has
+ * no slow start.
  */
 
 /** @param servedMs - how long the realserver has been receiving connections */
@@ -11,8 +12,8 @@ export function computeRampedWeight(weight: number, servedMs: number, slowStartM
 }
 
 /**
- * Estimates the minimum slow-start progress from the weight in the kernel, so that a restarted agent can resume the
- * ramp. A weight at or above the configured one means that slow start is complete.
+ * Estimates from the weight in the kernel how long a slow start has been running at least, so that a restarted agent
+ * can resume it. A weight at or above the configured weight means that slow start is complete.
  */
 export function estimateServedMs(kernelWeight: number, weight: number, slowStartMs: number): number {
   if (kernelWeight >= weight) return Number.POSITIVE_INFINITY;

@@ -1,4 +1,4 @@
-/** Builds the destination for the sorry server, which replaces the realservers when the service loses quorum. Pure. */
+/** Builds the destination for the sorry server, which replaces the realservers when the service loses quorum. Does no I/O. */
 
 import { type Address, type Family, getFamily, parseAddress } from '../../../model/address.ts';
 import type { Mode, ServiceConfig } from '../../../model/config/virtual-service.ts';

@@ -1,13 +1,13 @@
 /**
- * Detects stale UDP flows. The kernel drops datagrams of a flow whose destination was deleted until the entry expires,
- * which takes minutes. Pure.
+ * Detects UDP flows whose destination is about to be deleted. The kernel drops the datagrams of such a flow until its
+ * connection entry expires, which takes minutes. Does no I/O.
  */
 import { destinationKey, type IpvsChange, type ServiceEntry, serviceKey } from '../../wire/ipvs.ts';
 import type { DesiredService } from './desired-table.ts';
 
 /**
- * Whether the changes delete a destination that has UDP flows, or that has a non-zero weight and could get one before
- * the deletion.
+ * Whether the changes delete a destination that has UDP flows. A destination with a non-zero weight also counts,
+ * because it could get a UDP flow before it is deleted.
  */
 export function leavesStaleUdpFlows(
   changes: readonly IpvsChange[],

@@ -1,6 +1,6 @@
 /**
- * Finds the `only_when_master` services whose VIPs this director does not hold. They are not checked and not in the
- * IPVS table. Pure.
+ * Finds the `only_when_master` services whose VIPs are not on this director. These services are not health-checked and
+ * are left out of the IPVS table. Does no I/O.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
@@ -16,8 +16,8 @@ export interface InstanceRole {
 }
 
 /**
- * @param roles - the states of this director's instances, or null if unknown; services that are in the kernel then stay
- * active
+ * @param roles - the states of this director's instances, or null if they are unknown. With null, the services that are
+ * already in the kernel stay active.
  * @returns service names
  */
 export function listStandbyServices(

@@ -20,7 +20,7 @@ import type { OwnedService, TableOwnership } from './ownership.ts';
 
 export interface TablePlan {
   readonly changes: readonly IpvsChange[];
-  /** The services that the agent owns after the changes. */
+  /** The services that the agent manages after the changes. */
   readonly owned: TableOwnership;
   /**
    * Destinations that are no longer configured but still have connections, such as `10.77.1.23:80 of tcp
@@ -30,8 +30,8 @@ export interface TablePlan {
 }
 
 /**
- * @param withdrawn - keys of services to delete immediately, even with connections: this director is not MASTER and
- * gets none of their packets
+ * @param withdrawn - keys of services to delete immediately, even if they have connections. This director is not their
+ * MASTER and gets none of their packets.
  */
 export function planTableChanges(
   desired: readonly DesiredService[],

@@ -1,4 +1,4 @@
-/** Builds alerts from state changes and health changes. Pure. */
+/** Builds alerts from state changes and health changes. Does no I/O. */
 import type { Alert } from '../../../model/status/alert.ts';
 import type { NotificationOrigin } from '../scripts/notify-command.ts';
 import type { StateChange } from '../state-changes.ts';

@@ -1,6 +1,7 @@
 /**
- * Turns each state change into one alert and queues it for the configured channels. The last alerted state of each
- * instance and sync group is stored on disk, so that changes during agent downtime are alerted after the restart.
+ * Turns each state change into one alert and queues it for the configured channels. The state in the last alert for
+ * each instance and sync group is stored on disk. A change that happens while the agent is down therefore raises an
+ * alert after the restart.
  */
 import { randomUUID } from 'node:crypto';
 import type { AlertsConfig } from '../../../model/config/config.ts';
@@ -20,7 +21,7 @@ export interface AlerterOptions extends DeliveryOptions {
 
 export class Alerter {
   readonly #options: AlerterOptions;
-  /** The last alerted states, including those not yet written to disk. */
+  /** The state in the last alert for each instance and sync group, including states not yet written to disk. */
   readonly #last = new Map<string, NotifiedState>();
   #origin: NotificationOrigin = { cluster: '', director: '' };
   #configured = '';
@@ -70,7 +71,7 @@ export class Alerter {
     if (from === change.to) return;
     this.#last.set(key, change.to);
     const remember = (): void => lastNotified.set(key, { state: change.to, left: [] });
-    // The first state of a new director is alerted only if it is MASTER or FAULT.
+    // The first state of a new director raises an alert only if that state is MASTER or FAULT.
     const shouldAlert = change.subject.alert && (from !== null || change.to === 'MASTER' || change.to === 'FAULT');
     const event = stateChangeToEvent(change, from);
     // The previous process may have exited after spooling the alert but before saving the state.

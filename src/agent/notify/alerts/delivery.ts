@@ -1,6 +1,6 @@
 /**
- * Delivers spooled alerts over one channel and retries until they are accepted. Sends one batch at a time, oldest
- * first.
+ * Delivers the queued alerts over one channel (mail or webhook) and retries until they are accepted. Sends one batch at
+ * a time, oldest first.
  */
 
 import type { Alert } from '../../../model/status/alert.ts';
@@ -134,8 +134,8 @@ export class Delivery {
 const [INITIAL_RETRY_MS, MAX_RETRY_MS] = [5_000, 600_000];
 
 /**
- * The delay doubles with each failure, up to ten minutes. Half of it is random jitter, so that directors do not all
- * retry a recovering server at the same time.
+ * Returns the delay before the next delivery attempt. The delay doubles with each failure, up to ten minutes. Half of
+ * it is random jitter, so that the directors do not all contact a recovering server at the same time.
  * @param failures - number of consecutive failures, starting at 1
  * @param random - 0 ≤ random < 1
  */

@@ -1,11 +1,14 @@
-/** Compares two health snapshots to find the realservers and services that went down or came up. Pure. */
+/** Compares two health snapshots to find the realservers and services that went down or came up. Does no I/O. */
 
 import type { CheckState, HealthStatus } from '../../checks/health/check-state.ts';
 import { combineStatuses } from '../../checks/health/check-state.ts';
 import { type ProbePlan, SORRY_SERVER_NAME } from '../../checks/health/probe-plan.ts';
 
 interface HealthEntry {
-  /** null for the service as a whole, which is up while at least one realserver is up. */
+  /**
+   * The realserver's name, or null if the entry is about the whole service. A service is up while at least one
+   * realserver is up.
+   */
   readonly realserver: string | null;
   readonly service: string;
   readonly verdict: HealthStatus;
@@ -48,7 +51,7 @@ function buildServiceEntry(service: string, all: readonly HealthEntry[]): Health
   return { realserver: null, service, verdict, cause };
 }
 
-/** An `unknown` status keeps its previous value, because a reconfigured check has no result yet. */
+/** Replaces each `unknown` status with its previous value, because a reconfigured check has no result yet. */
 export function keepKnownHealth(before: HealthSnapshot, now: HealthSnapshot): HealthSnapshot {
   return new Map(
     [...now].map(([key, entry]) => [key, entry.verdict === 'unknown' ? (before.get(key) ?? entry) : entry]),

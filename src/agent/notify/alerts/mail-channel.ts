@@ -14,7 +14,7 @@ type Smtp = NonNullable<AlertsConfig['smtp']>;
 const BATCH_DELAY_MS = 2_000;
 /** A flapping realserver or instance causes at most one mail per minute. */
 const MIN_MAIL_INTERVAL_MS = 60_000;
-/** Keeps a digest readable. */
+/** Limits the number of alerts in one mail, so that the mail stays readable. */
 const MAX_ALERTS_PER_MAIL = 200;
 
 /** @param director - the HELO name, unless `helo` is set */

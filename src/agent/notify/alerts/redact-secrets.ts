@@ -1,4 +1,4 @@
-/** Removes secrets from error messages. For example, a mail server may quote the line that it rejected. Pure. */
+/** Removes secrets from error messages. For example, a mail server may quote the line that it rejected. Does no I/O. */
 
 /** @param secrets - each is redacted in plain text and in base64, as SMTP sends it (RFC 4954) */
 export function redactSecrets(text: string, secrets: readonly string[]): string {

@@ -17,7 +17,7 @@ import { formatAlertCount } from './alert-builder.ts';
 
 export type ChannelName = 'mail' | 'webhook';
 
-/** About 0.5 MB. */
+/** This many alerts use about 0.5 MB. */
 const MAX_ALERTS = 1_000;
 /** Long enough to cover a mail server outage over a weekend. */
 const MAX_AGE_MS = 3 * 24 * 3_600_000;
@@ -75,7 +75,7 @@ export class Spool {
     return this.#entries.filter(({ pending }) => pending.includes(channel)).map(({ alert }) => alert);
   }
 
-  /** Returns the newest spooled alert about the same subject. */
+  /** Returns the newest spooled alert about the same instance, sync group, service or realserver. */
   findNewest({ kind, name, service }: Pick<Alert, 'kind' | 'name' | 'service'>): Alert | undefined {
     const isSame = ({ alert }: SpoolEntry): boolean =>
       alert.kind === kind && alert.name === name && alert.service === service;

@@ -8,7 +8,7 @@ import { getSystemTrustStore } from '../../checks/probes/tls-trust-store.ts';
 import type { Channel } from './delivery.ts';
 import { redactSecrets } from './redact-secrets.ts';
 
-/** Covers the whole request, including connecting. */
+/** The timeout for the whole request, including connecting. */
 const TIMEOUT_MS = 10_000;
 
 export function createWebhookChannel(
@@ -40,7 +40,10 @@ export function createWebhookChannel(
   };
 }
 
-/** These statuses reject the alert's content, so a retry would always fail and block all later alerts. */
+/**
+ * These HTTP statuses mean that the server rejects the alert's content. A retry would always fail and would block all
+ * later alerts.
+ */
 const PERMANENT_FAILURE_STATUSES = [400, 413, 415, 422];
 
 /** @returns one message if the alert was rejected permanently, otherwise an empty list */

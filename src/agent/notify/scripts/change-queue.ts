@@ -1,15 +1,15 @@
 /**
  * The queue of state changes that wait for their notify commands. It is bounded, so that a flapping instance cannot
- * delay the latest state for ever. Pure.
+ * delay the latest state for ever. Does no I/O.
  */
 import type { StateChange } from '../state-changes.ts';
 import type { NotifiedState, VrrpSubject } from '../vrrp-subject.ts';
 import type { ServiceSubject } from './service-subject.ts';
 
-/** A state change of a VRRP subject or a service subject. */
+/** A state change of an instance, a sync group, a service's quorum or a realserver. */
 export type AnyStateChange = StateChange<VrrpSubject | ServiceSubject>;
 
-/** A failover and failback cause at most four changes. */
+/** The maximum queue length. A failover followed by a failback causes at most four changes. */
 export const MAX_QUEUED_CHANGES = 8;
 
 export interface QueueResult<M> {
@@ -18,7 +18,10 @@ export interface QueueResult<M> {
   readonly skipped: readonly NotifiedState[];
 }
 
-/** @param last - the state that is being notified or was notified last, before the queued changes */
+/**
+ * @param last - the state whose commands are running, or else the state that was notified last. It precedes all queued
+ * changes.
+ */
 export function enqueueChange<M extends AnyStateChange>(
   waiting: readonly M[],
   change: M,
@@ -28,7 +31,7 @@ export function enqueueChange<M extends AnyStateChange>(
   return collapseQueue([...waiting, change], last);
 }
 
-/** Keeps only the final change, and drops that too if its state equals `last`. */
+/** Keeps only the final change. That change is also dropped if its state equals `last`. */
 export function collapseQueue<M extends AnyStateChange>(
   waiting: readonly M[],
   last: NotifiedState | undefined,

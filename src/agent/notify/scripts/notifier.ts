@@ -1,7 +1,7 @@
 /**
- * Runs the `notify` commands. Commands of the same subject run one at a time, in the order of its state changes, and
- * only once. The last notified state is stored on disk, so a new agent process notifies exactly the changes that
- * happened while no agent was running.
+ * Runs the `notify` commands. The commands for one subject (instance, sync group, service quorum or realserver) run one
+ * at a time, in the order of the state changes, and once per change. The last notified state is stored on disk. A new
+ * agent process therefore runs the commands for exactly the changes that happened while no agent was running.
  */
 import type { Clock } from '../../kernel/clock.ts';
 import type { Journal } from '../../runtime/journal.ts';
@@ -60,7 +60,7 @@ export class Notifier {
     const tail = queue.waiting.at(-1)?.to ?? this.#getLastState(queue);
     if (this.#isStopping || tail === change.to) return;
     const last = this.#options.lastNotified.get(queue.key);
-    // Do not notify STOP for a subject that has never been notified.
+    // Do not run the STOP commands for a subject whose commands have never run.
     if (tail === undefined && last === undefined && change.to === 'STOP') return;
     if (change.seen === 'found' && last !== undefined && hasCommands(change.subject)) this.#logMissed(change, last);
     const { waiting, skipped } = enqueueChange(queue.waiting, change, this.#getLastState(queue));
@@ -70,8 +70,8 @@ export class Notifier {
   }
 
   /**
-   * Stops the notifier. A permanent stop runs `stop` for every subject that has not stopped yet. On a restart, running
-   * commands may finish, and queued changes are left to the next process.
+   * Stops the notifier. If the stop is permanent, the `stop` command runs for every subject that has not stopped yet.
+   * On a restart, running commands may finish, and queued changes are left to the next process.
    */
   async stop(isPermanent: boolean, at: number): Promise<void> {
     const { clock } = this.#options;
@@ -123,7 +123,10 @@ export class Notifier {
     return queue;
   }
 
-  /** Returns the state that is being notified, or else the last one whose commands all finished. */
+  /**
+   * Returns the state whose commands are running. If none are running, returns the last state whose commands all
+   * finished.
+   */
   #getLastState({ key, running }: SubjectQueue): NotifiedState | undefined {
     if (running !== null) return running.to;
     const last = this.#options.lastNotified.get(key);
@@ -213,7 +216,10 @@ function hasCommands(subject: VrrpSubject | ServiceSubject): boolean {
   return Object.values(commands).some((command) => command !== null);
 }
 
-/** IPVS keeps working without the agent, so a service is notified of the stop only if `quorum.on_stop` is `down`. */
+/**
+ * Whether the subject's commands run when the agent stops. IPVS keeps working without the agent, so a service's
+ * commands run only if `quorum.on_stop` is `down`.
+ */
 function stopsWithAgent(subject: VrrpSubject | ServiceSubject): boolean {
   return !isServiceSubject(subject) || subject.commands.stop !== null;
 }

@@ -1,6 +1,6 @@
 /**
- * Builds the notify commands for one state change: first the state's own command, unchanged, then `any` with
- * keepalived's four arguments. Pure.
+ * Builds the notify commands for one state change. The command for the new state comes first, with its configured
+ * arguments. The command set in `any` follows, with the four arguments that keepalived passes. Does no I/O.
  */
 
 import type { Argv, NotifyConfig } from '../../../model/config/vrrp-instance.ts';
@@ -10,7 +10,7 @@ import type { NotifiedState, VrrpSubject } from '../vrrp-subject.ts';
 import type { AnyStateChange } from './change-queue.ts';
 import type { ServiceSubject } from './service-subject.ts';
 
-/** A command that announces an address to a router or a cloud API is assumed to hang after this time. */
+/** A command is assumed to hang after this time. Typical commands announce an address to a router or a cloud API. */
 const COMMAND_TIMEOUT_MS = 30_000;
 
 export type CommandName = Exclude<keyof NotifyConfig, 'user'> | keyof ServiceSubject['commands'];

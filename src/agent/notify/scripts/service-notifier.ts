@@ -1,7 +1,7 @@
 /**
- * Runs the commands of services: `quorum.up`, `quorum.down` and the realserver `notify` commands. As for VRRP
- * instances, commands of the same subject run in order and only once. The last notified states are kept only until
- * reboot, because the effects of the commands do not survive a reboot either.
+ * Runs the commands of services: `quorum.up`, `quorum.down` and the realserver `notify` commands. As with VRRP
+ * instances, the commands for one quorum or realserver run in order and once per change. The last notified states are
+ * kept only until reboot, because the effects of the commands do not survive a reboot either.
  */
 import { join } from 'node:path';
 import type { Config } from '../../../model/config/config.ts';
@@ -19,7 +19,7 @@ import { Notifier } from './notifier.ts';
 import type { NotificationOrigin } from './notify-command.ts';
 import { formatRealserverName, listServiceSubjects, type ServiceSubject } from './service-subject.ts';
 
-/** Across all services. */
+/** The maximum number of commands that run at once, across all services. */
 const MAX_CONCURRENT_COMMANDS = 8;
 /** Changes within this time are saved in one write. */
 const WRITE_DELAY_MS = 100;
@@ -67,8 +67,8 @@ export class ServiceNotifier {
   }
 
   /**
-   * Called after a service was evaluated. Only actual check results are notified. A realserver kept in service by
-   * fail-open is not reported as down.
+   * Called after a service was evaluated. Commands run only for actual check results, not for assumed states. A
+   * realserver that fail-open keeps in service is not reported as down.
    */
   onEvaluated(service: ServiceConfig, members: readonly ServiceMember[], health: ServiceHealth): void {
     if (health.quorum !== 'unknown') {

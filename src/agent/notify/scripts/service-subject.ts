@@ -1,11 +1,14 @@
-/** The subjects of service commands: a service's quorum, or one of its realservers. Pure. */
+/**
+ * Describes the things whose state changes run service commands (the subjects): a service's quorum, or one of its
+ * realservers. Does no I/O.
+ */
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { Argv } from '../../../model/config/vrrp-instance.ts';
 
 export interface ServiceSubject {
   readonly type: 'QUORUM' | 'REALSERVER';
-  /** For example `http` or `web1 of http`. */
+  /** The subject's name, for example `http` or `web1 of http`. */
   readonly name: string;
   readonly service: string;
   readonly realserver: string | null;

@@ -57,7 +57,7 @@ export class AddressProber {
     }
   }
 
-  /** Stops the listeners on all other links. */
+  /** Stops listening on every link that is not in `links`. */
   retainListeners(links: readonly ProbedLink[]): void {
     const wanted = new Set(links.map(toLinkKey));
     for (const [key, stop] of this.#listening) {

@@ -6,7 +6,10 @@
 import type { Address } from '../../../model/address.ts';
 import type { VirtualAddress } from '../protocol/instance-setup.ts';
 
-/** A batch takes about 0.5 ms to send. The limit lets advertisements and timers run between batches. */
+/**
+ * The maximum number of frames per batch. A batch takes about 0.5 ms to send. The limit lets advertisements and timers
+ * run between batches.
+ */
 const MAX_BATCH_SIZE = 64;
 
 interface PendingAnnouncement {
@@ -16,7 +19,7 @@ interface PendingAnnouncement {
 }
 
 interface InterfaceQueue {
-  /** In sending order. */
+  /** The pending announcements, in the order in which they will be sent. */
   readonly pending: Map<Address, PendingAnnouncement>;
   lastAtMs: number;
   lastIntervalMs: number;
@@ -27,8 +30,8 @@ export class AnnouncementQueue {
   readonly #queues = new Map<string, InterfaceQueue>();
 
   /**
-   * For an address that is already queued, the larger number of rounds wins. Rounds are not summed, so the queue stays
-   * bounded.
+   * Queues announcements. If an address is already queued, it gets the larger of the two numbers of rounds. The numbers
+   * are not added, so the queue stays bounded.
    */
   add(addresses: readonly VirtualAddress[], rounds: number, intervalMs: number): void {
     if (rounds === 0) return;
@@ -39,7 +42,7 @@ export class AnnouncementQueue {
     }
   }
 
-  /** Drops the pending announcements of addresses that this director no longer holds. */
+  /** Drops the pending announcements of VIPs that this director no longer has. */
   remove(addresses: readonly VirtualAddress[]): void {
     for (const { address, interface: interfaceName } of addresses)
       this.#queues.get(interfaceName)?.pending.delete(address);
@@ -76,7 +79,10 @@ function peek({ pending }: InterfaceQueue): PendingAnnouncement | undefined {
   return pending.values().next().value;
 }
 
-/** Uses the longer of two intervals: that of the previous announcement and that of the next one. */
+/**
+ * Returns the earliest time for the next announcement. The previous and the next announcement each have a minimum
+ * interval, and the longer one applies.
+ */
 function earliestSendMs({ lastAtMs, lastIntervalMs }: InterfaceQueue, { intervalMs }: PendingAnnouncement): number {
   return lastAtMs + Math.max(lastIntervalMs, intervalMs);
 }

@@ -1,7 +1,7 @@
 /**
- * Saves the clock offsets of signed advertisements for the next VRRP process. After a restart, peers then do not reject
- * the new process's advertisements as replays, and it does not reject the MASTER's. The file is in /run because the
- * offsets are valid for one boot only.
+ * Saves the clock offsets of signed advertisements for the next VRRP process. With them, peers do not reject the new
+ * process's advertisements as replays, and the new process does not reject the MASTER's advertisements. The file is in
+ * /run because the offsets are valid for one boot only.
  */
 
 import { renameSync, writeFileSync } from 'node:fs';

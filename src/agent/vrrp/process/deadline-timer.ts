@@ -36,13 +36,14 @@ export class DeadlineTimer {
     this.#atMs = atMs;
     if (atMs === null) return;
     const { clock, afterInput } = this.#options;
-    // Read queued packets before running timers, so that a local delay is not mistaken for a silent MASTER.
+    // Read queued packets before running timers, so that a local delay is not mistaken for a MASTER that has stopped
+    // advertising.
     this.#cancel = clock.setTimer(atMs, () => afterInput(() => this.#fire(atMs)));
   }
 
   /**
-   * After a stall, another event can run first and reset the timer. Recording the lag here ensures that it is not
-   * missed.
+   * Measures the lag if the timer is overdue. After a stall, another event can run first and reset the timer, and the
+   * lag would then go unnoticed.
    */
   recordLagIfOverdue(): void {
     if (this.#atMs !== null && this.#options.clock.now() > this.#atMs) this.#recordLag(this.#atMs);

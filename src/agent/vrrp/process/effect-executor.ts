@@ -1,4 +1,7 @@
-/** Executes the router's effects: sends packets, changes and announces addresses, logs, and notifies the supervisor. */
+/**
+ * Executes the actions (effects) that the router's state machine returns: sends packets, changes and announces
+ * addresses, logs, and notifies the supervisor.
+ */
 import type { Clock } from '../../kernel/clock.ts';
 import type { Effect } from '../protocol/instance-state.ts';
 import type { Router, RouterEvent } from '../protocol/router-state.ts';
@@ -76,8 +79,8 @@ export class EffectExecutor {
   }
 
   /**
-   * Finds the setup that produced the advertisement, because a new configuration may have replaced the instance in the
-   * same step.
+   * Sends an advertisement with the instance settings that produced it. A new configuration may have replaced the
+   * instance in the same step.
    */
   #send(effect: Extract<Effect, { type: 'send' }>, before: Router, after: Router): void {
     const { instance, interface: interfaceName, advertisement } = effect;
@@ -92,7 +95,7 @@ export class EffectExecutor {
   }
 
   #prepareRelay({ instance, to }: Extract<Effect, { type: 'prepare-relay' }>): void {
-    // Without a supervisor no relay can be set up, so do not wait for one.
+    // Without a supervisor, forwarding to the old MASTER (the relay) cannot be set up, so do not wait for it.
     if (!this.#options.notifySupervisor({ type: 'relay', instance, to }))
       this.#options.dispatch({ type: 'relay-ready', instance });
   }

@@ -155,7 +155,7 @@ export class VrrpLoop {
     this.#dispatch({
       type: 'config',
       setups: instances,
-      // Adopt VIPs only at start-up. Later, no address in the kernel can come from a previous process.
+      // Take over existing VIPs only at start-up. Later, no address in the kernel can come from a previous process.
       ...(isFirst ? findInheritedAddresses(instances, named, nowMs) : { found: {} }),
       probes: true,
     });
@@ -184,7 +184,7 @@ export class VrrpLoop {
   }
 
   /**
-   * Creates an observer with `begin` and passes it every following step.
+   * Creates an observer by calling `begin`, and passes every following router step to that observer.
    * @throws any error from `begin`
    */
   attachObserver<Kind extends StepObserver>(begin: (router: Router, nowMs: number) => Kind): Kind {
@@ -199,9 +199,9 @@ export class VrrpLoop {
   }
 
   /**
-   * @param release - true hands over every MASTER role and removes the VIPs; false leaves them for the next process to
-   * adopt
-   * @returns a promise that resolves when the hand-over is complete (at most 5 s), or immediately without `release`
+   * @param release - true hands over every MASTER role and removes the VIPs. false leaves the roles and VIPs in place
+   * for the next process.
+   * @returns a promise that resolves when the hand-over is complete (at most 5 s), or immediately if `release` is false
    */
   stop(release: boolean): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -275,8 +275,8 @@ export class VrrpLoop {
     const own = listOwnAddresses(host, this.#vips);
     const hasNewAddress = [...own].some((candidate) => !this.#ownAddresses.has(candidate));
     this.#ownAddresses = own;
-    // Reconfigure if a new network appeared (a VIP may belong on it) or a link-local source address is gone (another
-    // may replace it).
+    // Reconfigure if the host has a new address, because a VIP may belong on that network. Also reconfigure if a
+    // link-local source address is gone, because another one may replace it.
     const interfaces = this.#getInterfaceStates(host);
     const needsReconfigure = hasNewAddress || hasLostLinkLocal(interfaces, this.#setups());
     if (needsReconfigure && this.#config !== undefined) this.configure(this.#config.config, this.#config.self);

@@ -45,11 +45,14 @@ interface InstanceHmacState {
   keys: readonly HmacKey[];
   signing: HmacKey | null;
   tolerance: ClockTolerance;
-  /** True if all peers are lvsctl directors. */
+  /** True if lvsctl manages all peers. */
   allPeersManaged: boolean;
   clock: SigningClock | undefined;
   readonly senders: Map<Address, SenderState>;
-  /** When an advertisement that only the previous settings allow was last accepted (CLOCK_MONOTONIC ms). */
+  /**
+   * When this instance last accepted an advertisement that is valid only under the previous HMAC settings
+   * (CLOCK_MONOTONIC ms).
+   */
   formerKeySeenMs: number | null;
 }
 
@@ -96,7 +99,7 @@ export class HmacAuthenticator {
     }
   }
 
-  /** Removes the state of all other instances. */
+  /** Removes the state of every instance that is not in `instances`. */
   retainOnly(instances: ReadonlySet<string>): void {
     for (const name of this.#instances.keys()) if (!instances.has(name)) this.#instances.delete(name);
   }

@@ -1,4 +1,4 @@
-/** Queries on the host's addresses that the event loop uses to react to network changes. Pure. */
+/** Queries on the host's addresses that the event loop uses to react to network changes. Does no I/O. */
 
 import { isLinkLocal } from '../../../model/address.ts';
 import type { InstanceSetup, VirtualAddress } from '../protocol/instance-setup.ts';

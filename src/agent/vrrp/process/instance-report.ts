@@ -1,4 +1,4 @@
-/** Builds the per-instance status that the VRRP process reports to the supervisor. Pure. */
+/** Builds the per-instance status that the VRRP process reports to the supervisor. Does no I/O. */
 import type { Clock } from '../../kernel/clock.ts';
 import type { Instance } from '../protocol/instance-state.ts';
 import type { Router } from '../protocol/router-state.ts';

@@ -7,7 +7,10 @@ export interface InterfaceWatcherOptions {
   readonly addresses: Addresses;
   readonly log: Log;
   readonly afterInput: (fn: () => void) => void;
-  /** A new-address event for a VIP needs no read, because this process added or renewed the address. */
+  /**
+   * Whether the address is a VIP. A new-address event for a VIP does not trigger a read, because this process added or
+   * renewed the address.
+   */
   readonly isVip: (address: string) => boolean;
   readonly onChange: (host: NetworkSnapshot) => void;
 }

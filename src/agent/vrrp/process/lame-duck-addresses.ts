@@ -1,7 +1,7 @@
 /**
- * Moves the VIPs of a lame duck (a former MASTER that still serves its old connections) to the loopback. There they are
- * not announced and, with arp_ignore=1, get no ARP replies, but packets relayed by the new MASTER are still accepted.
- * The kernel removes them when their lifetime expires.
+ * Moves the VIPs of a lame duck (a former MASTER that still serves its old connections) to the loopback interface.
+ * There the VIPs are not announced and, with arp_ignore=1, the host does not answer ARP requests for them. Packets that
+ * the new MASTER forwards are still accepted. The kernel removes the VIPs when their lifetime expires.
  */
 
 import { type Address, getHostPrefix } from '../../../model/address.ts';
@@ -23,7 +23,10 @@ export class LameDuckAddresses {
     this.#logChange = createChangeLogger(log);
   }
 
-  /** Adds the VIPs to the loopback before removing them from their interfaces, so that they are local at all times. */
+  /**
+   * Adds the VIPs to the loopback before removing them from their interfaces, so that the host accepts packets for them
+   * at all times.
+   */
   moveToLoopback(addresses: readonly VirtualAddress[], validSeconds: number): void {
     const permanent = this.#listPermanentAddresses();
     for (const vip of addresses) {
@@ -47,8 +50,8 @@ export class LameDuckAddresses {
   }
 
   /**
-   * A permanent loopback address belongs to something else, such as the realserver role on a host that is also a
-   * director.
+   * Lists the permanent addresses on the loopback. They were not added by this process. For example, the host may also
+   * be a realserver.
    */
   #listPermanentAddresses(): ReadonlySet<Address> {
     try {

@@ -37,7 +37,7 @@ export class LastPackets {
     this.#byInstance.set(instance, { ...before, dropped: { ...before.dropped, [reason]: { source, atMs } } });
   }
 
-  /** Removes the entries of all other instances. */
+  /** Removes the entries of every instance that is not in `instances`. */
   retainOnly(instances: ReadonlySet<string>): void {
     for (const name of this.#byInstance.keys()) if (!instances.has(name)) this.#byInstance.delete(name);
   }

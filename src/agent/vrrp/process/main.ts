@@ -15,11 +15,11 @@ export interface VrrpProcessPaths {
   /** `{generation, hash, self, config}`, written by the supervisor. */
   readonly config: string;
   readonly socket: string;
-  /** Marker file that exists when systemd stops the process, but not when it restarts it. */
+  /** Path of a marker file. The file exists when systemd stops the process permanently, but not during a restart. */
   readonly handover: string;
   /** HMAC key rotation state, written by the supervisor. */
   readonly protections: string;
-  /** Whether to start a recording at start-up. */
+  /** Whether to record the VRRP events to a file from start-up. */
   readonly record?: boolean;
 }
 
@@ -93,8 +93,9 @@ export function isHandoverRequested({ handover }: VrrpProcessPaths): boolean {
 }
 
 /**
- * A director with peers may have missed a configuration change while it was down. It keeps the VIPs that it adopts, but
- * takes no other MASTER role until the supervisor has sent the current holds, or for at most two seconds.
+ * Delays becoming MASTER after start-up, because a director with peers may have missed a configuration change while it
+ * was down. The director keeps the VIPs that the previous process left. It takes no other MASTER role until the
+ * supervisor has sent the current holds, or until two seconds have passed.
  */
 function holdUntilSupervisorReports(loop: VrrpLoop, { config }: VrrpProcessPaths, { clock }: LoopDependencies): void {
   if (!existsSync(join(dirname(config), 'exchange.key'))) return;
@@ -104,7 +105,7 @@ function holdUntilSupervisorReports(loop: VrrpLoop, { config }: VrrpProcessPaths
 }
 
 /**
- * A missing file is not an error: the supervisor will write one.
+ * Loads the configuration file. A missing file is not an error, because the supervisor will write one.
  * @returns the reason why the configuration was rejected, or null
  */
 function loadConfig(loop: VrrpLoop, paths: VrrpProcessPaths, { log }: LoopDependencies): string | null {

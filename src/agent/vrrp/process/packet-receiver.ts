@@ -28,7 +28,7 @@ export class PacketReceiver {
     this.#logChange = createChangeLogger(log);
   }
 
-  /** Removes the entries of all other instances. */
+  /** Removes the entries of every instance that is not in `instances`. */
   retainOnly(instances: ReadonlySet<string>): void {
     this.lastPackets.retainOnly(instances);
     this.unknownRouters.retainOnly(instances);

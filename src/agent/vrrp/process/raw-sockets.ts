@@ -52,8 +52,9 @@ export class VrrpSockets {
   }
 
   /**
-   * Sends to the multicast group or to each unicast peer. A failure is logged once and not retried.
-   * @param isVirtual - send from the virtual MAC if the instance has one; falls back to the base interface on failure
+   * Sends an advertisement to the multicast group or to each unicast peer. A failure is logged once and not retried.
+   * @param isVirtual - true to send from the virtual MAC if the instance has one. If that fails, the parent interface
+   * is used.
    */
   send(setup: InstanceSetup, advertisement: Advertisement, isVirtual: boolean): void {
     if (!hasSource(setup)) return;
@@ -130,7 +131,10 @@ function toSocketOptions({
   return { interface: interfaceName, family, source, transport, group };
 }
 
-/** Returns an empty list if the instance has no virtual MAC or sends from the base interface. */
+/**
+ * Returns the options for the send-only socket on the virtual MAC interface. The list is empty if the instance has no
+ * virtual MAC or sends from the parent interface.
+ */
 function toVirtualMacSocketOptions(setup: SetupWithSource): VrrpSocketOptions[] {
   const { virtualMac } = setup;
   if (virtualMac?.transmitFrom !== 'virtual') return [];

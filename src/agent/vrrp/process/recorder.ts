@@ -1,7 +1,7 @@
 /**
- * Writes a recording of the router's steps (recording-format.ts) to a file that only root can read. Disk use is
- * bounded: a recording has a maximum size, and only the newest files are kept. Writes never block the event loop: if
- * the disk cannot keep up, the recording ends.
+ * Records the router's events and their effects in a file that only root can read (recording-format.ts). Disk use is
+ * bounded: each file has a maximum size, and only the newest files are kept. Writes never block the event loop. If the
+ * disk is too slow, the recording ends.
  */
 import { createWriteStream, mkdirSync, openSync, readdirSync, rmSync, type WriteStream } from 'node:fs';
 import { join } from 'node:path';
@@ -10,11 +10,11 @@ import { createRecordingSerializer, type RecordingEnd, type RecordingLine } from
 import type { Router, RouterEvent } from '../protocol/router-state.ts';
 import type { Log } from './journal-log.ts';
 
-/** About 50,000 advertisements. */
+/** The maximum file size, which is enough for about 50,000 advertisements. */
 const MAX_RECORDING_BYTES = 16 * 1024 * 1024;
 /** Maximum amount of data waiting to be written. */
 const MAX_BACKLOG_BYTES = 1024 * 1024;
-/** Includes the current recording. */
+/** How many recording files are kept, including the current one. */
 const MAX_RECORDINGS = 8;
 /** Maximum wait for the disk at exit. The next process must start before the peers' master_down timers expire. */
 const FLUSH_TIMEOUT_MS = 200;

@@ -1,5 +1,6 @@
 /**
- * Starts and stops recordings on request from the command line or the supervisor. Only one recording runs at a time.
+ * Starts and stops the recording of VRRP events to a file, on request from the command line or the supervisor. Only one
+ * recording runs at a time.
  */
 import type { FromVrrp } from '../protocol/supervisor-messages.ts';
 import type { VrrpLoop } from './event-loop.ts';

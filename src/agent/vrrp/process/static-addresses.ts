@@ -1,6 +1,6 @@
 /**
- * VIPs that a director holds without VRRP. They are renewed while the process runs, and expire within a minute if it
- * dies and is not restarted.
+ * VIPs that are assigned to a director without VRRP. Their lifetimes are renewed while the process runs. They expire
+ * within a minute if the process dies and is not restarted.
  */
 import type { Clock } from '../../kernel/clock.ts';
 import type { VirtualAddress } from '../protocol/instance-setup.ts';

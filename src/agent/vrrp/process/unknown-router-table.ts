@@ -1,14 +1,14 @@
 /** Recently seen unknown or mismatched VRRP routers, with a bounded number of entries per instance. */
 import type { UnknownRouter } from '../protocol/unknown-router.ts';
 
-/** An entry expires when its router has been silent for this long. */
+/** An entry expires when its router has sent nothing for this long. */
 const EXPIRY_MS = 60_000;
 /**
  * A known peer is reported only if its mismatch lasts this long. A short mismatch is normal while a new configuration
  * is applied to one director after another.
  */
 const MISMATCH_GRACE_MS = 60_000;
-/** When the table is full, the entry that has been silent longest is evicted. */
+/** When the table is full, the router that has sent nothing for the longest time is removed. */
 const MAX_ROUTERS_PER_INSTANCE = 8;
 
 export interface UnknownRouterEntry extends UnknownRouter {
@@ -33,7 +33,7 @@ export class UnknownRouterTable {
     this.#byInstance.set(instance, [...others, { ...router, sinceMs: before?.sinceMs ?? nowMs, atMs: nowMs }]);
   }
 
-  /** Removes the entries of all other instances. */
+  /** Removes the entries of every instance that is not in `instances`. */
   retainOnly(instances: ReadonlySet<string>): void {
     for (const name of this.#byInstance.keys()) if (!instances.has(name)) this.#byInstance.delete(name);
   }

@@ -1,7 +1,7 @@
 /**
- * Manages the macvlan interfaces that carry virtual MACs. An interface exists while its instance is configured, and is
- * up only while the instance holds its VIPs, so that a BACKUP neither answers for the MAC nor receives its traffic.
- * Interfaces without lvs-agent's alias are never changed.
+ * Manages the macvlan interfaces that carry virtual MACs. An interface exists while its instance is configured. It is
+ * up only while the instance has its VIPs, so that a BACKUP neither answers for the virtual MAC nor receives traffic
+ * for it. Interfaces without lvs-agent's alias (IFLA_IFALIAS) are never changed.
  */
 import { VIRTUAL_INTERFACE_IPV4_SYSCTLS } from '../../../model/config/virtual-mac.ts';
 import type { Link } from '../../kernel/addresses.ts';
@@ -32,8 +32,8 @@ export class VirtualInterfaces {
   }
 
   /**
-   * Creates the interfaces that the setups need and removes the others.
-   * @param read - takes a new snapshot; its errors are passed on
+   * Creates the interfaces that the instances need and removes the others.
+   * @param read - takes a new snapshot of the network; its errors are passed on to the caller
    * @returns the snapshot after the changes
    */
   update(setups: readonly InstanceSetup[], host: NetworkSnapshot, read: () => NetworkSnapshot): NetworkSnapshot {
@@ -53,14 +53,14 @@ export class VirtualInterfaces {
     return now;
   }
 
-  /** Brings up the interfaces of instances that hold their VIPs. */
+  /** Brings up the interfaces of instances that have their VIPs. */
   bringUpActive({ instances }: Router): void {
     for (const { setup, holdsAddresses } of Object.values(instances)) if (holdsAddresses) this.#set(setup, true);
   }
 
   /**
-   * Brings down the interfaces of the other instances. An interface without an instance is left as it is, because it
-   * may be about to be adopted.
+   * Brings down the interfaces of instances that do not have their VIPs. An interface without an instance is left as it
+   * is, because a starting instance may be about to take it over.
    */
   bringDownInactive({ instances }: Router): void {
     for (const { setup, holdsAddresses } of Object.values(instances)) if (!holdsAddresses) this.#set(setup, false);
@@ -121,8 +121,8 @@ function matchesMacvlan({ alias, mac, macvlan }: Link, wanted: Macvlan | undefin
 }
 
 /**
- * Returns the index of the real parent. The kernel attaches a macvlan on top of another macvlan to the lower one's
- * parent (drivers/net/macvlan.c).
+ * Returns the index of the interface that the kernel uses as the parent. If the configured parent is itself a macvlan,
+ * the kernel uses the parent of that macvlan (drivers/net/macvlan.c).
  */
 function findBaseIndex({ base }: Macvlan, { links }: NetworkSnapshot): number | undefined {
   const found = links.find(({ name }) => name === base);

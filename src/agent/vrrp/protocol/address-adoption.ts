@@ -1,4 +1,7 @@
-/** Decides at start-up, from the addresses in the kernel, whether the previous process held the VIPs a moment ago. */
+/**
+ * Decides at start-up, from the addresses in the kernel, whether the previous process was MASTER for the VIPs a moment
+ * ago.
+ */
 import type { Address } from '../../../model/address.ts';
 import type { InstanceSetup } from './instance-setup.ts';
 import type { FoundAddressState } from './instance-state.ts';
@@ -7,12 +10,15 @@ import { addressLifetimeSeconds, masterDownMs } from './timer-intervals.ts';
 export interface FoundAddress {
   readonly interface: string;
   readonly address: Address;
-  /** null means permanent, so the VRRP process did not add the address. */
+  /** The address lifetime. null means that the address is permanent, so the VRRP process did not add it. */
   readonly validSeconds: number | null;
   readonly refreshedAtMs: number;
 }
 
-/** What the previous process left in the kernel, by instance. `silentMs` is the remaining lame-duck time, if any. */
+/**
+ * What the previous process left in the kernel, by instance. `silentMs` is how much longer the VIPs stay on the
+ * loopback after a hand-over, if they are there.
+ */
 export interface InheritedAddresses {
   readonly found: Readonly<Record<string, FoundAddressState>>;
   readonly silentMs: Readonly<Record<string, number>>;
@@ -34,10 +40,11 @@ export function findInheritedAddresses(
 }
 
 /**
- * `fresh`: all advertised VIPs are present, have a lifetime that this process could have set, and were renewed less
+ * Classifies the VIPs of an instance that are found in the kernel:
+ * - `fresh`: all advertised VIPs are present, have a lifetime that this process could have set, and were renewed less
  * than three advertisement intervals ago. No BACKUP can have taken over in that time.
- * `stale`: some VIPs are present, but are not fresh.
- * `absent`: no VIP is present.
+ * - `stale`: some VIPs are present, but are not fresh.
+ * - `absent`: no VIP is present.
  */
 export function classifyFoundAddresses(
   setup: InstanceSetup,
@@ -62,8 +69,8 @@ export function classifyFoundAddresses(
 }
 
 /**
- * Returns the remaining lifetime of VIPs that the previous process left on the loopback as a lame duck (hand-over.ts),
- * or undefined if there are none.
+ * Returns the remaining lifetime of VIPs that the previous process left on the loopback after a hand-over
+ * (hand-over.ts), or undefined if there are none.
  */
 function getLameDuckRemainingMs(setup: InstanceSetup, kernel: readonly FoundAddress[]): number | undefined {
   const moved = setup.addresses

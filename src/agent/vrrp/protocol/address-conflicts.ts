@@ -1,4 +1,4 @@
-/** Uses the replies to duplicate address probes to find hosts that already use a VIP. Pure. */
+/** Uses the replies to duplicate address probes to find hosts that already use a VIP. Does no I/O. */
 import { type Address, getFamily } from '../../../model/address.ts';
 import type { InstanceSetup } from './instance-setup.ts';
 import type { TrackedState } from './tracked-state.ts';
@@ -21,13 +21,16 @@ export interface ProbeTargets {
   /** The VIPs to check for conflicts. */
   readonly wanted: readonly Address[];
   /**
-   * One local address and the other directors' addresses. Their replies reveal the MACs of proxy ARP routers and of
-   * directors.
+   * Addresses that are probed only to learn MACs: one address of this host, and the addresses of the other directors.
+   * The replies reveal the MACs of proxy ARP routers and of directors.
    */
   readonly identifying: readonly Address[];
 }
 
-/** @param vips - the VIPs of all instances; they move between hosts, so they cannot identify one */
+/**
+ * @param vips - the VIPs of all instances. A VIP moves between hosts, so it cannot be used to learn the MAC of a
+ * particular host.
+ */
 export function listProbeTargets(
   addresses: readonly Address[],
   setup: InstanceSetup,
@@ -46,9 +49,9 @@ export function listProbeTargets(
 }
 
 /**
- * Returns the claims to a VIP that come from neither a director nor a proxy ARP router. A director is recognised by the
- * virtual MAC or by the MAC that answers for its own address. A proxy ARP router is recognised because it also answers
- * for this host's address.
+ * Returns the replies for a VIP that come from neither a director nor a proxy ARP router. A director is recognised by
+ * the virtual MAC, or by the MAC that answers for that director's own address. A proxy ARP router is recognised because
+ * it also answers for this host's address.
  */
 export function findConflictingHosts(
   claims: readonly Claim[],

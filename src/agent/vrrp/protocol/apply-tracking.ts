@@ -1,4 +1,7 @@
-/** Applies the current tracker states to all instances as priority, gate and fault events. */
+/**
+ * Applies the current tracker states to all instances. Each instance gets events that set its priority, its faults, and
+ * whether it may become MASTER (the `gate` event).
+ */
 
 import type { InstanceSetup } from './instance-setup.ts';
 import type { Instance } from './instance-state.ts';
@@ -38,8 +41,8 @@ function listFaults(
 }
 
 /**
- * Whether a MASTER with a fault can keep serving until a peer takes over: it can still send and receive advertisements,
- * and clients can still reach its VIPs.
+ * Whether a MASTER with a fault can keep serving until a peer takes over. For that, it must still be able to send and
+ * receive advertisements, and clients must still be able to reach its VIPs.
  */
 function canServe(setup: InstanceSetup, { interfaces }: Pick<TrackedState, 'interfaces'>): boolean {
   const isUp = (name: string): boolean => (interfaces[name]?.upSinceMs ?? null) !== null;

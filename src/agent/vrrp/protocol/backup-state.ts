@@ -15,7 +15,8 @@ export function onBackupAdvertisement(instance: Instance, event: EventOf<'advert
   // The MASTER is resigning: wait only for the skew time.
   if (priority === 0) {
     const { setup, relay } = updated;
-    // Extension: during a hand-over the MASTER repeats priority 0 every interval. Only the first one starts the timer.
+    // Extension: during a hand-over, the MASTER repeats its priority-0 advertisement every interval. Only the first of
+    // these starts the timer.
     if (relay?.to === event.source && relay.handsOver) return noEffects(updated);
     const dueMs = nowMs + skewMs(setup.version, updated.priority, updated.masterAdvertMs);
     const waiting = chain(releaseAddresses(updated), (next) =>
@@ -46,8 +47,8 @@ export function onBackupAdvertisement(instance: Instance, event: EventOf<'advert
 }
 
 /**
- * Extension: after a requested hand-over, this instance may preempt again once the new MASTER's priority drops (a
- * tracker has failed there).
+ * Stores the sender's priority. Extension: after a requested hand-over, this instance may preempt again once the new
+ * MASTER's priority drops, which means that a tracker has failed there.
  */
 function recordAdvertisement(
   instance: Instance,
@@ -57,7 +58,8 @@ function recordAdvertisement(
   const updated = { ...instance, advertsReceived: instance.advertsReceived + 1, heardAtMs: nowMs };
   const { priority } = advertisement;
   if (priority === 0) return updated;
-  // Compare only with the same sender: in a split brain, a second MASTER's lower priority is not a drop.
+  // Compare only priorities from the same sender. In a split brain, the lower priority of a second MASTER does not mean
+  // that the first MASTER's priority has dropped.
   const before = source === updated.master ? (updated.masterPriority ?? 0) : 0;
   return { ...updated, masterPriority: priority, yielded: updated.yielded && priority >= before };
 }
@@ -83,7 +85,8 @@ export function onBackupTimer(instance: Instance, _event: EventOf<'time'>, nowMs
   // Extension: not yet allowed to become MASTER, so wait one more interval.
   if (instance.waitingFor !== null)
     return noEffects({ ...instance, master: null, masterDownAtMs: nowMs + instance.masterAdvertMs });
-  // Extension: wait for the relay. The old MASTER keeps serving in the meantime.
+  // Extension: wait until forwarding of existing connections to the old MASTER (the relay) is set up. The old MASTER
+  // keeps serving in the meantime.
   const untilMs = getRelayWaitEndMs(instance, nowMs);
   if (untilMs !== undefined) return awaitRelay(instance, masterDownAtMs, untilMs);
   // Extension: the members of a sync group become MASTER together.

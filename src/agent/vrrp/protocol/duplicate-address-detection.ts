@@ -1,22 +1,24 @@
 /**
  * Before an instance becomes MASTER for the first time, it checks whether another host already uses its VIPs. This is
- * the probe of RFC 5227 section 2.1 (RFC 4862 section 5.4 for IPv6), adapted to a virtual router. Pure.
+ * the probe of RFC 5227 section 2.1 (RFC 4862 section 5.4 for IPv6), adapted to a virtual router. Does no I/O.
  *
- * - **When it runs.** At start-up if none of the VIPs is in the kernel, and for an instance that is added to a running
- *   process. It does not run for adopted VIPs or for VIPs that the process already had. It stops permanently at the
- *   first advertisement: from then on the MASTER answers for the VIPs, and a failover must not be delayed.
- * - **Timing.** Three probes are sent 200 ms apart (RFC 5227 waits seconds: PROBE_MIN, ANNOUNCE_WAIT). The round ends
- *   together with the link-up delay, so it usually adds no start-up time.
- * - **A reply counts only after master_down without an advertisement.** A MASTER also answers for the VIPs, and a new
- *   MASTER may announce them before its first unicast advertisement arrives.
+ * - **When it runs.** Probing runs at start-up if none of the VIPs is in the kernel, and for an instance that is added
+ * to a running process. It does not run for VIPs that a previous process left, or that this process already had. It
+ * stops permanently when the first advertisement arrives. From then on the MASTER answers for the VIPs, and a failover
+ * must not be delayed.
+ * - **Timing.** Three probes are sent 200 ms apart (RFC 5227 waits seconds: PROBE_MIN, ANNOUNCE_WAIT). This round of
+ * probes ends together with the link-up delay, so it usually adds no start-up time.
+ * - **A reply counts only if no advertisement arrives within the master_down interval.** A MASTER also answers for the
+ * VIPs, and a new MASTER may announce them before its first unicast advertisement arrives.
  * - **Probes from other directors are ignored.** RFC 5227 section 2.1.1 treats them as a conflict, but two directors
- *   that start together are expected to probe for the same VIPs.
- * - **Replies from directors and proxy ARP routers are ignored** (address-conflicts.ts). A director that has a VIP
- *   without advertising is about to adopt or release it.
+ * that start together are expected to probe for the same VIPs.
+ * - **Replies from directors and proxy ARP routers are ignored** (address-conflicts.ts). A director that has a VIP but
+ * does not advertise is about to resume as MASTER or to release the VIP.
  * - **A conflict causes FAULT** on every director that detects it, even if no director is then left to serve. This is
- *   deliberate: nothing was being served yet (first start, or after a power failure), and the other host would silently
- *   take part of the traffic. A director that detects no conflict becomes MASTER, and its first advertisement clears
- *   the fault on the others. Probing repeats every master_down (at least 3 s), so the fault clears automatically.
+ * deliberate: nothing was being served yet (first start, or after a power failure), and the other host would take part
+ * of the traffic unnoticed. A director that detects no conflict becomes MASTER, and its first advertisement clears the
+ * fault on the other directors. Probing repeats every master_down interval (at least 3 s), so the fault clears
+ * automatically when the conflict ends.
  *
  * A probe that is lost or cannot be sent finds no conflict, so it does not prevent the instance from serving.
  */
@@ -57,7 +59,7 @@ export function stopProbing(draft: RouterDraft, name: string): boolean {
   return isProbing;
 }
 
-/** Stores a claim if its address is being probed. */
+/** Stores a neighbour's reply if its address is being probed. */
 export function recordClaim(draft: RouterDraft, claim: Claim): void {
   for (const [name, probing] of Object.entries(draft.probing)) {
     const isKnown = probing.claims.some((candidate) => isSameClaim(candidate, claim));
@@ -138,7 +140,8 @@ function finishRound(
 }
 
 /**
- * Times the round to end when the link-up delay ends, which gives switches the most time to start forwarding frames.
+ * Returns when to start the round of probes, so that it ends together with the link-up delay. This gives switches the
+ * most time to start forwarding frames.
  */
 function getRoundStartMs({ againAtMs }: Probing, { setup }: Instance, { interfaces }: TrackedState): number | null {
   const { upSinceMs = null } = interfaces[setup.interface] ?? {};

@@ -1,7 +1,7 @@
 /**
- * The successor's side of the planned hand-over (hand-over.ts). Before it takes over from a director that is still
- * serving, the supervisor sets up a relay that forwards existing connections to that director. The successor waits for
- * the relay only while the old MASTER is alive.
+ * The successor's side of the planned hand-over (hand-over.ts). Before the successor takes over from a director that is
+ * still serving, the successor's supervisor sets up a relay. The relay forwards existing connections to the old MASTER.
+ * The successor waits for the relay only while the old MASTER is alive.
  */
 import type { Address } from '../../../model/address.ts';
 import { RELAY_TIMEOUT_MS } from './hand-over.ts';
@@ -10,8 +10,8 @@ import { isManagedPeer } from './peers.ts';
 import { getMasterDownMs, noEffects } from './state-transitions.ts';
 
 /**
- * @param dueMs - when to take over from a MASTER that is handing over; null when preempting, where the master_down
- * timer decides
+ * @param dueMs - when to take over from a MASTER that is handing over. It is null when this instance preempts the
+ * MASTER; the master_down timer then decides.
  */
 export function prepareRelay(instance: Instance, to: Address, dueMs: number | null, nowMs: number): Step {
   const { setup, relay } = instance;
@@ -32,7 +32,8 @@ export function prepareRelay(instance: Instance, to: Address, dueMs: number | nu
 export function getRelayWaitEndMs(instance: Instance, nowMs: number): number | undefined {
   const { relay, heardAtMs } = instance;
   if (relay === null || relay.isReady) return undefined;
-  // The old MASTER advertises every interval while it serves, so silence for master_down means that it is dead.
+  // The old MASTER advertises every interval while it serves. If nothing arrives for the master_down interval, the old
+  // MASTER is dead.
   const masterDownAtMs = (heardAtMs ?? nowMs) + getMasterDownMs(instance);
   const untilMs = Math.min(relay.patienceEndsMs, masterDownAtMs);
   return nowMs < untilMs ? untilMs : undefined;

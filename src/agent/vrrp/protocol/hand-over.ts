@@ -20,20 +20,26 @@ import { becomeBackup, becomeInactive, chain, noEffects, releaseAddresses, resig
 import { masterDownMs } from './timer-intervals.ts';
 
 /**
- * Time allowed for the supervisor to set up a relay: an IPVS table entry, plus a second for the kernel to expire closed
- * connections.
+ * Time allowed for the supervisor to set up forwarding to the old MASTER (the relay). It must add an IPVS service, and
+ * wait a second for the kernel to expire closed connections.
  */
 export const RELAY_TIMEOUT_MS = 3_000;
-/** Long enough for downloads and idle connections. The supervisor ends it earlier when no connections remain. */
+/**
+ * How long the old MASTER keeps serving its existing connections. This is long enough for downloads and idle
+ * connections. The supervisor ends the period earlier when no connections remain.
+ */
 const LAME_DUCK_MS = 600_000;
-/** Shorter, because after a stop only the address lifetime can end the lame-duck period. */
+/**
+ * The same period when the process stops. It is shorter because no process is left to end it early: it ends only when
+ * the lifetime of the VIPs expires.
+ */
 const LAME_DUCK_AFTER_STOP_MS = 60_000;
 /** Maximum hand-over time during a stop. The systemd unit's timeout is twice as long. */
 const STOP_TIMEOUT_MS = 5_000;
 
 type HandOverPlan = Pick<HandingOver, 'towards' | 'cause' | 'yielded' | 'otherwise'>;
 
-/** Returns the time by which any peer would have taken over, even one that missed every priority-0 advertisement. */
+/** Returns the time by which any peer would have taken over, even a peer that missed every priority-0 advertisement. */
 export function getHandOverDeadlineMs({ setup }: Instance, nowMs: number): number {
   return nowMs + masterDownMs(setup.version, 1, setup.advertIntervalMs) + RELAY_TIMEOUT_MS;
 }
@@ -45,7 +51,7 @@ export function handOver(instance: Instance, plan: HandOverPlan, nowMs: number):
   return beginHandOver(instance, plan, getHandOverDeadlineMs(instance, nowMs), nowMs);
 }
 
-/** If a hand-over is already running, only its plan is replaced. */
+/** Starts a hand-over. If one is already running, only its plan is replaced. */
 function beginHandOver(instance: Instance, plan: HandOverPlan, byMs: number, nowMs: number): Step {
   const { setup, handingOver: before } = instance;
   const latestMs = plan.towards === 'INIT' ? nowMs + STOP_TIMEOUT_MS : Number.POSITIVE_INFINITY;
@@ -68,8 +74,8 @@ function beginHandOver(instance: Instance, plan: HandOverPlan, byMs: number, now
 }
 
 /**
- * Handles a requested hand-over: the instance stays MASTER if no peer takes over. With multicast it always tries,
- * because unknown peers may be listening.
+ * Handles a requested hand-over. The instance stays MASTER if no peer takes over. With multicast, the hand-over is
+ * attempted even if no peers are configured, because unknown peers may be listening.
  */
 export function onHandOverRequest(instance: Instance, event: EventOf<'hand-over'>, nowMs: number): Step {
   const { cause, deadlineMs } = event;
@@ -81,8 +87,8 @@ export function onHandOverRequest(instance: Instance, event: EventOf<'hand-over'
 }
 
 /**
- * Steps down after the successor has advertised. Becomes a lame duck only if the successor is an lvsctl director,
- * because other routers do not relay connections.
+ * Steps down after the successor has advertised. The instance keeps serving its existing connections (as a lame duck)
+ * only if lvsctl manages the successor, because other routers do not forward connections to the old MASTER.
  */
 export function stepDownFor(instance: Instance, successor: Address, cause: string, nowMs: number): Step {
   const plan = instance.handingOver;
@@ -98,8 +104,8 @@ export function stepDownFor(instance: Instance, successor: Address, cause: strin
 
 /**
  * Sends one more advertisement after releasing the VIPs, like keepalived's vrrp_higher_prio_send_advert. Otherwise the
- * winner may never notice the split brain and would not correct the neighbours' ARP caches. This is not needed after a
- * hand-over.
+ * remaining MASTER may never notice the split brain, and would not correct the neighbours' ARP caches. This is not
+ * needed after a hand-over.
  */
 function sendFinalAdvertisement(instance: Instance, nowMs: number): Step {
   return instance.handingOver === null ? send(instance, nowMs) : noEffects(instance);
@@ -172,7 +178,10 @@ function becomeLameDuck(instance: Instance, nowMs: number): Step {
   return moveToLoopback(instance, nowMs, isStopping ? LAME_DUCK_AFTER_STOP_MS : LAME_DUCK_MS);
 }
 
-/** When a lame duck stops, its VIPs stay on the loopback with a shorter lifetime until the kernel removes them. */
+/**
+ * Shortens the lifetime of the VIPs on the loopback when the process stops after a hand-over. The VIPs stay there until
+ * the kernel removes them.
+ */
 export function shortenLameDuck(instance: Instance, nowMs: number): Step {
   if (instance.lameDuck === null) return noEffects(instance);
   return moveToLoopback(instance, nowMs, Math.min(LAME_DUCK_AFTER_STOP_MS, instance.lameDuck.untilMs - nowMs));

@@ -1,7 +1,7 @@
 /**
  * Sequence numbers of signed advertisements. The upper 48 bits are the time since 1970 in units of 1/65536 s. The lower
  * 16 bits count advertisements within one unit. The value wraps in 2106, so comparisons use serial number arithmetic
- * (RFC 1982). Pure.
+ * (RFC 1982). Does no I/O.
  */
 
 const TICKS_PER_MS = 65.536;

@@ -1,15 +1,18 @@
 /**
- * The clock for the timestamps in signed advertisements. Timestamps must always increase, or receivers drop them as
- * replays. They must also stay close to the wall clock, or receivers drop them as stale. Because a wall clock can be
- * stepped, this clock follows the monotonic clock (shared by all processes of one boot) and approaches the wall clock
- * gradually, so that receivers can follow (replay-protection.ts). It moves forward by up to a quarter of the window per
- * advertisement, and back by running at half speed. Pure.
+ * The clock for the timestamps in signed advertisements. Timestamps must always increase, or receivers drop the
+ * advertisements as replays. Timestamps must also stay close to the wall clock, or receivers drop the advertisements as
+ * stale.
+ *
+ * A wall clock can be stepped, so this clock follows the monotonic clock, which all processes of one boot share. It
+ * approaches the wall clock gradually, so that receivers can follow (replay-protection.ts). When it is behind, it jumps
+ * forward by up to a quarter of the accepted time window per advertisement. When it is ahead, it runs at half speed.
+ * Does no I/O.
  */
 import { aheadMs, incrementSequence, isAfter, sequenceAt } from './hmac-sequence.ts';
 
 /** After this long without sending, no receiver is tracking this clock, so it resets to the wall clock. */
 const IDLE_RESET_MS = 60_000;
-/** A clock that is further ahead than this is stepped back instead of slowed down. */
+/** If the signing clock is ahead of the wall clock by more than this, it is stepped back instead of slowed down. */
 export const MAX_SLEW_MS = 86_400_000;
 
 export interface SigningClock {
@@ -29,8 +32,8 @@ export interface ClockReading {
 }
 
 /**
- * @param allPeersManaged - whether all receivers are lvsctl directors. If not (keepalived), a clock that is more than
- * the window ahead is stepped back immediately.
+ * @param allPeersManaged - whether lvsctl manages all receivers. If it does not (for example with keepalived), a clock
+ * that is ahead by more than the accepted time window is stepped back immediately.
  */
 export function nextSequence(
   clock: SigningClock | undefined,
@@ -42,7 +45,8 @@ export function nextSequence(
   const timeMs = nowMs + offsetMs;
   const stamp = sequenceAt(timeMs);
   const last = clock?.last ?? null;
-  // After a large step back, the last number is outside every receiver's window, so do not continue counting from it.
+  // After the clock was stepped far back, the last sequence number is outside every receiver's time window, so do not
+  // continue counting from that number.
   const grows = last === null || isAfter(stamp, last) || aheadMs(last, timeMs) > windowMs;
   const sequence = grows ? stamp : incrementSequence(last);
   return { clock: { offsetMs, atMs: nowMs, last: sequence }, sequence };

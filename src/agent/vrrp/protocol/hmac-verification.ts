@@ -1,7 +1,7 @@
 /**
- * Verifies the HMAC and the freshness of an advertisement (draft-cassen-vrrp-auth-hmac-01). Unlike keepalived, it
- * checks the signature before the timestamp, to distinguish a director with a wrong clock from a sender without the
- * key. Pure.
+ * Verifies the HMAC and the freshness of an advertisement (draft-cassen-vrrp-auth-hmac-01). Unlike keepalived, this
+ * module checks the signature before the timestamp. It can therefore distinguish a director with a wrong clock from a
+ * sender without the key. Does no I/O.
  */
 
 import type { Address } from '../../../model/address.ts';
@@ -20,7 +20,7 @@ export type HmacDropReason =
 
 /** The keys and modes that an instance accepts, and its replay protection state. */
 export interface HmacPolicy {
-  /** The configured key comes first. Keys with the same ID are tried in order. */
+  /** The accepted keys, with the configured key first. Keys with the same ID are tried in order. */
   readonly keys: readonly HmacKey[];
   readonly unsigned: 'accept' | 'reject';
   readonly tolerance: ClockTolerance;
@@ -36,7 +36,7 @@ export interface SignedMessage {
 export type Authenticity =
   | {
       readonly authentic: true;
-      /** null if the advertisement is unsigned. */
+      /** The key that signed the advertisement, or null if it is unsigned. */
       readonly key: HmacKey | null;
       readonly sender: SenderState | undefined;
       readonly notes: readonly string[];

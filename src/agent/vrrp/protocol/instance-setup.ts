@@ -1,4 +1,7 @@
-/** The settings of one VRRP instance on one director. Plain JSON, because recordings contain it. */
+/**
+ * The settings of one VRRP instance on one director, called its setup. They are plain JSON, because they are written to
+ * the files that record VRRP events.
+ */
 
 import type { Address, Family } from '../../../model/address.ts';
 import type { GarpConfig } from '../../../model/config/vrrp-instance.ts';
@@ -47,8 +50,8 @@ export interface InstanceSetup {
    */
   readonly peers: readonly Address[];
   /**
-   * All addresses of the other directors and of foreign peers. A host that uses one of them is not reported as unknown
-   * or conflicting.
+   * All addresses of the other directors and of the peers that lvsctl does not manage. A host that uses one of these
+   * addresses is not reported as unknown or conflicting.
    */
   readonly neighbours: readonly Address[];
   /** The peers that are lvsctl directors and therefore support the planned hand-over (hand-over.ts). */
@@ -74,11 +77,12 @@ export interface InstanceSetup {
 }
 
 /**
- * With weight 0, down causes FAULT. A positive weight is added to the priority while up, a negative weight while down.
- * `reverse` swaps up and down.
+ * A tracked object that affects the instance. With weight 0, the instance enters FAULT while the object is down. A
+ * positive weight is added to the priority while the object is up. A negative weight lowers the priority while the
+ * object is down. `reverse` swaps up and down.
  */
 export interface Tracker {
-  /** For a file tracker, the path. */
+  /** The name of the tracked object, or the path for a file tracker. */
   readonly name: string;
   readonly weight: number;
   readonly reverse: boolean;

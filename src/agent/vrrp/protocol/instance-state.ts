@@ -1,7 +1,7 @@
 /**
- * The state, events and effects of one VRRP instance. All are plain JSON, so that recorded events replay to the same
- * effects; their field names are therefore part of the recording format. Times are in milliseconds on the caller's
- * monotonic clock.
+ * The state, events and effects of one VRRP instance. An effect is an action that the caller must execute. All three
+ * are plain JSON, so that events can be recorded to a file and replayed with the same effects. Their field names are
+ * therefore part of that file format. Times are in milliseconds on the caller's monotonic clock.
  */
 import type { Address } from '../../../model/address.ts';
 import type { Advertisement } from '../../wire/vrrp.ts';
@@ -23,18 +23,18 @@ export interface HandingOver {
 }
 
 /**
- * Before a BACKUP takes over from a director that is still serving, it waits for a relay that forwards existing
- * connections to that director.
+ * The state of a relay, which forwards existing connections to the old MASTER. A BACKUP waits for the relay before it
+ * takes over from a director that is still serving.
  */
 export interface Relay {
   /** Address of the current MASTER. */
   readonly to: Address;
-  /** True if that MASTER has sent priority 0; false if it is being preempted. */
+  /** True if the current MASTER has sent priority 0. False if this instance is preempting that MASTER. */
   readonly handsOver: boolean;
   readonly isReady: boolean;
   /** Timeout: after this time the BACKUP takes over without the relay. */
   readonly patienceEndsMs: number;
-  /** When the BACKUP would have taken over had the relay been ready; null if not known yet. */
+  /** When the BACKUP would take over if it did not have to wait for the relay. null if that time is not known yet. */
   readonly dueMs: number | null;
 }
 
@@ -77,22 +77,22 @@ export interface Instance {
   /** Earliest time to preempt a lower-priority MASTER; null if none has been seen. */
   readonly preemptFromMs: number | null;
   /**
-   * The role was handed over on request. The instance does not preempt until the new MASTER disappears or its priority
-   * drops.
+   * True if this instance handed over the MASTER role on request. It then does not preempt until the new MASTER
+   * disappears or lowers its priority.
    */
   readonly yielded: boolean;
   /** BACKUP only: the priority that the MASTER advertised last. */
   readonly masterPriority: number | null;
   /** Whether the VIPs may be present on their interfaces. */
   readonly holdsAddresses: boolean;
-  /** MASTER only. */
+  /** The hand-over that is in progress, or null. Used only in the MASTER state. */
   readonly handingOver: HandingOver | null;
   /**
    * Set while the VIPs are on the loopback, unannounced, so that relayed packets of existing connections are still
    * accepted.
    */
   readonly lameDuck: { readonly untilMs: number } | null;
-  /** BACKUP only. */
+  /** The relay that forwards existing connections to the old MASTER, or null. Used only in the BACKUP state. */
   readonly relay: Relay | null;
   readonly advertsSent: number;
   readonly advertsReceived: number;
@@ -107,8 +107,9 @@ export type FoundAddressState = 'fresh' | 'stale' | 'absent';
 
 export type InstanceEvent =
   /**
-   * `isMoved`: the VIPs are moving to another MAC, so they must be announced.
-   * `silentMs`: remaining lame-duck time of VIPs that the previous process left on the loopback.
+   * Starts the instance.
+   * - `isMoved`: the VIPs are moving to another MAC, so they must be announced.
+   * - `silentMs`: the remaining lifetime of VIPs that the previous process left on the loopback after a hand-over.
    */
   | {
       readonly type: 'startup';
@@ -117,8 +118,9 @@ export type InstanceEvent =
       readonly silentMs?: number;
     }
   /**
-   * `release`: give up the role. Otherwise the VIPs stay for the next process to adopt.
-   * `awaitSuccessor`: keep serving until a peer has taken over.
+   * Stops the instance.
+   * - `release`: give up the MASTER role. Otherwise the VIPs stay in place for the next process.
+   * - `awaitSuccessor`: keep serving until a peer has taken over.
    */
   | {
       readonly type: 'shutdown';
@@ -127,12 +129,15 @@ export type InstanceEvent =
       readonly awaitSuccessor?: boolean;
     }
   | { readonly type: 'advertisement'; readonly advertisement: Advertisement; readonly source: Address }
-  /** `isAlive`: the packet was dropped, but proves that a peer with the HMAC key is alive. */
+  /** A packet was dropped. `isAlive` means that the packet still proves that a peer with the HMAC key is alive. */
   | { readonly type: 'dropped'; readonly reason: string; readonly isAlive?: true; readonly source?: Address }
   /** Runs the timers that are due. */
   | { readonly type: 'time' }
   | { readonly type: 'priority'; readonly priority: number }
-  /** `canServe`: the VIP interfaces still work, so a MASTER can keep serving until a successor takes over. */
+  /**
+   * Sets the instance's faults. `canServe` means that the VIP interfaces still work, so a MASTER can keep serving until
+   * a successor takes over.
+   */
   | { readonly type: 'faults'; readonly faults: readonly string[]; readonly canServe?: boolean }
   | { readonly type: 'gate'; readonly waitingFor: string | null }
   /** The whole sync group becomes MASTER. */
@@ -142,9 +147,12 @@ export type InstanceEvent =
   | { readonly type: 'demote'; readonly cause: string; readonly yielded: boolean }
   /** Requested hand-over. If no peer takes over by `deadlineMs`, the instance stays MASTER. */
   | { readonly type: 'hand-over'; readonly cause: string; readonly deadlineMs: number }
-  /** A successor has taken over the rest of the sync group, so this member becomes a lame duck. */
+  /**
+   * A successor has taken over the rest of the sync group. This member steps down too, but keeps serving its existing
+   * connections.
+   */
   | { readonly type: 'silence'; readonly cause: string }
-  /** No connections to the VIPs remain, or the successor knows them all. */
+  /** Stops serving old connections after a hand-over, because none remain or the successor knows them all. */
   | { readonly type: 'end-lame-duck' }
   /** The supervisor has set up the {@link Relay}. */
   | { readonly type: 'relay-ready' }
@@ -160,7 +168,8 @@ export type Effect =
       readonly type: 'send';
       readonly instance: string;
       /**
-       * Explicit, because a new configuration may move the instance to another interface before this packet is sent.
+       * The interface to send on. It is included because a new configuration may move the instance to another interface
+       * before this packet is sent.
        */
       readonly interface: string;
       readonly advertisement: Advertisement;
@@ -173,7 +182,10 @@ export type Effect =
   | AddressesEffect<'silence-addresses'>
   /** Removes the VIPs from the loopback. */
   | { readonly type: 'unsilence-addresses'; readonly instance: string; readonly addresses: readonly VirtualAddress[] }
-  /** The reply is a `relay-ready` event. */
+  /**
+   * Asks the supervisor to forward existing connections to the old MASTER at address `to`. The reply is a `relay-ready`
+   * event.
+   */
   | { readonly type: 'prepare-relay'; readonly instance: string; readonly to: Address }
   /**
    * A hand-over has started (`begun`), or has ended with the instance still MASTER (`kept`). Other outcomes appear as

@@ -1,17 +1,21 @@
 /**
  * HMAC key rotation. Directors receive a new configuration one at a time, so a change of key or mode has three phases:
- * 1. A director with the new settings still sends with the old ones, and accepts both.
- * 2. When all directors have the new settings, it sends with them.
- * 3. When the old settings have not been seen for a while, it accepts only the new ones.
+ * 1. A director that has the new settings still sends with the old settings, and accepts both.
+ * 2. When all directors have the new settings, the director sends with the new settings.
+ * 3. When no peer has used the old settings for a while, the director accepts only the new settings.
  *
- * No advertisement is dropped when the key changes or when signing is turned on or off. Pure.
+ * No advertisement is dropped when the key changes or when signing is turned on or off. Does no I/O.
  */
 import { type HmacKey, parseHmacKey } from '../../../model/config/hmac-key.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 
-/** null means that HMAC is off. The modes are the same as in keepalived. */
+/** The HMAC settings of an instance, or null if HMAC is off. The modes are the same as in keepalived. */
 export type HmacSettings = {
-  /** receive: also accepts signed advertisements. permissive: also sends them. enforce: also rejects unsigned ones. */
+  /**
+   * - `receive`: sends unsigned advertisements, and accepts signed and unsigned ones.
+   * - `permissive`: sends signed advertisements, and accepts signed and unsigned ones.
+   * - `enforce`: sends signed advertisements, and accepts only signed ones.
+   */
   readonly mode: 'receive' | 'permissive' | 'enforce';
   readonly key: string;
 } | null;

@@ -30,8 +30,8 @@ export function onMasterAdvertisement(instance: Instance, event: EventOf<'advert
 }
 
 /**
- * Extension: two MASTERs that both hand over would wait for each other while both hold the VIPs. One that is allowed to
- * stay cancels its hand-over.
+ * Extension: two MASTERs that both hand over would wait for each other, and both would keep the VIPs. A MASTER
+ * therefore cancels its hand-over if its plan allows it to stay MASTER.
  */
 function onMutualHandOver(instance: Instance, other: Address, nowMs: number): Step {
   if (instance.handingOver?.otherwise !== 'go-on') return noEffects(instance);
@@ -53,9 +53,9 @@ function advertiseNow(instance: Instance, nowMs: number): Step {
 }
 
 /**
- * Extension (`garp.lower_priority`): after a second MASTER was seen, neighbours may have its MAC in their ARP caches.
- * Announce the VIPs now, and again after it has been silent for a while, to override its last announcement. The bursts
- * are rate-limited in case it keeps advertising.
+ * Extension (`garp.lower_priority`): after a second MASTER was seen, neighbours may have that router's MAC in their ARP
+ * caches. Announce the VIPs now. Announce them again when that router has sent nothing for a while, to override its
+ * last announcement. The announcements are rate-limited in case that router keeps advertising.
  */
 function reclaim(instance: Instance, nowMs: number): Step {
   const { garp, advertIntervalMs } = instance.setup;

@@ -93,7 +93,7 @@ function validateAdvertisement(
 ): Acceptance {
   const instance = setup.name;
   const authenticity = authenticate(instance, signed);
-  // To an instance without HMAC, the trailer makes the packet too long.
+  // If the instance does not use HMAC, a packet with an HMAC trailer is dropped as too long.
   if (authenticity === undefined && signed.trailer !== null) return { verdict: 'dropped', instance, reason: 'length' };
   if (authenticity?.authentic === false) return dropUnauthenticated(instance, authenticity);
   const problem = checkContent(advertisement, setup);
@@ -136,7 +136,10 @@ function checkIpHeader(packet: ReceivedPacket, setup: InstanceSetup): DropReason
   return undefined;
 }
 
-/** Version 2 rejects a different interval (RFC 3768 section 7.1). Version 3 adopts it (RFC 9568 section 6.1). */
+/**
+ * Checks the fields of an advertisement. Version 2 rejects an interval that differs from the local one (RFC 3768
+ * section 7.1). Version 3 uses the MASTER's interval (RFC 9568 section 6.1).
+ */
 function checkContent(advertisement: Advertisement, setup: InstanceSetup): DropReason | undefined {
   if (advertisement.version !== setup.version) return 'version-mismatch';
   if (setup.version === 3) return undefined;

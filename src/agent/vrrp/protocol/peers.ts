@@ -6,8 +6,8 @@ import type { Address } from '../../../model/address.ts';
 import type { InstanceSetup } from './instance-setup.ts';
 
 /**
- * If some directors use link-local source addresses that are unknown here, any source that is not a listed foreign peer
- * counts as managed.
+ * Whether the source address belongs to a director that lvsctl manages. Some directors may use link-local source
+ * addresses that are unknown here. In that case, every source counts as managed unless it is listed as a foreign peer.
  */
 export function isManagedPeer({ managed, peers, unnamed }: InstanceSetup, source: Address): boolean {
   return managed.includes(source) || (unnamed > 0 && !peers.includes(source));

@@ -6,8 +6,8 @@ import { announce, getVipLifetimeSeconds } from './state-transitions.ts';
 import { addressRefreshMs } from './timer-intervals.ts';
 
 /**
- * Whether both setups are the same virtual router on the network. If not, the old instance is stopped and a new one is
- * started.
+ * Whether both sets of settings describe the same virtual router on the network. If not, the old instance is stopped
+ * and a new one is started.
  */
 export function isSameRouter(before: InstanceSetup, after: InstanceSetup): boolean {
   return (
@@ -20,15 +20,15 @@ export function isSameRouter(before: InstanceSetup, after: InstanceSetup): boole
 
 /**
  * Whether a MASTER can stay MASTER, with its VIPs in place, when it becomes a different virtual router. The other
- * directors must be changed first and be held (takeover-hold.ts), because they accept no advertisement until the MASTER
- * changes too.
+ * directors must be changed first, and must be kept from becoming MASTER (takeover-hold.ts). They accept none of the
+ * MASTER's advertisements until the MASTER has been changed too.
  */
 export function canKeepAddresses(before: InstanceSetup, after: InstanceSetup): boolean {
   const isSame = (address: VirtualAddress): boolean => contains(after.addresses, address);
   return before.addresses.length === after.addresses.length && mapToNewVirtualMac(before, after).every(isSame);
 }
 
-/** Whether the VIPs move to another MAC. A virtual MAC contains the VRID, so it changes with it. */
+/** Whether the VIPs move to another MAC. A virtual MAC contains the VRID, so a new VRID means a new MAC. */
 export function changesMac(before: InstanceSetup, after: InstanceSetup): boolean {
   return before.virtualMac !== undefined && before.virtualMac.mac !== after.virtualMac?.mac;
 }
@@ -82,9 +82,9 @@ function hasPreemptChanged({ setup: before }: Instance, { preempt, preemptDelayM
 }
 
 /**
- * In version 3, an interval learned from the MASTER is kept; otherwise the local interval applies (RFC 9568 section
- * 6.4.1, RFC 3768 section 6.1). A member that was waiting for a sync group that no longer exists takes over
- * immediately.
+ * Applies new settings to an instance that is not MASTER. In version 3, an interval learned from the MASTER is kept.
+ * Otherwise the local interval applies (RFC 9568 section 6.4.1, RFC 3768 section 6.1). If the instance was waiting for
+ * the rest of its sync group and that group no longer exists, it takes over immediately.
  */
 function reconfigureNonMaster(instance: Instance, nowMs: number): Instance {
   const { setup, master, masterAdvertMs, wantsMaster } = instance;
@@ -106,7 +106,10 @@ function getMasterIfStillAccepted(
   return isAccepted ? master : null;
 }
 
-/** Returns effects that remove VIPs that are no longer configured from their interfaces and from the loopback. */
+/**
+ * Returns the effects that remove the VIPs that are no longer configured. The VIPs are removed both from their
+ * interfaces and from the loopback.
+ */
 function removeObsoleteAddresses(
   { holdsAddresses, lameDuck, setup: before }: Instance,
   setup: InstanceSetup,
@@ -120,7 +123,10 @@ function removeObsoleteAddresses(
   ];
 }
 
-/** Ignores label, scope and broadcast, which can change without removing the address. */
+/**
+ * Whether the list contains the address. Label, scope and broadcast are ignored, because they can change without
+ * removing the address.
+ */
 function contains(list: readonly VirtualAddress[], address: VirtualAddress): boolean {
   return list.some(
     (other) =>

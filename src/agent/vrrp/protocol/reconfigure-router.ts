@@ -30,7 +30,7 @@ export function reconfigureRouter(
   }
   for (const setup of added) draft.put(newInstance(setup, draft.nowMs));
   if (probes) {
-    // Do not probe for a lame duck: its VIPs are still on its loopback.
+    // Do not probe for VIPs that are still on this host's loopback after a hand-over.
     const unseen = added.filter(
       (setup) => silentMs[setup.name] === undefined && getFoundStateInGroup(draft, setup, setups, found) === 'absent',
     );
@@ -46,7 +46,7 @@ export function reconfigureRouter(
   }
 }
 
-/** Skips addresses that already belonged to any instance of this process. */
+/** Starts duplicate address detection. Skips addresses that already belonged to any instance of this process. */
 function startProbing(
   setups: readonly InstanceSetup[],
   known: ReadonlySet<Address>,
@@ -61,7 +61,8 @@ function startProbing(
 
 /**
  * Stops the instances that were removed or have become a different virtual router.
- * @returns by name, the old setups of MASTERs that keep their VIPs as a different virtual router
+ * @returns the old settings, by instance name, of the MASTERs that keep their VIPs while they become a different
+ * virtual router
  */
 function removeObsoleteInstances(
   draft: RouterDraft,

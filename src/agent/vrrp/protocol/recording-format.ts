@@ -1,7 +1,8 @@
 /**
- * The file format of a router recording, with one JSON object per line: the initial state, each event with its
- * monotonic time and effects, and the final state. Replaying the events through stepRouter produces the same effects. A
- * conformance case stores the same steps, split into input.jsonl and output.jsonl. Pure.
+ * The format of the files that record the router's events. There is one JSON object per line: first the initial state,
+ * then each event with its monotonic time and effects, then the final state. Replaying the events through stepRouter
+ * produces the same effects. A conformance test case stores the same steps, split into input.jsonl and output.jsonl.
+ * Does no I/O.
  */
 import type { Effect } from './instance-state.ts';
 import type { Router, RouterEvent } from './router-state.ts';
@@ -22,7 +23,7 @@ export interface RecordedStep {
   readonly effects: readonly Effect[];
 }
 
-/** This line is missing if the process crashed or the disk failed. */
+/** The last line of the file. It is missing if the process crashed or the disk failed. */
 export interface RecordingEnd {
   readonly type: 'end';
   readonly atMs: number;
@@ -34,7 +35,7 @@ export interface RecordingEnd {
   readonly router: Router;
 }
 
-/** Names of the fields that hold passwords and keys in setups and advertisements. */
+/** Names of the fields that contain passwords and keys in instance settings and advertisements. */
 const SECRET_KEYS: ReadonlySet<string> = new Set(['password', 'pass', 'key', 'secret', 'data']);
 
 /**

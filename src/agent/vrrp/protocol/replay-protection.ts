@@ -2,7 +2,7 @@
  * Replay protection for signed advertisements. A packet is accepted only if its sequence number is higher than the
  * sender's last one. The first packet of a sender is checked against the local wall clock. After that, the sender's
  * time is also tracked with the monotonic clock, so that a wall-clock step on either side does not cause a live
- * MASTER's packets to be dropped. Pure.
+ * MASTER's packets to be dropped. Does no I/O.
  */
 import { aheadMs, isAfter, sequenceAt } from './hmac-sequence.ts';
 import { type ClockReading, MAX_SLEW_MS } from './hmac-signing-clock.ts';
@@ -25,16 +25,20 @@ export interface ClockTolerance {
   /** The advertisement interval. */
   readonly intervalMs: number;
   /**
-   * How far ahead of our wall clock a sender must have been before it may step back. See {@link getSetBackThresholdMs}.
+   * How far ahead of our wall clock a sender's time must have been before we accept that this time steps back. See
+   * {@link getSetBackThresholdMs}.
    */
   readonly setBackMs: number;
 }
 
 /**
- * lvsctl directors step their signing clock back only by a day or more (hmac-signing-clock.ts). Requiring half of that
- * stops an attacker from replaying packets of a director whose clock was only slightly ahead. keepalived steps back
- * whenever its time is outside the window, so with keepalived peers the threshold is the window.
- * @param allPeersManaged - whether all senders are lvsctl directors
+ * Returns how far ahead a sender's time must have been before a step back is accepted.
+ *
+ * Directors that lvsctl manages step their signing clock back only by a day or more (hmac-signing-clock.ts), so the
+ * threshold is half a day. This stops an attacker from replaying packets of a director whose clock was only slightly
+ * ahead. keepalived steps back whenever its time is outside the accepted time window, so with keepalived peers the
+ * threshold equals that window.
+ * @param allPeersManaged - whether lvsctl manages all senders
  */
 export function getSetBackThresholdMs(allPeersManaged: boolean, windowMs: number): number {
   return allPeersManaged ? MAX_SLEW_MS / 2 : windowMs;
@@ -96,8 +100,8 @@ export function restoreSenderState(offsetMs: number, atMs: number): SenderState 
 
 /**
  * Whether the sender's clock was far ahead and has been corrected (see hmac-signing-clock.ts; keepalived does this
- * since 2.4.3). Its last accepted time must be far in the future, and no packet may have been accepted for 1.5
- * intervals.
+ * since 2.4.3). Two conditions must be met: the last accepted timestamp is far in the future, and no packet has been
+ * accepted for 1.5 advertisement intervals.
  */
 function wasSetBack(
   sender: SenderState | undefined,

@@ -1,6 +1,6 @@
 /**
- * Builds one director's VRRP instance setups from the cluster configuration and the director's own addresses, which
- * determine the interface of each VIP.
+ * Builds the settings of one director's VRRP instances from the cluster configuration and the director's own addresses.
+ * These addresses determine the interface of each VIP.
  */
 
 import { type Address, getFamily, getHostPrefix, isInNetwork, isLinkLocal } from '../../../model/address.ts';
@@ -19,7 +19,7 @@ export interface HostAddress {
 
 export interface Setups {
   readonly instances: readonly InstanceSetup[];
-  /** VIPs that the director holds without VRRP. */
+  /** VIPs that are assigned to the director without VRRP. */
   readonly held: readonly VirtualAddress[];
 }
 
@@ -129,8 +129,9 @@ function resolveStaticVips({ vips, dips }: DirectorConfig, own: readonly HostAdd
 }
 
 /**
- * Chooses the VIP's interface: the configured one, else the one with the most specific network that contains the VIP,
- * else `fallback`. A link-local VIP matches every interface, so it uses `fallback`.
+ * Chooses the VIP's interface. A configured interface is used first. Otherwise it is the interface with the most
+ * specific network that contains the VIP, or `fallback` if there is none. A link-local VIP matches every interface, so
+ * it uses `fallback`.
  */
 function resolveVip(vip: VipConfig, own: readonly HostAddress[], fallback: string): VirtualAddress {
   const { address, prefixLength, label, scope, broadcast } = vip;

@@ -12,8 +12,8 @@ import type { Eligibility, TrackedState } from './tracked-state.ts';
 import { evaluateTrackers } from './tracking.ts';
 
 /**
- * Adds the probe results to an instance's eligibility: a conflict is a fault, and an unfinished probe closes the start
- * gate.
+ * Adds the results of duplicate address detection to an instance's eligibility. A conflict is a fault. While probing is
+ * unfinished, the instance may not become MASTER.
  */
 export function applyProbeResults(
   eligibility: Eligibility,
@@ -85,7 +85,10 @@ export class RouterDraft {
   }
 }
 
-/** Combines trackers, duplicate address detection and holds into an instance's priority, faults and start gate. */
+/**
+ * Computes an instance's priority, its faults, and what it must wait for before it may become MASTER. The inputs are
+ * the trackers, duplicate address detection and the holds.
+ */
 export function computeEligibility(router: Omit<Router, 'instances'>, instance: Instance, nowMs: number): Eligibility {
   const { around, holds, probing = {} } = router;
   const eligibility = applyProbeResults(

@@ -1,4 +1,4 @@
-/** The state of the router and the events that change it. Both are stored in recordings. */
+/** The state of the router and the events that change it. Both are written to the files that record VRRP events. */
 import type { Address } from '../../../model/address.ts';
 import type { Advertisement } from '../../wire/vrrp.ts';
 import type { Claim } from './address-conflicts.ts';
@@ -9,19 +9,19 @@ import type { InterfaceState, TrackedState, TrackerState } from './tracked-state
 
 export interface Router {
   readonly instances: Readonly<Record<string, Instance>>;
-  /** The state of interfaces and trackers. The field name is part of the recording format. */
+  /** The state of interfaces and trackers. The field name is part of the file format for recorded VRRP events. */
   readonly around: TrackedState;
   readonly holds: readonly Hold[];
-  /** Duplicate address detection state, by instance name. Missing in recordings of older releases. */
+  /** Duplicate address detection state, by instance name. It is missing in events that older releases recorded. */
   readonly probing?: Readonly<Record<string, Probing>>;
 }
 
 export type RouterEvent =
   /**
-   * Also carries the first configuration. These fields apply to new instances only:
-   * `found`: the state of each instance's VIPs in the kernel.
-   * `silentMs`: the remaining lame-duck time of VIPs on the loopback.
-   * `probes`: whether to run duplicate address detection for VIPs that were not found.
+   * Applies a configuration, including the first one. These fields apply to new instances only:
+   * - `found`: the state of each instance's VIPs in the kernel.
+   * - `silentMs`: the remaining lifetime of VIPs that are on the loopback after a hand-over.
+   * - `probes`: whether to run duplicate address detection for VIPs that were not found.
    */
   | {
       readonly type: 'config';
@@ -38,7 +38,7 @@ export type RouterEvent =
       readonly files?: Readonly<Record<string, TrackerState>>;
     }
   | { readonly type: 'ready' }
-  /** Replaces all holds. */
+  /** Replaces all holds. A hold keeps an instance from becoming MASTER. */
   | { readonly type: 'holds'; readonly holds: readonly Hold[] }
   | { readonly type: 'time' }
   | {
@@ -75,13 +75,16 @@ export interface Probing {
   /** Number of probes sent in the current round. */
   readonly sent: number;
   /**
-   * Next deadline of the current round: a probe, the end of the round or, after a reply, the end of master_down. null
-   * between rounds.
+   * The next deadline of the current round, or null between rounds. It is the time of the next probe or the end of the
+   * round. After a reply, it is the end of the master_down interval.
    */
   readonly nextAtMs: number | null;
   /** Earliest start of the next round. */
   readonly againAtMs: number;
-  /** Replies received in the current round, for VIPs and for identifying addresses. */
+  /**
+   * Replies received in the current round. They include replies for the VIPs, and for the addresses that are probed
+   * only to learn the MACs of directors and proxy ARP routers.
+   */
   readonly claims: readonly Claim[];
   /** Conflicting hosts found by the last completed round. */
   readonly owners: readonly Claim[];

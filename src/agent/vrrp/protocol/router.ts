@@ -1,7 +1,7 @@
 /**
- * The router holds all VRRP instances of one director. It routes events to them, keeps sync groups consistent, and
- * turns tracker states into priorities, faults and start gates. Pure: state and effects are JSON, and the time is an
- * argument.
+ * The router contains all VRRP instances of one director. It passes events to the instances and keeps sync groups
+ * consistent. From the tracker states it derives each instance's priority, its faults, and whether it may become
+ * MASTER. Pure: state and effects are JSON, and the time is an argument.
  */
 import type { Address } from '../../../model/address.ts';
 import { applyTracking } from './apply-tracking.ts';
@@ -104,7 +104,10 @@ function handleEvent(draft: RouterDraft, event: RouterEvent): void {
   }
 }
 
-/** Runs after each event: advances probes, applies trackers and aligns sync groups. */
+/**
+ * Runs after each event. It advances duplicate address detection, applies the tracker states, and keeps the members of
+ * each sync group in the same state.
+ */
 function reconcile(draft: RouterDraft): void {
   advanceProbes(draft);
   applyTracking(draft);

@@ -1,16 +1,19 @@
 /**
  * The VRRP state machine of one instance as a pure function. It follows RFC 9568 section 6.4 (and RFC 5798 and RFC 3768
- * where they differ), with the branches in RFC order. Behaviour beyond the RFC is marked "Extension": FAULT, sync
- * groups, the start gate (conditions for becoming MASTER), the planned hand-over, adoption of VIPs after a restart, and
- * stepping down after a stall.
+ * where they differ), with the branches in RFC order. Behaviour beyond the RFC is marked "Extension":
+ * - the FAULT state and sync groups
+ * - the start gate: conditions that must be met before an instance may become MASTER
+ * - the planned hand-over of the MASTER role
+ * - adoption: a restarted process keeps the VIPs of the previous process and stays MASTER
+ * - stepping down after a stall, that is, after the process could not run for too long
  *
  * ```
- *            startup                    Active_Down_Timer expires
- *   INIT ─────────────▶ BACKUP ────────────────────────────────────────▶ MASTER
- *     │ owner (255) or    ▲ │ ◀───────────────────────────────────────────  │
- *     │ adopted           │ │   higher priority seen, hand-over, stall      │
- *     └──────▶ MASTER     │ ▼ faults                                 faults │
- *                         FAULT ◀───────────────────────────────────────────┘
+ * startup                    Active_Down_Timer expires
+ * INIT ─────────────▶ BACKUP ────────────────────────────────────────▶ MASTER
+ * │ owner (255) or    ▲ │ ◀───────────────────────────────────────────  │
+ * │ adopted           │ │   higher priority seen, hand-over, stall      │
+ * └──────▶ MASTER     │ ▼ faults                                 faults │
+ * FAULT ◀───────────────────────────────────────────┘
  * ```
  */
 import {
@@ -52,7 +55,7 @@ type Handlers = {
   readonly [Type in InstanceEvent['type']]?: (instance: Instance, event: EventOf<Type>, nowMs: number) => Step;
 };
 
-/** Hand-over events that concern only some states. The other states ignore them. */
+/** Default handlers that ignore the hand-over events. Only some states need to react to these events. */
 const IGNORED_HAND_OVER_EVENTS: Handlers = {
   'hand-over': noEffects,
   silence: noEffects,
@@ -153,10 +156,12 @@ export function nextDeadlineMs(instance: Instance): number | null {
 }
 
 /**
- * Extension: a MASTER that has not advertised for master_down has probably been replaced. It steps down before sending
- * anything, so that it does not compete with its successor. A shutdown is exempt, so that priority 0 is still sent. The
- * instance then waits only one interval plus the skew time: a successor would advertise by then, and without one the
- * outage should be short.
+ * Extension: makes a MASTER step down if it has sent no advertisement for master_down, because another router has
+ * probably become MASTER. The instance steps down before it sends anything, so that it does not compete with that
+ * router. A shutdown event skips this check, so that priority 0 is still sent.
+ *
+ * As BACKUP, the instance then waits only one interval plus the skew time. A new MASTER would advertise within that
+ * time. If there is no new MASTER, the short wait keeps the outage short.
  */
 function stepDownIfStalled(instance: Instance, event: InstanceEvent, nowMs: number): Step | undefined {
   const { state, lastAdvertMs, toldIntervalMs, setup, priority } = instance;
@@ -178,7 +183,7 @@ function expireLameDuck(instance: Instance, nowMs: number): Step {
   return instance.lameDuck !== null && nowMs >= instance.lameDuck.untilMs ? endLameDuck(instance) : noEffects(instance);
 }
 
-/** RFC 9568 section 6.4.1. */
+/** Handles the Startup event of RFC 9568 section 6.4.1. */
 function onStartup(instance: Instance, { found, silentMs, isMoved = false }: EventOf<'startup'>, nowMs: number): Step {
   const lameDuck = silentMs === undefined ? null : { untilMs: nowMs + silentMs };
   const updated: Instance = { ...instance, holdsAddresses: found !== 'absent', lameDuck };
@@ -196,8 +201,8 @@ function onStartup(instance: Instance, { found, silentMs, isMoved = false }: Eve
 }
 
 /**
- * The Shutdown event of RFC 9568 sections 6.4.2 and 6.4.3. Extension: without `release`, the VIPs stay for the next
- * process to adopt.
+ * Handles the Shutdown event of RFC 9568 sections 6.4.2 and 6.4.3. Extension: if `release` is false, the VIPs stay on
+ * their interfaces, so that the next VRRP process can continue with them.
  */
 function onShutdown(instance: Instance, event: EventOf<'shutdown'>, nowMs: number): Step {
   const { release, cause, awaitSuccessor = false } = event;
@@ -214,8 +219,9 @@ function countDrop(instance: Instance, { reason }: EventOf<'dropped'>): Step {
 }
 
 /**
- * Extension: during a hand-over, a successor with the correct key counts even if clock skew causes its packets to be
- * dropped. Otherwise the hand-over would time out and this instance would compete with the successor.
+ * Counts a dropped packet. Extension: during a hand-over, a packet that is signed with the correct key proves that a
+ * successor has taken over, even if it was dropped because of clock skew. Otherwise the hand-over would time out and
+ * this instance would compete with the successor.
  */
 function onMasterPacketDropped(instance: Instance, event: EventOf<'dropped'>, nowMs: number): Step {
   const { instance: counted } = countDrop(instance, event);
@@ -238,8 +244,9 @@ function setGate(instance: Instance, { waitingFor }: EventOf<'gate'>): Step {
 }
 
 /**
- * When the gate closes, any relay is dropped; it is requested again once the gate opens. A sync group member that was
- * ready to become MASTER goes back to waiting, one interval at a time.
+ * Handles a change in whether a BACKUP may become MASTER (the start gate). If it may not, the instance forgets its
+ * request to relay existing connections to the old MASTER. It repeats the request when it may become MASTER again. A
+ * sync group member that was ready to become MASTER goes back to waiting, one interval at a time.
  */
 function onBackupGateChange(instance: Instance, event: EventOf<'gate'>, nowMs: number): Step {
   if (event.waitingFor === null) return setGate(instance, event);
@@ -248,7 +255,10 @@ function onBackupGateChange(instance: Instance, event: EventOf<'gate'>, nowMs: n
   return setGate({ ...instance, relay: null, wantsMaster: false, masterDownAtMs: atMs }, event);
 }
 
-/** Extension: a fault leads to FAULT. A MASTER first sends priority 0, or hands over if it can still serve. */
+/**
+ * Extension: enters FAULT when a fault is reported. A MASTER that can still serve traffic hands over its role first.
+ * Any other MASTER sends priority 0 first.
+ */
 function onFaults(instance: Instance, event: EventOf<'faults'>, nowMs: number): Step {
   const updated: Instance = { ...instance, faults: event.faults };
   const isMaster = instance.state === 'MASTER';

@@ -17,8 +17,8 @@ const MASTER_TIMERS_OFF = {
 } as const;
 
 /**
- * The old MASTER answers ARP for the VIPs until it receives our first advertisement, so one more announcement follows
- * after this delay.
+ * The delay before the VIPs are announced once more after a hand-over. This is needed because the old MASTER answers
+ * ARP for the VIPs until it receives our first advertisement.
  */
 const POST_HAND_OVER_ANNOUNCE_MS = 250;
 
@@ -50,9 +50,9 @@ export function becomeMaster(instance: Instance, nowMs: number, cause: string): 
 }
 
 /**
- * Continues as MASTER after a process restart, with VIPs that were renewed just before. Peers and clients see no
- * change.
- * @param isMoved - the VIPs move to another MAC, so they must be announced
+ * Continues as MASTER after a process restart, when the previous process renewed the VIP lifetimes shortly before.
+ * Peers and clients see no change.
+ * @param isMoved - true if the VIPs move to another MAC address and must therefore be announced
  */
 export function adoptMaster(instance: Instance, nowMs: number, isMoved: boolean): Step {
   const kept = (next: Instance): Step => ({ instance: startMasterTimers(next, nowMs), effects: addAddresses(next) });
@@ -152,7 +152,10 @@ function addAddresses(instance: Instance): Effect[] {
   return [added, ...endLameDuck(instance).effects];
 }
 
-/** Removes the VIPs from the loopback if they are there. */
+/**
+ * Ends the lame-duck period, in which a former MASTER keeps the VIPs on the loopback to serve its existing connections.
+ * Removes the VIPs from the loopback if they are there.
+ */
 export function endLameDuck(instance: Instance): Step {
   if (instance.lameDuck === null) return noEffects(instance);
   const { name, addresses } = instance.setup;

@@ -15,8 +15,8 @@ export type ToVrrp =
   /** The configuration has changed and its file is already written. Secrets are resolved. */
   | { readonly type: 'config'; readonly config: Config }
   /**
-   * The state of all trackers, by name. A service is up while enough realservers are healthy. A file (keyed by path) is
-   * down while it exists. Older supervisors omit `files`.
+   * The state of all trackers, by name. A service tracker is up while enough realservers are healthy. A file tracker is
+   * keyed by its path and is down while the file exists. Older supervisors omit `files`.
    */
   | {
       readonly type: 'tracking';
@@ -24,19 +24,25 @@ export type ToVrrp =
       readonly services: Readonly<Record<string, TrackerState>>;
       readonly files?: Readonly<Record<string, TrackerState>>;
     }
-  /** Opens the start gate: IPVS is programmed and the first health check results are available. */
+  /** Allows instances to become MASTER: IPVS is programmed and the first health check results are available. */
   | { readonly type: 'ready' }
-  /** The complete list of holds. It replaces the previous list. */
+  /** The complete list of holds, which prevent instances from becoming MASTER. It replaces the previous list. */
   | { readonly type: 'holds'; readonly holds: readonly Hold[] }
-  /** Step down: hand over this instance and its sync group. They stay MASTER if no peer takes over. */
+  /**
+   * Tells this instance and the other members of its sync group to hand over the MASTER role. They stay MASTER if no
+   * peer takes over.
+   */
   | { readonly type: 'yield'; readonly instance: string }
   /** The HMAC key rotation state (key-rotation.ts) has changed and its file is already written. */
   | { readonly type: 'protections' }
-  /** Reply to `relay`. */
+  /** Reply to the `relay` message. */
   | { readonly type: 'relay-ready'; readonly instance: string }
-  /** No connections to the instance's VIPs remain here, or the successor knows them all. */
+  /**
+   * Tells a former MASTER to remove the instance's VIPs from the loopback. Either no connections to these VIPs remain
+   * on this director, or all of them have been synced to the new MASTER.
+   */
   | { readonly type: 'end-lame-duck'; readonly instance: string }
-  /** Starts or stops a recording (recording-format.ts). */
+  /** Starts or stops writing all VRRP events and their effects to a file for later replay (recording-format.ts). */
   | { readonly type: 'record'; readonly on: boolean };
 
 type DeepReadonly<Value> = { readonly [Key in keyof Value]: DeepReadonly<Value[Key]> };
@@ -44,14 +50,20 @@ type DeepReadonly<Value> = { readonly [Key in keyof Value]: DeepReadonly<Value[K
 /** The reports are derived from the agent's state format. Its fields are documented in model/status/instance-state.ts. */
 type ApiInstanceState = DeepReadonly<InstanceState>;
 
-/** The supervisor adds `error`, because it runs the scripts and reads the files. */
+/**
+ * The state of a tracker, without `error`. The supervisor adds that field, because the supervisor runs the scripts and
+ * reads the files.
+ */
 export type TrackerReport = Omit<ApiInstanceState['trackers'][number], 'error'>;
 
 export type HmacReport = NonNullable<ApiInstanceState['hmac']>;
 
 export type UnknownRouterReport = NonNullable<ApiInstanceState['strangers']>[number];
 
-/** The supervisor adds `speech` (the protocol parameters) from the configuration. */
+/**
+ * The state of an instance as the VRRP process reports it. The supervisor adds `speech` (the protocol parameters) from
+ * the configuration.
+ */
 export interface InstanceReport extends Omit<ApiInstanceState, 'speech' | 'transitions' | 'trackers'> {
   /** Older releases of the VRRP process omit `transitions` and `trackers`. */
   readonly transitions?: number;
@@ -62,7 +74,7 @@ export interface InstanceReport extends Omit<ApiInstanceState, 'speech' | 'trans
 export type FromVrrp =
   /** Reply to `config`. If `error` is set, the previous configuration stays active. */
   | { readonly type: 'configured'; readonly error: string | null }
-  /** Reply to `record`: the path of the recording, or an error. */
+  /** Reply to `record`: the path of the file that the VRRP events are written to, or an error. */
   | {
       readonly type: 'recording';
       readonly path: string | null;
@@ -78,8 +90,8 @@ export type FromVrrp =
       readonly instances: readonly InstanceReport[];
     }
   /**
-   * The instance is about to take over from the director at `to`. The supervisor must relay existing connections to
-   * that director.
+   * The instance is about to take over from the director whose address is `to`. The supervisor must forward the packets
+   * of existing connections to that director.
    */
   | { readonly type: 'relay'; readonly instance: string; readonly to: string }
   /** A hand-over has started (`begun`), or no peer took over (`kept`). */

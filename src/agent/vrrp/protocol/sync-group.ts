@@ -1,7 +1,10 @@
 /**
  * Sync groups (an extension to the RFC): either all members are MASTER or none is. The group takes over when every
- * member is ready. A fault of one member is a fault of all, and when one member loses the role the others give it up. A
- * hand-over covers all members, and all become lame ducks as soon as one receives the successor's advertisement.
+ * member is ready. A fault of one member counts as a fault of all members. When one member loses the MASTER role, the
+ * others give it up too.
+ *
+ * A hand-over covers all members. As soon as one member receives the successor's advertisement, all members become lame
+ * ducks: they stop announcing their VIPs and serve only existing connections.
  */
 
 import { getHandOverDeadlineMs } from './hand-over.ts';
@@ -32,8 +35,8 @@ export function handOverGroup(draft: RouterDraft, name: string): void {
 }
 
 /**
- * If any member of a sync group is still MASTER, all members are adopted, including one that is new or has lost its
- * VIP.
+ * Returns the state in which an instance finds its VIPs at start-up, taking its sync group into account. If any member
+ * is still MASTER, all members start as MASTER, including a member that is new or has lost its VIP.
  */
 export function getFoundStateInGroup(
   draft: RouterDraft,
@@ -67,12 +70,13 @@ function demoteGroup(draft: RouterDraft, members: readonly Instance[]): void {
 }
 
 /**
- * Promotes the group when all members are ready. A member may still be handing over because of another member's fault
- * that has since cleared. Its hand-over is cancelled, because otherwise the whole group would wait for it to time out.
+ * Makes all members of the group MASTER when all are ready. A member may still be handing over because of another
+ * member's fault that has since cleared. That hand-over is cancelled, because otherwise the whole group would wait for
+ * it to time out.
  */
 function promoteGroup(draft: RouterDraft, members: readonly Instance[]): void {
   const now = members.flatMap(({ setup }) => draft.get(setup.name) ?? []);
-  // The gate may have closed again since the member became ready.
+  // Check `waitingFor` too: a new reason to wait may have appeared since the member became ready.
   const isReady = ({ wantsMaster, waitingFor }: Instance): boolean => wantsMaster && waitingFor === null;
   if (!now.some(isReady) || !now.every((member) => isReady(member) || isAwaitingSuccessor(member))) return;
   for (const member of now) {

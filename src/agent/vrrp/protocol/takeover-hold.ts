@@ -1,36 +1,39 @@
 /**
  * Holds (an extension to the RFC) prevent an instance from becoming MASTER. They do not affect an instance that is
  * already MASTER. The supervisor always sends the complete list, so a hold that is missing from it has ended. Holds can
- * also expire, so that a dead supervisor does not block an instance permanently. Pure.
+ * also expire, so that a dead supervisor does not block an instance permanently. Does no I/O.
  */
 import type { Instance } from './instance-state.ts';
 import { masterDownMs } from './timer-intervals.ts';
 import type { Eligibility } from './tracked-state.ts';
 
 export interface Hold {
-  /** null applies the hold to every instance of this director. */
+  /** The name of the instance that must not become MASTER, or null for every instance of this director. */
   readonly instance: string | null;
   /** What the instance is waiting for, as a noun phrase. Shown in the status. */
   readonly reason: string;
   /**
-   * Expiry time in CLOCK_MONOTONIC ms, which both processes share. If null, the hold lasts until the supervisor removes
-   * it.
+   * Expiry time in milliseconds of CLOCK_MONOTONIC, the clock that the supervisor and the VRRP process share. If null,
+   * the hold lasts until the supervisor removes it.
    */
   readonly untilMs: number | null;
   /**
-   * If true, the hold also ends after {@link ALONE_AFTER_MASTER_DOWNS} × master_down without an advertisement: serving
-   * with an old configuration is better than not serving. If false, the hold continues, as is needed when the instance
-   * cannot accept the MASTER's advertisements during a configuration change.
+   * If true, the hold also ends when no advertisement has arrived for {@link ALONE_AFTER_MASTER_DOWNS} × master_down.
+   * Serving with an old configuration is better than not serving. If false, missing advertisements do not end the hold.
+   * This is needed during a configuration change that makes the instance reject the MASTER's advertisements.
    */
   readonly endsAlone: boolean;
 }
 
-/** After this many master_down intervals of silence, a held instance assumes that no other director is left. */
+/**
+ * After this many master_down intervals without an advertisement, an instance under a hold assumes that no other
+ * director is left.
+ */
 const ALONE_AFTER_MASTER_DOWNS = 3;
 
 /**
- * Adds the active holds to an instance's eligibility. Their reasons hide any other wait reason until they end. A MASTER
- * is never held.
+ * Updates whether an instance may become MASTER, according to the active holds. While a hold is active, its reason
+ * replaces any other reason for waiting. Holds do not apply to a MASTER.
  */
 export function applyHolds(
   eligibility: Eligibility,

@@ -15,8 +15,8 @@ export function masterDownMs(version: 2 | 3, priority: number, masterAdvertMs: n
 }
 
 /**
- * Kernel lifetime of a VIP in whole seconds. It is longer than master_down, but short enough to expire soon after the
- * process dies.
+ * Returns the kernel lifetime of a VIP in whole seconds. The lifetime is longer than master_down, but short enough that
+ * the VIP expires soon after the process dies.
  */
 export function addressLifetimeSeconds(masterDown: number): number {
   return Math.ceil(masterDown / 1000) + 1;
@@ -30,7 +30,10 @@ export function addressRefreshMs(advertIntervalMs: number): number {
 /** Maximum wait after start-up for the first health check and script results. */
 export const FIRST_RESULTS_TIMEOUT_MS = 10_000;
 
-/** PROBE_NUM of RFC 5227 section 1.1. The RFC spaces the probes at least a second apart. */
+/**
+ * The number of duplicate address probes (PROBE_NUM in RFC 5227 section 1.1). The RFC spaces the probes at least a
+ * second apart, but a shorter interval is used here.
+ */
 export const PROBE_COUNT = 3;
 export const PROBE_INTERVAL_MS = 200;
 

@@ -1,4 +1,7 @@
-/** What the router knows about interfaces and trackers, and what follows from that for an instance. */
+/**
+ * Types for the known state of interfaces and trackers, and for the effect of that state on an instance's ability to
+ * become MASTER.
+ */
 
 import type { Address } from '../../../model/address.ts';
 import type { TrackerState as TrackerReport } from '../../../model/status/agent-state.ts';
@@ -36,7 +39,10 @@ export interface Eligibility {
   readonly priority: number;
   readonly faults: readonly string[];
   readonly waitingFor: string | null;
-  /** When the start gate opens without further input, or null. */
+  /**
+   * The time at which the instance stops waiting and may become MASTER even if no further event arrives. null if there
+   * is no such time.
+   */
   readonly opensAtMs: number | null;
 }
 

@@ -1,4 +1,7 @@
-/** Computes an instance's priority, faults and start gate from the state of its trackers and interfaces. */
+/**
+ * Computes from an instance's trackers and interfaces its priority, its faults and whether it may become MASTER yet
+ * (the start gate).
+ */
 
 import { computeEffectivePriority } from '../../../model/config/vrrp-priority.ts';
 import type { InstanceSetup, Tracker } from './instance-setup.ts';
@@ -9,7 +12,7 @@ import { listVirtualMacFaults } from './virtual-mac.ts';
 
 export interface TrackerStatus extends Tracker {
   readonly kind: TrackerKind;
-  /** The reported state, before `reverse` is applied. A file is down while it exists. */
+  /** The reported state, before the `reverse` setting is applied. A file tracker is down while the file exists. */
   readonly state: TrackerState;
   /** The effective state, after `reverse` is applied. */
   readonly isDown: boolean;
@@ -37,12 +40,16 @@ function formatTrackerFault({ kind, name, reverse }: TrackerStatus): string {
 }
 
 /**
- * Network managers briefly remove addresses when they reconfigure an interface (systemd-networkd 252 always does: 14 to
- * 115 ms in virtual machines). That may delay an advertisement, but must not cause a failover.
+ * How long the source address may be missing before this counts as a fault. Network managers briefly remove addresses
+ * when they reconfigure an interface. systemd-networkd 252 always does so, for 14 to 115 ms in virtual machines. That
+ * may delay an advertisement, but must not cause a failover.
  */
 const ADDRESS_LOSS_GRACE_MS = 200;
 
-/** Returns when the missing source address becomes a fault, or null if it is present or already a fault. */
+/**
+ * Returns the time at which a missing source address becomes a fault. Returns null if the address is present or the
+ * fault has already occurred.
+ */
 export function getAddressLossDeadlineMs(
   setup: InstanceSetup,
   { interfaces }: TrackedState,
@@ -50,7 +57,7 @@ export function getAddressLossDeadlineMs(
 ): number | null {
   const { interface: name, source, advertIntervalMs } = setup;
   const lostMs = source === null ? undefined : interfaces[name]?.lostMs?.[source];
-  // At most two intervals, so that the fault comes before the peers' master_down.
+  // Wait at most two intervals, so that the fault occurs before the peers' master_down timers expire.
   const deadlineMs = (lostMs ?? Number.NEGATIVE_INFINITY) + Math.min(ADDRESS_LOSS_GRACE_MS, 2 * advertIntervalMs);
   return nowMs < deadlineMs ? deadlineMs : null;
 }
@@ -105,9 +112,11 @@ function getTrackerStatus(
 }
 
 /**
- * Extension: an instance may not become MASTER until its link has been up for a while (for spanning tree) and the first
- * check and tracker results have arrived. It waits for scripts and files of any weight, because a briefly too high
- * priority would cause a preemption followed by a second failover.
+ * Extension: decides whether an instance may become MASTER yet. Its link must have been up for a while, to allow for
+ * the spanning tree protocol. The first health check and tracker results must have arrived.
+ *
+ * The instance waits for script and file trackers regardless of their weight. Otherwise its priority could briefly be
+ * too high, which would cause a preemption followed by a second failover.
  */
 function evaluateStartGate(
   setup: InstanceSetup,
@@ -145,7 +154,7 @@ export function updateInterfaceFacts(
   );
 }
 
-/** Losses older than the grace period are dropped. */
+/** Returns the addresses that the interface has lost recently. Losses older than the grace period are forgotten. */
 function trackLostAddresses(before: InterfaceFacts | undefined, { addresses }: InterfaceState, nowMs: number) {
   const lost = (before?.addresses ?? []).map((address) => [address, nowMs] as const);
   const earlier = Object.entries(before?.lostMs ?? {}).filter(([, atMs]) => nowMs < atMs + ADDRESS_LOSS_GRACE_MS);
@@ -155,8 +164,8 @@ function trackLostAddresses(before: InterfaceFacts | undefined, { addresses }: I
 }
 
 /**
- * Returns healthy states for the scripts of adopted instances. A script's configured `start` state must not move the
- * VIPs when the process restarts.
+ * Returns a healthy state for each tracked script of the instances that stay MASTER across a process restart. Otherwise
+ * the initial state set in a script's `start` key could cause a failover.
  */
 export function assumeScriptsHealthy(setups: readonly InstanceSetup[]): Readonly<Record<string, TrackerState>> {
   const scripts = setups.flatMap(({ track }) => track.scripts).filter(({ start }) => start !== undefined);
@@ -164,7 +173,8 @@ export function assumeScriptsHealthy(setups: readonly InstanceSetup[]): Readonly
 }
 
 /**
- * `unknown` does not overwrite a known state, because a restarted supervisor first reports every tracker as `unknown`.
+ * Merges new tracker states into the previous ones. `unknown` does not overwrite a known state, because a restarted
+ * supervisor first reports every tracker as `unknown`.
  */
 export function mergeTrackerStates(
   before: Readonly<Record<string, TrackerState>>,

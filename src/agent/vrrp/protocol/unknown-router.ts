@@ -1,6 +1,7 @@
 /**
- * Detects routers that advertise our VRID but are unknown, or are known peers with a different version or VIP list.
- * They are only reported, because any host on the link can send such a packet (RFC 9568 section 9). Pure.
+ * Detects unexpected routers that advertise our VRID: unknown routers, and known peers with a different version or VIP
+ * list. They are reported, but no action is taken, because any host on the link can send such a packet (RFC 9568
+ * section 9). Does no I/O.
  */
 import { type Address, isLinkLocal } from '../../../model/address.ts';
 import type { Advertisement } from '../../wire/vrrp.ts';
@@ -17,8 +18,8 @@ export interface UnknownRouter {
 }
 
 /**
- * These packets do not show another router on this link: they crossed a router, or are our own packets returned by a
- * network loop.
+ * Packets that are dropped for these reasons are no evidence of another router on this link. They have either crossed a
+ * router, or are our own packets returned by a network loop.
  */
 const IGNORED_DROP_REASONS: readonly DropReason[] = ['ttl', 'own-source'];
 

@@ -1,4 +1,7 @@
-/** Virtual MAC support: the instance's VIPs are on a separate interface, which must exist. */
+/**
+ * Virtual MAC support. The instance's VIPs are on a separate interface that has the virtual MAC address. The instance
+ * cannot run without that interface.
+ */
 
 import { getVirtualInterfaceName, getVirtualMac } from '../../../model/config/virtual-mac.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
@@ -24,7 +27,10 @@ export function moveToVirtualMac(
   );
 }
 
-/** Probes use the base interface, because the virtual MAC interface is down until the instance holds its VIPs. */
+/**
+ * Returns the interface for duplicate address probes. With a virtual MAC this is the base interface, because the
+ * virtual MAC interface is down until the instance has added its VIPs.
+ */
 export function getProbeInterface(
   { interface: base, virtualMac }: InstanceSetup,
   { interface: interfaceName }: VirtualAddress,
@@ -33,7 +39,8 @@ export function getProbeInterface(
 }
 
 /**
- * A missing or unusable virtual MAC interface is a fault. Being down is not, because this process controls that state.
+ * Reports a fault if the virtual MAC interface is missing or unusable. An interface that is only down is not a fault,
+ * because this process itself sets it up and down.
  */
 export function listVirtualMacFaults({ virtualMac }: InstanceSetup, { interfaces }: TrackedState): string[] {
   if (virtualMac === undefined) return [];

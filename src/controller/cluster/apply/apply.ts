@@ -1,7 +1,9 @@
 /**
- * Applies a plan in stages. First, realservers get their new settings while the agent release is uploaded to all
- * directors. Then directors are updated one at a time. Return routes are added once a director holds the gateway
- * address. Old settings are removed from realservers last, when no director sends them traffic any more.
+ * Applies a plan in stages:
+ * 1. Realservers get their new settings, while the agent release is uploaded to all directors.
+ * 2. Directors are updated one at a time.
+ * 3. Realservers get their routes for NAT replies, once a director has the gateway address.
+ * 4. Old settings are removed from realservers, when no director sends traffic that needs them.
  *
  * A failure stops the run without a rollback. The next run finds and applies the remaining changes.
  */
@@ -51,7 +53,8 @@ export async function applyHosts(initialRun: Run, scope?: ApplyScope): Promise<R
   const others = selected.filter((host) => !directors.includes(host));
   const run = await withExchangeKey(initialRun, directors);
   if (run === null) return 'failed';
-  // A pinned instance keeps its current MASTER, even if the change makes it a new virtual router.
+  // An instance that is forced to stay BACKUP on all other directors keeps its current MASTER, even if the change makes
+  // the instance a new virtual router.
   const createdInstances = findNewInstances(directors).filter(
     (name) => !run.shared.pins.some(({ instance }) => instance === name),
   );
@@ -81,8 +84,8 @@ export async function applyHosts(initialRun: Run, scope?: ApplyScope): Promise<R
 }
 
 /**
- * Adds the new settings to realservers and uploads the release to directors in parallel. The upload does not activate
- * it.
+ * Adds the new settings to realservers and, in parallel, uploads the release to directors. The upload does not activate
+ * the release.
  */
 async function prepareHosts(run: Run, directors: readonly HostRun[], others: readonly HostRun[]): Promise<boolean> {
   const [staged, prepared] = await Promise.all([
@@ -112,8 +115,8 @@ async function runInSequence(
 }
 
 /**
- * Removes old settings. Skipped while a director is absent, because it may still be sending traffic by the old
- * configuration.
+ * Removes old settings. Skipped while a director is unavailable, because that director may still send traffic according
+ * to the old configuration.
  */
 async function cleanUp(run: Run, directors: readonly HostRun[], others: readonly HostRun[]): Promise<boolean> {
   if (run.absent.length > 0) return true;

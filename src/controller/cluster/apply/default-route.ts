@@ -1,6 +1,6 @@
 /**
- * Switches a realserver's default route to the directors without losing access to it. The host tries the new route for
- * a limited time and keeps it only if a new SSH connection works over it.
+ * Switches a realserver's default route to the directors without losing SSH access to the realserver. The realserver
+ * tries the new route for a limited time. It keeps the route only if a new SSH connection succeeds.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { ROUTE_TRIAL_SECONDS } from '../../host/desired/default-route-script.ts';
@@ -14,7 +14,9 @@ import { createHostFailure, type HostFailure, toHostFailure } from '../failure.t
 import { failHost, type HostRun, type Run, reportActivity, runSteps } from './run.ts';
 
 const UNIT = 'lvs-default-route';
-/** Slightly shorter than the trial period on the host. */
+/**
+ * How long to try to confirm the new route. Slightly shorter than the time after which the host restores its old route.
+ */
 const CONFIRM_TIMEOUT_MS = (ROUTE_TRIAL_SECONDS - 5) * 1000;
 const RESPONSE_TIMEOUT_MS = 5_000;
 const POLL_MS = 500;
@@ -48,8 +50,8 @@ export async function switchDefaultRoute(run: Run, host: HostRun): Promise<boole
 }
 
 /**
- * Starts the trial. The existing connection must not be used during the trial, because it hangs if the new gateway does
- * not work.
+ * Makes the host try the new route. The existing SSH connection must not be used during this trial, because the
+ * connection hangs if the new gateway does not work.
  */
 async function startTrial(
   { signal }: Run,
@@ -77,8 +79,8 @@ async function confirmRoute(run: Run, host: HostRun): Promise<boolean> {
     const newConnection = await run
       .connect?.(host.target.connection, { connectTimeoutMs: RESPONSE_TIMEOUT_MS })
       .catch(() => undefined);
-    // A command can arrive even if replies are lost. The reply to `begun` proves the return path; only then does
-    // `confirm` keep the route.
+    // A command can reach the host even if its replies are lost. So first run `begun`, whose reply proves that the new
+    // route works. Only then run `confirm`, which makes the route permanent.
     const isAccepted =
       newConnection !== undefined &&
       (await runTrialCommand(newConnection, 'begun')) &&

@@ -1,6 +1,6 @@
 /**
- * Updates directors one at a time: modules, sysctls, units, release and configuration. Each must be ready before the
- * next starts.
+ * Updates directors one at a time: modules, sysctls, units, release and configuration. Each director must be ready
+ * before the update of the next one starts.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { agentFact } from '../../host/facts/agent-status.ts';
@@ -12,7 +12,10 @@ import { buildHostContext } from '../plan/plan.ts';
 import { checkReadiness } from './readiness.ts';
 import { convergeHost, failHost, type HostRun, type Run, reportActivity } from './run.ts';
 
-/** Counted from the agent's start. Its start gate takes at most 10 s, followed by Master_Down_Interval. */
+/**
+ * How long an agent may take to become ready after it starts. It waits at most 10 s for its first check results, and
+ * then for Master_Down_Interval.
+ */
 const READY_TIMEOUT_MS = 60_000;
 const POLL_MS = 300;
 const JOURNAL_HINT = 'for details, run on the director: journalctl -u lvs-agent -u lvs-vrrp';

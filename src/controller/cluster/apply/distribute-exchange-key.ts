@@ -1,6 +1,7 @@
 /**
- * Distributes the key that authenticates peer state sync. The key is generated once and then copied as a secret from a
- * director that has it to those that do not. It is stored only on the directors.
+ * Distributes the key that authenticates state sync messages between directors. The key is generated once. It is then
+ * copied as a secret from a director that has the key to the directors that lack it. The key is stored only on the
+ * directors.
  */
 import { randomBytes } from 'node:crypto';
 import { formatKeyFile, parseKeyFile } from '../../../model/config/peer-sync.ts';
@@ -10,8 +11,8 @@ import { toHostFailure } from '../failure.ts';
 import { failHost, type HostRun, type Run, reportActivity } from './run.ts';
 
 /**
- * Adds the key itself to the run if any director needs it. Returns null if reading it failed; the failure is recorded
- * on that host.
+ * Returns the run with the contents of the peer sync key added, if any director needs the key. Returns null if the key
+ * could not be read from a director. The failure is then recorded for that director.
  */
 export async function withExchangeKey(run: Run, directors: readonly HostRun[]): Promise<Run | null> {
   const { exchange } = run.shared;

@@ -1,6 +1,6 @@
 /**
- * Moves a newly created VRRP instance to its preferred director. The director that was configured first has become
- * MASTER.
+ * Moves the MASTER role of a newly created VRRP instance to its preferred director. This is needed because the director
+ * that is configured first becomes MASTER.
  */
 
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
@@ -26,7 +26,10 @@ export function findNewInstances(directors: readonly HostRun[]): string[] {
   return [...new Set(wanted.map(({ name }) => name))].filter((name) => !known.has(name));
 }
 
-/** Uses the same rule as the VRRP process on reconfiguration: if any of these fields differs, the instance restarts. */
+/**
+ * Whether a running instance and a desired instance are the same virtual router. The VRRP process uses the same rule on
+ * reconfiguration: if any of these fields differs, the instance restarts.
+ */
 function isSameRouter(
   running: InstanceState,
   { name, vrid, version, family, interface: device }: DesiredInstance,

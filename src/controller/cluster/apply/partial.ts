@@ -1,9 +1,9 @@
 /**
- * Decides whether an apply may continue without some directors (`--partial`). When an absent director returns, peer
- * state sync holds it as BACKUP until a later apply updates it.
+ * Decides whether an apply may continue without some directors (`--partial`). When an absent director returns, it
+ * learns from its peers that its configuration is old. It then stays BACKUP until a later apply updates it.
  *
- * A director that is reachable but cannot be read does not count as absent, because it may be serving traffic. One that
- * still runs keepalived does, and is left unchanged until it is migrated.
+ * A director that is reachable but cannot be read does not count as absent, because it may be serving traffic. A
+ * director that still runs keepalived counts as absent, and is left unchanged until it is migrated.
  */
 import type { HostPlan } from '../plan/plan.ts';
 

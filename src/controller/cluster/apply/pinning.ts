@@ -1,8 +1,9 @@
 /**
- * Rolls out incompatible VRRP changes (see plan/incompatible-vrrp.ts). The instance is pinned, that is, held as BACKUP
- * on every director except its MASTER. The holds are released when the MASTER has been updated last and its
- * advertisements arrive. After a failure, the holds stay as long as the MASTER reports its role, and the next apply
- * resumes from there.
+ * Rolls out VRRP changes that make old and new directors incompatible (see plan/incompatible-vrrp.ts). The instance is
+ * pinned: on every director except its MASTER, a hold forces it to stay BACKUP. The MASTER is updated last. The holds
+ * are released when the other directors receive its advertisements again.
+ *
+ * After a failure, the holds stay as long as the MASTER reports that it is MASTER. The next apply resumes the rollout.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
@@ -25,8 +26,8 @@ const ADVERT_TIMEOUT_MS = 30_000;
 const POLL_MS = 300;
 
 /**
- * Holds each pinned instance on all directors except its MASTER, before any director changes. Returns false if a hold
- * fails.
+ * Forces each instance with an incompatible change to stay BACKUP on all directors except its MASTER. Runs before any
+ * director changes. Returns false if this fails on a director.
  */
 export async function pinBackups(run: Run, directors: readonly HostRun[]): Promise<boolean> {
   for (const host of directors) {
@@ -69,7 +70,10 @@ async function holdInstances(run: Run, host: HostRun, pins: readonly InstanceHol
   );
 }
 
-/** Lists the instance under both its current and its new name. Empty if the host is its MASTER or does not run it. */
+/**
+ * Lists the holds that keep the instance BACKUP on this host: one for its current name and one for its new name. Empty
+ * if the host is the instance's MASTER or does not run the instance.
+ */
 function listInstancesToHold({ target, facts }: HostRun, { instance, why }: Pin): InstanceHold[] {
   const wanted = target.wanted.director?.instances.find(({ name }) => name === instance);
   if (wanted === undefined) return [];
@@ -79,7 +83,10 @@ function listInstancesToHold({ target, facts }: HostRun, { instance, why }: Pin)
   return [...new Set([instance, ...running.map(({ name }) => name)])].map((name) => ({ instance: name, why, vips }));
 }
 
-/** Releases the holds once every held director receives advertisements from its MASTER again. */
+/**
+ * Allows the directors that were forced to stay BACKUP to become MASTER again, once each of them receives
+ * advertisements from the MASTER.
+ */
 export async function unpinBackups(run: Run, directors: readonly HostRun[]): Promise<boolean> {
   const held =
     run.shared.pins.length === 0 ? [] : directors.filter(({ facts }) => listHeldInstances(facts.agent).length > 0);

@@ -10,7 +10,10 @@ export type Readiness =
   /** `final` means that waiting longer will not help. `hints` suggest a fix. */
   | { readonly ready: false; readonly why: string; readonly final: boolean; readonly hints?: readonly string[] };
 
-/** @param pinned - held instances, which receive no advertisements until their MASTER is updated too */
+/**
+ * @param pinned - instances that are forced to stay BACKUP; they receive no advertisements until their MASTER is
+ * updated too
+ */
 export function checkReadiness(
   wanted: DesiredHost,
   agent: AgentFacts | null,
@@ -50,8 +53,8 @@ function findOutdatedVrrpRelease(
 }
 
 /**
- * Wait at most 10 s for the first check results, like the VRRP start gate. Without them the director has no realservers
- * to use.
+ * How long to wait for the first health check results. The VRRP process waits for the same time. Without results, the
+ * director has no realservers to use.
  */
 const FIRST_RESULT_TIMEOUT_MS = 10_000;
 
@@ -60,14 +63,17 @@ function checkFirstResults({ checks, at }: AgentState): Readiness {
   return pending === undefined ? { ready: true } : notReady(`check ${pending.check} has no result yet`);
 }
 
-/** The director probes again every few seconds, so a temporary address conflict has ended by this time. */
+/**
+ * How long an address conflict may last before it counts as permanent. The director probes again every few seconds, so
+ * it notices within this time that a temporary conflict has ended.
+ */
 const ADDRESS_CONFLICT_TIMEOUT_MS = 10_000;
 const ADDRESS_CONFLICT_HINT =
   'remove the address from the host with that MAC address; the director retries every few seconds and recovers once the address is free';
 
 /**
- * Detects that another host uses a VIP. This director cannot serve until that is fixed, and the next one would fail
- * too.
+ * Detects that another host uses a VIP. This director cannot serve traffic until the conflict is fixed, and the update
+ * of the next director would fail too.
  */
 function checkAddressConflict({ name, state, cause, since, owners = [] }: InstanceState, at: number): Readiness | null {
   if (state !== 'FAULT' || owners.length === 0) return null;

@@ -32,7 +32,7 @@ export interface HostRun {
 
 export interface Run {
   readonly shared: ClusterContext;
-  /** The user and operation for the host log. If absent, nothing is logged on hosts. */
+  /** The user and the operation to name in the change log on each host. If absent, nothing is logged on hosts. */
   readonly signature?: string;
   readonly hosts: readonly HostRun[];
   /** Directors that are left out because they are unavailable. */
@@ -42,7 +42,7 @@ export interface Run {
   readonly mask?: (text: string) => string;
   /** Opens an additional connection, to verify that a host is still reachable. */
   readonly connect?: Connect;
-  /** @default builds the release from the output of `npm run build` */
+  /** @default a builder that creates the release from the output of `npm run build` */
   readonly releaseBuilder?: ReleaseBuilder;
   /** Aborts the run immediately. */
   readonly signal?: AbortSignal;
@@ -83,7 +83,7 @@ export async function convergeHost(run: Run, host: HostRun, wanted: DesiredHost,
 
 /**
  * Runs the steps and then refreshes the host's facts.
- * @param changes - written to the host log before the steps run
+ * @param changes - written to the change log on the host before the steps run
  */
 export async function runSteps(
   run: Run,
@@ -142,8 +142,8 @@ function describeStepFailure(steps: readonly Step[], failed: StepResult): [messa
 }
 
 /**
- * Returns the sysctl steps for interfaces that the agent has just created, which did not exist when the other sysctls
- * were set. udev sets them too, but with a delay, and it does not run on every host.
+ * Returns the sysctl steps for interfaces that the agent has just created. These interfaces did not exist when the
+ * other sysctls were set. udev sets their sysctls too, but only after a delay, and udev does not run on every host.
  */
 function buildLateSysctlSteps(run: Run, host: HostRun, wanted: DesiredHost): readonly Step[] {
   if (Object.keys(wanted.director?.virtualSysctls ?? {}).length === 0) return [];

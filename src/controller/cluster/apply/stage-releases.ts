@@ -1,4 +1,7 @@
-/** Uploads the agent release to all directors in parallel. Each director activates it later, when it is updated. */
+/**
+ * Uploads the agent release to all directors in parallel. The release is activated later, when each director is
+ * updated.
+ */
 import { createReadStream } from 'node:fs';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import { agentFact } from '../../host/facts/agent-status.ts';
@@ -19,8 +22,8 @@ import { failHost, type HostRun, type Run, reportActivity } from './run.ts';
 const REQUIRED_SPACE_KIB = { all: 220_000, 'all but node': 20_000 };
 
 /**
- * A failure on one director does not cancel the others. Returns false if any failed; the failure is recorded on that
- * host.
+ * Uploads the release to the directors that need it. A failure on one director does not cancel the other uploads.
+ * Returns false if any upload failed. The failure is recorded for that director.
  */
 export async function stageReleases(run: Run, directors: readonly HostRun[]): Promise<boolean> {
   const builder = run.releaseBuilder ?? { build: buildRelease, pack: packRelease };
@@ -76,8 +79,9 @@ function createUnpackError(host: string, stderr: string): HostError {
 }
 
 /**
- * Removes leftovers of an interrupted upload, since an upload does not overwrite files, and checks the free disk space.
- * @throws HostError if there is not enough space, which avoids uploading 40 MB in vain
+ * Checks the free disk space and removes the files of an interrupted upload, because an upload does not overwrite
+ * files.
+ * @throws HostError if there is not enough space, so that 40 MB are not uploaded needlessly
  */
 async function prepareUploadFolder(
   { connection, target }: HostRun,

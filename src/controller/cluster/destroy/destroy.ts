@@ -1,9 +1,10 @@
 /**
- * Removes everything that apply installed, and nothing else. Directors are removed first, the MASTER last, so that no
- * failover occurs. Realservers follow once they get no more traffic. Their VIPs are removed before the ARP sysctls are
- * restored, so they never answer ARP for a VIP.
+ * Removes everything that `lvsctl apply` installed, and nothing else. Directors are cleaned up first. The MASTER is the
+ * last of them, so that no failover occurs. Realservers follow once they get no more traffic. Their VIPs are removed
+ * before the ARP sysctls are restored, so that a realserver never answers ARP for a VIP.
  *
- * Each host stores its original settings in its managed files, so an interrupted destroy can be run again.
+ * Each host stores its original settings in the files that lvsctl manages, so an interrupted `lvsctl destroy` can be
+ * run again.
  */
 import type { Config } from '../../../model/config/config.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
@@ -24,7 +25,7 @@ import { buildHostContext, type ClusterContext } from '../plan/plan.ts';
 
 type HostWithFacts = Pick<Extract<HostSnapshot, { readonly facts: unknown }>, 'target' | 'facts'>;
 
-/** Lists the changes that destroy would make on a host. Empty if nothing of lvsctl is installed there. */
+/** Lists the changes that `lvsctl destroy` would make on a host. Empty if lvsctl has installed nothing there. */
 export function planDestroy({ target, facts }: HostWithFacts, shared: ClusterContext): readonly Change[] {
   const { changes } = planHostChanges(buildEmptyDesiredHost(target.wanted), facts, buildHostContext(facts, shared));
   const agent = removeAgent(facts);
@@ -32,14 +33,14 @@ export function planDestroy({ target, facts }: HostWithFacts, shared: ClusterCon
 }
 
 /**
- * Lists the kernel modules that stay loaded. Other software may use them by now, and they are not loaded at the next
- * boot.
+ * Lists the kernel modules that are left loaded, because other software may use them by now. They are not loaded again
+ * at the next boot.
  */
 export function listRemainingModules({ target, facts }: HostWithFacts): string[] {
   return target.wanted.modules.map(({ name }) => name).filter((name) => facts.modules[name] === 'loaded');
 }
 
-/** Plans the removal of the record that `lvsctl migrate` wrote when it stopped keepalived. */
+/** Plans the removal of the file in which `lvsctl migrate` saved the previous state of keepalived. */
 function planKeepalivedRecordRemoval({ files }: HostWithFacts['facts']): Change[] {
   if (!files[MANAGED_PATHS.keepalived]?.managed) return [];
   return [{ sign: '-', what: MANAGED_PATHS.keepalived, why: 'keepalived stays stopped' }];
@@ -66,7 +67,8 @@ export async function destroyHosts(
 async function destroyDirector(run: Run, host: HostRun, config: Config): Promise<boolean> {
   if (planDestroy(host, run.shared).length === 0) return true;
   reportActivity(run, host, 'stopping the agent');
-  // Start a stopped agent: only the agent knows which IPVS services are its own and can remove them.
+  // If the agent is stopped, start it. Only the agent knows which IPVS services it manages, and only the agent can
+  // remove them.
   if (host.facts.agent?.state == null && host.facts.agent?.current != null) {
     const text = `[ ! -e ${quote(AGENT_PATHS.config)} ] || systemctl start lvs-agent.service 2>/dev/null\n:`;
     if (!(await runSteps(run, host, [{ name: 'agent', text }])) || !(await refreshAgent(run, host))) return false;
@@ -98,8 +100,8 @@ async function destroyHost(run: Run, host: HostRun): Promise<boolean> {
 const SCRIPT_FOLDER = MANAGED_PATHS.directorScript.slice(0, MANAGED_PATHS.directorScript.lastIndexOf('/'));
 
 /**
- * Also removes the host log, since the run history on the controller has the same information. Folders are removed only
- * if empty.
+ * Removes the remaining files. This includes the change log on the host, because the run history on the controller has
+ * the same information. Folders are removed only if empty.
  */
 const REMOVE_LEFTOVERS_SCRIPT = `rm -f ${MANAGED_PATHS.keepalived} ${HOST_LOG} ${HOST_LOG}.1
 rmdir ${SCRIPT_FOLDER} ${MANAGED_PATHS.networkd.slice(0, MANAGED_PATHS.networkd.lastIndexOf('/'))} 2>/dev/null

@@ -1,4 +1,4 @@
-/** Checks whether hosts selected by `destroy --limit` are still in use by the rest of the cluster. Pure. */
+/** Checks whether hosts selected by `destroy --limit` are still in use by the rest of the cluster. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { countConnections } from '../../../model/status/drain.ts';

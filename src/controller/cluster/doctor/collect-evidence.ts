@@ -69,7 +69,7 @@ async function fetchRecentEvents({ target, connection }: ReachableSnapshot): Pro
       if (event.success) events.push(event.data);
     }
   } catch {
-    // Use the events received so far.
+    // The event stream failed or ended. Continue with the events received so far.
   }
   const newest = events.at(-1)?.at ?? 0;
   return events.filter(({ at }) => at >= Math.max(newest, Date.now()) - RECENT_MS);

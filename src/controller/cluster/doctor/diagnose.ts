@@ -1,4 +1,6 @@
-/** Runs all diagnostic rules and sorts the findings along the path of a request. Pure. */
+/**
+ * Runs all diagnostic rules and sorts the findings in the order in which a client request passes the components. Does no I/O.
+ */
 import { diagnoseArp, diagnoseDns, diagnoseIpvsTable, diagnoseVipOwnership } from './director-rules.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import { type Finding, sortFindings } from './finding.ts';

@@ -1,4 +1,7 @@
-/** Diagnostic rules for the first half of the request path: DNS, VIP ownership, ARP and the IPVS table. Pure. */
+/**
+ * Diagnostic rules for the first half of a client request's path: DNS, which director has the VIP, ARP and the IPVS
+ * table. Does no I/O.
+ */
 
 import type { Address } from '../../../model/address.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
@@ -31,7 +34,7 @@ function listReachableDirectors({ hosts }: ClusterEvidence): ReachableHost[] {
   return hosts.filter((host): host is ReachableHost => host.wanted.director !== null && host.read !== null);
 }
 
-/** Checks that each instance has exactly one MASTER and that this director has the VIPs. */
+/** Checks that each instance has exactly one MASTER and that the MASTER has the VIPs. */
 export function diagnoseVipOwnership(evidence: ClusterEvidence): Finding[] {
   const directors = listReachableDirectors(evidence);
   if (directors.length === 0) return [];

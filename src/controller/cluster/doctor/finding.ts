@@ -1,6 +1,6 @@
 /** A finding of `lvsctl doctor`: the problem, the evidence and the fix. */
 
-/** The steps along the path of a request, in order. `host` covers problems outside that path. */
+/** The steps that a client request passes, in order. `host` covers problems that belong to none of the other steps. */
 export const DIAGNOSIS_STEPS = ['dns', 'owner', 'arp', 'ipvs', 'checks', 'realserver', 'answer', 'host'] as const;
 
 export interface Finding {
@@ -18,7 +18,10 @@ export interface Finding {
   readonly mend: readonly string[];
 }
 
-/** Sorts findings along the request path. A finding that repeats for several services is kept only for the first. */
+/**
+ * Sorts findings in the order of {@link DIAGNOSIS_STEPS}. A finding that repeats for several services is reported only
+ * once.
+ */
 export function sortFindings(findings: readonly Finding[]): Finding[] {
   const unique = new Map(findings.map((finding) => [`${finding.host} ${finding.what}`, finding] as const).toReversed());
   return [...unique.values()].toSorted((a, b) => DIAGNOSIS_STEPS.indexOf(a.step) - DIAGNOSIS_STEPS.indexOf(b.step));

@@ -1,4 +1,4 @@
-/** Diagnostic rules for individual hosts: reachability, drift from the topology, capacity, firewall and MTU. Pure. */
+/** Diagnostic rules for individual hosts: reachability, drift from the topology, capacity, firewall and MTU. Does no I/O. */
 
 import type { OperationDiff } from '../../host/operations/host-changes.ts';
 import { renderForDisplay } from '../../transport/shell/render-command.ts';
@@ -13,8 +13,8 @@ export function diagnoseHosts({ hosts }: ClusterEvidence): Finding[] {
 }
 
 /**
- * Converts plan problems and warnings to findings. The first sentence or clause is the problem and the rest is the fix.
- * Any further lines are commands.
+ * Converts the problems and warnings of a plan to findings. The first sentence or clause of each message describes the
+ * problem, and the rest describes the fix. Any further lines are commands.
  */
 function diagnosePlanProblems({ host, wanted, plan }: HostEvidence): Finding[] {
   const step = wanted.director === null ? 'realserver' : 'host';
@@ -34,7 +34,10 @@ function diagnosePlanProblems({ host, wanted, plan }: HostEvidence): Finding[] {
   return [...plan.problems.map(toFinding('problem')), ...plan.warnings.map(toFinding('remark'))];
 }
 
-/** Operations whose drift affects clients immediately. The others can wait for the next apply. */
+/**
+ * The operations whose settings affect clients immediately if they differ from the topology. Other differences can wait
+ * for the next apply.
+ */
 const CLIENT_VISIBLE_OPERATIONS = new Set(['VIPs', 'sysctls', 'tunnels', 'return route', 'segment size']);
 
 /** Reports drift from the topology. The suggested commands are those that an apply would run. */

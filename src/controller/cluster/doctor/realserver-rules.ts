@@ -1,6 +1,6 @@
 /**
  * Diagnostic rules for the second half of the request path: health checks, realserver settings and listener probes.
- * Pure.
+ * Does no I/O.
  */
 
 import { getFamily } from '../../../model/address.ts';
@@ -124,8 +124,8 @@ function diagnoseListeningSocket(
 }
 
 /**
- * Detects asymmetric routing with a strict rp_filter, which silently drops requests if replies would leave by another
- * interface.
+ * Detects a realserver that has a strict rp_filter and asymmetric routing. The kernel then silently drops requests,
+ * because the replies would leave by another interface.
  */
 export function diagnoseReversePathFilter({ hosts }: ClusterEvidence): Finding[] {
   return hosts.flatMap(({ host, wanted, read }): Finding[] => {

@@ -1,13 +1,13 @@
 /**
  * Builds the support bundle of `lvsctl doctor`: one JSON document that describes the cluster, with secrets redacted.
- * Pure.
+ * Does no I/O.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { SecretSource } from '../../../model/config/secret-source.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import type { Finding } from './finding.ts';
 
-/** Shorter values are not redacted: they would match ordinary words and are too short to be secrets. */
+/** Values shorter than this are not redacted. They would match ordinary words and are too short to be secrets. */
 const MIN_SECRET_LENGTH = 3;
 const MASK = '***';
 

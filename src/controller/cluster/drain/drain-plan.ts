@@ -1,5 +1,5 @@
 /**
- * Plans a drain: resolves names to realservers and services, checks drain policy, and builds the agent requests. Pure.
+ * Plans a drain: resolves names to realservers and services, checks drain policy, and builds the agent requests. Does no I/O.
  */
 import type { Config } from '../../../model/config/config.ts';
 import {
@@ -14,7 +14,7 @@ import { findActiveDrain, findServingRealservers } from '../../../model/status/d
 export interface DrainRequest {
   /** Realservers, groups, or patterns with * and ?. */
   readonly names: readonly string[];
-  /** null means all services that use these realservers. */
+  /** The services to drain them in, or null for all services that use these realservers. */
   readonly services: readonly string[] | null;
 }
 
@@ -115,8 +115,8 @@ function formatKnownNames(config: Config, alsoServices: boolean): string {
 }
 
 /**
- * Lists the reasons against the drain, without duplicates. A reason names its directors unless it applies to all of
- * them.
+ * Lists the reasons why the drain should be refused, without duplicates. Each reason names the directors that it
+ * applies to, unless it applies to all directors.
  */
 export function findDrainObjections(
   config: Config,
@@ -147,8 +147,9 @@ function isDrainedFrom({ name }: ServiceConfig): (target: DrainTarget) => boolea
 }
 
 /**
- * Warns about topology settings that let new connections reach a drained realserver. The agent handles reused source
- * ports with expire_nodest_conn, which older kernels ignore when conn_reuse_mode is 0.
+ * Warns about topology settings that let new connections reach a drained realserver. The agent relies on the sysctl
+ * expire_nodest_conn to reschedule clients that reuse a source port. Older kernels ignore that sysctl when
+ * conn_reuse_mode is 0.
  */
 export function findDrainWarnings({ services, ipvs }: Config, targets: readonly DrainTarget[]): string[] {
   const reusing = services.filter((service) => targets.some(isDrainedFrom(service)));
@@ -171,12 +172,12 @@ export function findPersistentServices({ services }: Config): Set<string> {
   return new Set(services.filter(waitsForPersistentClients).map(({ name }) => name));
 }
 
-/** The body of POST /v1/drain, without the owner. */
+/** The body of POST /v1/drain, without the field that names the user who requests the drain. */
 export interface DrainBody {
   readonly realservers: readonly string[];
   readonly services: readonly string[] | null;
   readonly reason: string | null;
-  /** End of the drain in epoch ms by the directors' clocks, or null to keep it until undrain. */
+  /** When the drain ends, in epoch ms by the directors' clocks. If null, the drain lasts until `lvsctl undrain`. */
   readonly until: number | null;
 }
 
@@ -188,8 +189,8 @@ export interface DrainSettings {
 }
 
 /**
- * Builds the drain requests. A realserver that is already drained on every director is skipped unless a new reason or
- * duration is given, so that its owner and end time are preserved.
+ * Builds the drain requests. A realserver that is already drained on every director is skipped, so that the drain keeps
+ * its original requester and end time. It is not skipped if a new reason or duration is given.
  */
 export function buildDrainBodies(
   states: readonly AgentState[],
@@ -218,7 +219,10 @@ export function buildDrainBodies(
   });
 }
 
-/** Finds an existing drain with the same scope as the target: either these services individually, or all services. */
+/**
+ * Finds an existing drain with the same scope as the target. The scope is either a list of individual services or all
+ * services.
+ */
 function findMatchingDrain(state: AgentState, { realserver, services, isWhole }: DrainTarget) {
   const found = services.map((service) => findActiveDrain(state, realserver, service));
   const fits = found.every((item) => item !== undefined && (item.service === null) === isWhole);
@@ -226,8 +230,10 @@ function findMatchingDrain(state: AgentState, { realserver, services, isWhole }:
 }
 
 /**
- * Sorts undrain targets into three lists. `drained` can be undrained, and `idle` have no override. `whole` are drained
- * in all services, so they cannot be undrained in only some.
+ * Sorts undrain targets into three lists:
+ * - `drained`: targets that can be undrained.
+ * - `idle`: targets that have no weight override.
+ * - `whole`: targets with one drain for all services, which cannot be undrained in only some services.
  */
 export function classifyUndrainTargets(
   states: readonly AgentState[],

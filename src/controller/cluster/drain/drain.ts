@@ -15,7 +15,10 @@ import {
   type RemainingConnections,
 } from './progress.ts';
 
-/** The agent updates the kernel before it responds, so an IPVS error is reported within this time. */
+/**
+ * How long to wait for weight 0 to appear in the kernel. The agent updates the kernel before it responds, so any IPVS
+ * error is reported within this time.
+ */
 const ZERO_WEIGHT_TIMEOUT_MS = 5_000;
 const POLL_MS = 1_000;
 
@@ -23,7 +26,7 @@ export interface DrainOptions {
   readonly targets: readonly DrainTarget[];
   readonly requests: readonly DrainBody[];
   readonly directors: ReadonlyMap<string, DirectorAgent>;
-  /** The user who requested the drain. The agents store it. */
+  /** The user who requested the drain. The agents store this name with the drain. */
   readonly owner: string;
   /** Services in which the drain waits for persistent clients. */
   readonly persistent: ReadonlySet<string>;
@@ -90,7 +93,10 @@ export async function drain(options: DrainOptions): Promise<DrainResult> {
   return { realservers: done, failures: broadcast.failures };
 }
 
-/** Losing all directors is expected after a second Ctrl-C, which closes every connection. */
+/**
+ * Returns the outcome when no director responds any more. This is expected after a second Ctrl-C, which closes every
+ * connection.
+ */
 function getOutcomeWithoutDirectors({ stopping }: DrainOptions): RealserverDrainResult['outcome'] {
   return stopping() ? 'interrupted' : 'unknown';
 }

@@ -1,6 +1,6 @@
 /**
- * Finds realservers that were removed from the topology but are still drained, so that undrain accepts their names.
- * Pure.
+ * Finds realservers that were removed from the topology but are still drained, so that `lvsctl undrain` accepts their
+ * names. Does no I/O.
  */
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DrainRequest, DrainTarget } from './drain-plan.ts';

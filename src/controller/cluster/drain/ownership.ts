@@ -1,6 +1,7 @@
 /**
- * Identifies drains that `lvsctl maintain` placed, by a prefix in their reason. This lets the next run, `status` and
- * `undrain` recognise drains left by a killed run. Two runs never overlap, since each holds the cluster lock. Pure.
+ * Identifies the drains that `lvsctl maintain` created, by a prefix in their reason text. The next maintenance run,
+ * `lvsctl status` and `lvsctl undrain` use this to recognise drains left by a killed run. Two maintenance runs never
+ * overlap, because each holds the cluster lock. Does no I/O.
  */
 import type { AgentState, OverrideState } from '../../../model/status/agent-state.ts';
 
@@ -25,7 +26,7 @@ export interface DrainOwnership {
   readonly others: readonly OverrideState[];
 }
 
-/** Splits a realserver's overrides on all directors into those of maintenance and those of other owners. */
+/** Splits a realserver's weight overrides on all directors into those that `lvsctl maintain` created and all others. */
 export function getDrainOwnership(states: readonly AgentState[], realserver: string): DrainOwnership {
   const known = states.flatMap(({ overrides }) => overrides.filter((override) => override.realserver === realserver));
   const services = known.filter(isMaintenanceDrain).map(({ service }) => service);

@@ -1,4 +1,4 @@
-/** Computes the connections that remain on a draining realserver from the directors' states. Pure. */
+/** Computes the connections that remain on a draining realserver from the directors' states. Does no I/O. */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { type ConnectionCounts, countConnections, findActiveDrain } from '../../../model/status/drain.ts';
@@ -20,8 +20,9 @@ export interface DrainProgress {
 }
 
 /**
- * Counts connection entries in every state: UDP entries are always inactive, and a client may reuse its port during
- * FIN_WAIT and TIME_WAIT. Synced entries on a BACKUP count too, because it can become MASTER at any time.
+ * Computes the progress of a drain. Connection entries in every state count, because UDP entries are always inactive
+ * and a client may reuse its port during FIN_WAIT and TIME_WAIT. Synced entries on a BACKUP count too, because the
+ * BACKUP can become MASTER at any time.
  */
 export function getDrainProgress(
   target: DrainTarget,

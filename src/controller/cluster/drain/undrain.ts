@@ -8,11 +8,14 @@ import type { DrainTarget } from './drain-plan.ts';
 export interface UndrainOptions {
   readonly targets: readonly DrainTarget[];
   /**
-   * Realservers that do not appear to be drained. They are included because an absent director may still have a drain
-   * for them.
+   * Additional realservers that do not appear to be drained. They are undrained too, because an unavailable director
+   * may still have a drain for them.
    */
   readonly also?: readonly DrainTarget[];
-  /** null removes all overrides of the realservers. A null entry removes the override that covers all services. */
+  /**
+   * The services whose weight overrides are removed. A null list entry stands for the override that covers all
+   * services. If the whole value is null, all overrides of the realservers are removed.
+   */
   readonly services: readonly (string | null)[] | null;
   readonly directors: ReadonlyMap<string, DirectorAgent>;
   /** @default the system clock */

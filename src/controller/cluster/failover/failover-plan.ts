@@ -1,4 +1,4 @@
-/** Plans a failover: which VRRP instances move between which directors, or why the failover is refused. Pure. */
+/** Plans a failover: which VRRP instances move between which directors, or why the failover is refused. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
@@ -7,7 +7,10 @@ import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { Endpoint } from '../../host/facts/established-connections.ts';
 
 export interface FailoverRequest {
-  /** null selects all instances that `to` or `back` apply to, or else the only instance. */
+  /**
+   * The instance to move. If null, `back` moves all instances, and `to` moves all instances that run on that director.
+   * Without either option, the topology must have only one instance or sync group.
+   */
   readonly instance: string | null;
   readonly to: string | null;
   readonly back: boolean;
@@ -15,13 +18,16 @@ export interface FailoverRequest {
 
 /** VRRP instances that move together. */
 export interface FailoverMove {
-  /** Has several entries for a sync group. */
+  /** The names of the instances: one name, or all members of a sync group. */
   readonly instances: readonly string[];
   readonly from: string;
   readonly to: string;
-  /** The other directors, which must be held as BACKUP during the move. */
+  /** The other directors, which must be prevented from becoming MASTER during the move. */
   readonly others: readonly string[];
-  /** DR and TUN listeners. Their connections are relayed to the old MASTER until they are synced to the successor. */
+  /**
+   * DR and TUN listeners. The new MASTER forwards their existing connections to the old MASTER until those connections
+   * are synced.
+   */
   readonly relayed: readonly Endpoint[];
   /** NAT listeners. A connection that is not synced to the successor is lost. */
   readonly translated: readonly Endpoint[];
@@ -173,8 +179,8 @@ function findMaster(group: InstanceGroup, states: ReadonlyMap<string, AgentState
 }
 
 /**
- * Returns the eligible BACKUP with the highest priority. If none is eligible, returns the highest one so that its
- * problem is reported.
+ * Returns the BACKUP with the highest priority among those that can take over. If none can, returns the BACKUP with the
+ * highest priority, so that the caller reports why it cannot take over.
  */
 function chooseSuccessor(group: InstanceGroup, states: ReadonlyMap<string, AgentState>, from: string): string {
   const [first] = group;
@@ -203,7 +209,10 @@ function checkSuccessor(
     );
 }
 
-/** Explains how to release holds that the agent did not place itself. */
+/**
+ * Returns hints on how to release the holds that prevent a director from becoming MASTER. Holds that the agent placed
+ * itself are omitted.
+ */
 function buildHoldHints(state: AgentState | undefined, director: string, name: string): string[] {
   const held = (state?.holds ?? []).filter(
     ({ instance, owner }) => (instance === null || instance === name) && owner !== AGENT_HOLD_OWNER,

@@ -1,7 +1,11 @@
 /**
- * Performs one planned failover from the controller. It holds the other BACKUPs, tells the MASTER to step down, and
- * polls both directors. It ends the old MASTER's lame-duck period once all connections are synced to the successor. If
- * lvsctl is killed, the agents complete the hand-over by themselves.
+ * Performs one planned failover from the controller:
+ * 1. Prevents the other BACKUPs from becoming MASTER.
+ * 2. Tells the MASTER to step down, and polls the old and the new MASTER.
+ * 3. Once all connections are synced to the new MASTER, tells the old MASTER to stop serving them (ends its lame-duck
+ * period).
+ *
+ * If lvsctl is killed, the agents complete the hand-over by themselves.
  */
 
 import type { Address } from '../../../model/address.ts';
@@ -18,12 +22,15 @@ import { type PollClock, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import type { FailoverMove } from './failover-plan.ts';
 
 /**
- * Applies only when the old MASTER reports no hand-over in progress. During a hand-over, the MASTER's own deadline
- * applies.
+ * How long to wait for the successor to become MASTER. This limit applies only while the old MASTER reports no
+ * hand-over in progress. During a hand-over, the old MASTER's own deadline applies.
  */
 const TAKEOVER_TIMEOUT_MS = 20_000;
 const HOLD_MS = 30_000;
-/** Identifies the holds of this command, so that holds of other owners are not released. */
+/**
+ * The owner name on the holds with which this command keeps directors BACKUP. Holds with another owner name are not
+ * released.
+ */
 const HOLD_OWNER = 'lvsctl failover';
 const POLL_MS = 200;
 /** Maximum lag of connection sync (the kernel buffers entries for 2 s). */
@@ -36,14 +43,14 @@ const CONNECTIONS_POLL_MS = 1_000;
 export interface HandOverOptions {
   readonly move: FailoverMove;
   readonly directors: ReadonlyMap<string, DirectorAgent>;
-  /** All addresses of the old MASTER that packets may be relayed to. */
+  /** All addresses of the old MASTER to which the new MASTER may forward packets of existing connections. */
   readonly oldAddresses: readonly Address[];
   /**
    * How long to wait for connections to be synced to the successor. With 0, the agents finish the hand-over on their
    * own.
    */
   readonly waitMs: number;
-  /** Called to confirm a NAT hand-over that would lose this many connections. */
+  /** Asks whether to continue with a hand-over that would lose this many NAT connections. */
   readonly mayLose: (connections: number) => Promise<boolean>;
   readonly doing: (director: string, what: string) => void;
   readonly stopping: () => boolean;
@@ -78,8 +85,8 @@ export async function handOver(options: HandOverOptions): Promise<HandOverResult
 }
 
 /**
- * Waits for NAT connections to be synced. NAT replies pass through the gateway address, which moves too, so unsynced
- * connections are lost.
+ * Waits for NAT connections to be synced to the successor. NAT replies go to the gateway address, which also moves to
+ * the successor, so a connection that is not synced is lost.
  * @returns the number of connections that are still not synced
  */
 async function waitForConnectionSync({
@@ -180,8 +187,8 @@ async function waitForRelayedConnections(options: HandOverOptions): Promise<numb
 }
 
 /**
- * Keeps only the connections that were unsynced at every poll. The others belong to the successor: they have ended
- * there, but that has not been synced back to the old MASTER yet.
+ * Keeps only the connections that were unsynced at every poll. The other connections were handled by the successor and
+ * have ended there. The old MASTER still lists them only because their end has not been synced to it yet.
  */
 function intersectWithPrevious(now: readonly string[], before: readonly string[] | undefined): readonly string[] {
   if (before === undefined) return now;
@@ -192,8 +199,8 @@ function intersectWithPrevious(now: readonly string[], before: readonly string[]
 const NO_CONNECTIONS: EstablishedConnections = { connections: new Map(), isWhole: true };
 
 /**
- * Ends relaying and the lame-duck period. Errors are ignored, because older agents neither support nor need these
- * requests.
+ * Tells the new MASTER to stop forwarding connections to the old MASTER, and the old MASTER to stop serving them.
+ * Errors are ignored, because older agents neither support nor need these requests.
  */
 async function endRelay({ move, directors }: HandOverOptions): Promise<void> {
   for (const instance of move.instances) {

@@ -1,4 +1,4 @@
-/** Selects the hosts for a maintenance run, orders them and splits them into batches. Pure. */
+/** Selects the hosts for a maintenance run, orders them and splits them into batches. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { indexHostsByGroup, matchHosts, type PatternProblem } from '../../inventory/host-pattern.ts';
@@ -60,8 +60,8 @@ export interface NextBatch {
 }
 
 /**
- * Takes hosts from the front of `waiting`, up to `size` and as far as every service's quorum allows. A director is
- * always alone in its batch.
+ * Takes up to `size` hosts from the front of `waiting`, but only as many as can be out of service without breaking any
+ * service's quorum. A director is always alone in its batch.
  */
 export function chooseNextBatch(
   config: Config,
@@ -107,7 +107,10 @@ export function listDrainTargets(hosts: readonly MaintainedHost[]): DrainTarget[
   return hosts.flatMap(({ drainTarget }) => drainTarget ?? []);
 }
 
-/** Puts hosts that an earlier run left drained first, and the MASTER last, so that its role moves only once. */
+/**
+ * Sorts the hosts for maintenance. Hosts that an earlier run left drained come first. The MASTER comes last, so that
+ * the MASTER role moves only once.
+ */
 export function sortForMaintenance(hosts: readonly MaintainedHost[], states: readonly AgentState[]): MaintainedHost[] {
   const alreadyDrained = new Set(findMaintenanceDrains(states).map(({ realserver }) => realserver));
   const rank = ({ name, isDirector }: MaintainedHost): number => {

@@ -1,4 +1,4 @@
-/** The interface for work on a drained host, and its implementation for a shell command, which may reboot the host. */
+/** Runs a shell command on a drained host as the maintenance work. The command may reboot the host. */
 
 import { HostError, toHostFailure } from '../failure.ts';
 import {

@@ -1,15 +1,16 @@
 /**
- * POSIX sh scripts that run a command detached from the SSH connection. Its output and exit status are stored on the
- * host's disk. This distinguishes a reboot, a lost connection and a killed lvsctl, and lets the next run see what was
- * done. The first argument of each script is the work folder.
+ * POSIX sh scripts that run a command detached from the SSH connection. The command's output and exit status are stored
+ * in a work folder on the host's disk. With these files, lvsctl can tell whether the host rebooted, the connection was
+ * lost or lvsctl itself was killed. The next run can also see what was done. The first argument of each script is the
+ * work folder.
  */
 
 /** Readable only by root, because command output may be sensitive. */
 export const WORK_FOLDER = '/var/lib/lvsctl/maintenance';
 
 /**
- * Compares the start time too (field 22 of /proc/PID/stat, proc(5)), because process IDs are reused. State Z means that
- * the process has exited.
+ * Defines a shell function that tests whether the command is still running. It also compares the process start time
+ * (field 22 of /proc/PID/stat, proc(5)), because process IDs are reused. State Z means that the process has exited.
  */
 const ALIVE_FUNCTION = `alive() {
   [ -r "$d/process" ] && read -r pid started <"$d/process" && [ -r "/proc/$pid/stat" ] && read -r v <"/proc/$pid/stat" || return 1
@@ -18,8 +19,8 @@ const ALIVE_FUNCTION = `alive() {
 }`;
 
 /**
- * Tests whether COMMAND succeeded within the last day. Such a record comes from an interrupted run, since a complete
- * run deletes it.
+ * Defines a shell function that tests whether COMMAND succeeded within the last day. A stored result can only come from
+ * an interrupted run, because a complete run deletes the results.
  */
 const WAS_DONE_FUNCTION = `same() { [ -r "$d/command" ] && [ "$(cat "$d/command")" = "$1" ]; }
 was_done() {
@@ -32,7 +33,10 @@ shift
 ${WAS_DONE_FUNCTION}
 if was_done "$1" "$2"; then echo done; fi`;
 
-/** Arguments: COMMAND NOW. Records the command as if it had been started by START_SCRIPT and had succeeded. */
+/**
+ * Arguments: COMMAND NOW. Writes the files that START_SCRIPT would leave after the command has succeeded, without
+ * running the command.
+ */
 export const MARK_DONE_SCRIPT = `d=$1
 shift
 umask 077
@@ -99,7 +103,7 @@ alive || rm -rf "$d"`;
 
 export interface CommandStatus {
   readonly bootId: string;
-  /** The exit status, or null if the command is still running or was killed before it was recorded. */
+  /** The exit status. null if the command is still running, or if it was killed before the status was saved. */
   readonly status: number | null;
   readonly isRunning: boolean;
   /** Whether the host is shutting down or has a shutdown scheduled. */

@@ -1,6 +1,7 @@
 /**
- * Keeps connections to all directors for the whole maintenance, which can take hours. If a connection breaks, for
- * example after a reboot or a firewall timeout, it is reopened and the cluster lock is acquired again on that director.
+ * Keeps SSH connections to all directors open for the whole maintenance, which can take hours. A connection may break,
+ * for example after a reboot or a firewall timeout. It is then reopened, and the cluster lock is acquired again on that
+ * director.
  */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
@@ -20,7 +21,7 @@ export interface DirectorConnections {
   agents(): ReadonlyMap<string, DirectorAgent>;
 }
 
-/** An agent restart or a reconnect takes much less than this. */
+/** How long to wait for a director to respond. An agent restart or a reconnect takes much less time. */
 const DIRECTOR_TIMEOUT_MS = 60_000;
 const POLL_MS = 1_000;
 
@@ -30,7 +31,8 @@ export async function fetchAllStates(directors: DirectorConnections, time: PollC
 
 /**
  * Polls until every director responds.
- * @throws HostError on timeout, because that director might still send traffic to a host
+ * @throws HostError on timeout, because a director that does not respond might still send traffic to a host under
+ * maintenance
  */
 export async function fetchAllViews(directors: DirectorConnections, time: PollClock): Promise<DirectorView[]> {
   const deadline = time.now() + DIRECTOR_TIMEOUT_MS;
@@ -63,7 +65,10 @@ export class SshDirectorConnections implements DirectorConnections {
     this.#connect = connect;
   }
 
-  /** @throws if a director is unreachable, because it might still send traffic to a host */
+  /**
+   * Connects to all directors.
+   * @throws if a director is unreachable, because it might still send traffic to a host under maintenance
+   */
   async open(): Promise<void> {
     this.#polled = await openDirectors(this.#targets, this.#connect);
     for (const { failure } of this.#polled) if (failure !== null) throw new FatalHostError(failure);
@@ -109,7 +114,10 @@ export class SshDirectorConnections implements DirectorConnections {
     for (const { connection } of reopened) if (connection !== null) void this.#relock(connection);
   }
 
-  /** A failure is harmless: while one director still has this run's lock, no other run can lock all of them. */
+  /**
+   * Acquires the lock again after a reconnect. A failure is harmless: as long as this run has the lock on one director,
+   * no other run can lock all directors.
+   */
   async #relock(connection: NonNullable<PolledDirector['connection']>): Promise<void> {
     if (this.#holder === undefined) return;
     const lock = await acquireLock([connection], this.#holder, { waitMs: 0 }).catch(() => null);

@@ -1,4 +1,4 @@
-/** Drains and undrains realservers for maintenance, without changing drains of other owners. */
+/** Drains and undrains realservers for maintenance. Drains that other users or commands created are not changed. */
 import type { Config } from '../../../model/config/config.ts';
 import { drain, type RealserverDrainResult } from '../drain/drain.ts';
 import { buildDrainBodies, type DrainTarget, findPersistentServices, getDrainTimeout } from '../drain/drain-plan.ts';
@@ -15,7 +15,7 @@ export interface MaintenanceDrainOptions {
   readonly owner: string;
   /** Describes the work. It becomes part of the drain reason. */
   readonly what: string;
-  /** null uses the services' `drain.timeout`. */
+  /** How long to wait for connections to end. If null, the `drain.timeout` of the services is used. */
   readonly timeoutMs: number | null;
   readonly doing: (host: string, what: string) => void;
   readonly stopping: () => boolean;
@@ -69,8 +69,8 @@ function describeIncompleteDrain({ realserver, outcome, left }: RealserverDrainR
 }
 
 /**
- * Removes the maintenance drains on every director. Drains of other owners stay.
- * @returns a note for each realserver that remains drained by another owner
+ * Removes the drains that `lvsctl maintain` created, on every director. Other drains stay.
+ * @returns a note for each realserver that remains drained by another user or command
  */
 export async function undrainAfterMaintenance(
   connections: DirectorConnections,

@@ -1,6 +1,6 @@
 /**
- * Prepares a director for maintenance by moving its MASTER roles to other directors, and checks afterwards that it can
- * take them again.
+ * Prepares a director for maintenance by moving its MASTER roles to other directors. After the maintenance, checks that
+ * the director can become MASTER again.
  */
 
 import type { Config } from '../../../model/config/config.ts';
@@ -22,7 +22,10 @@ export interface EvacuationOptions {
   readonly time: PollClock;
 }
 
-/** @returns null once the director carries no traffic, otherwise the reason why it must stay in service and hints */
+/**
+ * @returns null once the director carries no traffic; otherwise the reason why it must stay in service, with hints for
+ * the operator
+ */
 export async function evacuateDirector(
   options: EvacuationOptions,
 ): Promise<{ why: string; hints: readonly string[] } | null> {

@@ -1,6 +1,6 @@
 /**
- * SSH sessions to the hosts under maintenance, and the completion records on those hosts that let an interrupted run
- * resume.
+ * SSH sessions to the hosts under maintenance. Also manages the completion records: files on each host that mark the
+ * work as done, so that an interrupted run can resume.
  */
 import type { Connect, Connection, HostConnection } from '../../transport/ssh/connection.ts';
 import { HostError } from '../failure.ts';

@@ -1,7 +1,9 @@
 /**
- * Runs rolling maintenance. Each batch is drained on every director, worked on, checked for health on every director,
- * and undrained. No new batch starts once more than `maxFail` hosts have failed, for any reason. A host whose work
- * failed stays drained. A host whose work never started is undrained.
+ * Runs rolling maintenance. For each batch of hosts, it drains the hosts on every director and runs the work. It then
+ * waits until every director sees the hosts as healthy, and undrains them.
+ *
+ * No new batch starts once more than `maxFail` hosts have failed, for any reason. A host whose work failed stays
+ * drained. A host whose work never started is undrained.
  */
 import type { Config } from '../../../model/config/config.ts';
 import { type BatchSize, getBatchSize } from '../batch-size.ts';
@@ -24,8 +26,8 @@ export interface MaintenanceOptions {
   readonly serial: readonly BatchSize[];
   readonly maxFail: number;
   /**
-   * Timeout for each wait. If null: the services' `drain.timeout` for draining, 30 minutes for the work, 5 minutes for
-   * health checks.
+   * The timeout for each wait. If null, these defaults apply: the services' `drain.timeout` for draining, 30 minutes
+   * for the work, and 5 minutes for health checks.
    */
   readonly timeoutMs: number | null;
   readonly reporter: MaintenanceReporter;
@@ -68,7 +70,10 @@ export interface MaintenanceResult {
 
 const DEFAULT_WORK_TIMEOUT_MS = 1_800_000;
 const DEFAULT_HEALTH_TIMEOUT_MS = 300_000;
-/** How long to wait for quorum to allow the next batch, while weights are restored and checks recover. */
+/**
+ * How long to wait until the next batch can be drained without breaking a service's quorum. The previous batch needs
+ * this time to pass its checks and get its weights back.
+ */
 const QUORUM_TIMEOUT_MS = 30_000;
 const POLL_MS = 1_000;
 

@@ -1,4 +1,4 @@
-/** Decides from one director's checks whether a realserver may return to service after maintenance. Pure. */
+/** Decides from one director's checks whether a realserver may return to service after maintenance. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
@@ -6,7 +6,8 @@ import type { DrainTarget } from '../drain/drain-plan.ts';
 
 /**
  * Returns why the realserver is not confirmed healthy, or null if all its checks have passed since the work ended. A
- * check that was up the whole time counts only after a new probe has had time to finish.
+ * check that never failed may still show a result from before the work. It therefore counts only after a new probe has
+ * had time to finish.
  * @param backAtMs - when the work ended, by this director's clock
  */
 export function findHealthProblem(

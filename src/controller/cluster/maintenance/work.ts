@@ -15,7 +15,7 @@ export interface MaintenanceWork {
   finished(hosts: readonly string[]): Promise<ReadonlySet<string>>;
   /** Host failures are returned, not thrown. */
   perform(hosts: readonly string[], context: WorkContext): Promise<ReadonlyMap<string, WorkResult>>;
-  /** Deletes the completion records after a complete run. */
+  /** Deletes the files that mark the work as done on the hosts. Called after a complete run. */
   forget(hosts: readonly string[]): Promise<void>;
 }
 

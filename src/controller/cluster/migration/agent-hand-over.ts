@@ -1,6 +1,6 @@
 /**
- * Moves a director's MASTER roles and connections to another agent by a planned failover, before its own agent is
- * stopped.
+ * Moves a director's MASTER roles and connections to another director that runs lvs-agent. This planned failover
+ * happens before the agent on the first director is stopped.
  */
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { refreshAgent } from '../apply/directors.ts';
@@ -11,9 +11,7 @@ import { FailoverRefusedError, planFailover } from '../failover/failover-plan.ts
 import { createHostFailure, toHostFailure } from '../failure.ts';
 import { getHostName, type MigrationContext } from './context.ts';
 
-/**
- * How long to wait for connections to be synced to the successor. Sync and relaying normally finish within about 10 s.
- */
+/** How long to wait for connections to be synced to the successor. This normally takes at most about 10 s. */
 const CONNECTION_SYNC_TIMEOUT_MS = 30_000;
 
 /** @returns false on failure; after success the caller must still verify which director has the VIPs */

@@ -16,7 +16,10 @@ import { findHeldInstances } from './director-state.ts';
 import type { MigrationPlan } from './plan.ts';
 
 export interface MigrationContext {
-  /** The configuration from the topology. `run` has the variant that the agents get at the end. */
+  /**
+   * The configuration as the topology defines it. The configuration that the agents get at the end of the migration is
+   * in `run`.
+   */
   readonly config: Config;
   /** Directors that run keepalived when the migration starts. */
   readonly keepalived: readonly string[];
@@ -31,7 +34,7 @@ export interface MigrationContext {
 }
 
 const POLL_MS = 300;
-/** Added to the time that the VRRP timers need. */
+/** A safety margin that is added to the takeover time computed from the VRRP timers. */
 const TAKEOVER_MARGIN_MS = 15_000;
 
 export function getHostName({ target }: HostRun): string {
@@ -89,7 +92,9 @@ export async function waitForAddresses(
   }
 }
 
-/** Covers Master_Down_Interval of the slowest instance, plus a margin. */
+/**
+ * Returns how long to wait for a takeover: at least the Master_Down_Interval of the slowest instance, plus a margin.
+ */
 function getTakeoverTimeoutMs({ instances }: Config): number {
   return Math.max(0, ...instances.map(({ advertIntervalMs }) => 5 * advertIntervalMs)) + TAKEOVER_MARGIN_MS;
 }

@@ -1,4 +1,4 @@
-/** The state of one director during a migration: which daemon runs VRRP and which VIPs it has. Pure. */
+/** The state of one director during a migration: which daemon runs VRRP and which VIPs it has. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import { GRE_DEVICE } from '../../host/desired/tunnels.ts';
@@ -9,11 +9,11 @@ export interface DirectorMigrationState {
   readonly director: string;
   /** The daemon that runs VRRP on this director. */
   readonly speaks: 'keepalived' | 'agent' | 'both' | 'nobody';
-  /** The instances whose VIPs it has. */
+  /** The instances whose VIPs are on this director. */
   readonly holds: readonly string[];
   /** Whether lvsctl stopped keepalived on this director, which makes a rollback possible. */
   readonly wasKeepalived: boolean;
-  /** Hash of its agent's configuration. */
+  /** The hash of the agent's configuration on this director. */
   readonly configHash: string | null;
 }
 
@@ -32,8 +32,9 @@ export function getMigrationState(config: Config, director: string, facts: HostF
 const NON_ARP_DEVICES: readonly string[] = ['lo', 'tunl0', GRE_DEVICE];
 
 /**
- * Checks the assigned addresses, so that it works for both daemons. VIPs on lo and tunnel devices belong to the
- * realserver role and are ignored.
+ * Returns the instances whose VIPs are on this director. It checks the addresses on the interfaces, which works for
+ * both keepalived and lvs-agent. VIPs on lo and on tunnel devices are ignored, because the host has them as a
+ * realserver.
  */
 export function findHeldInstances(config: Config, director: string, { network }: Pick<HostFacts, 'network'>): string[] {
   const assigned = new Set(

@@ -1,7 +1,7 @@
 /**
- * Performs a migration. The VIPs move to another director first, then keepalived and lvs-agent are swapped. The other
- * director returns to its normal configuration only when the migrated one is ready. An interrupted run is not rolled
- * back; the next run resumes it.
+ * Migrates one director. The VIPs first move to another director. Then lvs-agent replaces keepalived, or keepalived
+ * replaces lvs-agent. The director that took over the VIPs returns to its normal configuration only when the migrated
+ * director is ready. An interrupted run is not rolled back; the next run resumes it.
  */
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import type { RunOutcome } from '../apply/apply.ts';
@@ -41,7 +41,8 @@ async function addExchangeKey(context: MigrationContext): Promise<MigrationConte
 function buildMigrationStages(context: MigrationContext): Stage[] {
   const { run, host, migration } = context;
   const raises = migration.way === 'raise';
-  // The successor's temporary configuration is one generation ahead, and the final configuration of both is two ahead.
+  // With the `raise` strategy, the successor's temporary configuration uses the current generation number plus one. The
+  // final configuration of both directors uses the current number plus two.
   const [raised, last] = [advanceGeneration(run, 1), raises ? advanceGeneration(run, 2) : run];
   const rest = { ...context, run: last };
   return [

@@ -23,9 +23,9 @@ import { findHeldInstances } from './director-state.ts';
 import { withRaisedPriority } from './raise-priority.ts';
 
 /**
- * Makes another agent take over the VIPs from this director's keepalived.
- * @param raisedRun - the run with the generation for the raised priority
- * @param finalRun - the run with the generation for the normal priority
+ * Makes the agent on another director take over the VIPs from this director's keepalived.
+ * @param raisedRun - the run for the temporary configuration, in which that agent has a raised priority
+ * @param finalRun - the run for the configuration with the normal priority
  */
 export async function preemptKeepalived(context: MigrationContext, raisedRun: Run, finalRun: Run): Promise<boolean> {
   const { config, run, host } = context;
@@ -54,7 +54,9 @@ export async function preemptKeepalived(context: MigrationContext, raisedRun: Ru
   );
 }
 
-/** Makes this director's agent step down. The successor takes the VIPs before the agent releases them. */
+/**
+ * Makes this director's agent give up the MASTER role. The successor adds the VIPs before this director removes them.
+ */
 export async function stepDown(context: MigrationContext): Promise<boolean> {
   const { migration, run, host } = context;
   const successor = findSuccessor(context);
@@ -70,7 +72,10 @@ export async function stepDown(context: MigrationContext): Promise<boolean> {
   return failHost(run, host, createHostFailure(getHostName(host), failure, [formatJournalHint(migration.taker)]));
 }
 
-/** Steps down without relaying connections, for a successor that runs keepalived. */
+/**
+ * Gives up the MASTER role to a successor that runs keepalived. Such a successor does not forward existing connections
+ * back to this director.
+ */
 async function stepDownToKeepalived({ migration, run, host }: MigrationContext): Promise<boolean> {
   for (const instance of migration.moving) {
     if (!isMaster(host, instance)) continue;
@@ -90,8 +95,8 @@ function isMaster({ facts }: HostRun, instance: string): boolean {
 }
 
 /**
- * Checks that exactly one director has each instance's VIPs. None is accepted if an unread or unmanaged peer might have
- * them.
+ * Checks that exactly one director has each instance's VIPs. It is also acceptable that no director has them, if they
+ * may be on a director that could not be read or on a peer that lvsctl does not manage.
  */
 export async function verifySingleMaster(context: MigrationContext): Promise<boolean> {
   const { config, run, host, others } = context;

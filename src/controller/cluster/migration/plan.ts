@@ -1,6 +1,6 @@
 /**
- * Plans the migration of one director from keepalived to lvs-agent, or back: what blocks it, which director takes the
- * VIPs meanwhile, and what outage to expect. Pure.
+ * Plans the migration of one director from keepalived to lvs-agent, or from lvs-agent to keepalived. The plan states
+ * what blocks the migration, which director takes the VIPs during it, and what outage to expect. Does no I/O.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
@@ -20,7 +20,7 @@ export interface MigrationRequest {
   readonly unread: readonly string[];
   /** Hash of the configuration that the agents have after the migration. */
   readonly configHash: string;
-  /** Whether a configuration hash is a valid intermediate state of a migration for that director. */
+  /** Whether the hash belongs to a temporary configuration that this director can have in the middle of a migration. */
   readonly isIntermediateConfig: (director: string, configHash: string) => boolean;
 }
 
@@ -80,7 +80,10 @@ function isDone(
   return sides.every((state) => state.speaks !== 'agent' || state.configHash === configHash);
 }
 
-/** Prefers a director that runs an agent, since lvsctl can control it, and then the highest priority. */
+/**
+ * Chooses the director that takes over the VIPs. Directors that run an agent are preferred, because lvsctl can control
+ * them. Among equal candidates, the highest priority wins.
+ */
 function chooseSuccessor(
   { config, director, sides }: MigrationRequest,
   moving: readonly string[],

@@ -1,6 +1,6 @@
 /**
- * Lets an agent take over from a running keepalived by temporarily raising its priority and enabling preemption. The
- * agent adds and announces the VIPs before keepalived releases them. Pure.
+ * Temporarily raises an agent's VRRP priority and enables preemption, so that the agent takes over from a running
+ * keepalived. The agent adds and announces the VIPs before keepalived removes them. Does no I/O.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
@@ -9,8 +9,8 @@ import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 export const TAKEOVER_PRIORITY = 254;
 
 /**
- * Raises all instances of the director, so that the configuration left by an interrupted run can be recognised by its
- * hash.
+ * Raises the director's priority in all its instances. The result is therefore always the same, so the next run can
+ * recognise by its hash a configuration that an interrupted run left behind.
  */
 export function withRaisedPriority(config: Config, director: string): Config {
   return { ...config, instances: config.instances.map((instance) => raisePriority(instance, director)) };

@@ -1,7 +1,7 @@
 /**
- * Builds the last configuration for an agent that is being removed, so that it deletes its IPVS services and sync
- * daemons when it stops. keepalived would keep existing entries, including realservers at weight 0, and never raise
- * their weight. Pure.
+ * Builds the last configuration for an agent that is being removed. It makes the agent delete its IPVS services and
+ * sync daemons when the agent stops. Otherwise keepalived would keep the existing entries, including realservers at
+ * weight 0, and would never raise their weight. Does no I/O.
  */
 import type { Config } from '../../../model/config/config.ts';
 

@@ -29,7 +29,10 @@ import { formatJournalHint } from './move-vips.ts';
 import { buildShutdownConfig } from './shutdown-config.ts';
 
 const POLL_MS = 300;
-/** Allows for the slowest first check: one interval plus its retries. */
+/**
+ * How long to wait for the first health check results. It is long enough for the slowest check: one interval plus the
+ * retries.
+ */
 const FIRST_RESULTS_TIMEOUT_MS = 180_000;
 
 /** Runs all steps except starting the agent. None of them disturbs a running keepalived. */
@@ -43,7 +46,7 @@ export async function installAgentFiles({ run, host }: MigrationContext): Promis
   return true;
 }
 
-/** Stops keepalived, and restarts it if the successor does not take over the VIPs. */
+/** Stops keepalived. Starts keepalived again if the successor does not take over the VIPs. */
 export async function stopKeepalived(context: MigrationContext): Promise<boolean> {
   const { migration, run, host } = context;
   const { enabled = false } = host.facts.units[KEEPALIVED_UNIT] ?? {};
@@ -74,8 +77,8 @@ export async function startAgent({ run, host }: MigrationContext): Promise<boole
 }
 
 /**
- * Waits longer than the start gate does, because an unchecked realserver would get no traffic if this director became
- * MASTER now.
+ * Waits until every realserver has a first health check result. It waits longer than the VRRP process does at start-up,
+ * because a realserver without a result would get no traffic if this director became MASTER now.
  */
 export async function waitForFirstCheckResults({ run, host }: MigrationContext): Promise<boolean> {
   const deadline = Date.now() + FIRST_RESULTS_TIMEOUT_MS;

@@ -1,6 +1,6 @@
 /**
  * Finds the services that a topology would remove or leave without realservers, so that one wrong edit cannot empty a
- * cluster. A topology with a different cluster name counts as a replacement and is not compared. Pure.
+ * cluster. A topology with a different cluster name counts as a replacement and is not compared. Does no I/O.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';

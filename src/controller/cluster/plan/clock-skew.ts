@@ -1,6 +1,6 @@
 /**
  * Detects clock skew between directors that sign their advertisements. A signed advertisement is accepted only within a
- * time window, so skew is reported at half that window. Pure.
+ * time window. Skew is reported once it exceeds half of that window. Does no I/O.
  */
 import { CLOCK_RESOLUTION_MS } from '../../host/facts/clock.ts';
 import type { HostSnapshot } from '../hosts.ts';

@@ -1,6 +1,6 @@
 /**
  * Diffs two agent configurations, one setting per line. The file cannot be shown directly: it is a single line and
- * contains secrets. Pure.
+ * contains secrets. Does no I/O.
  */
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { FileChange } from '../../host/operations/managed-files.ts';
@@ -35,8 +35,8 @@ function parseSettings(file: string): string[] {
 }
 
 /**
- * Returns lines such as `services.http.scheduler: "wrr"`. List entries are identified by name if they have one, else by
- * index.
+ * Returns lines such as `services.http.scheduler: "wrr"`. A list entry is identified by its name, or by its index if it
+ * has no name.
  */
 function flattenSettings(value: unknown, path: string): string[] {
   if (isSecret(value)) return [`${path}: ***`];

@@ -1,8 +1,8 @@
-/** Chooses the key that authenticates peer state sync between the directors. Pure. */
+/** Chooses the key that authenticates peer state sync between the directors. Does no I/O. */
 import type { HostSnapshot } from '../hosts.ts';
 import type { ClusterContext } from './plan.ts';
 
-/** The key as operations see it. During planning only its fingerprint is known. */
+/** The peer sync key in the form that host operations receive. During planning, only the key's fingerprint is known. */
 export type ExchangeKey = ClusterContext['exchange'];
 
 /**

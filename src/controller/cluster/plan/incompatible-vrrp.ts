@@ -1,7 +1,7 @@
 /**
  * Detects VRRP changes that are incompatible with the running configuration, such as a new version or password. During
  * a rolling update, old and new directors would ignore each other's advertisements and both become MASTER.
- * apply/pinning.ts prevents that. Pure.
+ * apply/pinning.ts prevents that. Does no I/O.
  */
 import { findVrrpIncompatibilities, type VrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
@@ -20,7 +20,11 @@ export interface Pin {
   readonly unmanaged: readonly string[];
 }
 
-/** @param unmanaged - returns the directors that run keepalived for an instance */
+/**
+ * Finds the instances with incompatible changes. During the update they must stay BACKUP on all directors except their
+ * MASTER.
+ * @param unmanaged - returns the directors of an instance that run keepalived
+ */
 export function findPins(
   snapshots: readonly HostSnapshot[],
   unmanaged: (instance: string) => readonly string[] = () => [],
@@ -53,8 +57,8 @@ export function findPins(
 }
 
 /**
- * Lists the changes that break a keepalived peer. A new HMAC key counts too, because only agents can rotate keys
- * gradually.
+ * Lists the changes that would be incompatible with a peer that runs keepalived. This includes a new HMAC key, because
+ * only agents can rotate keys gradually.
  */
 function findKeepalivedConflicts(before: VrrpParameters, after: VrrpParameters): string[] {
   const known = Object.entries(before.speakers).map(

@@ -1,5 +1,5 @@
 /**
- * Computes the changes for each host from its desired state and its facts. This is the first half of an apply. Pure.
+ * Computes the changes for each host from its desired state and its facts. This is the first half of an apply. Does no I/O.
  */
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
@@ -42,8 +42,8 @@ export interface HostPlan {
 export type FirewallMode = 'manage' | 'check' | 'ignore';
 
 /**
- * Planning inputs that are the same for all hosts. `releases` has, for each architecture, the release or the reason why
- * there is none.
+ * Planning inputs that are the same for all hosts. `releases` maps each CPU architecture to its agent release, or to
+ * the reason why no release is available.
  */
 export interface ClusterContext {
   readonly digest: OperationContext['digest'];
@@ -153,12 +153,12 @@ function findReleaseProblem(wanted: DesiredHost, { system }: HostFacts, { releas
 }
 
 /**
- * Chooses the generation number of a configuration. If the newest generation on any director is this configuration, it
- * is reused. Otherwise it is incremented, because agents reject older generations; a rollback therefore gets a new
- * number too. The controller stores no state for this.
+ * Chooses the generation number of a configuration. If the newest generation on any director has this same
+ * configuration, its number is reused. Otherwise the number is incremented, because agents reject older generations. A
+ * rollback therefore gets a new number too. The controller stores no state for this.
  *
- * If some director's generation is unknown, the Unix time in seconds is used instead, so that this director's
- * configuration is certain to be older when it returns.
+ * If the generation of some director is unknown, the Unix time in seconds is used as the number. When that director
+ * returns, its own generation is then certain to be lower.
  * @param directors - the number of directors in the topology, including those that were not read
  */
 export function chooseGeneration(

@@ -1,6 +1,7 @@
 /**
- * The saved plan file: the changes for each host and the hashes needed to detect that the plan is stale. It contains no
- * secrets and no copy of the topology. Applying it plans again and continues only if the result is the same. Pure.
+ * The format of a saved plan file. The file contains the changes for each host, and hashes that show whether the plan
+ * is out of date. It contains no secrets and no copy of the topology. `lvsctl apply` computes the plan again, and
+ * continues only if the result equals the saved plan. Does no I/O.
  */
 import { z } from 'zod';
 import type { Digest } from '../../host/desired/managed-file.ts';

@@ -1,6 +1,6 @@
 /**
  * Implements `--service NAME`: takes the running configuration and replaces one service with its version from the
- * topology. All other topology changes are left for a full apply. Pure.
+ * topology. All other topology changes are left for a full apply. Does no I/O.
  */
 import type { Config } from '../../../model/config/config.ts';
 import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
@@ -63,8 +63,9 @@ function isSameListener(listener: Listener): (other: Listener) => boolean {
 }
 
 /**
- * The agent configuration does not contain per-host sysctls. Keeps those that lvsctl has already set and adds those
- * that the service needs.
+ * Computes the sysctls for a host when only one service is applied. Keeps the sysctls that lvsctl has already set, and
+ * adds those that the service needs. They cannot be taken from the running agent configuration, which contains no
+ * per-host sysctls.
  */
 export function preserveSysctls(
   wanted: DesiredHost,

@@ -1,6 +1,6 @@
 /**
  * Combines the facts of all hosts with a configuration, giving each host's desired state and the cluster-wide planning
- * inputs. Pure.
+ * inputs. Does no I/O.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
@@ -29,8 +29,9 @@ export function collectAgentStates(readings: readonly HostSnapshot[]): AgentStat
 }
 
 /**
- * Lists the directors that run keepalived and no agent. For a director that was not read, this is inferred from the
- * other agents: it runs keepalived if it belongs to an instance but they do not list it as a managed peer.
+ * Lists the directors that run keepalived and no agent. For a director that was not read, the answer is inferred from
+ * the agents on the other directors. The director is assumed to run keepalived if it belongs to a VRRP instance but
+ * those agents do not list it as a managed peer.
  */
 export function findKeepalivedDirectors({ directors, instances }: Config, readings: readonly HostSnapshot[]): string[] {
   const read = readings.flatMap((snapshot) => ('facts' in snapshot ? [snapshot] : []));

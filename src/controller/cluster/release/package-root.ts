@@ -1,6 +1,6 @@
 /**
- * Locates the lvsctl package folder, in a clone or an npm installation. The bundle and the sources are at different
- * depths in it.
+ * Locates the lvsctl package folder, in a Git clone or an npm installation. It searches upwards, because the bundled
+ * code and the source files are at different depths below that folder.
  */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';

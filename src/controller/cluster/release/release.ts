@@ -1,7 +1,7 @@
 /**
- * Builds the agent release from the output of `npm run build`: the pinned Node binary, two bundles and the native
- * programs. A release is identified by the hash of its contents. Hashes and archives are cached for the user, because
- * Node alone is over 100 MB.
+ * Builds the agent release from the output of `npm run build`: a Node binary of a fixed version, two JavaScript bundles
+ * and the native programs. A release is identified by the hash of its contents. Hashes and archives are kept in the
+ * user's cache folder, because the Node binary alone is over 100 MB.
  */
 import { createHash } from 'node:crypto';
 import { createReadStream, createWriteStream, existsSync } from 'node:fs';
@@ -28,13 +28,13 @@ export interface ReleaseFile {
 
 export interface Release {
   readonly architecture: Architecture;
-  /** SHA-256 of its manifest. */
+  /** SHA-256 of the release's manifest. */
   readonly hash: string;
   /** SHA-256 of the Node binary. */
   readonly node: string;
   /**
-   * SHA-256 of the manifest lines for the VRRP process's files. An upgrade that keeps this hash does not restart that
-   * process.
+   * SHA-256 of the manifest lines for the VRRP process's files. If an upgrade does not change this hash, the VRRP
+   * process is not restarted.
    */
   readonly vrrpParts: string;
   /** The manifest in the format of sha256sum(1). */
@@ -169,7 +169,7 @@ export async function packRelease(release: Release, withNode: boolean): Promise<
         release.files.filter(({ name }) => withNode || name !== 'node').map(toTarEntry),
       );
       entries.push({ name: 'manifest', mode: 0o644, content: new TextEncoder().encode(release.manifest) });
-      // Level 1 is enough on a LAN. Higher levels take seconds longer and save only about 10 %.
+      // Compression level 1 is enough on a LAN. Higher levels take seconds longer and save only about 10 %.
       await pipeline(Readable.from(generateTarBlocks(entries)), createGzip({ level: 1 }), createWriteStream(temporary));
       await rename(temporary, path);
     } finally {

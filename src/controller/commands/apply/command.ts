@@ -93,7 +93,7 @@ async function apply(cliOptions: ApplyOptions): Promise<number> {
     const recheck = (view: ClusterSnapshot) => requireRemovalsAllowed(view, options.allowRemovals);
     recheck(snapshot);
     if (saved === null && !options.yes) await requireConfirmation(output, 'apply', 'Apply these changes?');
-    // A plan that the operator has reviewed must still be the same once the lock is held.
+    // If the operator has reviewed the plan, the plan must still be the same after the lock has been acquired.
     const approvedPlans = saved !== null || !options.yes ? plans : null;
     const { connect, excludedDirectors } = cluster;
     return await applyPlans(
@@ -108,8 +108,8 @@ async function apply(cliOptions: ApplyOptions): Promise<number> {
 }
 
 /**
- * Takes the topology, hosts and service from a saved plan. The inventory may be overridden, because connection settings
- * can change.
+ * Takes the topology, hosts and service from a saved plan. The command line may override the inventory, because
+ * connection settings can change.
  */
 function mergeSavedPlanOptions(
   { topology, inventory, limit, service }: SavedPlan,

@@ -1,4 +1,7 @@
-/** Output after an apply: the recap, and notes on skipped directors, held instances and how to resume. */
+/**
+ * The output after an apply: the per-host summary, the skipped directors, the instances that are still forced to stay
+ * BACKUP, and how to resume.
+ */
 
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
 import { findAbsentDirectors } from '../../cluster/apply/partial.ts';
@@ -7,7 +10,7 @@ import type { HostPlan } from '../../cluster/plan/plan.ts';
 import { listHeldInstances } from '../../host/operations/vrrp-holds.ts';
 import type { HostRecap } from '../../output/recap.ts';
 
-/** Explains that the apply did not start only because some directors are unavailable. */
+/** Formats the hint for an apply that is blocked only by unavailable directors and could run with `--partial`. */
 export function formatPartialHint(plans: readonly HostPlan[]): string {
   const reasons = findAbsentDirectors(plans).map(
     ({ host, unmanaged }) => `${host} ${unmanaged ? 'still runs keepalived' : 'is unreachable'}`,

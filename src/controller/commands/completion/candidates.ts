@@ -17,7 +17,10 @@ interface CompletionContext {
 
 const GLOBAL_FLAGS = ['--topology', '--inventory', '--json', '--no-color', '--verbose', '--quiet', '--help'];
 
-/** Maps the name of an argument or option, as shown in the help, to the kind of topology names that complete it. */
+/**
+ * Maps the name of an argument or option, as shown in the help, to the kind of names from the topology that are offered
+ * as completions.
+ */
 const NAME_KINDS: readonly (readonly [name: RegExp, kind: keyof TopologyNames | 'hosts'])[] = [
   [/^(rs|realserver)$/, 'realservers'],
   [/^service$/, 'services'],

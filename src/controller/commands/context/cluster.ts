@@ -40,7 +40,7 @@ export interface LoadedCluster {
 }
 
 export interface RefreshableSnapshot extends ClusterSnapshot {
-  /** Rebuilds the snapshot from newer readings of the same hosts. */
+  /** Rebuilds the cluster snapshot from newer facts of the same hosts. */
   readonly rebuild: (readings: readonly HostSnapshot[]) => ClusterSnapshot;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Connects to all directors for drain and undrain, and records which ones are unavailable. These commands take no lock,
- * so that they work in an emergency.
+ * Connects to all directors for `lvsctl drain` and `lvsctl undrain`, and records which directors are unavailable. These
+ * commands do not acquire the cluster lock, so that they work in an emergency.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';

@@ -31,7 +31,8 @@ export function createConnectionResolver(config: Config | null): (host: Host) =>
     ...directors.flatMap(({ name, dips }) => dips.slice(0, 1).map(({ address }) => [name, address] as const)),
   ]);
   return (host) => {
-    // An address equal to the host name may be an ssh_config alias. If it is not, the topology's address is used.
+    // An address equal to the host name may be an ssh_config alias. If ssh_config has no such alias, the address from
+    // the topology is used.
     const address = host.address === host.name ? null : host.address;
     return resolveHost({ ...host, address, fallbackAddress: topologyAddresses.get(host.name) }, sshEnvironment);
   };

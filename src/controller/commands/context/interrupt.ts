@@ -4,7 +4,10 @@ import { EXIT, type ExitCode } from '../../output/exit-code.ts';
 export interface Interrupt {
   /** Aborts on the first Ctrl-C: start nothing new, and stop waiting for work that has not started. */
   readonly first: AbortSignal;
-  /** Aborts on the second Ctrl-C, and on SIGTERM or SIGHUP, where no operator is waiting for an orderly stop. */
+  /**
+   * Aborts on the second Ctrl-C. Also aborts immediately on SIGTERM or SIGHUP, because no operator is then waiting for
+   * an orderly stop.
+   */
   readonly signal: AbortSignal;
   stopping(): boolean;
   /** Removes the signal handlers. */
@@ -32,8 +35,8 @@ export function handleInterrupts(onFirst: () => void): Interrupt {
 }
 
 /**
- * Runs `work` until SIGINT, SIGTERM or SIGHUP aborts it, and returns exit code 130.
- * If stdout is closed instead (`| head`), it aborts the work and returns 0.
+ * Runs `work` until SIGINT, SIGTERM or SIGHUP aborts it, and then returns exit code 130. If stdout is closed instead,
+ * for example by `| head`, the work is aborted and the exit code is 0.
  */
 export async function runUntilInterrupted(work: (signal: AbortSignal) => Promise<void>): Promise<ExitCode> {
   const controller = new AbortController();

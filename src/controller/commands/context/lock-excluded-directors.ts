@@ -3,7 +3,7 @@ import { toHostFailure } from '../../cluster/failure.ts';
 import type { Lock } from '../../cluster/lock.ts';
 import type { Connect, Connection, HostConnection } from '../../transport/ssh/connection.ts';
 
-/** Short, because a director is often excluded for being down. */
+/** The timeout is short, because a director is often excluded because it is down. */
 const CONNECT_TIMEOUT_MS = 5_000;
 
 export interface ExcludedDirectors {
@@ -13,8 +13,8 @@ export interface ExcludedDirectors {
 }
 
 /**
- * Unreachable directors are reported and skipped.
- * @param acquire - locks the given directors together with those of the run
+ * Acquires the lock on the excluded directors too. Unreachable directors are reported and skipped.
+ * @param acquire - locks the given directors together with the directors that the run selects
  */
 export async function lockWithExcludedDirectors(
   { excludedDirectors = [], connect }: ExcludedDirectors,

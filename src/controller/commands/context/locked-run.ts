@@ -29,7 +29,7 @@ export interface LockedRunOptions extends ExcludedDirectors {
   readonly recheck?: (now: ClusterSnapshot) => void;
   /** Directors that the run skips. */
   readonly absent: readonly string[];
-  /** For work that must test whether a host accepts a new connection. */
+  /** Opens a new SSH connection, for work that must test whether a host is still reachable. */
   readonly connect?: Connect;
   /** Renders the hosts' progress on a terminal. */
   readonly live?: LiveProgressFactory;

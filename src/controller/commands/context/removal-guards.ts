@@ -6,15 +6,19 @@ import { type ClusterSnapshot, collectAgentStates } from '../../cluster/plan/sna
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 
-/** Lists the removals if they exceed what an ordinary change removes. Otherwise returns an empty list. */
+/**
+ * Lists the services that the change removes, if there are so many that `--allow-removals` is required. Otherwise
+ * returns an empty list.
+ */
 export function findLargeRemovals({ config, hostSnapshots }: ClusterSnapshot): readonly string[] {
   const { what, isLarge } = findRemovals(config, collectAgentStates(hostSnapshots));
   return isLarge ? what : [];
 }
 
 /**
- * @param optionPrefix - the text before the number in the option that allows the removals
- * @throws Failure (policy) listing the removals, or (bad input) if the count is not a number
+ * Checks that the operator has allowed the removals that the change makes.
+ * @param optionPrefix - how messages spell the option, up to its value, such as `--allow-removals `
+ * @throws Failure (policy) listing the removals, or Failure (bad input) if the count is not a number
  */
 export function requireRemovalsAllowed(
   view: ClusterSnapshot,

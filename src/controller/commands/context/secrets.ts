@@ -1,4 +1,7 @@
-/** Resolves a topology's secrets on the operator's machine. The agents receive the values, never the sources. */
+/**
+ * Resolves a topology's secrets on the operator's machine. The agents receive the secret values, never the references
+ * that say where the values come from.
+ */
 
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';

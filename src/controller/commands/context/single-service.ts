@@ -47,8 +47,8 @@ export async function readForService(
 }
 
 /**
- * The other services were copied from the configuration read at the start. If that has changed, continuing would revert
- * the change.
+ * Fails if the running configuration has changed since the start of this run. The other services were copied from the
+ * earlier configuration, so continuing would undo the change.
  */
 function requireUnchangedConfig(first: readonly HostSnapshot[], now: readonly HostSnapshot[]): void {
   const hash = collectAgentStates(first)[0]?.config.hash;

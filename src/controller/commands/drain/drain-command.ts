@@ -1,6 +1,6 @@
 /**
- * `lvsctl drain`: sets a realserver's weight to 0 on every director until undrain, and optionally waits for its last
- * connection.
+ * `lvsctl drain`: sets a realserver's weight to 0 on every director until `lvsctl undrain` is run. Optionally waits
+ * until the realserver's last connection has ended.
  */
 
 import { Command } from 'commander';
@@ -87,7 +87,7 @@ export function drainCommand(): Command {
 
 interface DrainDurations {
   readonly forMs: number | null;
-  /** null means the services' `drain.timeout`. */
+  /** How long to wait for connections to end. If null, the `drain.timeout` of the services is used. */
   readonly timeoutMs: number | null;
 }
 

@@ -1,4 +1,4 @@
-/** Text and JSON output of drain and undrain. */
+/** Text and JSON output of `lvsctl drain` and `lvsctl undrain`. */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorFailure } from '../../cluster/broadcast.ts';
@@ -88,8 +88,8 @@ export function printDirectorFailures(
 }
 
 /**
- * Directors that share a peer sync key replicate drains to each other. Without one, the operator must repeat the
- * command.
+ * Formats the hint for a director that missed the command. Directors that share a peer sync key copy drains to each
+ * other automatically. Without such a key, the operator must repeat the command.
  */
 function formatRecoveryHint(host: string, updated: readonly AgentState[], verb: string): string {
   const syncingPeer = updated.find(({ exchange }) => exchange?.key != null);

@@ -1,6 +1,6 @@
 /**
- * `lvsctl failover`: moves the MASTER role to another director, or back. The old MASTER serves until the new one has
- * taken over.
+ * `lvsctl failover`: moves the MASTER role to another director, or returns it to the preferred director. The old MASTER
+ * serves traffic until the new MASTER has taken over.
  */
 
 import { Command } from 'commander';

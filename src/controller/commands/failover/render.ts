@@ -1,4 +1,4 @@
-/** Text and JSON output of failover. */
+/** Text and JSON output of `lvsctl failover`. */
 
 import { formatConnectionCount, type HandOverResult } from '../../cluster/failover/failover.ts';
 import type { FailoverMove, FailoverPlan } from '../../cluster/failover/failover-plan.ts';

@@ -74,7 +74,7 @@ async function labUp({ name, profile }: LabNameOption & { profile: Profile }, co
   printStatusTable(output, await readLabStatus(await openLab(name)));
 }
 
-/** Handles Ctrl-C during boot: removes a partly created lab, but keeps a lab that was already up. */
+/** Handles Ctrl-C while the lab boots. A partly created lab is removed, but a lab that was already running is kept. */
 function abortLabUp(place: LabPaths): void {
   const undo = async () => {
     if ((await readRecord(place)) === undefined) await stopLab(place);
@@ -127,7 +127,8 @@ async function labShell(name: string, options: LabNameOption): Promise<void> {
 async function labExec(name: string, command: string[], options: LabNameOption): Promise<void> {
   const lab = await openLab(options.name);
   const [line = ''] = command;
-  // If stdin and stdout are terminals, allocate a remote one too, so that Ctrl-C and full-screen programs work.
+  // If stdin and stdout are terminals, allocate a terminal on the remote machine too, so that Ctrl-C and full-screen
+  // programs work.
   const terminal = process.stdin.isTTY && process.stdout.isTTY ? ['-t'] : [];
   await runInForeground(
     buildHostCommand(lab, parseHost(name), command.length === 1 ? ['sh', '-c', line] : command, terminal),
@@ -142,7 +143,10 @@ async function labProxy(name: string, port: string, options: LabNameOption): Pro
   await runInForeground([lab.paths.proxy, getAddress(host, 'mgmt'), port]);
 }
 
-/** Runs a program with our stdin, stdout and stderr, and adopts its exit code (128 + n if signal n killed it). */
+/**
+ * Runs a program with our stdin, stdout and stderr. Its exit code becomes the exit code of lvsctl (128 + n if signal n
+ * killed the program).
+ */
 async function runInForeground([file = '', ...args]: readonly string[]): Promise<void> {
   const child = spawn(file, args, { stdio: 'inherit' });
   const forward = (signal: NodeJS.Signals) => child.kill(signal);

@@ -103,7 +103,10 @@ async function labFault(what: string, words: string[], { name }: { name?: string
   createOutput(command.optsWithGlobals()).document({ fault: what, words });
 }
 
-/** Lets Ctrl-C during a stall resume the machine instead of leaving it paused. */
+/**
+ * Returns a signal that aborts on Ctrl-C. A fault that pauses a virtual machine uses it to resume the machine before
+ * lvsctl exits.
+ */
 function createInterruptSignal(): AbortSignal {
   const controller = new AbortController();
   const abort = () => {

@@ -1,4 +1,4 @@
-/** Text and JSON output of maintain. */
+/** Text and JSON output of `lvsctl maintain`. */
 
 import type { OverrideState } from '../../../model/status/agent-state.ts';
 import type { BatchPreview, MaintainedHost } from '../../cluster/maintenance/batches.ts';

@@ -1,4 +1,6 @@
-/** `lvsctl migrate DIRECTOR`: replaces keepalived with lvs-agent on one director, or reverts that. */
+/**
+ * `lvsctl migrate DIRECTOR`: replaces keepalived with lvs-agent on one director. With --back, it restores keepalived.
+ */
 
 import { posix } from 'node:path';
 import { Command } from 'commander';
@@ -79,7 +81,8 @@ async function migrate(director: string, options: MigrateOptions): Promise<numbe
     ]);
   const before = await readCluster(cluster);
   const keepalived = findKeepalivedDirectors(cluster.config, before.hostSnapshots);
-  // Build the desired state for after the migration: the director runs keepalived then only with --back.
+  // Build the desired state for the time after the migration. In that state, this director runs keepalived only if
+  // --back was given.
   const after = keepalived.filter((name) => name !== director);
   const { shared } = before;
   const nowSeconds = Math.floor(Date.now() / 1000);
@@ -151,8 +154,8 @@ async function checkMigration(
 }
 
 /**
- * If no peer runs lvs-agent, a restored keepalived talks only to other keepalived instances and need not match the
- * topology.
+ * Whether any other director runs lvs-agent. If none does, a restored keepalived has only keepalived peers, so its
+ * configuration need not match the topology.
  */
 function hasPeerWithAgent(sides: readonly DirectorMigrationState[], director: string): boolean {
   return sides.some((side) => side.director !== director && (side.speaks === 'agent' || side.speaks === 'both'));
@@ -168,7 +171,7 @@ function matchesConfigHash(config: LoadedCluster['config'], director: string, ha
   );
 }
 
-/** Checks the same preconditions as apply, but ignores the running keepalived. */
+/** Checks the same preconditions as `lvsctl apply`, but does not treat the running keepalived as a problem. */
 function checkPreconditions(
   readings: ClusterSnapshot['hostSnapshots'],
   shared: ClusterSnapshot['shared'],

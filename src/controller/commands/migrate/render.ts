@@ -1,4 +1,4 @@
-/** Text and JSON output of migrate: the plan and the result. */
+/** Text and JSON output of `lvsctl migrate`: the plan and the result. */
 
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
 import type { DirectorMigrationState } from '../../cluster/migration/director-state.ts';

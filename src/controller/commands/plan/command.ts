@@ -1,4 +1,4 @@
-/** `lvsctl plan`: shows what apply would change on each host. Never changes or locks a host. */
+/** `lvsctl plan`: shows what `lvsctl apply` would change on each host. Never changes or locks a host. */
 import { Command } from 'commander';
 import { closeHostConnections } from '../../cluster/hosts.ts';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
@@ -80,7 +80,9 @@ async function plan(options: PlanOptions): Promise<number> {
   }
 }
 
-/** Prints each host's warnings, and the problems that block an apply with their hints, on stderr. */
+/**
+ * Prints on stderr each host's warnings and the problems that block an apply. Each problem is followed by its hints.
+ */
 export function printPlanProblems(plans: readonly HostPlan[], output: Output): void {
   for (const { host, failure, problems, warnings } of plans) {
     for (const warning of warnings) output.warn(`${host}: ${warning}`);

@@ -21,7 +21,7 @@ export async function collectFileChanges(
   if (!diff && verbose === 0) return new Map();
   const changes = plans.map(async (plan) => {
     const reading = readings.find(({ target }) => target.wanted.host === plan.host);
-    // Relies on the wording of the change that host/operations/agent-service.ts plans for a new configuration.
+    // host/operations/agent-service.ts marks a change of the agent's configuration with this code.
     const hasConfigChange = plan.changes.some(({ code }) => code === 'agent-config');
     const settings = hasConfigChange && reading !== undefined ? await fetchAgentConfigChanges(reading) : [];
     return [plan.host, [...plan.files, ...settings]] as const;

@@ -22,7 +22,7 @@ export function formatPlan(
   ].join('\n');
 }
 
-/** Explains the term "pinned", which changes marked with `!` use. */
+/** Explains the term "pinned", which appears in plan lines that are marked with `!`. */
 const PINNED_LEGEND =
   'pinned: forced to stay BACKUP while the directors have incompatible VRRP settings; the MASTER keeps serving and is updated last';
 
@@ -45,7 +45,10 @@ function formatHostPlan(plan: HostPlan, style: Style, verbose: boolean): string[
   return [title, ...problems, ...lines, ...reasons];
 }
 
-/** Later lines of a problem hold commands to paste. They are printed once, after the plan. */
+/**
+ * Returns the first line of a problem. The other lines are commands for the operator to paste, which are printed once,
+ * after the plan.
+ */
 function getFirstLine(problem: string): string {
   return escapeControlChars(problem.split('\n')[0] ?? '');
 }

@@ -185,7 +185,7 @@ async function executePlaybook(
   }
 }
 
-/** Returns the handler for `vars_prompt`. It fails if there is no terminal. */
+/** Returns the handler for `vars_prompt`. The handler fails if there is no terminal. */
 export function createPromptHandler(output: Output): PlayOptions['promptOperator'] {
   return async (question) => {
     if (canPrompt(output)) return promptSecret(`${question}: `);
@@ -197,8 +197,8 @@ export function createPromptHandler(output: Output): PlayOptions['promptOperator
 
 /**
  * Prints the recap and errors, and returns the exit code.
- * @param drainedHosts - realservers that the run drained and did not undrain; reported only if the run failed, as it may be
- * intentional
+ * @param drainedHosts - realservers that the run left drained; they are reported only if the run failed, because a
+ * successful playbook may leave them drained on purpose
  */
 function printPlayResult(
   { hosts, ended, notBegun }: PlaybookOutcome,

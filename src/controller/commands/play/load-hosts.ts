@@ -29,7 +29,10 @@ export interface PlaybookHosts {
   readonly here: PlayHost | null;
   /** The hosts selected by --limit. null means all hosts. */
   readonly limit: readonly string[] | null;
-  /** Options for openCluster. If -i named a topology, that path is in `topology` here. */
+  /**
+   * Options for openCluster. If the argument of -i is a topology file, its path has been moved to the `topology`
+   * option.
+   */
   readonly options: ClusterOptions;
 }
 
@@ -59,7 +62,10 @@ export async function loadPlaybookHosts(playbook: Playbook, cliOptions: ClusterO
 const LOCALHOST = 'localhost';
 const LOCALHOST_PATTERN = /\blocalhost\b/;
 
-/** Local tasks run as the user who started lvsctl, which never prompts for a sudo password on this machine. */
+/**
+ * Creates the implicit localhost. Its tasks run as the user who started lvsctl, so lvsctl never prompts for a sudo
+ * password on this machine.
+ */
 function createLocalhost(): PlayHost {
   const connection = createLocalHost({ name: LOCALHOST, become: 'none' }, userInfo().username);
   return { name: LOCALHOST, vars: {}, groups: [], connection };
@@ -76,8 +82,9 @@ async function looksLikeTopology(file: string): Promise<boolean> {
 }
 
 /**
- * A topology is needed if the playbook uses a cluster module. The groups `directors` and `realservers` need it only if
- * the file exists, because an inventory can define them too.
+ * Whether the topology must be loaded. It is always needed if the playbook uses a cluster module. If the playbook only
+ * uses the group `directors` or `realservers`, the topology is loaded only if its file exists, because an inventory can
+ * define these groups too.
  */
 function needsTopology(playbook: Playbook, options: ClusterOptions): boolean {
   const namesRoles = playbook.plays.some(({ hosts }) => /\b(?:directors|realservers)\b/.test(hosts));

@@ -34,10 +34,11 @@ export function createPlayReporter(output: Output, diff: boolean, now: () => Dat
   });
   const currentTasks = new Map<string, string>();
   const resume = (): void => {
-    // Output sent through a pipe (`| tee`) reaches the terminal late, and would be erased instead of the live lines.
+    // Show progress lines only if stdout is a terminal. Output sent through a pipe (`| tee`) reaches the terminal late,
+    // so erasing the progress lines would erase that output instead.
     if (process.stdout.isTTY) live?.resume((host) => currentTasks.has(host));
   };
-  // The live lines are on stderr, below the stdout text, so erase them before each write.
+  // The progress lines are on stderr, below the text on stdout. Erase them before each write to stdout.
   const print = (text: string): void => {
     progress.pause();
     output.text(text);

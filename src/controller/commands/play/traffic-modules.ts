@@ -1,6 +1,6 @@
 /**
- * Implements the playbook modules drain, undrain, failover and wait_healthy. The first three behave like the lvsctl
- * commands.
+ * Implements the playbook modules `drain`, `undrain`, `failover` and `wait_healthy`. The first three behave like the
+ * lvsctl commands of the same name.
  */
 
 import { setTimeout as pause } from 'node:timers/promises';

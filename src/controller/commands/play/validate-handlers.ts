@@ -1,5 +1,6 @@
 /**
- * Finds, before the run, handlers that could never run. Otherwise a service would silently keep its old configuration.
+ * Finds handlers that could never run, before the playbook starts. Without this check, a service could keep its old
+ * configuration and no error would be reported.
  */
 import type { Problem } from '../../../model/config/problem.ts';
 import { suggestName } from '../../../model/config/suggest-name.ts';

@@ -120,7 +120,10 @@ class StatusPoller {
   }
 }
 
-/** Showing a failed director is the purpose of status, so the command fails only if no director responds. */
+/**
+ * The command fails only if no director responds. A single failed director is not an error, because showing such
+ * failures is the purpose of `lvsctl status`.
+ */
 function getStatusOutcomes(watched: readonly PolledDirector[], views: readonly DirectorView[]): Outcome[] {
   if (views.some(({ state, foreign }) => state !== null || foreign !== undefined)) return ['done'];
   const kinds = watched.map(({ failure }) => failure?.kind ?? 'failed');

@@ -1,4 +1,4 @@
-/** Text and JSON output of status. Tables have no borders, so that grep and awk can read them. Pure. */
+/** Text and JSON output of `lvsctl status`. Tables have no borders, so that grep and awk can read them. Does no I/O. */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { buildDrainRows } from '../../../model/status/drain.ts';
@@ -96,9 +96,9 @@ export function filterByServices(view: DirectorView, names: readonly string[]): 
 }
 
 /**
- * Formats one frame of `--watch`, drawn over the previous one from the top of the screen. It changes no terminal mode,
- * so none has to be restored. Wrapped lines are counted, because one row too many would scroll the first line away. A
- * terminal of unknown size reports 0.
+ * Formats one frame of `--watch`, which is drawn over the previous frame from the top of the screen. No terminal mode
+ * is changed, so none has to be restored. Wrapped lines count towards the height, because an extra row would scroll the
+ * first line off the screen. A terminal of unknown size reports 0 rows and columns.
  */
 export function formatWatchFrame(text: string, size: { readonly columns: number; readonly rows: number }): string {
   const [columns, rows] = [size.columns || 80, size.rows || 24];

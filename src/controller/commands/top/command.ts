@@ -53,9 +53,9 @@ const RUNS_POLL_INTERVAL_MS = 1_000;
 const HEAP_GROWING_PERCENT = 150;
 
 /**
- * Forces a full garbage collection. V8 schedules the next collection relative to the heap that was live at the last
- * one. That was while the topology was parsed, which can take ten times the steady-state memory. The `last-resort`
- * flavor also returns free memory to the system.
+ * Forces a full garbage collection. V8 sets the threshold for the next collection from the live heap size at the
+ * previous collection. The previous collection ran while the topology was parsed, which can take ten times the usual
+ * memory. The `last-resort` option also returns free memory to the system.
  */
 function collectGarbage(): void {
   setFlagsFromString('--expose-gc');

@@ -1,6 +1,6 @@
 /**
- * Executes operations started in `lvsctl top`. All but a weight change run the normal lvsctl command, with all its
- * safety checks.
+ * Executes operations started in `lvsctl top`. Every operation except a weight change runs the normal lvsctl command,
+ * with all its safety checks.
  */
 
 import { execFile } from 'node:child_process';

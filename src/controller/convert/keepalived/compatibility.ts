@@ -1,6 +1,6 @@
 /**
- * Checks whether a director running keepalived can form a failover pair with a director running the topology. They must
- * accept each other's advertisements, hold the same VIPs and balance the same services.
+ * Checks whether a director that runs keepalived can form a failover pair with a director that lvsctl configures from
+ * the topology. The two must accept each other's advertisements, use the same VIPs and balance the same services.
  */
 
 import { type Address, formatEndpoint } from '../../../model/address.ts';
@@ -27,7 +27,7 @@ export interface KeepalivedCompatibility {
 }
 
 /**
- * @param config with secrets resolved
+ * @param config the topology's configuration, with its secrets resolved
  * @param director the director that `file` belongs to
  */
 export function checkKeepalivedCompatibility(
@@ -139,8 +139,9 @@ function listUnknownPeers(config: Config, { foreignPeers }: InstanceConfig): str
 }
 
 /**
- * A router without the key rejects signed advertisements as too long, and a router in `enforce` mode rejects unsigned
- * ones. Migrating with the same key on both sides is untested, so it is reported as incompatible too.
+ * Reports HMAC settings that prevent the pairing. A router without the key rejects signed advertisements as too long,
+ * and a router in `enforce` mode rejects unsigned ones. Migrating with the same key on both sides is untested, so that
+ * case is reported as incompatible too.
  */
 function compareHmac(config: Config, director: string, theirs: Config): string[] {
   const signed = theirs.instances.filter(({ hmac }) => hmac !== null);

@@ -2,8 +2,8 @@
  * The two systemd units of a director. lvs-agent is the supervisor (health checks, IPVS, scripts, control socket).
  * lvs-vrrp runs VRRP at real-time priority and starts no child programs. Each unit can crash and restart independently.
  *
- * Stopping lvs-agent also stops lvs-vrrp, through ExecStop. PartOf is unsuitable because it would restart the VRRP
- * process whenever systemd restarts a crashed agent, and PropagatesStopTo requires systemd 249.
+ * Stopping lvs-agent also stops lvs-vrrp, through ExecStop. PartOf is not used, because it would restart the VRRP
+ * process whenever systemd restarts a crashed agent. PropagatesStopTo is not used, because it requires systemd 249.
  */
 import { MANAGED_PATHS } from './managed-file.ts';
 
@@ -28,8 +28,9 @@ export const AGENT_PATHS = {
 } as const;
 
 /**
- * Settings common to both units. MemoryDenyWriteExecute is omitted because the JIT needs such memory. The runtime
- * directory is preserved because it also holds the other unit's socket. A crashed unit is restarted without limit.
+ * Settings common to both units. MemoryDenyWriteExecute is omitted, because the JIT compiler needs memory that is both
+ * writable and executable. The runtime directory is kept when a unit stops, because both units have their sockets in
+ * it. A crashed unit is restarted without limit.
  */
 const SHARED_UNIT_SETTINGS = `Restart=always
 RestartSec=100ms
@@ -56,8 +57,9 @@ SystemCallArchitectures=native
 RestrictAddressFamilies=AF_UNIX AF_NETLINK AF_PACKET AF_INET AF_INET6`;
 
 /**
- * ExecStop also runs on restart, so this script inspects systemd's job list. A real stop creates the handover file;
- * after a restart, the new process adopts the existing state. ExecStop does not run when the process crashes.
+ * Builds the ExecStop script. ExecStop also runs on a restart, so the script inspects systemd's job list to distinguish
+ * a stop from a restart. On a stop, it creates the marker file that tells the process to hand over its VIPs. On a
+ * restart, the new process continues with the existing state. ExecStop does not run when the process crashes.
  */
 function buildStopScript(unit: string, extraCommands = ''): string {
   const job = `${unit.replace('.', '[.]')} +(re)?start`;
@@ -102,8 +104,8 @@ WantedBy=multi-user.target
 }
 
 /**
- * Keeps the heap small and compiles all code at start-up. By default V8 compiles a function on its first call and
- * discards unused bytecode, so a BACKUP would have to compile the failover code while clients wait.
+ * Node options that keep the heap small and compile all code at start-up. By default, V8 compiles a function on its
+ * first call and discards unused bytecode. A BACKUP would then have to compile the failover code while clients wait.
  */
 export const VRRP_NODE_OPTIONS = [
   '--max-semi-space-size=1',
@@ -113,14 +115,15 @@ export const VRRP_NODE_OPTIONS = [
 ] as const;
 
 /**
- * The unit runs an active and a standby VRRP process (see twin.c), so a reload switches releases without a gap.
- * Real-time CPU use is limited, so a runaway loop is killed before it freezes a CPU. SIGTERM goes only to twin, which
- * forwards it once.
+ * Renders the VRRP unit. The unit runs the `twin` program (see twin.c), which keeps an active and a standby VRRP
+ * process. A reload therefore switches releases without a gap. Real-time CPU use is limited, so an endless loop is
+ * killed before it blocks a CPU. systemd sends SIGTERM only to `twin`, which forwards the signal once.
  *
- * Any change to this text, even to a comment, makes the next apply restart the VRRP unit instead of reloading it.
+ * Any change to the unit text, even to a comment, makes the next apply restart the VRRP unit instead of reloading it.
  *
- * ExecStop usually finds the handover file that lvs-agent has created. Otherwise it drops its real-time priority before it
- * inspects the job list, because on a single CPU it would delay the kernel's packet processing (ksoftirqd).
+ * Usually lvs-agent has already created the hand-over marker file when ExecStop runs. If not, the ExecStop script
+ * inspects systemd's job list. The script first drops its real-time priority, because on a single CPU it would delay
+ * the kernel's packet processing (ksoftirqd).
  */
 export function renderVrrpUnit(): string {
   return `[Unit]

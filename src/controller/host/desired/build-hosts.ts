@@ -1,5 +1,6 @@
 /**
- * Computes the desired state of every host from the topology. A name that is both director and realserver is one host.
+ * Computes the desired state of every host from the topology. A director and a realserver with the same name are one
+ * host.
  */
 import type { Config } from '../../../model/config/config.ts';
 import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from './desired-host.ts';
@@ -23,8 +24,8 @@ function buildDesiredHost(config: Config, name: string): DesiredHost {
     director: asDirector?.director ?? null,
     modules: [...(asDirector?.modules ?? []), ...(asRealserver?.modules ?? [])],
     sysctls: { ...asRealserver?.sysctls, ...asDirector?.sysctls },
-    // A director gets the VIP from VRRP and delivers to itself locally. A copy of the VIP on lo would answer before
-    // IPVS does.
+    // A host that is also a director needs no realserver network settings: VRRP adds the VIP, and IPVS delivers the
+    // packets locally. With a copy of the VIP on lo, the host would answer before IPVS does.
     placed: asDirector ? EMPTY_REALSERVER_NETWORK : (asRealserver?.placed ?? EMPTY_REALSERVER_NETWORK),
     serves: asDirector ? [] : (asRealserver?.serves ?? []),
     inbound: [...(asDirector?.inbound ?? []), ...(asRealserver?.inbound ?? [])],

@@ -1,7 +1,10 @@
 /**
- * Implements `gateway.scope: host`, which sends all of a realserver's off-link traffic through the director. Two /1
- * routes take precedence over the host's default route, which stays unchanged, so deleting them reverts the change. A
- * broken gateway would also cut off SSH, so the host reverts by itself unless a new SSH connection confirms the routes.
+ * Implements `gateway.scope: host`, which sends all of a realserver's off-link traffic through the director. It adds
+ * two /1 routes, which take precedence over the host's default route. The default route stays unchanged, so deleting
+ * the two routes reverts the change.
+ *
+ * A broken gateway would also cut off SSH. The host therefore deletes the routes by itself unless lvsctl confirms them
+ * over a new SSH connection.
  */
 import { type Address, type Family, getFamily } from '../../../model/address.ts';
 
@@ -12,11 +15,11 @@ export const HALF_DEFAULT_ROUTES: Readonly<Record<Family, readonly [string, stri
 
 /** This file exists while the new routes are waiting for confirmation. */
 export const ROUTE_TRIAL_FILE = '/run/lvs-default-route';
-/** Gives the SSH command that starts the trial time to finish before the routes change. */
+/** The delay before the routes change. It lets the SSH command that requested the change finish first. */
 const TRIAL_START_DELAY_SECONDS = 3;
 export const ROUTE_TRIAL_SECONDS = 40;
 
-/** @param confirmedFile - stores the last confirmed gateway, the only one that may be set at boot */
+/** @param confirmedFile - the file that stores the last confirmed gateway; at boot, only that gateway may be used */
 export function renderHostRouteFunctions(via: Address, confirmedFile: string): string {
   const family = getFamily(via);
   const halves = HALF_DEFAULT_ROUTES[family].join(' ');

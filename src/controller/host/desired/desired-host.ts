@@ -11,7 +11,8 @@ export interface DesiredHost {
   /** Kernel modules, in load order. */
   readonly modules: readonly DesiredModule[];
   /**
-   * Values by dotted key. A dot inside an interface name is written as a slash (sysctl(8)). Values use single spaces.
+   * Sysctl values by key, such as `net.ipv4.ip_forward`. A dot inside an interface name is written as a slash
+   * (sysctl(8)). Words in a value are separated by single spaces.
    */
   readonly sysctls: Readonly<Record<string, string>>;
   readonly placed: RealserverNetwork;
@@ -60,7 +61,10 @@ export interface Tunnels {
   readonly gre: GreDevice | null;
 }
 
-/** A kernel GRE device. Two devices without a key cannot differ only in their checksum setting. */
+/**
+ * A kernel GRE device. The kernel does not allow two GRE devices that have no key and differ only in their checksum
+ * setting.
+ */
 export interface GreDevice {
   /** The RIP. The wildcard address cannot be used, because gre0 already has it. */
   readonly local: Address;
@@ -76,39 +80,49 @@ export interface RealserverVip {
 }
 
 /**
- * Packets from `rip` use a separate routing table with default gateway `via`, unless they are addressed to a director.
+ * The route for NAT replies. Packets from the address `rip` use a separate routing table whose default gateway is
+ * `via`. Packets that are addressed to a director do not use this table.
  */
 export interface ReturnRoute {
   readonly rip: Address;
   readonly via: Address;
-  /** Director addresses. Health check replies must go directly to the director that sent the check, even a BACKUP. */
+  /**
+   * Director addresses that are reached without the gateway. A health check reply must go directly to the director that
+   * sent the check, even if that director is a BACKUP.
+   */
   readonly direct: readonly Address[];
   /** Set if all other off-link traffic of the host also uses `via`. */
   readonly hostWide?: true;
 }
 
-/** Routing table ID and policy rule priority ("LV" in ASCII). The rules for `direct` use this priority minus one. */
+/**
+ * The ID of the routing table for NAT replies, and the priority of its policy rule ("LV" in ASCII). The rules for the
+ * addresses in `direct` use this priority minus one.
+ */
 export const RETURN_TABLE = 0x4c56;
 
 export interface InboundTraffic {
   readonly family: Family;
   /** tcp, udp, sctp, or an IP protocol: vrrp (112), ipip (4), ipv6 (41), gre (47), icmpv6 (58). */
   readonly protocol: 'tcp' | 'udp' | 'sctp' | 'ipv6' | 'vrrp' | 'ipip' | 'gre' | 'icmpv6';
-  /** The port, or the type for ICMPv6. null means all ports, or that the protocol has none. */
+  /** The port, or the message type for ICMPv6. null means all ports, or that the protocol has no ports. */
   readonly port: number | null;
   /** The end of a port range that starts at `port`. */
   readonly lastPort?: number;
   /**
-   * Connection tracking sees only one direction of this traffic and classifies some packets as INVALID, especially
-   * FINs. The traffic must be accepted before any rule that drops INVALID. (Measured: otherwise closed connections stay
-   * ESTABLISHED for 15 minutes.)
+   * Set if connection tracking sees only one direction of this traffic. It then classifies some packets as INVALID,
+   * especially FINs. The traffic must be accepted before any rule that drops INVALID packets. Otherwise closed
+   * connections stay ESTABLISHED for 15 minutes (measured).
    */
   readonly halfSeen?: true;
-  /** The ingress interface, if it is a virtual MAC interface, which existing firewall rules are unlikely to name. */
+  /**
+   * The ingress interface. Set only for a virtual MAC interface, because existing firewall rules are unlikely to cover
+   * such an interface.
+   */
   readonly interface?: string;
   /**
-   * Set for traffic forwarded through this host: replies that realserver `from` sends from `port` and that arrive on
-   * one of `interfaces`.
+   * Set if the traffic is forwarded through this host. Such traffic consists of the replies that the realserver with
+   * address `from` sends from `port`. The replies arrive on one of `interfaces`.
    */
   readonly forwarded?: { readonly from: Address; readonly interfaces: readonly string[] };
   /** Human-readable reason for the traffic. */
@@ -143,14 +157,17 @@ export interface DesiredDirector {
   readonly interfaces: readonly { readonly name: string; readonly address: Address }[];
   /** The services as they appear in the IPVS table: `tcp 10.0.0.1:80`, `fwm 6`. */
   readonly listeners: readonly string[];
-  /** The fwmark range reserved for the agent's internal services. */
+  /** The fwmark range reserved for the IPVS services that the agent creates for its own use. */
   readonly reservedMarks: { readonly first: number; readonly last: number };
   /** Instances that this director takes part in. */
   readonly instances: readonly DesiredInstance[];
-  /** The virtual MAC interfaces that the agent creates, and their sysctls. `DesiredHost.sysctls` takes precedence. */
+  /**
+   * The virtual MAC interfaces that the agent creates, and their sysctls. If `DesiredHost.sysctls` sets the same key,
+   * that value is used instead.
+   */
   readonly virtualInterfaces: readonly string[];
   readonly virtualSysctls: Readonly<Record<string, string>>;
-  /** VIPs that this director may hold, each with its interface. */
+  /** The VIPs that may be assigned to this director, each with its interface. */
   readonly vips: readonly { readonly address: Address; readonly interface: string }[];
   /** Tracked scripts, script checks and notify commands that run as root, each with the files that it executes. */
   readonly rootScripts: readonly { readonly name: string; readonly files: readonly string[] }[];

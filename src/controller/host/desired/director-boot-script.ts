@@ -1,10 +1,10 @@
 /**
- * The script that runs before the agent starts. It loads the managed modules and applies the managed sysctls again.
- * systemd normally does this at boot, but modules-load may be disabled, a later sysctl.d file may override ours, or the
- * net.ipv4.vs keys may not have existed yet.
+ * The script that runs before the agent starts. It loads the kernel modules and sets the sysctls that lvsctl manages.
+ * systemd normally does this at boot, but that can fail in three ways: modules-load may be disabled, a later sysctl.d
+ * file may override ours, or the net.ipv4.vs keys may not exist yet.
  *
- * Sysctls are skipped while the agent has temporary values set for a drain or a handover, because those must survive a
- * restart.
+ * The script skips the sysctls while the agent has set temporary values for a drain or a hand-over, because those
+ * values must survive a restart.
  */
 import { AGENT_PATHS } from './agent-units.ts';
 import { MANAGED_PATHS } from './managed-file.ts';

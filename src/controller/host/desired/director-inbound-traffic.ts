@@ -78,8 +78,8 @@ function listMetricsTraffic(config: Config, { name }: DirectorConfig): InboundTr
 }
 
 /**
- * With NAT, realserver replies are forwarded by the director. They pass the firewall before IPVS handles them
- * (NF_INET_FORWARD, priorities 99 and 100), and connection tracking has not seen the matching requests.
+ * Lists the NAT replies that the director forwards from realservers. They pass the firewall before IPVS handles them
+ * (NF_INET_FORWARD, priorities 99 and 100). Connection tracking has not seen the matching requests.
  */
 function listNatReplyTraffic(
   { services }: Config,

@@ -105,7 +105,10 @@ function listRootScripts(config: Config, director: string): DesiredDirector['roo
   });
 }
 
-/** Returns each distinct script check once, although every realserver has its own copy. */
+/**
+ * Returns the script checks of a service without duplicates. The configuration has a copy of each check for every
+ * realserver.
+ */
 function listCheckScripts({
   name,
   realservers,
@@ -131,11 +134,12 @@ function resolveVipInterface(vip: VipConfig, fallback: string) {
 }
 
 function listIpvsModules(config: Config): DesiredModule[] {
-  // In-path probes use their own IPVS services, which need the rr scheduler.
+  // Health checks that are sent through the VIP (`via: vip`) use their own IPVS services, which need the rr scheduler.
   const probeSchedulers = listInPathProbes(config.services).length > 0 ? ['rr'] : [];
   const used = [...config.services.map(({ scheduler }) => scheduler), ...probeSchedulers];
   const schedulers = [...new Set(used.map((name) => `ip_vs_${name}`))].sort();
-  // The agent marks packets with iptables if nf_tables has no IPv4 family, and it cannot load modules itself.
+  // The agent marks packets with iptables if nf_tables has no IPv4 family. The agent cannot load the required modules
+  // itself.
   const marking = listMarkingModules(listMarkedListeners(config));
   return [
     ...['ip_vs', ...schedulers].map((name) => ({ name, required: true })),
@@ -144,8 +148,8 @@ function listIpvsModules(config: Config): DesiredModule[] {
 }
 
 /**
- * Returns the listeners of fwmark services, plus those whose packets a planned handover may mark to relay them to the
- * previous MASTER.
+ * Returns the listeners whose packets the agent may mark. These are the listeners of fwmark services, and the listeners
+ * whose connections may be forwarded to the previous MASTER after a planned hand-over.
  */
 function listMarkedListeners({ instances, services }: Config): Listener[] {
   const canHandOver = instances.some(({ speakers }) => speakers.length > 1);
@@ -181,15 +185,16 @@ function buildDirectorSysctls(config: Config, director: DirectorConfig): Record<
     ...Object.fromEntries(
       ['all', 'default', ...interfaces].map((name) => [`net.ipv4.conf.${name}.send_redirects`, '0']),
     ),
-    // After a handover the old MASTER keeps the VIP on lo (lame duck). It must not answer ARP for it or use it in ARP
-    // requests.
+    // After a hand-over, the old MASTER keeps the VIP on lo to serve its existing connections. It must not answer ARP
+    // for the VIP or use the VIP in ARP requests.
     ...Object.fromEntries(
       ['all', 'lo'].flatMap((name) => [
         [`net.ipv4.conf.${name}.arp_ignore`, '1'],
         [`net.ipv4.conf.${name}.arp_announce`, '2'],
       ]),
     ),
-    // If a VIP was added before the director's own address, removing the VIP must not also remove that address.
+    // If a VIP was added before the director's own address, the VIP is the primary address. Removing the VIP must not
+    // also remove the director's own address.
     'net.ipv4.conf.all.promote_secondaries': '1',
     ...Object.fromEntries(Object.entries(vs).map(([key, value]) => [`net.ipv4.vs.${key}`, value])),
   };

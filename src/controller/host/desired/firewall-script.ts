@@ -1,7 +1,8 @@
 /**
  * The script that opens a host's firewall for cluster traffic. Accepting a packet in a separate table would not stop
- * another table from dropping it. The script therefore adds a chain to each table that drops, and jumps to it from the
- * start of the base chain. All rules of a table are replaced atomically, so traffic is never blocked during an update.
+ * another table from dropping the packet. The script therefore adds a chain to each table that drops the traffic, and a
+ * jump to that chain at the start of the base chain. All our rules in a table are replaced atomically, so traffic is
+ * never blocked during an update.
  */
 
 import type { FirewallAcceptRule } from './desired-host.ts';
@@ -45,8 +46,8 @@ function formatRuleRecord({ program, table, base, rule }: FirewallAcceptRule): s
 }
 
 /**
- * Returns the arguments of the script's `close` command, which removes our rules from one chain and leaves other chains
- * open.
+ * Returns the arguments of the script's `close` command, which removes our rules from one chain and keeps them in the
+ * other chains.
  */
 export function buildCloseArguments({ program, table, base }: FirewallAcceptRule): string[] {
   return program === 'nft' ? ['nftables', table, base] : ['tables', program, base];
@@ -64,9 +65,10 @@ function renderOpenCall(acceptRules: readonly FirewallAcceptRule[]): string {
 }
 
 /**
- * `iptables-restore --noflush` creates or empties each chain that it is given (iptables-restore.c). The legacy version
- * holds the xtables lock from its first line until COMMIT. Calling iptables inside the pipeline that feeds it would
- * deadlock and block every other iptables call on the host.
+ * The shell functions of the firewall script. `iptables-restore --noflush` creates or empties each chain that its input
+ * names (iptables-restore.c). The legacy iptables-restore holds the xtables lock from the first input line until
+ * COMMIT. The commands that produce its input must therefore not call iptables. Such a call would deadlock and block
+ * every other iptables call on the host.
  */
 const SHELL_FUNCTIONS = `open_tables() { # PROGRAM CHAIN; reads the rules from stdin
   jump=

@@ -8,8 +8,8 @@ const FIREWALL_LOADER_UNITS =
   'nftables.service netfilter-persistent.service iptables.service ip6tables.service ufw.service firewalld.service';
 
 /**
- * The unit restarts and reloads with any loader unit (systemd.unit(5)). It is also WantedBy them, because stopping one
- * stops it.
+ * Renders the firewall unit. It restarts or reloads whenever one of {@link FIREWALL_LOADER_UNITS} does
+ * (systemd.unit(5)). Stopping one of those units also stops our unit, so WantedBy lists them to start our unit again.
  */
 export function renderFirewallUnit(): string {
   return `[Unit]

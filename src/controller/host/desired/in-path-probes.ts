@@ -1,8 +1,10 @@
 /**
- * Director settings required by in-path probes (`via: vip`). With DR and TUN, the realserver replies from the VIP. That
- * is a local address on the MASTER, so the kernel drops the reply as spoofed (net/ipv4/fib_frontend.c,
- * fib_validate_source) unless the interface has `accept_local`. If the VIP is on another interface, strict reverse-path
- * filtering drops the reply on every director, so `rp_filter` is set to 2 (loose). IPv6 has neither check.
+ * Director settings for health checks that are sent through the VIP (`via: vip`), called in-path probes. With DR and
+ * TUN, the realserver replies from the VIP. On the MASTER the VIP is a local address, so the kernel drops the reply as
+ * spoofed unless the interface has `accept_local` (net/ipv4/fib_frontend.c, fib_validate_source).
+ *
+ * If the VIP is on a different interface than the one that receives the reply, strict reverse-path filtering drops the
+ * reply on every director. `rp_filter` is therefore set to 2 (loose). IPv6 has neither check.
  */
 
 import { type Address, commonPrefixLength, type Family, getFamily } from '../../../model/address.ts';
@@ -22,7 +24,10 @@ export function buildInPathSysctls(config: Config, director: DirectorConfig): Re
   return Object.fromEntries(directReplyProbes.flatMap((inPath) => buildProbeSysctls(inPath, config, director)));
 }
 
-/** Probe requests bypass connection tracking because IPVS handles them, so the replies are classified as INVALID. */
+/**
+ * Lists the probe replies that the firewall must accept. Connection tracking classifies them as INVALID, because IPVS
+ * handles the probe requests and connection tracking never sees them.
+ */
 export function listInPathReplyTraffic({ services }: Config): InboundTraffic[] {
   const protocols = listInPathProbes(services).map(({ path: { family }, endpoint: { protocol } }) => ({
     family,
@@ -55,8 +60,8 @@ function buildProbeSysctls(
 }
 
 /**
- * Returns the interface of a VIP according to the topology, or undefined for a virtual MAC, which has its own
- * interface.
+ * Returns the interface of a VIP according to the topology. Returns undefined if the VIP's instance uses a virtual MAC,
+ * because the VIP is then on a separate interface.
  */
 function findVipInterface(vip: Address, { instances }: Config, director: DirectorConfig): string | undefined {
   const instance = instances.find((config) =>

@@ -11,7 +11,10 @@ import { renderRealserverUnit } from './realserver-unit.ts';
 import { type OriginalSysctls, renderSysctlFile } from './sysctl-file.ts';
 import { GRE_DEVICE, IPV6_DEVICE } from './tunnels.ts';
 
-/** Network managers running on the host. They may remove our addresses, routes and rules unless configured not to. */
+/**
+ * Network managers running on the host. They may remove our addresses, routes and rules unless they are configured to
+ * keep them.
+ */
 export interface NetworkManagers {
   readonly networkd: boolean;
   readonly networkManager: boolean;

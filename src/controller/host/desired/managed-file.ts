@@ -1,6 +1,7 @@
 /**
- * Paths and header of the files that lvsctl manages on a host. Ownership depends on both: a managed file that the
- * topology no longer needs is removed, but a file without our header is never removed.
+ * The paths and the header of the files that lvsctl manages on a host. A file counts as managed only if it has one of
+ * these paths and the header. A managed file that the topology no longer needs is removed. A file without the header is
+ * never removed.
  */
 
 /** The desired content and mode of a file. */
@@ -22,7 +23,7 @@ export const MANAGED_PATHS = {
   sysctl: '/etc/sysctl.d/99-zz-lvsctl.conf',
   modules: '/etc/modules-load.d/lvsctl.conf',
   moduleOptions: '/etc/modprobe.d/lvsctl.conf',
-  /** Listed before the script, because stopping the unit during removal runs the script. */
+  /** The unit is listed before its script so that it is removed first. Stopping the unit runs the script. */
   firewallUnit: '/etc/systemd/system/lvs-firewall.service',
   firewallScript: '/usr/local/lib/lvsctl/firewall',
   directorScript: '/usr/local/lib/lvsctl/director',
@@ -41,12 +42,15 @@ export const MANAGED_PATHS = {
 /** The start of the header line that identifies a managed file. */
 export const HEADER_MARK = '# Managed by lvsctl';
 
-/** Prefix of record lines, which later runs read to learn what was configured and which values were replaced. */
+/**
+ * The prefix of record lines: comment lines in a managed file that state what lvsctl configured and which values it
+ * replaced. Later runs read these lines.
+ */
 export const RECORD_MARK = '#:';
 
 /**
- * Adds the header to a file body. The header contains the hash of the body, which distinguishes a manually edited file
- * from one written for an earlier topology. A `#!` line stays first.
+ * Adds the header to a file body. The header contains the hash of the body, so that lvsctl can distinguish a manually
+ * edited file from a file written for an earlier topology. A `#!` line stays first.
  */
 export function createManagedFile(path: string, mode: number, body: string, digest: Digest): ManagedFile {
   const header = `${HEADER_MARK}: changes made here are overwritten. sha256 ${digest(body)}`;

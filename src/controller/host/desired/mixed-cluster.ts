@@ -1,7 +1,7 @@
 /**
  * Agent configuration for a cluster in which some directors still run keepalived. Agents treat those directors as
- * unmanaged VRRP routers, like `peers`. They follow the RFC rather than the agent's handover protocol: a priority-0
- * advertisement means that they have already released the VIPs.
+ * unmanaged VRRP routers, like the routers listed under `peers` in the topology. keepalived follows the RFC and not the
+ * agent's hand-over protocol: when it advertises priority 0, it has already removed its VIPs.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
@@ -24,8 +24,8 @@ function markKeepalivedAsForeign(instance: InstanceConfig, keepalived: readonly 
 }
 
 /**
- * Lists every configuration that an agent may have received during a migration, one per subset of directors still on
- * keepalived.
+ * Lists every configuration that an agent may have received during a migration. There is one for each possible set of
+ * directors that still run keepalived.
  */
 export function listMixedConfigs(config: Config, director: string): Config[] {
   const others = config.directors.map(({ name }) => name).filter((name) => name !== director);
@@ -35,5 +35,5 @@ export function listMixedConfigs(config: Config, director: string): Config[] {
   return sets.map((keepalived) => buildMixedConfig(config, keepalived));
 }
 
-/** Covers all subsets of six other directors. */
+/** The maximum number of configurations to list. 64 covers all combinations of six other directors. */
 const MAX_MIXED_CONFIGS = 64;

@@ -1,6 +1,7 @@
 /**
- * The list of modules that a host loads at boot (modules-load.d(5)). A missing module would fail the systemd unit, so
- * optional modules are written as comments, which systemd skips and the director's boot script reads.
+ * The list of modules that a host loads at boot (modules-load.d(5)). A missing module would make the systemd unit fail,
+ * so optional modules are written as comments. systemd skips these comments, and the director's boot script loads the
+ * modules in them.
  */
 import type { DesiredModule } from './desired-host.ts';
 

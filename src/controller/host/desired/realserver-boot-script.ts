@@ -1,7 +1,7 @@
 /**
- * The idempotent script that a realserver runs at boot. It needs only POSIX sh and iproute2 or busybox. It sets the
- * sysctls itself before adding a VIP, because a later file in sysctl.d could override ours. Its record lines let later
- * runs see what was configured.
+ * The idempotent script that a realserver runs at boot. It needs only POSIX sh and iproute2 or busybox. The script sets
+ * the sysctls itself before it adds a VIP, because a later file in sysctl.d could override ours. Comment lines that
+ * start with `#:` tell later runs what was configured.
  */
 import { type Address, getFamily } from '../../../model/address.ts';
 import { renderHostRouteFunctions, renderHostRouteStart } from './default-route-script.ts';

@@ -20,7 +20,10 @@ import {
   listTunnelModules,
 } from './tunnels.ts';
 
-/** Without these, a realserver answers ARP for the VIP and takes traffic away from the director (measured). */
+/**
+ * The sysctls that suppress ARP for the VIP. Without them, a realserver answers ARP for the VIP and takes traffic away
+ * from the director (measured).
+ */
 const ARP_SUPPRESSION: Readonly<Record<string, string>> = {
   'net.ipv4.conf.all.arp_ignore': '1',
   'net.ipv4.conf.all.arp_announce': '2',
@@ -56,9 +59,9 @@ export function buildRealserverRequirements(config: Config, realserver: Realserv
 }
 
 /**
- * The VIP of a TUN service goes on the tunnel device, because reverse-path filtering rejects all packets on a device
- * without an address (net/ipv4/fib_frontend.c, `no_addr`). It also works there for DR services with the same VIP. A VIP
- * used with two tunnel devices is added to both.
+ * Lists the VIPs of a realserver with their devices. The VIP of a TUN service goes on the tunnel device, because
+ * reverse-path filtering rejects all packets on a device without an address (net/ipv4/fib_frontend.c, `no_addr`). A VIP
+ * on the tunnel device also works for DR services. A VIP that is used with two tunnel devices is added to both.
  */
 function listRealserverVips(services: readonly ServiceConfig[]): RealserverVip[] {
   const tunnelled = services
@@ -87,7 +90,10 @@ function buildReturnRoute(config: Config, { gateway, rips }: RealserverConfig, s
   return { rip, via: gateway.via, direct, ...(gateway.scope === 'host' ? { hostWide: true as const } : {}) };
 }
 
-/** Omits entries with weight 0, which get no traffic, and NAT services whose return route lvsctl does not manage. */
+/**
+ * Lists the listeners that directors forward to this realserver. Omits services in which the realserver has weight 0
+ * and gets no traffic. Also omits NAT services whose return route lvsctl does not manage.
+ */
 function listServedListeners(
   services: readonly ServiceConfig[],
   { name, gateway }: RealserverConfig,

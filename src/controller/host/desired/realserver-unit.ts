@@ -3,7 +3,10 @@ import { MANAGED_PATHS } from './managed-file.ts';
 
 export const REALSERVER_UNIT = 'lvs-realserver.service';
 
-/** The unit does not wait for network-online: a VIP on lo does not need it, and the script retries its route. */
+/**
+ * Renders the realserver unit. The unit does not wait for network-online.target: a VIP on lo needs no network, and the
+ * script retries until it can add its route.
+ */
 export function renderRealserverUnit(): string {
   return `[Unit]
 Description=LVS realserver: VIPs, tunnels and return routes

@@ -1,8 +1,8 @@
 /**
- * The tunnel devices of a realserver. They only receive, because replies go directly to clients. tunl0 accepts IPIP
- * from any source, and also decapsulated GUE, which the kernel passes on as IPIP. GRE needs its own device, because
- * gre0 drops packets with a checksum (net/ipv4/ip_tunnel.c, ip_tunnel_rcv). ip6tnl0 accepts IPv6-in-IPv6 (RFC 2473)
- * from any source.
+ * The tunnel devices of a realserver. They only receive packets, because replies go directly to clients.
+ * - tunl0 accepts IPIP from any source. It also receives GUE, which the kernel decapsulates and passes on as IPIP.
+ * - GRE needs a separate device, because gre0 drops packets with a checksum (net/ipv4/ip_tunnel.c, ip_tunnel_rcv).
+ * - ip6tnl0 accepts IPv6-in-IPv6 (RFC 2473) from any source.
  */
 
 import { type Address, getFamily } from '../../../model/address.ts';
@@ -53,8 +53,9 @@ export function listTunnelModules({ tunnel, tunnel6, guePorts, gre }: Tunnels): 
 }
 
 /**
- * Strict reverse-path filtering drops decapsulated packets, because their source is not routed through the tunnel. The
- * kernel uses the higher of `all` and the interface value, so setting 2 (loose) on the device is enough.
+ * Returns the sysctls that relax reverse-path filtering on the tunnel devices. Strict filtering drops decapsulated
+ * packets, because the route to their source does not use the tunnel. The kernel uses the higher of
+ * `conf.all.rp_filter` and the device's value, so setting 2 (loose) on the device is enough.
  */
 export function buildTunnelSysctls({ tunnel, gre }: Tunnels): Record<string, string> {
   const devices = [...(tunnel ? ['tunl0'] : []), ...(gre ? [GRE_DEVICE] : [])];

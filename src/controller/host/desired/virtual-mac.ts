@@ -1,7 +1,7 @@
 /**
- * Director settings for virtual MACs. The VRRP process creates the interface and configures what it can through
- * netlink. The other settings go in our sysctl file under the exact interface name. So do those that udev could
- * overwrite when it applies wildcard patterns to a new interface (sysctl.d(5)).
+ * Director settings for virtual MACs. The VRRP process creates the interface and sets the options that are available
+ * through netlink. The other settings go in our sysctl file under the exact interface name. The file also lists the
+ * settings that udev could overwrite when it applies wildcard patterns to a new interface (sysctl.d(5)).
  */
 
 import type { Address } from '../../../model/address.ts';
@@ -15,9 +15,12 @@ export interface InstanceMembership {
 }
 
 /**
- * The base interface must not answer ARP for a VIP or use it in ARP requests, or neighbours would learn the wrong MAC.
- * (The kernel uses the higher of `all` and the interface value.) `all.arp_filter` must be off, or the virtual interface
- * would not answer, because the route to the requester goes through the base interface.
+ * Returns the sysctls for the base interface, on which the virtual MAC interface is created. The base interface must
+ * not answer ARP for a VIP or use a VIP in ARP requests. Otherwise neighbours would learn the wrong MAC. The kernel
+ * uses the higher of the `conf.all` value and the interface's value.
+ *
+ * `all.arp_filter` must be off. Otherwise the virtual MAC interface would not answer ARP, because the route to the
+ * requester goes through the base interface.
  */
 export function buildBaseInterfaceSysctls(memberships: readonly InstanceMembership[]): Record<string, string> {
   const bases = memberships
@@ -60,8 +63,8 @@ export function listVirtualInterfaces(memberships: readonly InstanceMembership[]
 }
 
 /**
- * Returns the virtual interface that receives packets for a VIP, or null if there is none or the VIP is on another
- * interface.
+ * Returns the virtual MAC interface that receives packets for a VIP. Returns null if the instance has no virtual MAC or
+ * the VIP is configured on another interface.
  */
 export function findVirtualInterfaceForVip(
   memberships: readonly InstanceMembership[],

@@ -35,9 +35,9 @@ export interface AgentQuery {
 const STATE_REQUEST = 'GET /v1/state HTTP/1.0\r\nHost: agent\r\n\r\n';
 
 /**
- * Costs one fork. A release is identified by its folder name and its stamp file, which is written last. The stamp's
- * second line is the hash of the Node binary, and its third line is the hash of the VRRP process files. Only the first
- * line of the key file (the fingerprint) is read.
+ * Reads the agent's facts with one fork. A release is identified by its folder name and by a file named `stamp`, which
+ * is written last during installation. The second line of that file is the hash of the Node binary. The third line is
+ * the hash of the VRRP process files. From the peer sync key file, only the first line (the fingerprint) is read.
  */
 export const agentFact: Fact<AgentQuery, AgentFacts> = {
   name: 'agent',

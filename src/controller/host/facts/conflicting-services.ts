@@ -6,8 +6,8 @@ import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export interface ConflictFacts {
   /**
-   * Maps each interface managed by systemd-networkd to its .network file. Interfaces that keep foreign addresses are
-   * omitted.
+   * Maps each interface managed by systemd-networkd to its .network file. An interface is omitted if networkd is
+   * configured to keep addresses that other programs add to it.
    */
   readonly networkd: Readonly<Record<string, string>>;
   /** Interfaces that NetworkManager manages. */
@@ -15,8 +15,8 @@ export interface ConflictFacts {
   /** Whether the standalone DHCP client dhcpcd is running. */
   readonly dhcpcd: boolean;
   /**
-   * Services in the IPVS table, such as `tcp 10.0.0.1:80` or `fwm 6`. Empty if an agent is running, because it reports
-   * them.
+   * Services in the IPVS table, such as `tcp 10.0.0.1:80` or `fwm 6`. Empty if an agent is running, because the agent's
+   * state already lists them.
    */
   readonly services: readonly string[];
 }
@@ -30,12 +30,12 @@ export interface ConflictQuery {
 }
 
 /**
- * Costs one fork per networkd interface, plus one to read the IPVS table if no agent runs; on most directors it costs
- * none.
+ * The script starts one process per networkd interface, and one more to read the IPVS table if no agent runs. On most
+ * directors it starts none.
  *
  * networkd treats an unknown address with a lifetime, such as a VIP, as a DHCP address (networkd-address.c,
- * link_address_is_dynamic). It keeps such addresses if KeepConfiguration is yes, dhcp or dynamic, but not static
- * (systemd.network(5)).
+ * link_address_is_dynamic). It keeps such addresses if KeepConfiguration is `yes`, `dhcp` or `dynamic`. It does not
+ * keep them with `static` (systemd.network(5)).
  */
 export const conflictsFact: Fact<ConflictQuery, ConflictFacts> = {
   name: 'rivals',

@@ -19,7 +19,10 @@ export interface InterfaceDiagnostics {
   readonly mtu: number;
   /** net.ipv4.conf.*.rp_filter: 1 is strict. */
   readonly reversePathFilter: number;
-  /** Whether large receive offload is on, which merges packets that IPVS should forward. null if unknown. */
+  /**
+   * Whether large receive offload (LRO) is on, or null if unknown. LRO merges packets that IPVS must forward
+   * individually.
+   */
   readonly largeReceive: boolean | null;
 }
 
@@ -35,7 +38,7 @@ export interface HostDiagnostics {
 }
 
 export interface DiagnosticsQuery {
-  /** VIPs to resolve with ARP or neighbour discovery. Empty on hosts that hold the VIPs themselves. */
+  /** VIPs to resolve with ARP or neighbour discovery. Empty on hosts that have the VIPs on their own interfaces. */
   readonly vips: readonly Address[];
 }
 

@@ -21,7 +21,7 @@ export interface EstablishedQuery {
   readonly listeners: readonly Endpoint[];
 }
 
-/** Costs one fork. Filtering on the host avoids transferring unrelated entries. */
+/** The script starts one process. It filters the entries on the host, so that unrelated entries are not transferred. */
 export const establishedFact: Fact<EstablishedQuery, EstablishedConnections> = {
   name: 'connections',
   script({ listeners }) {
@@ -53,8 +53,8 @@ export function toKernelAddress(address: Address): string {
 }
 
 /**
- * Returns the old MASTER's connections that the new MASTER does not have, or still relays to the old MASTER's
- * `addresses`.
+ * Returns the old MASTER's connections that are not synced yet. The new MASTER either has no entry for such a
+ * connection, or still forwards it to one of the old MASTER's `addresses`.
  */
 export function findUnsyncedConnections(
   successor: EstablishedConnections,

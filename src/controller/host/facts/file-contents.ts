@@ -11,9 +11,9 @@ export type FileContents = Readonly<Record<string, string>>;
 const MAX_FILE_BYTES = 1_048_576;
 
 /**
- * The `read` builtin is unsuitable because it reads one byte at a time. That takes 20 ms per kilobyte on a small
- * machine, as much as a fork. It also returns only the first digit of a number in /proc/sys (kernel/sysctl.c,
- * do_proc_dointvec returns nothing beyond offset 0).
+ * The script uses `head`, because the shell's `read` builtin reads one byte at a time. That takes 20 ms per kilobyte on
+ * a small machine, as long as a fork. `read` also returns only the first digit of a number in /proc/sys, because the
+ * kernel returns nothing beyond offset 0 (kernel/sysctl.c, do_proc_dointvec).
  */
 export const fileContentsFact: Fact<readonly string[], FileContents> = {
   name: 'texts',

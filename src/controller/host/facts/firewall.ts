@@ -12,9 +12,10 @@ export interface FirewallFacts {
 }
 
 /**
- * Costs one fork per filter table, plus one to list the nftables chains. The listing is skipped if a modular kernel has
- * nf_tables unloaded or unreferenced: running nft would load it, and every rule holds a reference. (A chain without
- * rules that drops everything would also block our SSH connection.)
+ * The script starts one process per filter table, and one more to list the nftables chains. It skips that listing if
+ * nf_tables is a module that is not loaded, because running nft would load the module. It also skips the listing if the
+ * module has no references, because every rule holds a reference. A chain that has no rules and drops everything would
+ * be missed, but such a chain would also block our SSH connection.
  *
  * Rules of iptables-nft are read with iptables, because nft cannot decode them. A table with several base chains is
  * printed only once, after the name of the first chain.
@@ -81,7 +82,10 @@ function splitSections(lines: readonly string[]): Section[] {
   return found;
 }
 
-/** @param before - the preceding sections; if this section has only a chain name, one of them holds its table */
+/**
+ * @param before - the preceding sections of the output; if this section has only a chain name, the table is taken from
+ * one of them
+ */
 function parseFilters(head: readonly string[], lines: readonly string[], before: readonly Section[]): PacketFilter[] {
   const [kind, programOrFamily = '', table = '', base = ''] = head;
   if (kind === 'table')

@@ -44,7 +44,7 @@ export interface HostFacts {
   readonly opened: readonly RecordedAcceptRule[];
   /** Only on directors. */
   readonly rivals: ConflictFacts | null;
-  /** Path components of root-run programs that non-root users can modify. */
+  /** For each program that runs as root, a file or folder in its path that non-root users can modify. */
   readonly changeable: UnsafePathComponents;
   /** Only on directors. */
   readonly agent: AgentFacts | null;
@@ -111,7 +111,7 @@ export function buildFactSteps(query: HostQuery): Step[] {
   ];
 }
 
-/** See passwd(5). */
+/** The user database (passwd(5)). */
 const PASSWD = '/etc/passwd';
 
 /** Parses the step results, in any order. A step that did not run is treated as having no output. */

@@ -1,4 +1,7 @@
-/** Parses managed files: their content, their lvsctl header, and their record lines. */
+/**
+ * Parses the files that lvsctl manages: their content, their header, and the `#:` lines that record what lvsctl
+ * configured.
+ */
 import type { FileContents } from './file-contents.ts';
 
 export interface FileFacts {
@@ -7,7 +10,7 @@ export interface FileFacts {
   readonly managed: string | null;
 }
 
-/** The line prefixes that identify headers and records in managed files. */
+/** The line prefixes that identify the header and the `#:` record lines in managed files. */
 export interface FileMarkers {
   /** The header is on line 1, or on line 2 after a `#!` line. */
   readonly header: string;
@@ -29,7 +32,9 @@ export function parseManagedFiles(
   );
 }
 
-/** Returns the record lines of all managed files, without their prefix. */
+/**
+ * Returns the record lines of all managed files, without their prefix. These lines state what earlier runs configured.
+ */
 export function extractRecords(files: Readonly<Record<string, FileFacts>>, { record }: FileMarkers): string[] {
   const start = `${record} `;
   return Object.values(files)

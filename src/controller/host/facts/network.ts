@@ -1,6 +1,6 @@
 /**
- * Reads addresses, policy rules, the return routing table and the routes to realservers. It takes one `ip` call, plus
- * one if IPv6 rules are needed.
+ * Reads addresses, policy rules, the routing table for NAT replies, and the routes to realservers. This takes one `ip`
+ * call, and a second call if IPv6 rules are needed.
  */
 
 import { type Address, parseAddress } from '../../../model/address.ts';
@@ -31,7 +31,7 @@ export interface RouteLookup {
 export interface NetworkFacts {
   readonly addresses: readonly HostAddress[];
   readonly rules: readonly PolicyRule[];
-  /** The default gateways in the return routing table, at most one per family. */
+  /** The default gateways in the routing table for NAT replies, at most one per address family. */
   readonly returnVias: readonly Address[];
   /** The gateways of the /1 routes that override the default route, at most one per family. */
   readonly halfVias: readonly Address[];
@@ -42,11 +42,11 @@ export interface NetworkFacts {
 }
 
 export interface NetworkQuery {
-  /** The ID of the return routing table. */
+  /** The ID of the routing table for NAT replies. */
   readonly table: number;
   readonly destinations: readonly Address[];
   readonly interfaces: readonly string[];
-  /** Whether to read IPv6 rules and routes, or a file whose existence decides this on the host. */
+  /** Whether to read IPv6 rules and routes. With `ifFileExists`, they are read only if that file exists on the host. */
   readonly ipv6: boolean | { readonly ifFileExists: string };
 }
 

@@ -134,8 +134,8 @@ function parseHeaderMatch(protocol: string): RuleConditions | undefined {
 }
 
 /**
- * Returns null if the values cannot be determined, as with a named set.
- * @param names - symbolic values; other names are skipped because lvsctl never needs them
+ * Parses the values of a match as ranges. Returns null if the values cannot be determined, as with a named set.
+ * @param names - maps symbolic names to numbers; other names are skipped, because lvsctl never needs them
  */
 function parseRanges(right: unknown, names?: Readonly<Record<string, number>>): readonly PortRange[] | null {
   const elements = getSetElements(right).filter(

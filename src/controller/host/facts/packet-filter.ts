@@ -5,7 +5,10 @@ import type { Family } from '../../../model/address.ts';
 export interface PacketFilter {
   readonly hook: 'input' | 'forward';
   readonly families: readonly Family[];
-  /** The command that manages this table. A different command would create a separate table. */
+  /**
+   * The command that manages this table, such as `nft` or `iptables-legacy`. Rules added with another command would go
+   * into a separate table.
+   */
   readonly program: string;
   /** The nft table name, or `filter` for iptables. */
   readonly table: string;

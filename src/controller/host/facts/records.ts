@@ -1,6 +1,6 @@
 /**
- * Parses the `#:` records that earlier runs left in managed files: realserver network state, firewall rules and
- * original sysctls.
+ * Parses the `#:` comment lines in which earlier runs recorded what they configured: realserver network settings,
+ * firewall rules and original sysctl values.
  */
 import { type Address, getFamily, parseAddress } from '../../../model/address.ts';
 

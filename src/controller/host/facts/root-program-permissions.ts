@@ -27,7 +27,10 @@ export const rootProgramsFact: Fact<readonly string[], UnsafePathComponents> = {
 /** Matches mode, owner, group and name. namei prints no mode for a component that does not exist. */
 const NAMEI_LINE = /^ *([a-zA-Z-])[r-][w-][xsS-][r-]([w-])[xsS-][r-]([w-])([xtT-]) +(\S+) +\S+ +(.+)$/;
 
-/** A sticky folder is safe because others cannot replace root's entries. The mode of a symbolic link is irrelevant. */
+/**
+ * Whether non-root users can modify this path component. A folder with the sticky bit is safe, because other users
+ * cannot replace root's entries in it. The mode of a symbolic link is irrelevant.
+ */
 function isWritableByOthers(line: string): boolean {
   const [, type, group, others, last, owner] = NAMEI_LINE.exec(line) ?? [];
   if (type === undefined) return false;

@@ -2,7 +2,10 @@
 import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export interface SystemFacts {
-  /** The architecture whose dynamic loader is installed and matches the kernel, or null if it is unsupported. */
+  /**
+   * The CPU architecture, or null if it is unsupported. It must match the kernel, and its dynamic loader must be
+   * installed.
+   */
   readonly architecture: 'x64' | 'arm64' | null;
   /** As printed by `uname -m`. null before Linux 6.1, where reading it would need a fork. */
   readonly machine: string | null;
@@ -19,7 +22,10 @@ export interface SystemFacts {
 }
 
 export interface SystemQuery {
-  /** The glibc version costs a fork, so it is read only if this release is not installed yet. */
+  /**
+   * The hash of the desired agent release. The glibc version is read only if that release is not installed yet, because
+   * reading the version needs a fork.
+   */
   readonly release: string | null;
 }
 
@@ -49,7 +55,7 @@ ${release === null ? ':' : `[ -d '/opt/lvs-agent/releases/${release}' ] || getco
   },
 };
 
-/** Returns ID before ID_LIKE, regardless of their order and quoting in the file. */
+/** Returns the values of ID and then ID_LIKE from os-release, regardless of their order and quoting in the file. */
 function parseDistribution(lines: readonly string[]): string[] {
   const values = lines.filter((line) => line.startsWith('os ')).map((line) => line.slice(3).replace(/["']/g, ''));
   const words = values

@@ -6,7 +6,8 @@ export interface UnitFacts {
   readonly active: boolean;
   readonly enabled: boolean;
   /**
-   * True if the unit file is newer than the process's socket, which means that the process started with an older file.
+   * True if the process was started with an older unit file. This is assumed if the unit file is newer than the socket
+   * that the process created at start-up.
    */
   readonly stale: boolean;
 }

@@ -18,7 +18,10 @@ export function findMissingReleaseParts(
   return Object.hasOwn(agent.nodes, node) ? 'all but node' : 'all';
 }
 
-/** The hashes that identify a release and its parts. They are the three lines of its stamp file. */
+/**
+ * The hashes that identify a release and its parts. They are stored as the three lines of the file `stamp` in the
+ * release folder.
+ */
 export interface ReleaseHashes {
   readonly hash: string;
   readonly node: string;
@@ -54,15 +57,18 @@ const VERIFY = 'cd "$0" && sha256sum -c --quiet manifest';
 const FLUSH = 'sync "$0"/* "$0"';
 
 /**
- * A hard-linked Node binary was verified on its first upload. Hashing its 127 MB again takes seconds on a small
- * machine.
+ * Verifies all files except a Node binary that is hard-linked from another release. That binary was verified on its
+ * first upload, and hashing its 127 MB again takes seconds on a small machine.
  */
 const VERIFY_WITHOUT_NODE = 'cd "$0" && grep -vx ".*  node" manifest | sha256sum -c --quiet';
 
 /** Removes the remains of a failed upload. */
 export const CLEAR_UPLOAD_COMMANDS: readonly Command[] = [runCommand('rm', '-rf', UPLOAD_PATH, STAGING_FOLDER)];
 
-/** Points `current` at the desired release and keeps one older release. Any upload happens before this operation. */
+/**
+ * Points the `current` symbolic link at the desired release and keeps one older release. Any upload happens before this
+ * operation.
+ */
 export const agentReleaseOperation: Operation = {
   name: 'agent release',
   decide({ director }, { agent }, context) {

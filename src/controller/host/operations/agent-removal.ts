@@ -15,7 +15,10 @@ export function buildEmptyDesiredHost({ host, cluster }: DesiredHost): DesiredHo
 /** The exit code of systemctl(1) for a unit that does not exist. */
 const NO_SUCH_UNIT = 5;
 
-/** Stops both units together, so that each sees a permanent stop and a MASTER releases its VIPs. */
+/**
+ * Stops both units in one command, so that each unit recognises a permanent stop and not a restart. A MASTER then
+ * releases its VIPs.
+ */
 export const STOP_AGENT: Command = {
   kind: 'run',
   argv: ['systemctl', 'stop', AGENT_UNIT, VRRP_UNIT],

@@ -12,9 +12,9 @@ import { type Change, type Operation, type OperationContext, runCommand, toOpera
 export const AGENT_STEP = 'agent';
 
 /**
- * Configures and starts the agent. A running agent receives the configuration on its control socket and rolls back to
- * the last good one if needed. An agent that must be started or restarted reads it from the file. The VRRP process is
- * not reloaded if its files are the same in the new release.
+ * Configures and starts the agent. A running agent receives the configuration on its control socket, and returns to its
+ * last working configuration if the new one fails. An agent that must be started or restarted reads the configuration
+ * from the file. The VRRP process is not reloaded if its files are the same in the new release.
  */
 export const agentOperation: Operation = {
   name: AGENT_STEP,
@@ -95,9 +95,9 @@ function findAgentStartReason(
 }
 
 /**
- * Returns why the VRRP process must be restarted or reloaded, or null. If neither unit is running, starting the agent
- * also starts it. A reload starts the new release next to the old process, which keeps running until the new one is
- * ready.
+ * Returns why the VRRP process must be restarted or reloaded, or null if neither is needed. Also returns null if both
+ * units are stopped, because starting the agent also starts the VRRP process. A reload starts a process of the new
+ * release, and the old process keeps running until the new one is ready.
  */
 function findVrrpRestartReason(
   desired: DesiredHost,

@@ -9,7 +9,10 @@ type AgentState = NonNullable<NonNullable<HostFacts['agent']>['state']>;
 /** An IPVS service as reported by the agent. */
 type ServiceState = AgentState['ipvs']['services'][number];
 
-/** Cloud guest agents that add assigned addresses to a machine and remove others. */
+/**
+ * Guest agents of cloud providers. They add the addresses that the provider has assigned to the machine, and remove
+ * other addresses.
+ */
 export const CLOUD_AGENT_UNITS = ['google-guest-agent.service', 'walinuxagent.service', 'waagent.service'] as const;
 
 /** The caller adds the host name to each warning. */
@@ -44,13 +47,19 @@ export function listConflictWarnings({ director }: DesiredHost, { rivals, units,
   ];
 }
 
-/** Used when the agent is not running. Services with a reserved fwmark are the agent's internal services. */
+/**
+ * Whether lvsctl manages this IPVS service. Used when the agent is not running. A service with a reserved fwmark counts
+ * as managed, because the agent creates such services for its own use.
+ */
 function isManagedService(service: string, { listeners, reservedMarks: { first, last } }: DesiredDirector): boolean {
   const mark = Number(/^fwm (\d+)$/.exec(service)?.[1] ?? 0);
   return listeners.includes(service) || (mark >= first && mark <= last);
 }
 
-/** A service from an earlier topology that is still draining is not reported as foreign. */
+/**
+ * Lists the IPVS services that other software has created. A service from an earlier topology that is still draining is
+ * not included.
+ */
 function listForeignServices({ ipvs }: AgentState): string[] {
   return ipvs.services
     .filter(({ name }) => name === null)

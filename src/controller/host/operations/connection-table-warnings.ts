@@ -1,5 +1,6 @@
 /**
- * Warns if the IPVS connection table differs from the configured size, which cannot be changed while IPVS is loaded.
+ * Warns if the size of the IPVS connection table differs from the configured size. The size cannot be changed while
+ * IPVS is loaded.
  */
 import type { DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';

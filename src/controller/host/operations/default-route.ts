@@ -1,6 +1,6 @@
 /**
- * Plans the routes for `gateway.scope: host`. The apply command sets them on trial and confirms them in a separate
- * step.
+ * Plans the routes for `gateway.scope: host`. `lvsctl apply` first adds them for a limited time, and makes them
+ * permanent in a separate step if the host is still reachable.
  */
 
 import { type Address, getFamily } from '../../../model/address.ts';
@@ -12,7 +12,10 @@ import { type Operation, runCommand, toOperationResult } from './operation.ts';
 
 export const HOST_ROUTE_LABEL = 'default route';
 
-/** Adding the route has no commands here, because apply does it in a separate, confirmed step. */
+/**
+ * This operation returns no commands for adding the route. `lvsctl apply` adds and confirms the route in a separate
+ * step.
+ */
 export const hostRouteOperation: Operation = {
   name: 'host route',
   decide(desired, facts) {

@@ -1,4 +1,7 @@
-/** Computes the accept rules that a host's firewall needs, by evaluating it without the rules that lvsctl has added. */
+/**
+ * Computes the accept rules that a host's firewall needs. The firewall is evaluated without the rules that lvsctl has
+ * already added.
+ */
 
 import type { DesiredHost, FirewallAcceptRule } from '../desired/desired-host.ts';
 import { getAcceptChainName } from '../desired/firewall-script.ts';

@@ -14,9 +14,9 @@ export interface BlockedTraffic {
 }
 
 /**
- * Returns the required traffic that a filter drops. The analysis prefers missing a problem to raising a false alarm: an
- * accept rule with a source, an interface or an unsupported condition is assumed to match, and a drop rule with one is
- * assumed not to.
+ * Returns the required traffic that a filter drops. The analysis prefers missing a problem to raising a false alarm.
+ * Some rules cannot be evaluated fully, because they have a source, an interface or an unsupported condition. Such a
+ * rule is assumed to match if it accepts packets, and assumed not to match if it drops them.
  */
 export function findBlockedTraffic(filter: PacketFilter, inbound: readonly InboundTraffic[]): BlockedTraffic[] {
   return inbound
@@ -66,8 +66,8 @@ function endsChain({ verdict, isNarrow }: FilterRule): boolean {
 }
 
 /**
- * For INVALID packets, only drop rules that match on state count. Other drop rules are found by evaluating the NEW
- * packet.
+ * For INVALID packets, a drop rule counts only if it has a condition on the connection state. Other drop rules are
+ * found when the NEW packet is evaluated.
  */
 function dropAppliesToState({ verdict, states }: FilterRule, state: 'new' | 'invalid'): boolean {
   return state === 'new' || states !== null || verdict !== 'drop';

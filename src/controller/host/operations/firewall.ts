@@ -32,7 +32,8 @@ export const firewallOperation: Operation = {
         : []),
     ];
     const nothing = desired.opens ? 'no required traffic is blocked' : 'the firewall is not managed';
-    // If no rules remain, removing the unit has already stopped it, which removed all our rules.
+    // If no rules are needed any more, there is nothing to run. The firewall unit was stopped when its file was
+    // removed, and stopping the unit removed all our rules.
     const commands =
       acceptRules.length === 0
         ? []
@@ -71,7 +72,10 @@ function isTrafficBlocked({ opens, inbound }: DesiredHost, { firewall: { filters
   return opens && filters.some((filter) => findBlockedTraffic(filter, inbound).length > 0);
 }
 
-/** `firewall-cmd --reload` rebuilds firewalld's table without notifying systemd, so our unit is not reloaded. */
+/**
+ * Warns if lvsctl adds rules to firewalld's table. `firewall-cmd --reload` rebuilds that table without notifying
+ * systemd, so our unit does not restore the rules.
+ */
 export function listFirewallWarnings(desired: DesiredHost, facts: HostFacts): string[] {
   return listAcceptRules(desired, facts).some(({ table }) => table === 'inet firewalld')
     ? [

@@ -1,7 +1,7 @@
 /**
  * Runs every operation against a host's facts. The order of execution matters:
- * 1. Removals. VIPs go before their ARP sysctls, and both go before the file that records them.
- * 2. Additions. Tunnels and their sysctls come before VIPs.
+ * 1. Removals. VIPs are removed first, then their ARP sysctls, and then the file that records both.
+ * 2. Additions. Tunnels and their sysctls are added before VIPs.
  * 3. Services.
  */
 

@@ -40,7 +40,10 @@ function checkIpv6Enabled({ placed }: DesiredHost, { sysctls }: HostFacts): stri
   ];
 }
 
-/** With forwarding on, accept_ra=1 ignores router advertisements (Documentation/networking/ip-sysctl.rst). */
+/**
+ * Detects a default route that would be lost because it comes from router advertisements. With forwarding on,
+ * accept_ra=1 ignores these advertisements (Documentation/networking/ip-sysctl.rst).
+ */
 function checkAdvertisedDefaultRoute(desired: DesiredHost, { sysctls, network }: HostFacts): string[] {
   const route = DEFAULT_ROUTE_PROBE === undefined ? undefined : network.ways[DEFAULT_ROUTE_PROBE];
   if (!isForwardingIpv6(desired) || sysctls[FORWARDING] === '1' || route?.advertised !== true) return [];

@@ -27,7 +27,10 @@ export function readKeepalivedRecord({ files }: HostFacts): KeepalivedRecord | n
   return { enabled: file.content.includes(`\n${RECORD_MARK} keepalived enabled\n`) };
 }
 
-/** Writes the record first, so that rollback is possible whatever fails later. An existing record is kept. */
+/**
+ * Returns commands that stop keepalived. They first save its current state in a file, so that a rollback is possible
+ * even if a later command fails. If that file already exists, it is kept.
+ */
 export function buildStopKeepalivedCommands(facts: HostFacts, digest: OperationContext['digest']): Command[] {
   const { enabled = false } = facts.units[KEEPALIVED_UNIT] ?? {};
   const body = `# keepalived ran here before lvs-agent; \`lvsctl migrate HOST --back\` starts it again.
@@ -41,8 +44,8 @@ ${RECORD_MARK} keepalived ${enabled ? 'enabled' : 'disabled'}
 }
 
 /**
- * Restores keepalived's recorded state. Without a record, it is started but not enabled. The record is removed last, so
- * an interrupted run can be repeated.
+ * Returns commands that restore keepalived's saved state. If no state was saved, keepalived is started but not enabled.
+ * The file with the saved state is removed last, so that an interrupted run can be repeated.
  */
 export function buildStartKeepalivedCommands(facts: HostFacts): Command[] {
   return [

@@ -2,8 +2,8 @@
 import { type Operation, runCommand, toOperationResult } from './operation.ts';
 
 /**
- * Loads missing modules now; the modules-load.d file loads them at boot. Absent required modules fail the
- * preconditions.
+ * Loads the modules that are not loaded yet. At boot, the modules-load.d file loads them. If the kernel lacks a
+ * required module, the precondition checks report it.
  */
 export const kernelModulesOperation: Operation = {
   name: 'kernel modules',

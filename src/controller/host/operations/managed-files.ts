@@ -61,7 +61,8 @@ export function listFileChanges(desired: DesiredHost, facts: HostFacts, context:
 }
 
 /**
- * Returns the desired files. A sysctl's original value comes from the existing record, or else from its current value.
+ * Returns the desired files. The sysctl file stores the original value of each sysctl. That value is taken from the
+ * existing file, or from the running kernel if the file does not have it yet.
  */
 export function buildDesiredFiles(desired: DesiredHost, facts: HostFacts, { digest }: OperationContext): ManagedFile[] {
   const originals = Object.fromEntries(

@@ -1,6 +1,7 @@
 /**
  * An operation compares the desired state with the host's facts. It returns the commands that remove the difference, or
- * the reason why none are needed. It executes nothing: `plan` shows the changes and `apply` sends the commands.
+ * the reason why none are needed. An operation executes nothing: `lvsctl plan` shows the changes and `lvsctl apply`
+ * sends the commands.
  */
 
 import type { Command, Secret } from '../../transport/shell/command.ts';
@@ -15,7 +16,10 @@ export interface Change {
   readonly what: string;
   /** The reason for the change, as a short clause. */
   readonly why: string;
-  /** Identifies the changes that other code treats specially, so that none depends on the wording. */
+  /**
+   * Identifies a change that other code treats specially, so that the other code does not depend on the text in `what`
+   * or `why`.
+   */
   readonly code?: 'release-upload' | 'agent-config' | 'agent-unit' | 'default-route';
 }
 
@@ -30,14 +34,17 @@ export interface OperationContext {
   /** Hash of the VRRP process files in that release. */
   readonly vrrpParts: string | null;
   readonly configHash: string;
-  /** The generation of the configuration: the current one if unchanged, otherwise the next one. */
+  /**
+   * The generation number of the configuration. It is the current number if the configuration is unchanged, otherwise
+   * the next number.
+   */
   readonly generation: number;
   /**
    * The peer sync key for all directors. `id` is its fingerprint, or null if a new key will be generated. `file` is set
    * only during apply. The whole value is null if no key can be generated because some director is unreachable.
    */
   readonly exchange: { readonly id: string | null; readonly file: Secret | null } | null;
-  /** Whether this run holds VRRP instances while it changes the directors. */
+  /** Whether this run forces VRRP instances to stay BACKUP while it changes the directors. */
   readonly pinned: boolean;
 }
 
@@ -46,7 +53,7 @@ export interface Operation {
   decide(desired: DesiredHost, facts: HostFacts, context: OperationContext): OperationResult;
 }
 
-/** Returns the changes and commands, or the `nothing` reason if both are empty. */
+/** Returns the changes and commands. If there are none, returns the text in `nothing` as the reason. */
 export function toOperationResult(
   changes: readonly Change[],
   commands: readonly Command[],

@@ -21,7 +21,8 @@ export const peerSyncKeyOperation: Operation = {
     return toOperationResult(
       [change],
       [
-        // Copy rather than link, because the file's age determines how long the previous key stays valid.
+        // Keep the previous key as a copy and not as a hard link. The age of that file determines how long the previous
+        // key stays valid.
         ...(currentKey === null
           ? []
           : [runCommand('cp', AGENT_PATHS.exchangeKey, `${AGENT_PATHS.exchangeKey}.former`)]),

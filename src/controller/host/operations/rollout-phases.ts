@@ -1,7 +1,8 @@
 /**
- * Intermediate desired states that let a realserver change without dropping traffic. First it gets new VIPs and
- * tunnels, before the directors use them. Then it gets its return route, once a director holds the gateway address.
- * Obsolete settings are removed last, when no director sends traffic that needs them.
+ * Intermediate desired states that let a realserver change without dropping traffic:
+ * 1. The realserver gets its new VIPs and tunnels, before the directors use them.
+ * 2. It gets its route for NAT replies, once a director has the gateway address.
+ * 3. Obsolete settings are removed, when no director sends traffic that needs them.
  */
 
 import type { DesiredHost, RealserverNetwork } from '../desired/desired-host.ts';

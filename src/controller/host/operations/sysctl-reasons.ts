@@ -1,4 +1,7 @@
-/** The explanation that a plan shows for each sysctl that lvsctl sets. Sysctls set only by the topology have none. */
+/**
+ * The explanation that a plan shows for each sysctl that lvsctl sets. There is no explanation for sysctls that are set
+ * only because the topology lists them.
+ */
 
 /** The first matching entry is used. A null value matches any value, and `*` matches an interface name. */
 const REASONS: readonly (readonly [key: string, value: string | null, reason: string])[] = [

@@ -8,8 +8,8 @@ import { type Change, type Operation, runCommand, toOperationResult } from './op
 /**
  * Lowers the MSS that a TUN realserver advertises, so that client packets fit through the tunnel. Otherwise clients
  * depend on the director's ICMP messages, and uploads hang if those are lost (measured). The director cannot clamp the
- * MSS because the SYN-ACK bypasses it, so `advmss` is set on the routes of the main table, which replies use. A smaller
- * value set by the administrator is kept.
+ * MSS, because the SYN-ACK does not pass through the director. `advmss` is therefore set on the routes in the
+ * realserver's main table, which replies use. A smaller value set by the administrator is kept.
  */
 export const tunnelMssOperation: Operation = {
   name: 'segment size',

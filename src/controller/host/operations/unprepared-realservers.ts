@@ -1,7 +1,7 @@
 /**
- * Checks whether it is safe to skip an unreachable realserver. Directors can keep sending it the traffic that it
- * already serves. It would drop new traffic, because the VIP or return route is missing, while health checks of its RIP
- * would still pass.
+ * Checks whether it is safe to skip an unreachable realserver. Directors can continue to send it traffic for the
+ * services that it already serves. The realserver would drop traffic for a new service, because the VIP or return route
+ * is missing. Health checks would not detect this, because they use the RIP.
  */
 import type { DesiredHost, ServedListener } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
@@ -18,8 +18,8 @@ export function listUnpreparedServices({ host, serves }: DesiredHost, directors:
 }
 
 /**
- * Compares service, listener, RIP and forwarding method. A realserver with failing checks may be absent from the IPVS
- * table.
+ * Whether a director already forwards this listener to the realserver. Compares the service, listener, RIP and
+ * forwarding method. A realserver with failing checks may be absent from the IPVS table.
  */
 function isAlreadyForwarded(
   name: string,

@@ -1,6 +1,6 @@
 /**
- * Warns about VRRP instances in FAULT state. An apply does not fix them, so it must not suggest that the director is
- * healthy.
+ * Warns about VRRP instances in the FAULT state. An apply does not fix such faults, so its output must not suggest that
+ * the director is healthy.
  */
 import type { DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';

@@ -5,7 +5,7 @@ import type { AgentFacts } from '../facts/agent-status.ts';
 import { buildAgentRequest } from './agent-service.ts';
 import { type Operation, toOperationResult } from './operation.ts';
 
-/** The owner name on holds placed by an apply. An apply releases only holds with this owner. */
+/** The name that marks the holds placed by `lvsctl apply`. An apply releases only holds that have this name. */
 const HOLD_OWNER = 'lvsctl apply';
 
 /** The same as the agent's default hold duration. */
@@ -20,15 +20,19 @@ export interface InstanceHold {
 }
 
 /**
- * Prevents a director from becoming MASTER for an instance in its current or next configuration. The hold lasts while
- * another director reports being MASTER, or for ten minutes if no other director can report.
+ * Builds a command that prevents a director from becoming MASTER for an instance in its current or next configuration.
+ * This hold lasts as long as another director reports that it is MASTER. If no other director can send such reports,
+ * the hold lasts ten minutes.
  */
 export function buildHoldCommand({ instance, why, vips }: InstanceHold): Command {
   const body = { instance, owner: HOLD_OWNER, reason: why.join(', '), whileServed: vips, comes: true };
   return buildAgentRequest('POST', '/v1/hold', `${JSON.stringify(body)}\n`);
 }
 
-/** Places holds on a director whose agent is not running yet. The agent reads this file at start-up. */
+/**
+ * Builds a command that writes the holds to a file, for a director whose agent is not running yet. The agent reads the
+ * file at start-up.
+ */
 export function buildHoldsFileCommand(held: readonly InstanceHold[], now: Date): Command {
   const since = now.getTime();
   const holds = held.map(({ instance, why, vips }) => ({
@@ -46,7 +50,7 @@ export function buildReleaseHoldsCommand(): Command {
   return buildAgentRequest('POST', '/v1/release', `${JSON.stringify({ owner: HOLD_OWNER })}\n`);
 }
 
-/** Returns the instances that an apply is holding on this director. */
+/** Returns the instances that an apply has forced to stay BACKUP on this director. */
 export function listHeldInstances(agent: AgentFacts | null): string[] {
   return (agent?.state?.holds ?? []).flatMap(({ owner, instance }) =>
     owner === HOLD_OWNER && instance ? [instance] : [],

@@ -13,11 +13,11 @@ interface CheckModeOption {
 }
 
 export interface DrainTaskOptions extends CheckModeOption {
-  /** Null means all services. */
+  /** The services in which to drain the realservers. Null means all services. */
   readonly services: readonly string[] | null;
   /** Wait until the realservers have no connections left. */
   readonly wait: boolean;
-  /** Null means the drain timeout configured for the services. */
+  /** How long to wait for the connections to end. Null means the drain timeout configured for the services. */
   readonly timeoutMs: number | null;
   readonly reason: string;
   /** Drain even if a service would lose its quorum. */
@@ -25,14 +25,14 @@ export interface DrainTaskOptions extends CheckModeOption {
 }
 
 export interface UndrainTaskOptions extends CheckModeOption {
-  /** Null means all services. */
+  /** The services in which to remove the drain. Null means all services. */
   readonly services: readonly string[] | null;
   /** Remove only drains with this reason. Null removes drains with any reason. */
   readonly reason: string | null;
 }
 
 export interface FailoverTaskOptions extends CheckModeOption {
-  /** Null means every VRRP instance for which the director is MASTER. */
+  /** The VRRP instance to fail over. Null means every instance for which the director is MASTER. */
   readonly instance: string | null;
   readonly to: string | null;
   readonly back: boolean;
@@ -48,7 +48,7 @@ export interface ClusterOperations {
     check: boolean,
     removals?: number,
   ) => Promise<ResultsByHost>;
-  /** Removes what apply installed on these hosts, while the other hosts keep serving. */
+  /** Removes what `lvsctl apply` installed on these hosts, while the other hosts keep serving. */
   readonly undo: (hosts: readonly string[], check: boolean) => Promise<ResultsByHost>;
   readonly drain: (realservers: readonly string[], options: DrainTaskOptions) => Promise<ResultsByHost>;
   readonly undrain: (realservers: readonly string[], options: UndrainTaskOptions) => Promise<ResultsByHost>;

@@ -63,7 +63,10 @@ function coerceRegex(value: unknown): Coerced {
     : { value: toText(value) };
 }
 
-/** A numeric mode is already decoded, because YAML 1.1 reads `0644` as octal. See {@link isDecimalMode} for `644`. */
+/**
+ * Converts a file mode. A numeric value needs no octal conversion, because YAML 1.1 has already read `0644` as octal.
+ * See {@link isDecimalMode} for `644`.
+ */
 function coerceMode(value: unknown): Coerced {
   const expected = "a mode such as '0644' or u=rw,g=r";
   if (typeof value === 'number') {

@@ -22,7 +22,10 @@ export interface ModuleResult {
   readonly [key: string]: unknown;
 }
 
-/** In order: refused by policy, host unreachable, invalid input, cluster locked, login refused. */
+/**
+ * The exit codes that a module can return: 3 refused by a safety check, 4 host unreachable, 5 invalid input, 6 cluster
+ * locked, 7 login refused.
+ */
 export const MODULE_EXIT_CODES = [3, 4, 5, 6, 7] as const;
 export type ModuleExitCode = (typeof MODULE_EXIT_CODES)[number];
 

@@ -23,7 +23,7 @@ import type { ModuleResult } from './module-result.ts';
 /** A file or directory on the controller that a task sends to a host. */
 export interface LocalFile {
   readonly path: string;
-  /** Null for a binary file or a directory. */
+  /** The content as text. Null for a binary file or a directory. */
   readonly text: string | null;
   readonly base64: string;
   readonly mode: number;
@@ -70,19 +70,21 @@ export interface HostContext extends TaskContext {
 export interface HostModule<Table extends ArgumentTable = ArgumentTable> extends ModuleDeclaration<Table> {
   readonly kind: 'host';
   /**
-   * The local files that the step needs. Each is looked up next to the playbook, first in `folder` (files or
-   * templates).
+   * Lists the local files that the step needs. Each file is looked up first in the playbook's subdirectory `folder`
+   * (`files` or `templates`), then in the playbook's own directory.
    */
   readonly files?: (args: ArgumentValues<Table>) => readonly { readonly name: string; readonly folder: string }[];
   /**
-   * The module affects only its own host (a file or a setting). Hosts then do not wait for each other before or after
-   * the task, and several such tasks share a round trip. The step must exit with a non-zero code when it fails.
+   * Set if the module affects only its own host, such as a file or a setting there. Hosts then do not wait for each
+   * other before or after the task, and several such tasks share one SSH round trip. The step must exit with a non-zero
+   * code when it fails.
    */
   readonly hostLocal?: true;
   /**
-   * Builds the step. It runs in its own subshell as the task's user with empty stdin, so it may use `exit`, `cd` and
-   * `set`, and the functions of shell-functions.ts. A non-zero exit code is a failure only if `result` treats it as
-   * one. If a plain string is returned, the task fails with that message and nothing runs.
+   * Builds the shell step. The step runs in its own subshell, as the task's user and with empty stdin. It may therefore
+   * use `exit`, `cd` and `set`. It may also call the functions of shell-functions.ts. A non-zero exit code is a failure
+   * only if `result` treats it as one. If this function returns a plain string, the task fails with that message and
+   * nothing runs.
    */
   readonly step: (args: ArgumentValues<Table>, context: HostContext) => ShellText | string;
   readonly result: (output: StepResult, args: ArgumentValues<Table>, context: HostContext) => ModuleResult;

@@ -29,7 +29,7 @@ export type Templated = unknown;
 export interface TaskSettings {
   readonly when: readonly Condition[];
   readonly tags: readonly string[];
-  /** Outermost first. */
+  /** The variables of the task and its enclosing blocks and imports, outermost first. */
   readonly vars: readonly Variables[];
   readonly environment: readonly Templated[];
   readonly become: Templated;
@@ -75,7 +75,7 @@ export interface Task extends PlayItemBase {
   readonly retries: Templated;
   readonly delaySeconds: Templated;
   readonly notify: readonly Templated[];
-  /** Used only by handlers. */
+  /** The additional notification names that trigger this handler. Used only by handlers. */
   readonly listen: readonly string[];
 }
 
@@ -91,7 +91,10 @@ export interface Block extends PlayItemBase {
   readonly always: readonly PlayItem[];
 }
 
-/** An include_tasks entry. import_tasks has no type, because the parser inlines its tasks. */
+/**
+ * An `include_tasks` entry. There is no such interface for `import_tasks`, because the parser inserts the imported
+ * tasks directly.
+ */
 export interface Include extends PlayItemBase {
   readonly kind: 'include';
   readonly file: Templated;
@@ -144,6 +147,6 @@ export interface Prompt {
 export interface Playbook {
   readonly file: string;
   readonly plays: readonly Play[];
-  /** The source text of every file read, used to detect whether the playbook refers to facts. */
+  /** The source text of every file that was read. It is used to detect whether the playbook refers to facts. */
   readonly texts: readonly string[];
 }

@@ -12,8 +12,8 @@ export interface PosixRegex {
    */
   readonly groups: ReadonlyMap<string, number>;
   /**
-   * The regex has a lazy quantifier such as `*?`. The translation matches the same lines, but the matched text can be
-   * longer.
+   * Whether the regex has a lazy quantifier such as `*?`. The translated regex then matches the same lines, but the
+   * matched text can be longer.
    */
   readonly isLazy: boolean;
 }
@@ -127,8 +127,8 @@ export function toGrepArguments(python: string): readonly [options: string, patt
 const SED_DELIMITER = '\u0001';
 
 /**
- * Builds a sed command that replaces the match of `python` with `template`, surrounded by newlines. In the template,
- * `\1` and `\g<name>` refer to groups.
+ * Builds a sed command that replaces the text matched by the regex `python`. The replacement is `template` with a
+ * newline before and after it. In the template, `\1` and `\g<name>` refer to groups.
  */
 export function toSedReplacement(
   python: string,

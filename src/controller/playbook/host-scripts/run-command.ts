@@ -5,13 +5,16 @@ import type { ModuleResult } from '../definition/module-result.ts';
 import { quoteHostPath } from './write-file.ts';
 
 /**
- * A step prints one of these markers as its only output when it does not run the command. Real programs do not print
- * them.
+ * When a step does not run the command, it prints one of these markers as its only output. Real programs never print
+ * these markers.
  */
 const SKIPPED_MARKER = '\u0001lvsctl-skipped ';
 const CHECK_MODE_MARKER = '\u0001lvsctl-checked';
 
-/** Exits the step if the `creates` path exists or the `removes` path does not. Both may be shell globs. */
+/**
+ * Ends the step without running the command if the path in `creates` exists, or if the path in `removes` does not
+ * exist. Both paths may be shell globs.
+ */
 export function skipIfDone({
   creates,
   removes,
@@ -64,5 +67,8 @@ function quoteGlob(pattern: string): ShellText {
   return { shell: parts.map((part, index) => (index % 2 === 1 ? part : part && sh`${part}`.shell)).join('') };
 }
 
-/** The `msg` of a command that check mode did not run. Playbooks can register and compare it, so it must not change. */
+/**
+ * The `msg` of a command that was not run because of check mode. Do not change this text: playbooks can register the
+ * result and compare it.
+ */
 export const WOULD_RUN = 'would run';

@@ -1,7 +1,7 @@
 /**
- * Shell functions that every module's step can call, in addition to those of the shell prelude, and the parser for
- * their output. The code is POSIX sh and runs in dash, bash and busybox. In check mode `$lvs_check` is 1, and the
- * functions only report changes.
+ * Shell functions that every module's step can call, and the parser for their output. They add to the basic functions
+ * in transport/shell/prelude.ts. The code is POSIX sh and runs in dash, bash and busybox. In check mode `$lvs_check` is
+ * 1, and the functions report changes without making them.
  */
 
 /**

@@ -11,11 +11,11 @@ export interface TaskStepOptions {
   readonly check: boolean;
   readonly diff: boolean;
   readonly environment: Readonly<Record<string, string>>;
-  /** Null runs the step as the user of the connection's shell, normally root. */
+  /** The user to run the step as. With null, the step runs as the user of the connection's shell, normally root. */
   readonly user: string | null;
   /**
-   * A script that records the notified handlers on the host. It runs when the step reports a change, or at the start if
-   * `isEarly` is set.
+   * A script that saves the names of the notified handlers on the host. It runs when the step reports a change. If
+   * `isEarly` is set, it runs at the start of the step instead.
    */
   readonly handlerRecord?: { readonly text: ShellText; readonly isEarly: boolean } | null;
 }

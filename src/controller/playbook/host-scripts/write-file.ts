@@ -26,8 +26,8 @@ function isLocalFile(source: unknown): source is LocalFile {
 }
 
 /**
- * If `$dest` is a directory, appends the source's file name to it. A `$dest` with a trailing slash is created if it is
- * missing.
+ * If `$dest` is a directory, appends the source's file name to `$dest`. If `$dest` ends with a slash and does not
+ * exist, the directory is created.
  */
 export function resolveDestInFolder(src: string, { directory_mode, owner, group }: FolderArguments): ShellText {
   const name = src.split('/').at(-1) ?? '';

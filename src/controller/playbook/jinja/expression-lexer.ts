@@ -36,7 +36,10 @@ function describeBadCharacter(character: string): string {
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', '0': '\0', a: '\x07', b: '\b', f: '\f' };
 
-/** Decodes escape sequences like Python. Unknown ones such as `\d` are kept, which regular expressions rely on. */
+/**
+ * Decodes escape sequences like Python. Unknown sequences such as `\d` stay unchanged, because regular expressions need
+ * them.
+ */
 function unescapeString(text: string): string {
   return text.replace(/\\(?:x([\da-fA-F]{2})|u([\da-fA-F]{4})|([\s\S]))/g, (all, hex, unicode, item) => {
     const code: string | undefined = hex ?? unicode;

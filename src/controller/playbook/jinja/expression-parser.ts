@@ -101,7 +101,10 @@ export class ExpressionParser {
     return left;
   }
 
-  /** Parses an expression without a trailing `if`, which in `for x in y if z` belongs to the loop. */
+  /**
+   * Parses an expression and stops before a trailing `if`. In `for x in y if z`, the `if` belongs to the loop and not
+   * to the expression.
+   */
   withoutCondition(): Expression {
     return this.#logical(0);
   }

@@ -4,7 +4,10 @@ import { TemplateError } from './template-error.ts';
 /** A missing variable or key. Using it is an error, except with `default` and `is defined`. */
 export class Undefined {
   readonly name: string;
-  /** True for the result of an inline `if` without `else`. It prints as an empty string and counts as false. */
+  /**
+   * True if this value is the result of an inline `if` that has a false condition and no `else`. Such a value prints as
+   * an empty string and counts as false.
+   */
   readonly isBlank: boolean;
 
   constructor(name: string, isBlank = false) {

@@ -70,7 +70,7 @@ function isTrue(expression: Expression, scope: Scope): boolean {
   return withErrorOffset(expression, () => isTruthy(evaluate(expression, scope)));
 }
 
-/** Gives errors that have no position yet the offset of the expression. */
+/** Runs `work`. If it throws an error that has no position yet, the error gets the offset of the expression. */
 function withErrorOffset<Result>({ offset }: Expression, work: () => Result): Result {
   try {
     return work();

@@ -1,10 +1,13 @@
 /**
- * The entry points of the Jinja engine. A string that consists of a single `{{ }}` keeps the type of its expression.
+ * The entry points of the Jinja engine. If a string consists of a single `{{ }}`, its value keeps the type of the
+ * expression.
  *
  * lvsctl has its own engine because files must render exactly as in Ansible, and mistakes must be found before any task
- * runs. minijinja-js 2.11 does not meet these needs. It sorts mapping keys and prints `true` instead of `True`, and
- * neither can be configured from JavaScript. It detects unknown filters only when it reaches them and reports no column
- * for errors. An exception in a custom filter permanently breaks its WebAssembly instance.
+ * runs. The library minijinja-js 2.11 does not meet these needs:
+ * - It sorts mapping keys and prints `true` instead of `True`. Neither behaviour can be configured from JavaScript.
+ * - It detects an unknown filter only when it evaluates that filter.
+ * - It reports no column for errors.
+ * - An exception in a custom filter permanently breaks its WebAssembly instance.
  */
 import { evaluate, type Scope } from './evaluate.ts';
 import type { Expression } from './expression-parser.ts';
@@ -53,7 +56,7 @@ export function evaluateExpression(expression: string, scope: Scope): unknown {
   return evaluate(getCached(expressions, expression, parseExpression), scope);
 }
 
-/** @throws TemplateError, also if the condition uses an undefined variable */
+/** @throws TemplateError if the condition is invalid or uses an undefined variable */
 export function evaluateCondition(expression: string, scope: Scope): boolean {
   return isTruthy(evaluateExpression(expression, scope));
 }

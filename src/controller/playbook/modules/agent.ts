@@ -1,4 +1,7 @@
-/** The `agent` module uploads this lvsctl's lvs-agent release to directors. The `director` module activates it. */
+/**
+ * The `agent` module uploads the lvs-agent release that is bundled with lvsctl to the directors. The `director` module
+ * activates that release.
+ */
 import { defineClusterModule } from '../definition/module.ts';
 
 export const agent = defineClusterModule({

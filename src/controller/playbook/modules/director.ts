@@ -1,4 +1,6 @@
-/** The `director` module runs the director phase of an apply: it configures and verifies directors one at a time. */
+/**
+ * The `director` module runs the director phase of `lvsctl apply`: it configures and verifies directors one at a time.
+ */
 import { defineClusterModule } from '../definition/module.ts';
 
 export const director = defineClusterModule({

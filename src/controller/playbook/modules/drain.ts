@@ -8,13 +8,15 @@ export const drain = defineClusterModule({
   name: 'drain',
   arguments: {
     wait: { type: 'bool', default: true },
-    /** In seconds. Defaults to the drain.timeout of the services. */
+    /**
+     * How long to wait for the connections to end, in seconds. Defaults to the `drain.timeout` setting of the services.
+     */
     timeout: { type: 'int' },
     services: { type: 'list' },
     reason: { type: 'str' },
     /**
-     * Drain even if clients would be refused. If a director is unreachable, drain on the other directors, although the
-     * task still fails.
+     * Drain even if clients would be refused as a result. If a director is unreachable, the other directors still drain
+     * the realservers, but the task fails.
      */
     force: { type: 'bool', default: false },
   },

@@ -1,6 +1,6 @@
 /**
- * The `failover` module moves a director's MASTER roles to another director, or back, like `lvsctl failover` (make
- * before break).
+ * The `failover` module moves a director's MASTER roles to another director, like `lvsctl failover`. It can also move
+ * them back to the preferred directors. The old MASTER keeps serving until the new MASTER has taken over.
  */
 import { defineClusterModule } from '../definition/module.ts';
 import type { ModuleResult } from '../definition/module-result.ts';

@@ -9,7 +9,7 @@ export const file = defineHostModule({
   hostLocal: true,
   arguments: {
     path: { type: 'str', required: true, aliases: ['dest', 'name'] },
-    /** If omitted, only the mode and owner of the existing path are set. */
+    /** The desired state of the path. If omitted, only the mode and owner of the existing path are set. */
     state: { type: 'str', choices: ['absent', 'directory', 'file', 'hard', 'link', 'touch'] },
     src: { type: 'str' },
     mode: { type: 'mode' },

@@ -1,6 +1,6 @@
 /**
- * The `lineinfile` module adds, replaces or removes a line. Like Ansible, it matches by regex or string and uses the
- * last match by default.
+ * The `lineinfile` module adds, replaces or removes a line in a file. As in Ansible, the line is found by a regex or a
+ * string, and the last match is used by default.
  */
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
 import { defineHostModule } from '../definition/module.ts';

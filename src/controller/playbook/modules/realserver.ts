@@ -1,13 +1,16 @@
-/** The `realserver` module runs a realserver phase of an apply, or removes everything that apply installed. */
+/**
+ * The `realserver` module runs a realserver phase of `lvsctl apply`, or removes everything that this command installed.
+ */
 import { defineClusterModule } from '../definition/module.ts';
 
 export const realserver = defineClusterModule({
   name: 'realserver',
   arguments: {
     /**
-     * `prepare` adds configuration before the directors use the realservers. `finish` sets return routes and removes
-     * obsolete configuration. `remove` takes realservers out of the cluster; they must be drained and have no
-     * connections.
+     * The phase to run:
+     * - `prepare` adds configuration before the directors use the realservers.
+     * - `finish` sets the routes for replies and removes obsolete configuration.
+     * - `remove` takes realservers out of the cluster. They must be drained and have no connections.
      */
     phase: { type: 'str', choices: ['prepare', 'finish', 'remove'], default: 'prepare' },
   },

@@ -41,8 +41,8 @@ function normalizeValue(value: string): string {
 }
 
 /**
- * Accepts the dotted form (`net.ipv4.ip_forward`) and the form with slashes, which is needed if an interface name
- * contains a dot.
+ * Converts a sysctl name to its path under /proc. Accepts the dotted form (`net.ipv4.ip_forward`) and the form with
+ * slashes. Slashes are needed if an interface name contains a dot.
  */
 function toProcPath(name: string): string {
   const swapped = name.replace(/[./]/g, (separator) => (separator === '.' ? '/' : '.'));

@@ -1,6 +1,6 @@
 /**
- * The `wait_for` module waits on the host for a port to open, close or drain, or for a file or a pattern in it to
- * appear or disappear.
+ * The `wait_for` module waits on the host until a port is open, is closed or has no connections. It can also wait until
+ * a file, or a pattern in a file, appears or disappears.
  */
 import { joinShellLines, type ShellText } from '../../transport/shell/sh-template.ts';
 import { defineHostModule } from '../definition/module.ts';

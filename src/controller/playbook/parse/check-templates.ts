@@ -17,8 +17,8 @@ export function checkTemplates(source: SourceFile, raw: Raw): void {
 }
 
 /**
- * Looks for the template in the same places as the engine. A missing file is reported only at run time, because the
- * task may be skipped.
+ * Checks a template file, which is looked up in the same directories as at run time. A missing file is reported only at
+ * run time, because the task may be skipped.
  */
 export function checkTemplateFile({ context }: SourceFile, name: string): void {
   const [main] = context.sources;
@@ -75,12 +75,15 @@ function checkSyntax(
   }
 }
 
-/** Points at the exact column for a single-line string. Otherwise keeps the position of the start of the node. */
+/**
+ * Moves the node's position to the exact column of the error if the node is a single-line string. Other nodes keep
+ * their start position.
+ */
 function withErrorColumn(raw: Raw, text: string, offset: number | null): Raw {
   if (offset === null || text.includes('\n') || raw.kind !== 'scalar') return raw;
   const { line, column } = raw.position;
-  // The node does not record whether it was quoted, but YAML requires quotes for strings that start with these
-  // characters.
+  // Skip the opening quote. The node does not say whether it was quoted, but YAML requires quotes for strings that
+  // start with these characters.
   const quote = /^[[{'"%@`*&!|>#]/.test(raw.source) ? 1 : 0;
   return { ...raw, position: { line, column: column + quote + offset } };
 }

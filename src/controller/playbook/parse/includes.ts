@@ -1,6 +1,6 @@
 /**
- * Parses import_tasks and include_tasks. If the file name is a template, every file that could match is parsed and
- * validated up front.
+ * Parses `import_tasks` and `include_tasks`. If the file name is a template, every file that could match is parsed and
+ * validated before the playbook runs.
  */
 import { dirname, join, resolve } from 'node:path';
 import type { Raw } from '../../../model/config/parser/raw-tree.ts';
@@ -32,7 +32,8 @@ export function parseInclude(kind: 'include_tasks' | 'import_tasks', raw: Raw, c
     else return parseTaskFile(context, fileName, fileName.value, context.base.settings);
     return [];
   }
-  // Included tasks do not inherit the include's when, vars and tags. Those are evaluated once, on the include itself.
+  // Included tasks do not inherit `when`, `vars` and `tags` from the include. These keywords are evaluated once, for
+  // the include itself.
   const { when: _when, vars: _vars, tags: _tags, ...inherited } = context.base.settings;
   const includedSettings = {
     ...inherited,
@@ -78,7 +79,9 @@ export function findMatchingFiles(source: SourceFile, name: string): string[] {
   return names.filter((candidate) => pattern.test(candidate)).map((match) => join(folder, match));
 }
 
-/** Excludes playbooks and variable files that happen to match the name. */
+/**
+ * Whether the file contains a task list. This excludes playbooks and variable files that also match the templated name.
+ */
 function isTaskFile(source: SourceFile, name: string): boolean {
   const text = source.context.files.read(resolve(dirname(source.path), name)) ?? '';
   return /^-/m.test(text) && !/^(?:- | {2})(?:hosts|import_playbook)\s*:/m.test(text);

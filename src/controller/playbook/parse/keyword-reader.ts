@@ -102,7 +102,10 @@ function getSourceText(raw: Raw): string {
   return raw.kind === 'scalar' ? raw.source : '';
 }
 
-/** Accepts the common form `when: "{{ x }}"`, although conditions do not need braces. */
+/**
+ * Removes the braces from a condition written as `when: "{{ x }}"`. Conditions do not need braces, but this form is
+ * common.
+ */
 function stripBraces(source: string): string {
   const [, inside] = /^\s*\{\{((?:(?!\}\}|\{\{)[\s\S])*)\}\}\s*$/.exec(source) ?? [];
   return inside ?? source;

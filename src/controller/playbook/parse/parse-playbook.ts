@@ -86,8 +86,8 @@ function parsePlay(source: SourceFile, raw: RawMap): Play {
   checkKeys(source, raw, PLAY_KEYWORDS);
   const fields = new KeywordReader(source, raw);
   const vars = fields.variables('vars');
-  // Tasks inherit the play's settings, except for its variables, which have lower precedence and are stored on the
-  // play.
+  // Tasks inherit the play's settings, but not its `vars`. Play variables have lower precedence than task variables, so
+  // they are stored on the play.
   const settings = { ...parseSettings(fields, DEFAULT_SETTINGS), vars: [] };
   const hosts = raw.entries.get('hosts');
   if (hosts === undefined) reportError(source, raw, "'hosts' is missing", 'a group, a host or a host pattern');

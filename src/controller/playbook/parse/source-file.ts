@@ -34,8 +34,8 @@ export interface ParseContext {
 const MAX_INCLUDE_DEPTH = 20;
 
 /**
- * Reads a file and parses its YAML. Syntax errors are recorded in the file. Read errors and include cycles are returned
- * to the caller.
+ * Reads a file and parses its YAML. Syntax errors are added to the `findings` of the SourceFile. Read errors and
+ * include cycles are returned to the caller.
  */
 export function openSource(
   context: ParseContext,

@@ -1,6 +1,6 @@
 /**
- * Executes prepared tasks on one host. Simple steps are sent together in one round trip, and everything else runs one
- * at a time.
+ * Executes prepared tasks on one host. Simple steps are sent together in one SSH round trip. All other steps run one at
+ * a time.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { toHostFailure } from '../../cluster/failure.ts';
@@ -34,7 +34,7 @@ interface Execution {
   readonly results: Map<Invocation, ModuleResult>;
 }
 
-/** Stops early if the host fails. */
+/** Executes the tasks in order, and stops early if the host fails. */
 export async function executeTasks(
   playBatch: PlayBatch,
   state: HostState,
@@ -89,8 +89,8 @@ async function executeAll(execution: Execution, batch: readonly PreparedTask[]):
 }
 
 /**
- * An invocation can share a round trip if its result is already known, or if it is a single step without retries or
- * pauses.
+ * Whether an invocation can share an SSH round trip with others. It can if its result is already known, or if it is a
+ * single step without retries or pauses.
  */
 function isBatchable(invocation: Invocation): boolean {
   if (invocation.result !== null) return true;
@@ -145,8 +145,8 @@ function toModuleResult(playBatch: PlayBatch, { task, args, context }: Invocatio
 }
 
 /**
- * Runs one invocation and retries it until its `until` condition is true. Running out of retries fails the task,
- * regardless of failed_when.
+ * Runs one invocation and retries it until the condition in `until` is true. If no retries are left, the task fails,
+ * regardless of `failed_when`.
  */
 async function runWithRetries(execution: Execution, invocation: Invocation): Promise<ModuleResult> {
   const { signal, emit } = execution.playBatch.run.options;
@@ -281,7 +281,8 @@ function handleHostError(
     unreachable: isLost,
     msg: [cause.message, ...cause.hints].join('. '),
   };
-  // Close the connection. It is broken or still runs an abandoned script, and would keep the process from exiting.
+  // Close the connection, because it would keep the process from exiting. The connection is either broken or still
+  // running an abandoned script.
   void disconnect(executor);
   if (isLost && evaluateFlag(task.settings.ignoreUnreachable, () => undefined)) {
     report(task, 'ignored', result);

@@ -1,4 +1,4 @@
-/** Determines the host (delegate_to) and the user (become) that a task runs with. */
+/** Determines the host on which a task runs (`delegate_to`) and the user that it runs as (`become`). */
 
 import type { Task, TaskSettings } from '../definition/playbook.ts';
 import type { Scope } from '../jinja/evaluate.ts';
@@ -28,7 +28,7 @@ export function resolveDelegate(
 }
 
 /**
- * Returns the user to switch to, or null to stay the user of the connection's shell. As in Ansible, a task without
+ * Returns the user to switch to, or null to keep the user of the connection's shell. As in Ansible, a task without
  * `become` runs as the login user.
  */
 export function resolveTaskUser(

@@ -1,7 +1,7 @@
 /**
- * Runs notified handlers after each section of a play, in definition order and once per host. A notification that could
- * not be handled stays recorded on the host (see pending-handlers.ts), and the next play that defines the handler runs
- * it.
+ * Runs the notified handlers after each section of a play, in definition order and once per host. If a notified handler
+ * could not run, a marker file for it stays on the host (see pending-handlers.ts). The next play that defines this
+ * handler then runs it.
  */
 import type { PlayItem, Task } from '../definition/playbook.ts';
 import { type HostState, isActive } from './host-state.ts';

@@ -16,19 +16,25 @@ export interface PlayHost {
 
 export interface HostState {
   readonly host: PlayHost;
-  /** Opened on first use. */
+  /** The connection to the host. It is opened on first use. */
   connection: Promise<Connection> | null;
-  /** Null until facts are gathered. */
+  /** The host's facts. Null until they are gathered. */
   facts: Variables | null;
   /** Variables from `set_fact` and `register`. Their values are never expanded as templates. */
   readonly registered: Map<string, unknown>;
   /** Variables from the active include_tasks entries, innermost last. */
   readonly includeVars: Variables[];
-  /** The `register` names of tasks that are prepared but have not run yet. */
+  /** The variable names in the `register` keyword of tasks that are prepared but have not run yet. */
   readonly pending: Set<string>;
-  /** `failed` and `unreachable` remove the host from the run. `ended` removes it only from the current play. */
+  /**
+   * The host's status. `failed` and `unreachable` remove the host from the whole run. `ended` removes the host only
+   * from the current play.
+   */
   status: 'ok' | 'failed' | 'unreachable' | 'ended';
-  /** The host was stopped because another host failed under any_errors_fatal. It still runs `rescue` and `always`. */
+  /**
+   * Whether the host was stopped because another host failed while `any_errors_fatal` was set. A stopped host still
+   * runs the `rescue` and `always` sections.
+   */
   isHalted: boolean;
   /** The cause of the failure, used by `rescue` and the final summary. */
   failure: {
@@ -36,7 +42,7 @@ export interface HostState {
     readonly name?: string | null;
     readonly result: ModuleResult;
     readonly cause: HostFailure | null;
-    /** The task has no_log, so only a `rescue` section may see the cause. */
+    /** Set if the failed task has `no_log`. Only a `rescue` section may then see the cause. */
     readonly isSecret?: boolean;
   } | null;
   readonly notified: Set<string>;

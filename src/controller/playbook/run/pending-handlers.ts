@@ -1,7 +1,7 @@
 /**
- * Records notified handlers in marker files on the host until they have run. Without this, a run that fails or is
- * killed in between would leave a service with its old configuration, because the next run finds nothing to change and
- * notifies no handler.
+ * Saves the names of notified handlers in marker files on the host until the handlers have run. A run can fail or be
+ * killed between a notification and its handler. The next run would then find nothing to change and notify no handler.
+ * Without the marker files, the service would keep running with its old configuration.
  */
 import { createHash } from 'node:crypto';
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
@@ -18,7 +18,7 @@ export function recordPendingHandlers(handlers: readonly string[]): ShellText {
   return joinShellLines(sh`[ -d ${FOLDER} ] || mkdir -p ${FOLDER}`, ...commands);
 }
 
-/** Lists the recorded handlers. It is part of the first script on each connection. */
+/** Lists the handlers that have a marker file on the host. This step is part of the first script on each connection. */
 export const READ_PENDING_HANDLERS_STEP: Step = {
   name: 'notified handlers',
   text: sh`for lvs_file in ${{ shell: `${FOLDER}/*` }}; do

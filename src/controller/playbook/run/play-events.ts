@@ -14,7 +14,7 @@ export type PlayEvent =
       readonly status: TaskStatus;
       /** The label of a loop item. Absent in the result of the whole task. */
       readonly item?: string;
-      /** Null if the task has no_log. */
+      /** The module's result. Null if the task has `no_log`. */
       readonly result: ModuleResult | null;
     }
   /** A host has started a task. Other hosts may still be running an earlier task. */

@@ -1,6 +1,7 @@
 /**
- * Prepares a task for one host: evaluates its conditions and arguments for each loop item, without side effects. If
- * that needs a result that is not available yet ({@link ResultPendingError}), the caller prepares the task again later.
+ * Prepares a task for one host: evaluates its conditions and arguments for each loop item, without side effects. If the
+ * evaluation needs a result that is not available yet, {@link ResultPendingError} is thrown and the caller prepares the
+ * task again later.
  */
 import type { Step } from '../../transport/shell/step.ts';
 import { coerceArgument } from '../definition/coerce-argument.ts';
@@ -31,7 +32,7 @@ import { createScope } from './variable-scope.ts';
 /** One execution of a task: a single loop item, or the whole task if it has no loop. */
 export interface Invocation {
   readonly task: Task;
-  /** Undefined if the task has no loop. */
+  /** The loop item. Undefined if the task has no loop. */
   readonly item?: unknown;
   readonly label: string | null;
   readonly loopVars: Variables;
@@ -43,7 +44,7 @@ export interface Invocation {
   readonly args: Readonly<Record<string, unknown>>;
   /** Set if the result is known without running anything, because the task is skipped or invalid. */
   readonly result: ModuleResult | null;
-  /** Set only for host modules. */
+  /** The shell step to run. Set only for modules of the kind `host`. */
   readonly step: Step | null;
 }
 
@@ -61,8 +62,8 @@ export function prepareInvocations(
   const scope = createScope(playBatch, state, { vars: task.settings.vars, areHostsInSync });
   if (task.loop === null) return [prepareInvocation(playBatch, state, task, {}, { areHostsInSync, label: null })];
   try {
-    // The loop may use a variable that exists only when the condition is true. So a loop error is ignored below if
-    // `when` is false.
+    // The loop may use a variable that exists only if the `when` condition is true. An error in the loop expression is
+    // therefore ignored below if the condition is false.
     const items = resolveLoopItems(task.loop, scope);
     return items.map((item, index) => {
       const loopVars = buildLoopVariables(task.loop as Loop, item, index);
@@ -233,7 +234,8 @@ function buildStep(
     check: isCheckMode,
     diff: context.diff,
     user: resolveTaskUser(task.settings, executor, scope),
-    // Do not record handlers for a delegated task, because they would later run on the delegate host.
+    // Do not save notified handlers on the host for a delegated task, because they would later run on the delegate
+    // host.
     handlerRecord: task.settings.delegateTo === undefined ? buildHandlerRecord(task, scope) : null,
     environment: Object.fromEntries(
       environment.flatMap((item) => Object.entries(item).map(([key, value]) => [key, toText(value)])),
@@ -243,7 +245,8 @@ function buildStep(
 }
 
 /**
- * Host-local modules record the notified handlers when they report a change. Other modules record them before they run.
+ * Builds the script that saves the notified handlers on the host. For a `hostLocal` module, the script runs when the
+ * step reports a change. For other modules, it runs before the step.
  */
 function buildHandlerRecord(task: Task, scope: Scope) {
   const names = task.notify.map((item) => toText(expandTemplates(item, scope)));

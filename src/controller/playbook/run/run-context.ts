@@ -13,15 +13,15 @@ export interface PlayOptions {
   readonly check: boolean;
   readonly diff: boolean;
   readonly verbosity: number;
-  /** Null selects all tasks except those tagged `never`. */
+  /** The tags given with --tags. Null selects all tasks except those tagged `never`. */
   readonly tags: readonly string[] | null;
   readonly skipTags: readonly string[];
   readonly emit: (event: PlayEvent) => void;
   /** Aborts the run immediately. */
   readonly signal: AbortSignal;
-  /** Returns true after a graceful stop was requested. No new task starts then. */
+  /** Returns true after a graceful stop was requested. No new task starts after that. */
   readonly stopping: () => boolean;
-  /** Null if the playbook runs without a topology. */
+  /** The operations for cluster modules. Null if the playbook runs without a topology. */
   readonly cluster: ClusterOperations | null;
   /** Reads a file relative to the playbook. @throws Error with a message for the operator */
   readonly localFile: (name: string, folders: readonly string[]) => LocalFile;
@@ -47,8 +47,8 @@ export interface PlayBatch {
   /** The vars_prompt answers and the play's vars. Task vars and vars_files override them. */
   readonly vars: readonly Variables[];
   /**
-   * The vars_files of each host, highest precedence first. They are resolved on first use, because their names may
-   * refer to facts.
+   * The variables from `vars_files` for each host, highest precedence first. The files are loaded on first use, because
+   * their names may refer to facts.
    */
   readonly files: Map<HostState, readonly Variables[]>;
   /** `targets` holds all hosts of the play, and `batch` the hosts of this batch. */

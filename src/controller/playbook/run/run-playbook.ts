@@ -26,8 +26,12 @@ export interface HostOutcome {
 
 export interface PlaybookOutcome {
   /**
-   * `stopped`: interrupted by Ctrl-C. `policy`: more hosts failed than the play allows. `deserted`: a play has no hosts
-   * left, because all failed or one failed under any_errors_fatal, so the later plays did not start.
+   * How the playbook ended:
+   * - `done`: it ran to the end.
+   * - `stopped`: it was interrupted by Ctrl-C.
+   * - `policy`: more hosts failed than the play allows.
+   * - `deserted`: a play had no hosts left, so the later plays did not start. Either all hosts failed, or one failed
+   * while `any_errors_fatal` was set.
    */
   readonly ended: 'done' | 'stopped' | 'policy' | 'deserted';
   readonly hosts: readonly HostOutcome[];
@@ -41,8 +45,8 @@ export interface PlaybookHosts {
   /** The hosts selected by --limit, or null for all hosts. */
   readonly limit: readonly string[] | null;
   /**
-   * The implicit localhost, if the playbook refers to it and the inventory does not define it. It is in no group, so
-   * `all` does not match it.
+   * The implicit localhost. It is set if the playbook refers to localhost and the inventory does not define that host.
+   * The implicit localhost is in no group, so the pattern `all` does not match it.
    */
   readonly here?: PlayHost | null;
 }
@@ -131,8 +135,8 @@ export function resolveHostPattern({ hosts, vars }: Play, extraVars: Variables):
 }
 
 /**
- * In a play with `serial`, the hosts of the current batch are typically drained or out of service. A graceful stop
- * therefore lets them finish the play. Only an abort interrupts them.
+ * Delays a graceful stop until the current batch has finished a play that uses `serial`. The hosts of that batch are
+ * typically drained or out of service until the play ends. Only an abort interrupts them.
  */
 function deferStopToBatchEnd(run: PlaybookRun, { serial }: Play): PlaybookRun {
   const { options } = run;
@@ -168,7 +172,10 @@ function hasLostAllHosts(hosts: readonly HostState[]): boolean {
   return hosts.some(hasFailed) && !hosts.some(isActive);
 }
 
-/** Compares the failed and unreachable hosts, as a percentage of all hosts of the play, with max_fail_percentage. */
+/**
+ * Whether the failed and unreachable hosts exceed `max_fail_percentage`. The percentage refers to all hosts of the
+ * play.
+ */
 function hasTooManyFailed({ maxFailPercentage }: Play, targets: readonly HostState[]): boolean {
   const out = targets.filter(hasFailed).length;
   return maxFailPercentage !== null && (out / targets.length) * 100 > maxFailPercentage;

@@ -26,7 +26,10 @@ export function resolveBatchSizes({ serial, vars }: Pick<Play, 'serial' | 'vars'
   });
 }
 
-/** For sizes such as `[1, 5, 50%]`, the last size is repeated until all hosts are in a batch. */
+/**
+ * Splits the hosts into batches. For sizes such as `[1, 5, 50%]`, the last size is repeated until every host is in a
+ * batch.
+ */
 export function splitIntoBatches<Host>(sizes: readonly BatchSize[], hosts: readonly Host[]): Host[][] {
   if (sizes.length === 0 || hosts.length === 0) return [[...hosts]];
   const batches: Host[][] = [];
@@ -38,7 +41,10 @@ export function splitIntoBatches<Host>(sizes: readonly BatchSize[], hosts: reado
   return batches;
 }
 
-/** Divides before it multiplies, as Ansible does: floating-point rounding makes 29% of 100 hosts 28. */
+/**
+ * Returns the number of hosts in a batch. Like Ansible, it divides before it multiplies. Because of floating-point
+ * rounding, 29% of 100 hosts is therefore 28 hosts.
+ */
 function countHosts(size: BatchSize, total: number): number {
   return 'count' in size ? size.count : Math.max(1, Math.floor(total * (size.percent / 100)));
 }

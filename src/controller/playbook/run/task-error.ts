@@ -1,4 +1,6 @@
-/** Errors in a playbook that are detected at run time, and their position prefix. */
+/**
+ * The error type for playbook errors that are detected at run time, and the file position that precedes their messages.
+ */
 import type { SourcePosition } from '../definition/playbook.ts';
 
 /** Fails the current task on one host. */

@@ -75,7 +75,7 @@ export function combineLoopResults(
   };
 }
 
-/** Removes the `shown` field, which is only for display. */
+/** Returns the result as `register` stores it: without the `shown` field, which is only for display. */
 export function toRegisteredResult({ shown: _shown, ...result }: ModuleResult): ModuleResult {
   return result;
 }

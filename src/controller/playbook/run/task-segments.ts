@@ -1,8 +1,8 @@
 /**
- * Runs a segment: consecutive tasks that each host can run without waiting for the others. As in Ansible, hosts wait
- * for each other before a task whose effect other hosts might see. Tasks that affect only their own host (files,
- * settings, read-only commands) follow without waiting. They share a round trip, unless one needs the result of an
- * earlier one.
+ * Runs a segment, which is a sequence of tasks that each host can run without waiting for the other hosts. As in
+ * Ansible, hosts wait for each other before a task whose effect other hosts might see. They do not wait before tasks
+ * that affect only their own host (files, settings, read-only commands). Such tasks share one SSH round trip, unless a
+ * task needs the result of an earlier task.
  */
 import type { PlayItem, Task } from '../definition/playbook.ts';
 import { executeTasks, type PreparedTask, type ReportResult } from './execute-tasks.ts';
@@ -14,8 +14,8 @@ import { getDisplayName, hasTemplatedName } from './task-names.ts';
 import { ResultPendingError } from './variable-scope.ts';
 
 /**
- * Returns the tasks, starting at index `from`, that form one segment. Returns none if the first item must run on its
- * own.
+ * Returns the tasks from index `from` on that each host can run without waiting for the other hosts. Returns an empty
+ * list if the first item must run on its own.
  */
 export function findSegment(items: readonly PlayItem[], from: number, hosts: number): Task[] {
   const tasks: Task[] = [];
@@ -28,13 +28,18 @@ export function findSegment(items: readonly PlayItem[], from: number, hosts: num
   return tasks;
 }
 
-/** Task names are expanded before the segment runs, so a templated name cannot follow a task that sets variables. */
+/**
+ * Whether `task` can join the segment that consists of the tasks in `before`. Task names are expanded before the
+ * segment runs, so a task with a templated name cannot follow a task that sets variables.
+ */
 function mayFollow(before: readonly Task[], task: Task, hosts: number): boolean {
   const setsVariables = ({ register, module }: Task): boolean => register !== null || module.kind !== 'host';
   return (hosts === 1 || needsNoBarrier(task)) && !(hasTemplatedName(task) && before.some(setsVariables));
 }
 
-/** Returns true for a task that is not part of any segment, because it runs once for all hosts or on another host. */
+/**
+ * Returns true for a task that must run on its own, because it runs once for all hosts or is delegated to another host.
+ */
 export function isStandalone({ module, settings }: Task): boolean {
   return (
     module.kind === 'cluster' ||
@@ -81,7 +86,10 @@ export async function runSegment(
   }
 }
 
-/** Runs as many tasks as the host can without waiting for the others. @returns the index of its next task */
+/**
+ * Runs as many tasks as the host can run without waiting for the other hosts.
+ * @returns the index of the host's next task
+ */
 async function advanceHost(
   playBatch: PlayBatch,
   state: HostState,

@@ -5,7 +5,7 @@ import { toText } from '../jinja/python-values.ts';
 import { TemplateError } from '../jinja/template-error.ts';
 import type { PlayOptions } from './run-context.ts';
 
-/** The value of `omit`. An argument with this value is treated as not given: `default(omit)`. */
+/** The value of the `omit` variable, as in `default(omit)`. An argument with this value is treated as not given. */
 export const OMIT = '__omit_this_argument__';
 
 type LookupOptions = Pick<PlayOptions, 'environment' | 'localFile'>;

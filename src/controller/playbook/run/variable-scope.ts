@@ -13,7 +13,10 @@ import type { HostState } from './host-state.ts';
 import type { PlayBatch } from './run-context.ts';
 import { OMIT, TEMPLATE_FUNCTIONS } from './template-functions.ts';
 
-/** A variable depends on a result that is not available yet. The task is prepared again once the result has arrived. */
+/**
+ * Thrown if a variable depends on a task result that is not available yet. The task is prepared again after the result
+ * has arrived.
+ */
 export class ResultPendingError extends Error {}
 
 export interface ScopeOptions {
@@ -70,12 +73,12 @@ export function createScope(
   return scope;
 }
 
-/** Later files override earlier ones. */
+/** Loads the play's `vars_files` for one host. Later files override earlier ones. */
 function loadVarsFiles(playBatch: PlayBatch, state: HostState): readonly Variables[] {
   const { files: known, play } = playBatch;
   const before = known.get(state);
   if (before !== undefined) return before;
-  // While the file names are expanded, lookups must not recurse into vars_files.
+  // Store an empty list first, so that variable lookups in the file names do not load `vars_files` recursively.
   known.set(state, []);
   try {
     const scope = createScope(playBatch, state);

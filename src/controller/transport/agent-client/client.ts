@@ -62,7 +62,10 @@ export function createDialer(connection: StreamOpener): Dial {
 }
 
 const REQUEST_TIMEOUT_MS = 15_000;
-/** The state of 1,000 services, each with 10 checked realservers, is about 6 MB. */
+/**
+ * The size limit for a response. For comparison, the state of 1,000 services with 10 checked realservers each is about
+ * 6 MB.
+ */
 const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
 
 export function createAgentClient(director: string, dial: Dial): AgentClient {

@@ -35,8 +35,8 @@ export function sendRequest({ director, stream, method, path, body, signal }: Ht
       response.once('close', () => stream.destroy());
       resolve(response);
     });
-    // The stream may fail before node:http listens to it. Its error is more specific than "socket hang up", so it is
-    // preferred below.
+    // The stream may fail before node:http attaches its error listener. The stream's own error is more specific than
+    // "socket hang up", so the code below reports that error instead.
     stream.on('error', () => {});
     message.on('error', (error) => {
       const cause = stream.errored ?? error;

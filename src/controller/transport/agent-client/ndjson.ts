@@ -3,7 +3,7 @@
  * lines are keep-alives.
  */
 
-/** Events are small, so a longer line means that the stream is corrupt. */
+/** The size limit for one line. Events are small, so a longer line means that the stream is corrupt. */
 const MAX_LINE_BYTES = 8 * 1024 * 1024;
 
 export async function* splitLines(chunks: AsyncIterable<Buffer>): AsyncGenerator<string, void, undefined> {

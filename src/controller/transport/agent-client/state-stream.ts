@@ -5,7 +5,7 @@ import { AgentFailure } from './agent-failure.ts';
 import type { AgentClient } from './client.ts';
 
 export interface WatchOptions {
-  /** Update interval, from 250 to 60000. */
+  /** The update interval in milliseconds, from 250 to 60000. */
   readonly everyMs: number;
   readonly signal: AbortSignal;
 }

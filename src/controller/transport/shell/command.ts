@@ -1,7 +1,7 @@
 /**
- * Commands are data, so that a plan shows exactly what the transport runs. Each command has two renderings: one for the
- * shell, and one for display with secrets masked. Code outside this folder must not build shell commands by joining
- * strings.
+ * Represents commands as data, so that `lvsctl plan` shows exactly what will run. Each command can be rendered in two
+ * forms: for the shell, and for display with secrets masked. Code outside this folder must not build shell commands by
+ * joining strings.
  */
 
 /** A value that is shown as `***`. */

@@ -1,6 +1,6 @@
 /** Extracts the cause of a failure from a program's stderr. */
 
-/** Messages from strerror(3). A line that contains one is the cause, regardless of later output. */
+/** Messages from strerror(3). A line that contains one of them is taken as the cause, even if more output follows. */
 const SYSTEM_ERROR =
   /No space left on device|Disk quota exceeded|Read-only file system|Input\/output error|Cannot allocate memory|Permission denied|Operation not permitted/;
 

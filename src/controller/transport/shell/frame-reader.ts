@@ -1,9 +1,10 @@
 /**
- * Incrementally splits one output stream of a script into frames and the data between them. Chunks may be split at any
- * byte. A malformed frame, or one with the wrong nonce, is treated as data. At most one frame's length is buffered.
+ * Incrementally splits one output stream of a script into frames and the data between them. A frame is a marker line
+ * that the script prints at the start or end of a step. Chunks may be split at any byte. A malformed frame, or a frame
+ * with the wrong nonce, is treated as data. The buffer never holds more than the length of one frame.
  *
- * Frame format: RS (0x1e), nonce, kind (B step begins, E step ends, Z script ends), step, exit status, command,
- * newline.
+ * Frame format: RS (0x1e), nonce, kind, step number, exit status, command number, newline. The kind is B (step begins),
+ * E (step ends) or Z (script ends).
  */
 
 export type Frame =

@@ -3,7 +3,9 @@
  * and use builtins where possible. The `lvs_` prefix is reserved; steps must not redefine such names.
  */
 
-/** Like every script, this is one compound command, so the shell runs none of it if the transfer is cut off. */
+/**
+ * Like every script, this text is one compound command, so the shell runs none of it if the transfer is interrupted.
+ */
 export const PRELUDE = String.raw`{
 set -u
 LC_ALL=C

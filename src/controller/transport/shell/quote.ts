@@ -12,7 +12,7 @@ export class UnquotableError extends Error {
 }
 
 /**
- * Uses single quotes, inside which only the quote itself is special (POSIX XCU 2.2.2).
+ * Quotes the text with single quotes. Inside them, the single quote is the only special character (POSIX XCU 2.2.2).
  * @throws UnquotableError
  */
 export function quote(text: string): string {

@@ -1,6 +1,7 @@
 /**
  * Renders a Command for the shell, or for display with secrets masked. The shell form calls the functions in
- * prelude.ts. It avoids forks, which cost 6–20 ms each in a small VM: writing a file needs only `sync` and `mv`.
+ * prelude.ts. It starts as few processes as possible, because each fork costs 6–20 ms in a small VM. For example,
+ * writing a file starts only `sync` and `mv`.
  */
 import type { Command, CommandArgument } from './command.ts';
 import { quote, quoteProgram } from './quote.ts';
@@ -53,7 +54,10 @@ export function renderForDisplay(command: Command): string {
   }
 }
 
-/** Returns the folder that must be synced after the command to survive a power failure, or undefined for `run`. */
+/**
+ * Returns the folder that must be synced so that the command's change survives a power failure. Returns undefined for a
+ * `run` command.
+ */
 export function getChangedFolder(command: Command): string | undefined {
   return command.kind === 'run' ? undefined : getParentFolder(command.path);
 }
@@ -66,7 +70,10 @@ function renderRun({ argv, stdin, ok = [] }: Extract<Command, { kind: 'run' }>):
   return stdin === undefined ? `${words}${onFailure}\n` : renderWithStdin(words, revealValue(stdin), onFailure);
 }
 
-/** A here-document always ends with a newline, so input without one is piped instead, which costs a fork. */
+/**
+ * Renders a command that reads input from stdin. A here-document always ends with a newline. Input without a trailing
+ * newline is therefore passed through a pipe, which costs a fork.
+ */
 function renderWithStdin(words: string, input: string, onFailure: string): string {
   if (input === '') return `${words} </dev/null${onFailure}\n`;
   if (!input.endsWith('\n')) return `printf %s ${quote(input)} | ${words}${onFailure}\n`;
@@ -117,7 +124,10 @@ function getParentFolder(path: string): string {
   return path.slice(0, path.lastIndexOf('/')) || '/';
 }
 
-/** The path is in the same folder, so `mv` is atomic. It is hidden and has a suffix that no `*.conf` glob matches. */
+/**
+ * Returns a temporary path in the same folder as the target, so that `mv` is atomic. The file is hidden, and its suffix
+ * does not match a `*.conf` glob.
+ */
 function getTemporaryPath(path: string): string {
   const cut = path.lastIndexOf('/') + 1;
   return `${path.slice(0, cut)}.${path.slice(cut)}.lvsctl-new`;

@@ -1,7 +1,8 @@
 /**
- * Renders steps as one shell script. Each step is a function that runs with empty stdin, between two frames printed on
- * both stdout and stderr. Frames carry a per-run nonce, so command output cannot forge them. The script is one compound
- * command, so `sh` runs nothing until the last line has arrived.
+ * Renders steps as one shell script. Each step is a function that runs with empty stdin. Before and after each step,
+ * the script prints a marker line (a frame) on both stdout and stderr. Frames contain a random nonce that is new for
+ * each script, so command output cannot forge them. The script is one compound command, so `sh` runs nothing until the
+ * last line has arrived.
  */
 
 import { quote } from './quote.ts';
@@ -19,8 +20,9 @@ export function renderScript(steps: readonly Step[], nonce: string): string {
 }
 
 /**
- * A rename survives a power failure only after its folder is synced. All changed folders are synced once at the end;
- * the files were synced before their renames. A global `sync` is avoided because it hangs if an NFS server is down.
+ * Renders the command that syncs all changed folders, once at the end of the script. A rename survives a power failure
+ * only after its folder is synced. The files themselves were already synced before they were renamed. A global `sync`
+ * is avoided because it hangs if an NFS server is down.
  */
 function renderFolderSync(steps: readonly Step[]): string {
   const commands = steps.flatMap((step) => ('commands' in step ? step.commands : []));

@@ -5,10 +5,11 @@
 import type { Command } from './command.ts';
 
 /**
- * A step is either the commands of an operation, which run until one fails, or the shell text of a fact.
+ * A step is either a list of commands or shell text. The commands perform one change and run until one of them fails.
+ * Shell text is used, for example, to read a fact about the host.
  *
- * A text step is POSIX sh with stdin from /dev/null, and it fails if its last command fails. It must not use `exit`,
- * `cd` or `set` unless it is `isolated` (run in a subshell, which costs a fork).
+ * Shell text is POSIX sh with stdin from /dev/null, and the step fails if its last command fails. The text may use
+ * `exit`, `cd` or `set` only if the step is `isolated`. An isolated step runs in a subshell, which costs a fork.
  */
 export type Step =
   | { readonly name: string; readonly commands: readonly Command[] }

@@ -1,12 +1,12 @@
 /**
- * Assembles step results from a script's stdout and stderr. A step is complete when its end frame has arrived on both
- * streams, which may be far out of sync. Output beyond the per-step limit is dropped, and the result is marked as
- * truncated.
+ * Assembles step results from a script's stdout and stderr. A step is complete when its end marker has arrived on both
+ * streams. One stream may be far ahead of the other. Output beyond the per-step limit is dropped, and the result is
+ * marked as truncated.
  */
 import { type Frame, FrameReader } from './frame-reader.ts';
 import type { ScriptResult, Step, StepResult } from './step.ts';
 
-/** Enough for the error message of a shell that exits. */
+/** The size limit for output outside any step. It is enough for the error message of a shell that exits. */
 const MAX_STRAY_OUTPUT_BYTES = 4096;
 
 export interface OutputLimits {
@@ -60,7 +60,7 @@ export class Transcript {
     return this.#results.slice(before);
   }
 
-  /** Whether the script's final frame has arrived on both streams. */
+  /** Whether the script's end marker has arrived on both streams. */
   get done(): boolean {
     return this.#out.done && this.#err.done;
   }

@@ -1,6 +1,7 @@
 /**
- * Privilege escalation: builds the command line for `become`, and classifies errors from sudo and doas. When the
- * program starts, it prints a ready marker on stdout, after any output from the login shell's start-up files.
+ * Privilege escalation: builds the command line for `become`, and classifies errors from sudo and doas. Just before the
+ * program starts, the command line prints a ready marker on stdout. The marker follows any output from the login
+ * shell's start-up files.
  */
 import { quote } from '../shell/quote.ts';
 import type { HostConnection } from './connection.ts';
@@ -10,7 +11,10 @@ import type { FailureReason } from './failure-details.ts';
 /** Prints the ready marker, then executes the program. */
 const PRINT_MARKER_AND_EXEC = `printf '%s\\n' "$0"; exec "$@"`;
 
-/** With a password, sudo prints our own prompt on stderr, so that we can recognise it. */
+/**
+ * Builds the sudo or doas prefix of a command. With a password, sudo prints the given prompt on stderr, so that lvsctl
+ * can recognise the prompt.
+ */
 function buildBecomePrefix(host: HostConnection, prompt: string): string {
   switch (host.become) {
     case 'none':
@@ -23,8 +27,9 @@ function buildBecomePrefix(host: HostConnection, prompt: string): string {
 }
 
 /**
- * Starts a shell that prints the ready marker from its first line of input. This saves one program start (10 ms in a
- * small VM). It cannot be used if sudo may prompt, because sudo would read that line as the password.
+ * Builds the command that starts a shell directly. The shell's first line of input prints the ready marker, which saves
+ * one program start (10 ms in a small VM). Do not use this command if sudo may prompt, because sudo would read that
+ * line as the password.
  */
 export function buildShellCommand(host: HostConnection): string {
   return `exec ${buildBecomePrefix({ ...host, becomePassword: null }, '')}/bin/sh`;

@@ -7,7 +7,7 @@ const MAX_STDERR_CHARS = 4_000;
 
 /**
  * @param onSpawnError - called if the process cannot be started
- * @param onExit - called before `close`, with the end of stderr
+ * @param onExit - called before `close` is emitted, with the last part of the stderr output
  */
 export function createChildChannel(
   child: ChildProcessWithoutNullStreams,

@@ -25,13 +25,16 @@ export interface TransportOptions {
 const CONNECT_TIMEOUT_MS = 20_000;
 const OPEN_TIMEOUT_MS = 15_000;
 
-/** sshd allows two minutes for a login (LoginGraceTime), so reconnect if a passphrase prompt took longer than this. */
+/**
+ * Reconnect if loading the keys, including any passphrase prompt, took longer than this. sshd allows only two minutes
+ * for a login (LoginGraceTime).
+ */
 const REDIAL_AFTER_MS = 60_000;
 
 /** State shared by all connections of one run. */
 interface Transport {
   readonly keys: HostKeyVerifier;
-  /** Created when a key is first needed. */
+  /** The private keys. The keyring is created when a key is first needed. */
   keyring: Keyring | undefined;
   readonly askPassphrase: AskPassphrase | undefined;
   readonly handshakes: Semaphore;
@@ -132,7 +135,10 @@ async function loadCredentials(transport: Transport, host: HostConnection): Prom
   return createLogin(host, transport.keyring);
 }
 
-/** Suppresses the unhandled rejection if the dial fails early. A later `await` still receives the error. */
+/**
+ * Starts to open the stream to the host. An early failure does not cause an unhandled rejection, and a later `await`
+ * still receives the error.
+ */
 function startDial(host: HostConnection, limits: WaitLimits, jumpSession: Session | undefined): Promise<DialResult> {
   const dialled = dial(host, limits, jumpSession);
   dialled.catch(() => {});
@@ -147,7 +153,8 @@ async function dial(host: HostConnection, limits: WaitLimits, jumpSession: Sessi
           stream: await (jumpSession ? dialViaJumpHost(jumpSession, host, limits) : dialTcp(host, limits)),
           stderr: () => '',
         };
-  // No error listener is attached yet. Later code detects the failure because the stream is destroyed.
+  // Ignore errors until the real listener is attached. Later code still detects a failure, because the stream is then
+  // destroyed.
   dialled.stream.on('error', () => {});
   return dialled;
 }
@@ -168,7 +175,10 @@ async function dialViaJumpHost(jumpSession: Session, host: HostConnection, limit
   }
 }
 
-/** Returns the shared session to the last jump host. The session is closed when its last user releases it. */
+/**
+ * Returns the shared session to the last jump host. The session is closed when the last connection that uses it
+ * releases it.
+ */
 async function acquireBastion(
   transport: Transport,
   host: HostConnection,
@@ -179,7 +189,7 @@ async function acquireBastion(
   const routeKey = host.jumps.map(({ user, address, port }) => `${user}@${address}:${port}`).join(',');
   const timeoutMs = options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS;
   const bastion = transport.bastions.get(routeKey) ?? {
-    // Pass no abort signal: the session is shared, so one user must not abort it for the others.
+    // Pass no abort signal: several connections share the session, so one of them must not abort it for the others.
     connected: acquireSession(transport, { ...last, jumps: host.jumps.slice(0, -1) }, { connectTimeoutMs: timeoutMs }),
     users: 0,
   };

@@ -4,9 +4,9 @@ import type { ConnectionPhase, FailureDetails } from './failure-details.ts';
 import { formatFailureMessage, getFailureHints } from './failure-messages.ts';
 
 /**
- * Connecting to a host, logging in or running a command failed. `message` names the host and the cause, and `hints`
- * suggest fixes. `code` is the exit code if this is the only failure: 4 unreachable, 7 host key or authentication
- * rejected, 2 failure on the host, 130 interrupted.
+ * Thrown if connecting to a host, logging in or running a command fails. `message` names the host and the cause, and
+ * `hints` suggests fixes. `code` is the exit code to use if this is the only failure: 4 unreachable, 7 host key or
+ * authentication rejected, 2 failure on the host, 130 interrupted.
  */
 export class ConnectionFailure extends Error {
   readonly facts: FailureDetails;

@@ -19,7 +19,7 @@ export interface HostConnection {
   readonly identitiesOnly: boolean;
   /** Socket of the SSH agent, or null. */
   readonly agentSocket: string | null;
-  /** A login password (inventory only), or null. */
+  /** The login password, or null. Only the inventory can set it. */
   readonly password: string | null;
   /** A command run by /bin/sh whose stdin and stdout carry the connection. Its % tokens are already expanded. */
   readonly proxyCommand: string | null;
@@ -44,15 +44,18 @@ export type HostKeyPolicy = 'strict' | 'accept-new' | 'off';
 
 export interface ConnectOptions {
   readonly signal?: AbortSignal;
-  /** Covers connecting and authentication. @default 20000 */
+  /**
+   * The timeout for connecting and authentication.
+   * @default 20000
+   */
   readonly connectTimeoutMs?: number;
 }
 
 export interface RunOptions {
   readonly signal?: AbortSignal;
   /**
-   * Covers the whole script. After a timeout the shell's state is unknown, so the connection cannot be reused. @default
-   * 120000
+   * The timeout for the whole script. After a timeout the shell's state is unknown, so the connection cannot be reused.
+   * @default 120000
    */
   readonly timeoutMs?: number;
   /** Called as each step ends. */
@@ -61,7 +64,10 @@ export interface RunOptions {
 
 export interface OpenOptions {
   readonly signal?: AbortSignal;
-  /** Covers the time until the program starts. @default 15000 */
+  /**
+   * The timeout for starting the program.
+   * @default 15000
+   */
   readonly timeoutMs?: number;
   /** Whether to run the program as root, using the host's `become` method. @default true */
   readonly become?: boolean;

@@ -69,8 +69,9 @@ export interface DialResult {
 }
 
 /**
- * Runs the command with `sh -c exec`, as OpenSSH does. It gets its own process group, so that Ctrl-C does not cut the
- * connection before we close it, and so that all its processes can be killed when the stream ends.
+ * Runs the ProxyCommand with `sh -c exec`, as OpenSSH does. The command gets its own process group for two reasons.
+ * Ctrl-C then does not break the connection before lvsctl closes it. All processes of the command can also be killed
+ * together when the stream ends.
  */
 export function dialProxy(command: string): DialResult {
   const child = spawn('/bin/sh', ['-c', `exec ${command}`], { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
@@ -84,7 +85,8 @@ export function dialProxy(command: string): DialResult {
       stdout.resume();
     },
     write(chunk, _encoding, done) {
-      // Ignore write errors. If the command has exited, the end of its output reports that, together with its stderr.
+      // Ignore write errors. If the command has exited, the error is reported when its stdout ends, together with its
+      // stderr output.
       stdin.write(chunk, () => done());
     },
     final(done) {
@@ -108,7 +110,8 @@ export function dialProxy(command: string): DialResult {
   for (const side of [stdin, stdout]) side.on('error', () => {});
   child.on('error', (error) => stream.destroy(error));
   child.on('close', end);
-  // Close the stream when the output ends. Otherwise ssh2 waits for the close and sends no more keepalives.
+  // Close the stream when the output ends. Otherwise ssh2 would stop sending keepalives and keep waiting for the stream
+  // to close.
   stream.once('end', () => stream.destroy());
   return { stream, stderr: () => stderrTail };
 }

@@ -1,17 +1,20 @@
 /**
- * doas reads passwords only from a terminal, so script(1) provides one on the host for the password prompt. The program
- * keeps the channel's stdin, stdout and stderr, so its data never passes through a terminal, with any transport.
+ * Passes a password to doas. doas reads passwords only from a terminal, so script(1) provides a terminal on the host
+ * for the password prompt. The program itself keeps the channel's stdin, stdout and stderr. Its data therefore never
+ * passes through a terminal, whichever transport is used.
  */
 import { quote } from '../shell/quote.ts';
 
 /**
- * Detaching prevents the program from waiting for terminal input, and its background processes from receiving SIGHUP.
+ * Detaches the program from the terminal. The program then cannot wait for terminal input, and its background processes
+ * do not receive SIGHUP.
  */
 const DETACH_FROM_TERMINAL = `/bin/sh -c 'exec setsid "$@"' sh`;
 
 /**
- * $0 is the prompt, $1 the program's command line, and $2 the wrapper that runs it. Only shell builtins handle the
- * password. It is sent after doas starts prompting, because doas discards earlier input (readpassphrase(3)).
+ * $0 is the prompt, $1 is the program's command line, and $2 is the wrapper that runs the program. Only shell builtins
+ * handle the password. The password is sent after doas has printed its prompt, because doas discards earlier input
+ * (readpassphrase(3)).
  */
 const DOAS_PASSWORD_SCRIPT = [
   // This needs script(1) from util-linux. The BusyBox version does not return the program's exit status.

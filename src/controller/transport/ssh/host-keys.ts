@@ -50,7 +50,7 @@ export function createHostKeyVerifier(): HostKeyVerifier {
   };
 }
 
-/** An unreadable file has no entries. Under `strict`, the host key is then unknown and is rejected. */
+/** Treats an unreadable file as empty. With the `strict` policy, the host key is then unknown and is rejected. */
 function ignoreUnreadableFile(): readonly KnownHost[] {
   return [];
 }
@@ -85,8 +85,8 @@ function createHostKeyCheck(host: HostConnection, entries: readonly KnownHost[],
 }
 
 /**
- * Puts known key types first. Otherwise a host known only by its RSA key would present its ed25519 key and appear
- * changed.
+ * Orders the algorithms so that the host's key types in known_hosts come first. Otherwise a host that is known only by
+ * its RSA key would present its ed25519 key, and its host key would appear to have changed.
  */
 function orderAlgorithms(entries: readonly KnownHost[]): ServerHostKeyAlgorithm[] {
   const types = new Set(entries.filter(({ marker }) => marker === null).map(({ keyType }) => keyType));

@@ -13,9 +13,11 @@ export interface HostSettings {
   readonly identity?: string | null | undefined;
   readonly identitiesOnly?: boolean | null | undefined;
   readonly password?: string | null | undefined;
-  /** As in ssh_config, with the tokens %h %p %r %n %%. `none` overrides ssh_config. */
+  /**
+   * The ProxyCommand, as in ssh_config, with the tokens %h %p %r %n %%. `none` disables a ProxyCommand from ssh_config.
+   */
   readonly proxyCommand?: string | null | undefined;
-  /** `[user@]host[:port]`, several joined by commas; `none` overrides ssh_config. */
+  /** The jump hosts as `[user@]host[:port]`, separated by commas. `none` disables a ProxyJump from ssh_config. */
   readonly jump?: string | null | undefined;
   readonly knownHostsFiles?: readonly string[] | null | undefined;
   readonly hostKeyAlias?: string | null | undefined;

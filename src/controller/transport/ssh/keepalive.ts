@@ -3,14 +3,14 @@ import type { Duplex } from 'node:stream';
 
 export const KEEPALIVE_INTERVAL_MS = 5_000;
 /**
- * The connection is dropped after 25 to 30 s without data. Counting intervals instead of time tolerates a suspended
- * laptop.
+ * The connection is dropped after this many keepalive intervals without data, which is 25 to 30 s. Intervals are
+ * counted instead of elapsed time, so that suspending a laptop does not drop the connection.
  */
 const MAX_MISSED_KEEPALIVES = 5;
 
 /**
- * Any received data resets the count, because keepalives queue behind an upload and can be delayed for long on a slow
- * link.
+ * Calls `onTimeout` if no data arrives for too long. Any received data counts as a sign of life, not only keepalive
+ * replies. On a slow link, keepalives can wait behind an upload for a long time.
  * @param stream - the stream to the host, watched until it closes
  */
 export function watchForDeadConnection(stream: Duplex, onTimeout: () => void, everyMs = KEEPALIVE_INTERVAL_MS): void {

@@ -86,7 +86,10 @@ function matchesHash(names: string, name: string): boolean {
   return createHmac('sha1', Buffer.from(salt, 'base64')).update(name).digest('base64') === hash;
 }
 
-/** Supports only `*` and `?`. It backtracks only to the last `*`, so no pattern causes exponential run time. */
+/**
+ * Matches a name against a pattern with the wildcards `*` and `?`. The matcher backtracks only to the last `*`, so no
+ * pattern causes exponential run time.
+ */
 function matchesPattern(pattern: string, name: string): boolean {
   const lowerPattern = pattern.toLowerCase();
   let at = 0;

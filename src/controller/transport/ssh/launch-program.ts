@@ -26,8 +26,8 @@ export interface LaunchedProgram {
   /** Returns the most recent stderr output. */
   readonly stderr: () => string;
   /**
-   * Returns the stderr received so far. Call it when subscribing to stderr: the two streams are not synchronized, so a
-   * program's first stderr output may arrive before its ready marker on stdout.
+   * Returns the stderr output received so far. Call it when subscribing to stderr. The two streams are not
+   * synchronized, so a program's first stderr output may arrive before its ready marker on stdout.
    */
   readonly takeEarlyStderr: () => Buffer;
 }
@@ -144,8 +144,8 @@ function createStartFailure(session: Session, exitCode: number | null, stderr: s
 }
 
 /**
- * Uses `close`, which repeats the exit status. `exit` may arrive in the same packet as the start, before a listener is
- * attached.
+ * Waits for the channel's `close` event, which also carries the exit status. The `exit` event can be missed: it may
+ * arrive in the same packet as the start confirmation, before a listener is attached.
  */
 function waitForExit(channel: Channel, session: Session): Promise<ProgramExit> {
   return new Promise((resolve) => {

@@ -73,8 +73,8 @@ export async function createLogin(host: HostConnection, keys: Keyring): Promise<
 }
 
 /**
- * For servers that accept passwords only through PAM (RFC 4256). A prompt without echo is taken to be the password
- * prompt.
+ * Creates the keyboard-interactive method (RFC 4256), for servers that accept passwords only through PAM. A prompt
+ * without echo is assumed to be the password prompt.
  */
 function createKeyboardInteractiveMethod(username: string, password: string): AnyAuthMethod {
   return {

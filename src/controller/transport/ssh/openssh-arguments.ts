@@ -5,7 +5,8 @@
 import type { HostSettings } from './host-settings.ts';
 
 /**
- * The destination comes last, under the name that ssh_config matches.
+ * Builds the argument list. The last argument is the destination, given as the name that ssh matches against
+ * ssh_config.
  * @param expandPath - expands `~/`
  */
 export function buildOpenSshArguments(
@@ -21,7 +22,8 @@ export function buildOpenSshArguments(
     User: user,
     IdentityFile: identity && expandPath(identity),
     IdentitiesOnly: identitiesOnly == null ? null : identitiesOnly ? 'yes' : 'no',
-    // ssh uses the first value that it finds, so either option here overrides both options in ssh_config.
+    // ssh uses the first of ProxyCommand and ProxyJump that it finds. Setting either option here therefore overrides
+    // both options in ssh_config.
     ProxyCommand: jump ? null : proxyCommand,
     ProxyJump: jump,
     UserKnownHostsFile: knownHostsFiles?.map(expandPath).join(' '),

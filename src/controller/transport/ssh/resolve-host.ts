@@ -78,8 +78,8 @@ function resolve(settings: HostSettings, environment: SshEnvironment, depth: num
 type KeywordLookup = (name: string) => string | undefined;
 
 /**
- * ssh(1) uses a certificate stored next to its key. It cannot be used with a password, or for a jump host of the ssh2
- * transport.
+ * Whether an identity has a certificate next to its key file (`KEY-cert.pub`), which only ssh(1) can use. Always false
+ * if a password is set, or for a jump host of the ssh2 transport.
  */
 function hasUsableCertificate(
   { identities, password }: ReturnType<typeof resolveLogin>,
@@ -137,8 +137,8 @@ function resolveProxy(
 }
 
 /**
- * A jump host inherits the target's explicit key and known_hosts settings, unless ssh_config sets them for the jump
- * host.
+ * Resolves the settings of the jump hosts. A jump host inherits the key and known_hosts settings that are set
+ * explicitly for the target host, unless ssh_config sets them for the jump host.
  */
 function resolveJumpHosts(
   jump: string | null,
@@ -198,7 +198,10 @@ function resolveAgentSocket(
   return keyword === 'none' ? null : path(keyword);
 }
 
-/** `ask` is treated as strict, because lvsctl does not prompt for host keys. `no` accepts any key, as in OpenSSH. */
+/**
+ * Converts a StrictHostKeyChecking value to a host key policy. `ask` is treated as `strict`, because lvsctl does not
+ * prompt for host keys. `no` accepts any key, as in OpenSSH.
+ */
 function parseHostKeyPolicy(keyword: string | undefined): HostKeyPolicy {
   if (keyword === 'accept-new') return 'accept-new';
   return keyword === 'no' || keyword === 'off' ? 'off' : 'strict';

@@ -54,7 +54,7 @@ export function createRootShell(session: Session): RootShell {
   };
 }
 
-/** Reads until the script's last frame has arrived on both streams. */
+/** Reads until the script's end marker has arrived on both streams. */
 function readUntilDone(
   session: Session,
   shell: LaunchedProgram,

@@ -19,7 +19,10 @@ export interface Session {
   forward(address: string, port: number, limits: WaitLimits): Promise<Duplex>;
   /** The reason why the connection was lost, or undefined while it is open. */
   readonly lost: ConnectionFailure | undefined;
-  /** The listener is called once if the connection is lost, but not after `end`. */
+  /**
+   * Registers a listener that is called once if the connection is lost. The listener is not called after `end` was
+   * called.
+   */
   onLost(listener: (failure: ConnectionFailure) => void): () => void;
   end(): Promise<void>;
 }
@@ -84,7 +87,7 @@ function handshake(
           return reason === null;
         },
         authHandler: login.handler,
-        // Disable ssh2's own timeout, because waitFor enforces ours with a consistent message.
+        // Disable the timeout of ssh2. waitFor enforces the timeout instead, so that the error message is consistent.
         readyTimeout: 0,
         ...KEEPALIVE,
       });
@@ -191,7 +194,8 @@ function createSession(client: Client, host: HostConnection, stream: Duplex): Se
 const PROXY_FLUSH_MS = 5;
 
 /**
- * Sends the disconnect message and waits until it is flushed. It does not wait for the host's reply, which takes 25 ms.
+ * Sends the disconnect message and waits until the message is flushed. Does not wait for the host's reply, which would
+ * take 25 ms.
  */
 function disconnect(client: Client, stream: Duplex): Promise<void> {
   return new Promise((resolve) => {

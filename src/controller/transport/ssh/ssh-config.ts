@@ -35,7 +35,10 @@ export function parseSshConfig(text: string): SshConfigFiles {
   };
 }
 
-/** A missing file is treated as empty. After an Include, the enclosing Host or Match block continues. */
+/**
+ * Reads an ssh_config file and expands its Include directives. A missing file is treated as empty. After an Include,
+ * the enclosing Host or Match block continues.
+ */
 function readWithIncludes(file: string, folder: string, home: string, depth: number): string {
   let text: string;
   try {

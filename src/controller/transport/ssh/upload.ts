@@ -12,9 +12,10 @@ const UPLOAD_TIMEOUT_MS = 600_000;
 const CHUNK_BYTES = 64 * 1024;
 
 /**
- * Arguments: path, size and mode. noclobber prevents overwriting a file or following a link; if the open fails, the
- * existing file is not removed. If the connection is lost, `cat` sees a normal end of input, so the size is checked.
- * SIGHUP and SIGPIPE are ignored so that the script can still clean up.
+ * The script that receives the file. Its arguments are the path, the size and the mode. The noclobber option prevents
+ * it from overwriting a file or following a link. If the file cannot be opened, an existing file is not removed. The
+ * size is checked because a lost connection looks like a normal end of input to `cat`. SIGHUP and SIGPIPE are ignored
+ * so that the script can still clean up.
  */
 const RECEIVE_SCRIPT = `umask 077; LC_ALL=C; export LC_ALL
 trap '' HUP PIPE
@@ -69,8 +70,8 @@ async function transfer(
   }
   if (session.lost) throw session.lost;
   if (end.exitCode === 0) return;
-  // If the remote side failed while data was still being sent, do not wait for the sender: the remote stderr is the
-  // cause.
+  // If the remote side failed while data was still being sent, do not wait for the sending to finish. The remote stderr
+  // output describes the cause.
   const cause = await Promise.race([sent, Promise.resolve(undefined)]);
   throw createConnectionFailure(session.host, 'command', { kind: 'upload', path, stderr: stderr().trim() }, cause);
 }

@@ -32,8 +32,8 @@ export function App({ store, isAscii, runEffect }: AppProps) {
   }
   const { dialog } = model.ui;
   return (
-    // Set no width: after a resize, Ink paints once before React knows the new size, and lines that are too long would
-    // wrap and shift the layout.
+    // Do not set a width. After a resize, Ink paints once before React knows the new size. Lines that are too long
+    // would then wrap and shift the layout.
     <Box flexDirection="column" height={size.rows} overflow="hidden">
       <Lines lines={screen.header} />
       <Lines lines={[screen.tabs]} />

@@ -35,8 +35,8 @@ const SINGLE_BYTE_KEYS: readonly Key[] = ['enter', 'tab', 'backspace'];
 
 export function toKeyNames(input: string, key: InkKey): Key[] {
   const named = NAMED_KEYS.find(([name]) => key[name]);
-  // Esc quickly followed by a key looks like Alt plus that key. Alt is not used here, so report two keys. Alt plus an
-  // arrow has its own sequence.
+  // The terminal sends Esc quickly followed by a key in the same way as Alt plus that key. The UI does not use Alt, so
+  // report Esc and the key separately. Arrow keys are excluded, because Alt plus an arrow key has its own sequence.
   if (named !== undefined) return key.meta && SINGLE_BYTE_KEYS.includes(named[1]) ? ['escape', named[1]] : [named[1]];
   if (key.ctrl) return [`ctrl-${input}`];
   const typed = [...input].map((character) => CHARACTERS[character] ?? character);

@@ -3,6 +3,6 @@ import type { ConnectionReport } from '../../../model/status/connection-report.t
 
 export interface ConnectionReports {
   readonly reports: ReadonlyMap<string, ConnectionReport>;
-  /** Error messages by the name of each director that did not respond. */
+  /** The error message of each director that did not respond, keyed by director name. */
   readonly errors: ReadonlyMap<string, string>;
 }

@@ -1,4 +1,4 @@
-/** Derives the health labels of realservers and services from one director's checks. Pure. */
+/** Derives the health labels of realservers and services from one director's checks. Does no I/O. */
 
 import type { AgentState, CheckState, OverrideState, ServiceState } from '../../../model/status/agent-state.ts';
 import { findActiveDrain } from '../../../model/status/drain.ts';
@@ -26,7 +26,10 @@ export interface HealthLabel {
   readonly tone: Tone;
 }
 
-/** Returns a symbol and a word. A drain takes precedence over passing checks. */
+/**
+ * Returns a realserver's health as a symbol and a word. A drained realserver is shown as drained even if its checks
+ * pass.
+ */
 export function getRealserverHealth(
   state: AgentState | null,
   { service, realserver }: { readonly service: string | null; readonly realserver: string | null },
@@ -60,7 +63,7 @@ export function getServiceHealth(
   return { word: `${up} of ${all.length} up`, tone: up === all.length ? 'dim' : up === 0 ? 'bad' : 'attention' };
 }
 
-/** Marks a label from a director with stale data, as in `? up?`. */
+/** Adds question marks to a label, as in `? up?`, to show that the director's data is stale. */
 export function markStale(health: HealthLabel, symbols: Symbols): HealthLabel {
   if (health.word === '') return health;
   const words = health.word

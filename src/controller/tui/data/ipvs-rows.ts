@@ -1,15 +1,17 @@
 /**
- * Builds the IPVS table rows of `lvsctl top`. Counters come from the director that serves each service, from one chosen
- * director, or from all side by side. They are never summed: synced connections appear on both directors and would
- * count twice. Pure.
+ * Builds the IPVS table rows of `lvsctl top`. The counters come from the director that serves each service, from one
+ * chosen director, or from all directors side by side. Counters of different directors are never summed, because
+ * synchronized connections appear on both directors and would be counted twice. Does no I/O.
  */
 import type { DestinationState, ServiceState } from '../../../model/status/agent-state.ts';
 import { getStaleAge, type LiveCluster, type LiveDirector } from './live-cluster.ts';
 import { getServiceId, getTrend } from './rate-history.ts';
 
 /**
- * Selects whose counters are shown: -1 for the serving director, a director's index, or the number of directors for
- * side by side.
+ * Selects the director whose counters are shown:
+ * - -1: the director that serves the service
+ * - a director's index: that director
+ * - the number of directors: all directors side by side
  */
 export type Perspective = number;
 
@@ -38,18 +40,21 @@ export interface ServiceRow {
   readonly kind: 'service';
   readonly service: string;
   readonly shown: DirectorService;
-  /** Indexed like the directors. undefined if that director does not have the service. */
+  /**
+   * The service on each director, in the order of the directors. An entry is undefined if that director does not have
+   * the service.
+   */
   readonly all: readonly (DirectorService | undefined)[];
 }
 
 /** The row of one destination (realserver) of a service. */
 export interface DestinationRow {
   readonly kind: 'destination';
-  /** The ID of its service, from {@link getServiceId}. */
+  /** The ID of the destination's service, from {@link getServiceId}. */
   readonly service: string;
   readonly shown: DirectorService;
   readonly destination: DestinationState;
-  /** Its index among the destinations of `shown`. */
+  /** The index of this destination among the destinations of `shown`. */
   readonly index: number;
   readonly all: readonly (DirectorService | undefined)[];
 }
@@ -68,8 +73,8 @@ interface RowSource {
 }
 
 /**
- * Returns each service followed by its destinations. This can build 10,000 rows per second, so each row is one small
- * object.
+ * Returns each service followed by its destinations. Each row is one small object, because 10,000 rows may be built
+ * every second.
  */
 export function buildTableRows({ cluster, perspective, nowMs, everyMs }: RowSource): TableRow[] {
   const { directors } = cluster;
@@ -100,8 +105,9 @@ function indexServices(director: LiveDirector, isStale: boolean): Map<string, Di
 }
 
 /**
- * Finds the serving director: the MASTER of the service's VIP or, for a fwmark service, the MASTER of the most
- * instances. A MASTER with stale data counts until another director reports that it is MASTER.
+ * Creates a function that finds the director that serves a service. This is the MASTER of the service's VIP. For a
+ * firewall mark service, it is the director that is MASTER of the most instances. A MASTER with stale data is still
+ * used until another director reports that it is MASTER.
  */
 function createServingLookup(
   directors: readonly LiveDirector[],

@@ -1,4 +1,4 @@
-/** The live cluster data of `lvsctl top`: each director's latest state and when it arrived. Pure. */
+/** The live cluster data of `lvsctl top`: each director's latest state and its arrival time. Does no I/O. */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { ConnectionCounts } from '../../../model/status/drain.ts';
@@ -22,7 +22,7 @@ export interface LiveDirector {
 export interface LiveCluster {
   readonly name: string;
   readonly directors: readonly LiveDirector[];
-  /** Oldest first. */
+  /** The recent events of all directors, oldest first. */
   readonly events: readonly AgentEvent[];
 }
 
@@ -70,7 +70,7 @@ function updateDirector(
 ): LiveDirector {
   if (update.type === 'silent') {
     const { silence, foreign } = update.view;
-    // The error may quote a malformed response.
+    // Escape the error text, because it may quote a malformed response.
     return {
       ...liveDirector,
       silence: silence === null ? null : escapeControlChars(silence.replaceAll(/\s+/g, ' ')),
@@ -88,7 +88,10 @@ function insertEvent(events: readonly AgentEvent[], event: AgentEvent): AgentEve
   return events.toSpliced(index, 0, event).slice(-MAX_EVENTS);
 }
 
-/** A director's data is stale once an update is this late. Short enough to show the problem within a second. */
+/**
+ * A director's data is stale when an update is overdue by this many milliseconds. The value is short enough to show the
+ * problem within a second.
+ */
 const STALE_GRACE_MS = 750;
 
 /**
@@ -104,7 +107,7 @@ export function getStaleAge(
   return silence !== null || age > everyMs + STALE_GRACE_MS ? age : null;
 }
 
-/** Converts to the form that `status` uses, in which a director with stale data has no state. */
+/** Converts the data to the form that `lvsctl status` uses. In that form, a director with stale data has no state. */
 export function toDirectorViews({ directors }: LiveCluster, nowMs: number, everyMs: number): DirectorView[] {
   return directors.map((liveDirector) => {
     const { name: director, state, silence, foreign } = liveDirector;

@@ -5,8 +5,8 @@ import type { AgentState, ServiceState } from '../../../model/status/agent-state
 export const HISTORY_LENGTH = 24;
 
 /**
- * Samples by service ID: {@link HISTORY_LENGTH} values for the service, then as many for each destination. Oldest
- * first.
+ * The samples of each service, keyed by service ID. Each array holds {@link HISTORY_LENGTH} values for the service,
+ * followed by the same number of values for each destination. The oldest value comes first.
  */
 export type RateHistory = Map<string, Float32Array>;
 

@@ -1,4 +1,4 @@
-/** Derives each host's progress from the run log. Pure. */
+/** Derives each host's progress from the run log. Does no I/O. */
 import type { RunEvent, RunRecord } from '../../output/run-log.ts';
 import type { Cell } from '../layout/listing.ts';
 import type { Symbols } from '../layout/theme.ts';
@@ -8,7 +8,7 @@ export type KnownRun = RunRecord;
 export interface HostActivity {
   readonly host: string;
   readonly what: string;
-  /** null while the host is busy. */
+  /** The host's final status, or null while the host is busy. */
   readonly finish: string | null;
   readonly at: number;
 }

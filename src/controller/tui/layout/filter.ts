@@ -1,17 +1,20 @@
 /**
- * The row filter typed after `/`: a regular expression, with `!` to invert it and `column:value` to match one column.
- * Pure.
+ * The row filter that is typed after `/`. It is a regular expression. A leading `!` inverts the filter, and
+ * `column:value` restricts it to one column. Does no I/O.
  */
 
 export interface Filter {
   readonly isInverted: boolean;
-  /** A lower-case prefix of a word in the column's title. null matches any column. */
+  /**
+   * Selects the column to search, as a lower-case prefix of a word in the column's title. With null, all columns are
+   * searched.
+   */
   readonly column: string | null;
   readonly pattern: RegExp;
 }
 
 /**
- * An invalid regular expression is matched literally. Returns null for an empty filter.
+ * Parses a filter. Text that is not a valid regular expression is matched literally. Returns null for an empty filter.
  * @param titles - the column titles that `column:` can refer to
  */
 export function parseFilter(text: string, titles: readonly string[]): Filter | null {
@@ -26,7 +29,10 @@ export function parseFilter(text: string, titles: readonly string[]): Filter | n
   return { isInverted, column: isColumn ? word.toLowerCase() : null, pattern: compilePattern(source) };
 }
 
-/** Any word of the title can match, as in `lb1:Weight`, `-> RemoteAddress:Port` or `Last error`. */
+/**
+ * Whether any word of the column title starts with the prefix. Titles can have several words, as in `lb1:Weight`, `->
+ * RemoteAddress:Port` or `Last error`.
+ */
 function matchesTitle(title: string, prefix: string): boolean {
   return title.split(/\W+/).some((word) => word.toLowerCase().startsWith(prefix));
 }

@@ -1,6 +1,6 @@
 /**
- * Renders a listing as lines of a given width. Columns fit the visible rows; optional columns are dropped if space runs
- * out. Pure.
+ * Renders a table as lines of a given width. Each column is sized to fit the visible rows. Optional columns are hidden
+ * if there is not enough space. Does no I/O.
  */
 import type { Cell, Listing, ListSettings } from './listing.ts';
 import { fitToWidth, getTextWidth, truncate } from './text-width.ts';

@@ -1,6 +1,7 @@
 /**
- * A filtered and sorted table. Only visible rows are formatted. Rows can have children (realservers under a service):
- * children are sorted within their parent, and a parent stays visible while a child matches the filter. Pure.
+ * A filtered and sorted table. Only visible rows are formatted. Rows can have children, such as the realservers of a
+ * service. Children are sorted within their parent, and a parent stays visible if one of its children matches the
+ * filter. Does no I/O.
  */
 import { type Filter, matchesFilter, parseFilter } from './filter.ts';
 import { toSafeLine } from './text-width.ts';
@@ -10,8 +11,9 @@ export interface Column<Row> {
   readonly title: string;
   readonly align?: 'right';
   /**
-   * Drop order when space runs out: the highest value goes first, and equal values go together. @default 0 (never
-   * dropped)
+   * The order in which columns are hidden if there is not enough space. The column with the highest value is hidden
+   * first. Columns with equal values are hidden together.
+   * @default 0 (never hidden)
    */
   readonly dropOrder?: number;
   /** Whether the column takes the remaining width, and is truncated to it. */
@@ -26,7 +28,10 @@ export interface TableDefinition<Row> {
   readonly columns: readonly Column<Row>[];
   readonly rows: readonly Row[];
   readonly getKey: (row: Row) => string;
-  /** Whether the row is a child of the nearest preceding non-child row. @default no row is */
+  /**
+   * Whether the row is a child. A child belongs to the nearest preceding row that is not a child. By default, no row is
+   * a child.
+   */
   readonly isChild?: (row: Row) => boolean;
   /** Whether parent rows hold totals of their children. If so, a column filter ignores the parent's cells. */
   readonly hasTotals?: boolean;
@@ -62,7 +67,10 @@ export interface Listing {
   readonly count: number;
   /** The number of rows before filtering. */
   readonly total: number;
-  /** Keys and cells are computed on demand. Building thousands per second would create too much garbage. */
+  /**
+   * Returns the key of a row. Keys and cells are computed on demand, because building thousands of them per second
+   * would cause too much garbage collection.
+   */
   keyAt(index: number): string | undefined;
   cells(index: number): readonly Cell[];
 }
@@ -131,7 +139,10 @@ function groupRows<Row>({ rows, isChild }: TableDefinition<Row>): Group<Row>[] {
   return groups;
 }
 
-/** A matching parent keeps all its children. Otherwise it is kept only with the children that match. */
+/**
+ * Filters a parent row and its children. If the parent matches, all its children are kept. Otherwise only the matching
+ * children are kept, together with their parent.
+ */
 function filterGroup<Row>(
   { columns, title, hasTotals }: TableDefinition<Row>,
   filter: Filter,

@@ -1,6 +1,6 @@
 /**
- * Measures, truncates and wraps text by terminal cells. Characters can be two cells wide, and a line that is one cell
- * too long wraps.
+ * Measures, truncates and wraps text in units of terminal cells. Widths must be exact: some characters are two cells
+ * wide, and the terminal wraps a line that is even one cell too long.
  */
 import stringWidth from 'string-width';
 import { escapeControlChars } from '../../output/escape-control.ts';

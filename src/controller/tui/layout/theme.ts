@@ -8,7 +8,7 @@ export type Tone = 'good' | 'bad' | 'attention' | 'dim' | 'strong' | 'head' | 'p
 export interface Theme {
   readonly hasColor: boolean;
   paint(tone: Tone, text: string): string;
-  /** Highlights the selected line, which also has its own symbol. */
+  /** Highlights the selected line. That line is also marked with a symbol. */
   selected(text: string): string;
   readonly symbols: Symbols;
 }
@@ -62,7 +62,7 @@ const ASCII: Symbols = {
   bars: [...'__..--^^'],
 };
 
-/** Select Graphic Rendition (ECMA-48 8.3.117): on and off codes. */
+/** The codes that switch each style on and off (Select Graphic Rendition, ECMA-48 8.3.117). */
 const CODES: Readonly<Record<Exclude<Tone, 'plain'>, readonly [string, string]>> = {
   good: ['32', '39'],
   bad: ['1;31', '22;39'],

@@ -1,4 +1,4 @@
-/** Compact formats for numbers and times. Pure. */
+/** Compact formats for numbers and times. Does no I/O. */
 
 /** Formats a count as `12`, `12345` or `1.2M`. Values below 100,000 are exact. */
 export function formatCount(value: number): string {

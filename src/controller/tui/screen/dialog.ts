@@ -1,4 +1,4 @@
-/** Renders a dialog. The title and all choices are always shown; the body is truncated to fit. Pure. */
+/** Renders a dialog. The title and all choices are always shown, and the body is truncated to fit. Does no I/O. */
 
 import { getTextWidth, toSafeLine, truncate, wrapText } from '../layout/text-width.ts';
 import type { Theme } from '../layout/theme.ts';

@@ -1,6 +1,6 @@
 /**
  * Renders the header above every view: cluster name, director connectivity, VRRP roles, connection sync and alarms.
- * Pure.
+ * Does no I/O.
  */
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { getStaleAge, type LiveDirector, listClusterAlarms } from '../data/live-cluster.ts';
@@ -47,7 +47,9 @@ function buildTitleLine({ ui, isReadonly }: Model, context: ViewContext): Segmen
   ];
 }
 
-/** Shows whether the director is live or, if not, the age of its data. */
+/**
+ * Builds a director's part of the header. It shows that the director's data is current, or else how old the data is.
+ */
 function buildDirectorSegment(liveDirector: LiveDirector, { nowMs, everyMs, symbols }: ViewContext): Segment {
   if (liveDirector.foreign !== undefined)
     return { text: `${liveDirector.name} ${symbols.backup} ${liveDirector.foreign.program}`, tone: 'attention' };
@@ -61,7 +63,8 @@ function buildDirectorSegment(liveDirector: LiveDirector, { nowMs, everyMs, symb
 }
 
 /**
- * Builds lines like `public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100`. Addresses are truncated before roles.
+ * Builds lines like `public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100`. If a line is too long, the addresses are
+ * truncated first and the roles last.
  */
 function buildInstanceLines(
   { cluster: { directors }, nowMs, everyMs, symbols }: ViewContext,
@@ -118,7 +121,7 @@ function truncateLines(lines: readonly Segment[][], maxLines: number, rest: (lef
   return [...lines.slice(0, maxLines - 1), rest(lines.length - maxLines + 1)];
 }
 
-/** Colours the segments and truncates the line to the width. */
+/** Colours the parts of a line and truncates the line to the width. */
 function renderSegments(segments: readonly Segment[], width: number, { theme }: Model): string {
   let [line, left] = ['', width];
   for (const { text, tone } of segments) {

@@ -1,4 +1,4 @@
-/** Renders the help pane (`?`): the key bindings and the list of views. Pure. */
+/** Renders the help pane (`?`): the key bindings and the list of views. Does no I/O. */
 
 import { formatLabelledLines, wrapText } from '../layout/text-width.ts';
 import type { Model } from '../state/model.ts';

@@ -1,5 +1,6 @@
 /**
- * Renders the panes that replace the list: help, row details and all alarms. Text is wrapped, never truncated. Pure.
+ * Renders the panes that replace the list: help, row details and all alarms. Text is wrapped, never truncated. Does no
+ * I/O.
  */
 import { listClusterAlarms } from '../data/live-cluster.ts';
 import { formatLabelledLines } from '../layout/text-width.ts';

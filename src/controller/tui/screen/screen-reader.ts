@@ -1,5 +1,6 @@
 /**
- * Renders the UI for a screen reader: the selected row with its column names, the alarms, and any open dialog. Pure.
+ * Renders the UI for a screen reader: the selected row with its column names, the alarms, and any open dialog. Does no
+ * I/O.
  */
 import { listClusterAlarms } from '../data/live-cluster.ts';
 import { getListing, getSelectedIndex, getViewContext, type Model } from '../state/model.ts';

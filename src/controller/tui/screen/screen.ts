@@ -1,4 +1,7 @@
-/** Renders the whole screen as lines, region by region. The React components only display them. Pure. */
+/**
+ * Renders the whole screen as lines of text, region by region. The React components only display these lines. Does no
+ * I/O.
+ */
 import { renderGrid } from '../layout/grid.ts';
 import { getTextWidth, toSafeLine, truncate, wrapText } from '../layout/text-width.ts';
 import { getListing, getSelectedIndex, getViewContext, type Model } from '../state/model.ts';
@@ -64,7 +67,10 @@ function renderBody(model: Model, width: number, room: number): Pick<Screen, 'bo
   };
 }
 
-/** The section below the table uses the space that the table leaves, or a third of the body if the table is long. */
+/**
+ * Renders the section below the table. The section uses the lines that the table does not need. If the table is long,
+ * the section gets a third of the available height.
+ */
 function renderAnnex(model: Model, width: number, room: number): string[] {
   const { ui, theme } = model;
   const { annex } = getView(ui.place.view);
@@ -111,7 +117,10 @@ function renderTabs({ ui, theme }: Model, width: number): string {
 
 const PROMPT_PREFIXES: Readonly<Record<Prompt['kind'], string>> = { filter: '/', command: ':', weight: 'weight: ' };
 
-/** Notes wrap over several lines, because the cause of an error often comes at the end. */
+/**
+ * The maximum number of lines for a message in the footer. Messages wrap over several lines, because the cause of an
+ * error often comes at the end.
+ */
 const MAX_NOTE_LINES = 4;
 
 function renderFooter(model: Model, width: number): string[] {

@@ -1,4 +1,4 @@
-/** Maps key presses to UI actions, and to effects that the caller must execute. Pure. */
+/** Maps key presses to UI actions, and to side effects that the caller must execute. Does no I/O. */
 
 import { cloneCluster } from '../data/live-cluster.ts';
 import { getView, VIEWS } from '../views/registry.ts';
@@ -179,7 +179,10 @@ function setRefreshInterval(everyMs: number | undefined): KeyResult[] {
   return everyMs === undefined ? [] : [{ type: 'set-interval', everyMs }];
 }
 
-/** Cycles through the columns. The position before the first column is the topology's order. */
+/**
+ * Selects the next or previous column for sorting. The cycle has one extra position before the first column, which
+ * restores the order of the topology.
+ */
 function cycleSortColumn(model: Model, by: 1 | -1): KeyResult[] {
   const titles = [null, ...getListing(model).columns.map(({ title }) => title)];
   const now = titles.indexOf(getListSettings(model.ui).sort);
@@ -194,7 +197,9 @@ function toggleMark(model: Model): KeyResult[] {
   return key === undefined ? [] : [{ type: 'mark', key }, ...(moveSelection(model, 'down', 1) ?? [])];
 }
 
-/** Opens the view's detail view, restricted to the selected realserver, service or instance. */
+/**
+ * Opens the detail view that belongs to the current view. It shows only the selected realserver, service or instance.
+ */
 function drillDown(model: Model): KeyResult[] {
   const { drillDownView } = getView(model.ui.place.view);
   const details = getSelectedRowDetails(model);
@@ -204,7 +209,10 @@ function drillDown(model: Model): KeyResult[] {
   return [{ type: 'navigate', place }];
 }
 
-/** Each Esc undoes one thing: first the marks, then the filter, then the last view change. */
+/**
+ * Handles Esc. Each press undoes one thing, in this order: it unmarks the marked rows, clears the filter, or returns to
+ * the previous view.
+ */
 function goBack({ ui }: Model): KeyResult[] {
   if (ui.marks.size > 0) return [{ type: 'unmark-all' }];
   if (getListSettings(ui).filter !== '') return [{ type: 'set-list-settings', settings: { filter: '' } }];

@@ -1,4 +1,4 @@
-/** The complete state from which the screen is rendered, and selectors for the current view. Pure. */
+/** The complete state from which the screen is rendered, and selectors for the current view. Does no I/O. */
 
 import type { ConnectionReports } from '../data/connection-reports.ts';
 import type { LiveCluster } from '../data/live-cluster.ts';
@@ -29,7 +29,10 @@ export function getViewContext({ cluster, ui, nowMs, connections, runs, theme }:
 
 let last: { readonly model: Model; readonly listing: Listing } | null = null;
 
-/** Memoised, so that a key press does not sort 10,000 rows again. */
+/**
+ * Returns the filtered and sorted table of the current view. The result is cached, so that a key press does not sort
+ * 10,000 rows again.
+ */
 export function getListing(model: Model): Listing {
   if (last !== null && isSameList(last.model, model)) return last.listing;
   const listing = getView(model.ui.place.view).list(getViewContext(model), getListSettings(model.ui));
@@ -37,7 +40,10 @@ export function getListing(model: Model): Listing {
   return listing;
 }
 
-/** Time is compared in whole seconds, the precision in which ages are displayed. */
+/**
+ * Whether two models produce the same table. Times are compared in whole seconds, because ages are displayed with that
+ * precision.
+ */
 function isSameList(a: Model, b: Model): boolean {
   const [first, second] = [a.ui.frozen ?? a, b.ui.frozen ?? b];
   return (
@@ -53,7 +59,10 @@ function isSameList(a: Model, b: Model): boolean {
   );
 }
 
-/** Returns the current index of the selected row. If that row is gone, the row now at its index is selected. */
+/**
+ * Returns the current index of the selected row. If that row no longer exists, the row that now has the same index is
+ * selected.
+ */
 export function getSelectedIndex({ ui }: Model, { count, keyAt }: Listing): number {
   const selection = ui.selections[ui.place.view];
   if (selection === undefined || count === 0) return 0;

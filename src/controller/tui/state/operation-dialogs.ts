@@ -1,4 +1,4 @@
-/** The operations that `lvsctl top` can start, and their confirmation dialogs. Pure. */
+/** The operations that `lvsctl top` can start, and their confirmation dialogs. Does no I/O. */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { type ConnectionCounts, countConnections } from '../../../model/status/drain.ts';
@@ -8,7 +8,7 @@ export type ClusterOperation =
   | {
       readonly kind: 'drain' | 'undrain';
       readonly realservers: readonly string[];
-      /** null means all services of these realservers. */
+      /** The service to act on. null means all services of these realservers. */
       readonly service: string | null;
     }
   | {
@@ -21,14 +21,14 @@ export type ClusterOperation =
 
 export interface Choice {
   readonly label: string;
-  /** null cancels the dialog. */
+  /** The operation that this choice starts. null cancels the dialog. */
   readonly operation: ClusterOperation | null;
 }
 
 /** A confirmation dialog. The first choice is always Cancel. */
 export interface Dialog {
   readonly title: string;
-  /** Most important first, because a small screen cuts off the last lines. */
+  /** The text of the dialog. The most important lines come first, because a small screen cuts off the last lines. */
   readonly lines: readonly string[];
   readonly choices: readonly Choice[];
   readonly chosen: number;
@@ -38,7 +38,7 @@ const CANCEL: Choice = { label: 'Cancel', operation: null };
 
 export interface RealserverSelection {
   readonly realservers: readonly string[];
-  /** The service in which the rows were selected. null if they belong to several. */
+  /** The service to which the selected rows belong. null if they belong to several services. */
   readonly service: string | null;
 }
 
@@ -64,7 +64,10 @@ export function createDrainDialog(
   };
 }
 
-/** Weight 0 is executed as a drain, so that the drain safety checks apply. */
+/**
+ * Creates the dialog for changing a weight. A change to weight 0 is executed as a drain, so that the safety checks for
+ * drains apply.
+ */
 export function createWeightDialog(
   cluster: LiveCluster,
   { realservers, service }: RealserverSelection,
@@ -108,8 +111,8 @@ export function createFailoverDialog({ directors }: LiveCluster, instance: strin
 }
 
 /**
- * Returns an empty string if no service listens on the VIPs. The IPVS table does not show the addresses of a fwmark
- * service.
+ * Describes the connections to the VIPs. Returns an empty string if no service listens on the VIPs. Firewall mark
+ * services are not counted, because the IPVS table does not show their addresses.
  */
 function formatVipConnections({ ipvs }: AgentState, vips: readonly string[]): string {
   const addresses = new Set(vips.map((vip) => vip.split('/')[0]));
@@ -165,5 +168,8 @@ function formatQuorumLines(
     : [...all.slice(0, MAX_LINES - 1), `and ${all.length - MAX_LINES + 1} more services`];
 }
 
-/** Keeps the dialog's title and choices visible on the smallest supported screen. */
+/**
+ * The maximum number of lines to list. The limit keeps the dialog's title and choices visible on the smallest supported
+ * screen.
+ */
 const MAX_LINES = 4;

@@ -10,7 +10,7 @@ import { type Action, reduce } from './ui-state.ts';
  */
 const REPAINT_DELAY = { least: 100, most: 1_000, share: 20 } as const;
 
-/** Ages are displayed in whole seconds. */
+/** How often the displayed ages are refreshed. They are shown in whole seconds. */
 const AGE_REFRESH_MS = 1_000;
 
 export class Store {

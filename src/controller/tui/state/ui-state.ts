@@ -1,18 +1,18 @@
-/** The UI state of `lvsctl top` (current view, selection, sort order, dialogs) and its reducer. Pure. */
+/** The UI state of `lvsctl top` (current view, selection, sort order, dialogs) and its reducer. Does no I/O. */
 
 import { nextPerspective, type Perspective, SERVING_DIRECTOR } from '../data/ipvs-rows.ts';
 import type { LiveCluster } from '../data/live-cluster.ts';
 import { DEFAULT_LIST_SETTINGS, type ListSettings } from '../layout/listing.ts';
 import type { Dialog } from './operation-dialogs.ts';
 
-/** A view and its scope. Esc returns to the previous location. */
+/** A view, and the object to which the view is restricted. Esc returns to the previous location. */
 export interface ViewLocation {
   readonly view: string;
-  /** The name of a service, realserver or instance. null shows all. */
+  /** The name of the service, realserver or instance to show. null shows all of them. */
   readonly scope: string | null;
 }
 
-/** The selected row. It is identified by its key; the index is the fallback if that row disappears. */
+/** The selected row, identified by its key. The index is used only if that row disappears. */
 export interface Selection {
   readonly key: string;
   readonly index: number;
@@ -68,7 +68,7 @@ export interface Preferences {
 
 export const DEFAULT_PREFERENCES: Preferences = { view: 'services', looks: {}, everyMs: 1_000 };
 
-/** Invalid or incompatible saved settings fall back to the defaults. */
+/** Parses the saved settings. Invalid or incompatible settings are replaced with the defaults. */
 export function parsePreferences(value: unknown): Preferences {
   const { view, looks, everyMs } = asRecord(value);
   const known = Object.entries(asRecord(looks)).map(([name, settings]): [string, ListSettings] => {
@@ -161,7 +161,7 @@ export function reduce(ui: UiState, action: Action): UiState {
   }
 }
 
-/** Marks belong to one view, so they are cleared when the view changes. */
+/** Switches to another view. Marked rows are unmarked, because marks apply to only one view. */
 function navigateTo(ui: UiState, place: ViewLocation): UiState {
   return {
     ...ui,

@@ -27,7 +27,8 @@ export const ratesView: TopView = {
 
 function buildTable(context: ViewContext): TableDefinition<TableRow> {
   const { cluster, perspective, symbols } = context;
-  // Five rate columns per director do not fit side by side, so that mode shows the serving director.
+  // There is no room to show five rate columns for each director. In side-by-side mode, this view therefore shows only
+  // the director that serves each service.
   const source = formatPerspective(cluster, perspective < cluster.directors.length ? perspective : SERVING_DIRECTOR);
   return {
     columns: [

@@ -12,7 +12,7 @@ interface Row {
   readonly director: LiveDirector;
   readonly service: string;
   readonly realserver: string;
-  /** null if the realserver has no check. */
+  /** The health check, or null if the realserver has none. */
   readonly check: CheckState | null;
   /** The number of the realserver's entries in this director's connection table. */
   readonly left: number;
@@ -110,7 +110,10 @@ function getRowHealth({ director, service, realserver, check }: Row, { symbols, 
   return getStaleAge(director, nowMs, everyMs) === null ? health : markStale(health, symbols);
 }
 
-/** Shows `12 left` for a drained realserver. The drain is complete at 0. */
+/**
+ * Formats the connection count. For a drained realserver the text is like `12 left`, and the drain is complete when the
+ * count reaches 0.
+ */
 function formatConnections({ director, service, realserver, left }: Row): string {
   const isDrained = director.state !== null && findDrain(director.state, service, realserver) !== undefined;
   return isDrained ? `${formatCount(left)} left` : formatCount(left);

@@ -8,7 +8,7 @@ import { servicesView } from './services-view.ts';
 import type { TopView } from './view.ts';
 import { vrrpView } from './vrrp-view.ts';
 
-/** In the order of their number keys, starting at `1`. */
+/** All views, in the order of the number keys that select them, starting at `1`. */
 export const VIEWS: readonly TopView[] = [
   servicesView,
   ratesView,

@@ -8,7 +8,7 @@ import { NO_TARGET, type TopView, type ViewContext } from './view.ts';
 interface Row {
   readonly key: string;
   readonly run: KnownRun;
-  /** null for the row of the run itself. */
+  /** The host's latest activity, or null for the row that represents the whole run. */
   readonly host: HostActivity | null;
 }
 

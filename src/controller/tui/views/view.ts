@@ -13,7 +13,10 @@ export interface ViewContext {
   readonly nowMs: number;
   readonly everyMs: number;
   readonly perspective: Perspective;
-  /** The name of the service or realserver to which Enter restricted the view. null shows all. */
+  /**
+   * The name of the service or realserver that the operator selected with Enter. The view shows only that object. null
+   * shows all objects.
+   */
   readonly scope: string | null;
   readonly connections: ConnectionReports | null;
   readonly runs: readonly KnownRun[];
@@ -44,7 +47,10 @@ export interface TopView {
   readonly drillDownView: string | null;
 }
 
-/** An empty table means "none" only after at least one director has responded. */
+/**
+ * Returns the message for an empty table. `message` is used only after at least one director has responded, because
+ * until then the table is empty for lack of data.
+ */
 export function getEmptyMessage({ directors }: LiveCluster, message: string): string {
   return directors.some(({ state }) => state !== null) ? message : 'no director has responded yet';
 }

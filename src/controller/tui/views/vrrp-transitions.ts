@@ -1,4 +1,4 @@
-/** Formats the state transitions of a VRRP instance from the events of all directors. Pure. */
+/** Formats the state transitions of a VRRP instance from the events of all directors. Does no I/O. */
 import { formatEventTime } from '../layout/value-format.ts';
 import { formatEventMessage } from './events-view.ts';
 import type { ViewContext } from './view.ts';

@@ -1,7 +1,11 @@
 /**
- * Parser combinators that define the topology format. One definition parses a value (reporting every error with its
- * position), describes what it expects, generates the JSON Schema and documents its keys for `lvsctl explain`. zod is
- * not used because its unions report a single opaque error and its errors have no line numbers.
+ * Parser combinators that define the topology format. Each definition has four uses:
+ * - It parses a value and reports every error with its position.
+ * - It describes the expected value.
+ * - It generates the JSON Schema.
+ * - It documents its keys for `lvsctl explain`.
+ *
+ * zod is not used, because its unions report only one unspecific error and its errors have no line numbers.
  */
 
 import type { Finding } from '../problem.ts';
@@ -32,7 +36,7 @@ export interface Field<out T> {
   readonly parser: ValueParser<T>;
   readonly meaning: string;
   readonly presence: 'required' | 'optional';
-  /** The default as YAML, or as prose if it depends on other keys; null for a required key. */
+  /** The default value as YAML, or a description if the default depends on other keys. Null for a required key. */
   readonly defaultText: string | null;
   /** The rationale for the default. */
   readonly reason: string | null;

@@ -34,8 +34,8 @@ export type Raw = RawScalar | RawMap | RawList;
 export type PathStep = string | number;
 
 /**
- * Returns the node at `steps`, or its deepest existing ancestor. Index 0 of a scalar is the scalar, because `listen: X`
- * means `[X]`.
+ * Returns the node at the path `steps`, or its deepest existing ancestor. Index 0 of a scalar selects the scalar
+ * itself, because `listen: X` means `listen: [X]`.
  */
 export function findClosestNode(root: Raw, steps: readonly PathStep[]): Raw {
   let node = root;

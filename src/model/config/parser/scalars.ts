@@ -6,8 +6,8 @@ import { type Json, reportMismatch, type ValueParser } from './combinators.ts';
 import { createNodeError, describeNode, type Raw, type RawScalar } from './raw-tree.ts';
 
 /**
- * Creates a scalar parser. `read` returns the value, undefined for a generic mismatch, or `{ because }` for a specific
- * error message.
+ * Creates a parser for a scalar. `read` returns the parsed value on success. On failure it returns undefined to get a
+ * generic error message, or `{ because }` to supply a specific one.
  */
 export function scalar<T>(
   expected: string,
@@ -32,8 +32,8 @@ export function scalar<T>(
 }
 
 /**
- * Parses a string in which `$${` is the escape for `${`. An unescaped `${` is rejected, because only secret keys expand
- * references and the text would otherwise be used literally without a warning.
+ * Parses a string in which a literal `${` must be written as `$${`. An unescaped `${` is rejected. References are
+ * expanded only in keys that hold secrets, so the text would otherwise be used literally without a warning.
  */
 export function text(expected: string, pattern: RegExp = /^/): ValueParser<string> {
   const json = pattern.source === '^' ? { type: 'string' } : { type: 'string', pattern: pattern.source };

@@ -7,18 +7,22 @@ import type { Finding, Position } from '../problem.ts';
 import type { Raw } from './raw-tree.ts';
 import { parseYaml11Scalar } from './yaml11-scalars.ts';
 
-/** Deeper than any real topology or inventory, and low enough to prevent a stack overflow. */
+/**
+ * The maximum nesting depth. It is more than any real topology or inventory needs, and low enough to prevent a stack
+ * overflow.
+ */
 const MAX_DEPTH = 64;
 /**
- * Limits on all values and on values reached through aliases. 10,000 realservers need about 100,000 and 40,000; an
- * alias bomb needs billions.
+ * Limits on the total number of values and on the number of values reached through aliases. A topology with 10,000
+ * realservers has about 100,000 values, and about 40,000 that are reached through aliases. An alias bomb expands to
+ * billions of values.
  */
 const MAX_VALUES = 500_000;
 const MAX_ALIASED_VALUES = 100_000;
 
 /**
- * `core` is YAML 1.2, used for topologies. `ansible` is YAML 1.1, used for inventories and playbooks, where `yes` is
- * true and `0644` is octal.
+ * `core` is YAML 1.2 and is used for topologies. `ansible` is YAML 1.1 and is used for inventories and playbooks. In
+ * YAML 1.1, `yes` is true and `0644` is octal.
  */
 export type YamlDialect = 'core' | 'ansible';
 
@@ -244,8 +248,8 @@ function parseKey(
 }
 
 /**
- * Handles `<<: *a` and `<<: [*a, *b]`. The first mapping that has a key wins; the mapping's own keys override all
- * merged keys.
+ * Handles the merge keys `<<: *a` and `<<: [*a, *b]`. If several merged mappings have the same key, the first one wins.
+ * Keys of the mapping that contains `<<` override all merged keys.
  */
 function mergeInto(merged: Map<string, Raw>, raw: Raw, location: NodeLocation, state: ParseState): void {
   const sources = raw.kind === 'list' ? raw.items : [raw];

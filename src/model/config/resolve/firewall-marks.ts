@@ -7,8 +7,9 @@ const FIRST_AUTO_MARK = 0x4c000001;
 const AUTO_MARK_COUNT = 0x40000;
 
 /**
- * Returns the mark of each service by name. An automatic mark is a hash of the service name (FNV-1a), incremented on
- * collision, so adding a service does not change the marks of the others.
+ * Returns the mark of each service, keyed by service name. An automatic mark is a hash of the service name (FNV-1a),
+ * and is incremented if it is already in use. Adding a service therefore does not change the marks of the other
+ * services.
  */
 export function assignMarks(rawTopology: RawTopology): ReadonlyMap<string, number> {
   const marks = new Map<string, number>();

@@ -18,7 +18,8 @@ export function resolveConnectionSync(rawTopology: RawTopology): ConnectionSyncC
 const DEFAULT_SYNC_GROUPS: Readonly<Record<Family, Address>> = { 4: '224.0.0.81' as Address, 6: 'ff02::81' as Address };
 
 /**
- * The kernel sends IPv4 multicast only from an interface that has an IPv4 address (ip_vs_sync.c, bind_mcastif_addr).
+ * Selects the address family for connection sync. The kernel sends IPv4 multicast only from an interface that has an
+ * IPv4 address (ip_vs_sync.c, bind_mcastif_addr).
  */
 function selectSyncFamily({ sync, directors }: RawTopology): Family {
   const dips = directors.flatMap(([, { dip }]) => {
@@ -29,15 +30,19 @@ function selectSyncFamily({ sync, directors }: RawTopology): Family {
 }
 
 /**
- * Socket buffer size for the kernel's sync daemon, which runs at normal priority. The default buffer holds only 277
- * messages. A busy BACKUP then loses messages and treats closed connections as open, which delays drains.
+ * The socket buffer size for the kernel's sync daemon, which runs at normal priority. The default buffer holds only 277
+ * messages. With that buffer, a busy BACKUP loses messages and treats closed connections as open, which delays drains.
  */
 const SYNC_SOCKET_BYTES = 4 * 1024 * 1024;
 
 /**
- * Two kernel defaults are overridden (Documentation/networking/ipvs-sysctl.rst). With conn_reuse_mode 1, DR and TUN
- * send reused source ports to a drained realserver. With expire_quiescent_template 0, persistent clients stay on it.
- * The three zero values are the kernel's defaults, set explicitly in case other software has changed them.
+ * Returns the default IPVS sysctls (Documentation/networking/ipvs-sysctl.rst). Two of them override kernel defaults
+ * that interfere with drains:
+ * - With conn_reuse_mode 1, DR and TUN send new connections that reuse a source port to a drained realserver.
+ * - With expire_quiescent_template 0, persistent clients stay on a drained realserver.
+ *
+ * The three sysctls with value 0 have the kernel's defaults. They are set explicitly in case other software has changed
+ * them.
  */
 function getDefaultSysctls(rawTopology: RawTopology): Readonly<Record<string, string>> {
   const hasDrOrTun = rawTopology.services.some(([, service]) => service.mode !== 'nat');

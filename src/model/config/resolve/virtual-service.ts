@@ -19,8 +19,8 @@ interface Lookups {
 }
 
 /**
- * Applies only without a sorry server. With one, fail-open is off by default, because clients have somewhere else to
- * go.
+ * The default fail-open threshold for a service without a sorry server. With a sorry server, fail-open is off by
+ * default, because the sorry server can take the clients.
  */
 const DEFAULT_FAIL_OPEN_SHARE = 0.8;
 
@@ -75,8 +75,9 @@ function resolveService(name: string, raw: RawService, mark: number | null, look
 }
 
 /**
- * Defaults to `remove` where weight 0 would harm clients: dh refuses them, and with `drain.persistent: wait` they stay
- * on the failed realserver.
+ * Returns the default action for a failed realserver. The default is `remove` if weight 0 would harm clients. This is
+ * the case with the dh scheduler, which refuses the clients. It is also the case with `drain.persistent: wait`, where
+ * clients stay on the failed realserver.
  */
 function getDefaultFailAction(service: RawService): ServiceConfig['onFail']['action'] {
   return service.scheduler.name === 'dh' || waitsForPersistentClients(service) ? 'remove' : 'quiesce';
@@ -150,7 +151,10 @@ function resolveDestinations(raw: RawService, mark: number | null, lookups: Look
   });
 }
 
-/** In a firewall mark service the realservers have no port. If all listeners use the same port, probes use it. */
+/**
+ * Returns the port to probe in a firewall mark service, whose realservers have no port. If all listeners have the same
+ * port, probes use that port.
+ */
 function getMarkProbePort({ listen }: RawService, mark: number | null): number | null {
   const [port, ...others] = new Set(listen.map((listener) => listener.port));
   return mark === null || port === undefined || port === 0 || others.length > 0 ? null : port;

@@ -9,7 +9,7 @@ import { resolveSecretPath } from './secret-source.ts';
 
 export type RawInstance = RawTopology['vrrp'][number][1];
 
-/** `prefer` assigns the priorities 110, 100, 90 …, with a minimum of 1. */
+/** The directors listed in `prefer` get the priorities 110, 100, 90 and so on, with a minimum of 1. */
 const FIRST_PRIORITY = 110;
 const PRIORITY_STEP = 10;
 
@@ -147,8 +147,9 @@ function resolveInterfaceAndSource(
 }
 
 /**
- * Selects the first address in the instance's family. Returns null for IPv6 multicast, which is sent from the
- * interface's link-local address (RFC 9568 section 5.1.2.1); the director looks that up itself.
+ * Selects the source address of advertisements: the first address in the instance's family. Returns null for IPv6
+ * multicast, which is sent from the interface's link-local address (RFC 9568 section 5.1.2.1). The director looks up
+ * that address itself.
  */
 function selectSource(addresses: readonly Address[], raw: RawInstance): Address | null {
   const family = getInstanceFamily(raw);

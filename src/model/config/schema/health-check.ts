@@ -1,6 +1,6 @@
 /**
- * Schema of health checks. The allowed keys depend on the kind of check, so the parser detects the kind first and then
- * parses the mapping with that kind's record.
+ * Schema of health checks. The allowed keys depend on the kind of check. The parser therefore detects the kind first,
+ * and then parses the mapping with the keys of that kind.
  */
 
 import type { CheckKind } from '../health-check.ts';

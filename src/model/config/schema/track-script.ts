@@ -6,7 +6,10 @@ import { argv } from '../parser/secrets-and-commands.ts';
 
 export const userName = text('a user name', /^[a-z_][a-z0-9_-]{0,31}$/);
 
-/** The same range as in keepalived: enough to move a priority anywhere within 1–254. */
+/**
+ * The weight of a tracker. The range is the same as in keepalived, and is enough to move a priority anywhere within
+ * 1–254.
+ */
 export const trackerWeight = integer(-253, 253);
 
 export const script = record('a script', {

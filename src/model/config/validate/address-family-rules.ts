@@ -2,7 +2,10 @@
 import { getFamily, isLinkLocal } from '../../address.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
-/** An IPVS service has one address family. So must a topology service, so that its realservers and checks match it. */
+/**
+ * Checks that all listeners of a service have the same address family. An IPVS service has only one family, and the
+ * realservers and checks of the service must match that family.
+ */
 function checkServiceFamily({ config, report }: RuleContext): void {
   for (const { name, listen, mark } of config.services) {
     const [first] = listen;

@@ -118,8 +118,8 @@ function checkIpv6VipSettings({ config, report }: RuleContext): void {
 }
 
 /**
- * An advertisement must fit in one packet. The address count is one byte (RFC 9568 section 5.2.5), and 1,452 bytes hold
- * 90 IPv6 addresses.
+ * Checks that the VIPs fit in one advertisement packet. The address count field is one byte (RFC 9568 section 5.2.5),
+ * and the 1,452 available bytes hold at most 90 IPv6 addresses.
  */
 function checkAdvertisedVips({ config, report }: RuleContext): void {
   for (const { name, family, vips } of config.instances) {

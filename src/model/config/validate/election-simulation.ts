@@ -1,7 +1,8 @@
 /**
- * Simulates the VRRP election of an instance or sync group when trackers fail. A failed tracker lowers the priority by
- * the absolute value of its weight: a positive weight is no longer added, and a negative one is. So instead of trying
- * every combination, it is enough to find the reachable sums, of which there are at most 254.
+ * Simulates the VRRP election of an instance or sync group when trackers fail. A failed tracker always lowers the
+ * priority by the absolute value of its weight. A positive weight is added only while the tracker is up, and a negative
+ * weight only while it is down. The simulation therefore does not try every combination of trackers. It only finds the
+ * possible sums of their weights, of which there are at most 254.
  */
 import { addTrackerWeights, clampPriority, OWNER_PRIORITY } from '../vrrp-priority.ts';
 
@@ -15,9 +16,15 @@ export interface Candidate {
 export interface Election {
   readonly master: Candidate;
   readonly challenger: Candidate;
-  /** Index of the instance with the largest margin. The group fails over only when this instance would. */
+  /**
+   * The index of the sync group member with the largest `margin`. The group fails over only if this member would fail
+   * over.
+   */
   readonly member: number;
-  /** How much priority the MASTER can lose without falling below a healthy challenger. Infinity if it never can. */
+  /**
+   * How much priority the MASTER can lose without falling below the healthy challenger. Infinity if the MASTER can
+   * never fall below the challenger.
+   */
   readonly margin: number;
 }
 
@@ -49,13 +56,19 @@ export function simulateElection(
   return elections.sort((a, b) => a.margin - b.margin)[0];
 }
 
-/** A tie causes no failover: with equal priorities, the current MASTER stays (RFC 9568 section 6.4.2). */
+/**
+ * Computes how much priority the MASTER can lose without a failover. A tie causes no failover: with equal priorities,
+ * the current MASTER stays (RFC 9568 section 6.4.2).
+ */
 function computeMargin(base: number, challengerBase: number, bonus: number): number {
   const challenger = clampPriority(challengerBase + bonus);
   return base === OWNER_PRIORITY || challenger <= 1 ? Number.POSITIVE_INFINITY : base + bonus - challenger;
 }
 
-/** Whether positive weights push both healthy directors to the limit of 254, so that the configured order is lost. */
+/**
+ * Whether positive weights raise the priorities of both healthy directors to the maximum of 254. Their configured order
+ * then has no effect.
+ */
 export function isTiedByClamping({ master, challenger, member }: Election, trackers: readonly Weight[]): boolean {
   const bonus = sumPositiveWeights(trackers);
   const [masterSum, challengerSum] = [master, challenger].map(
@@ -70,17 +83,17 @@ export function isTiedByClamping({ master, challenger, member }: Election, track
 }
 
 /**
- * Finds a set of other trackers whose failure alone causes no failover, but does together with `candidate`. The set may
- * be empty.
- * @returns undefined if `candidate` never decides a failover
+ * Finds other trackers that cause a failover if they fail together with `candidate`, but not if they fail without it.
+ * The returned set may be empty.
+ * @returns undefined if the failure of `candidate` never makes the difference
  */
 export function findFailoverCombination<T extends Weight>(
   candidate: T,
   others: readonly T[],
   margin: number,
 ): T[] | undefined {
-  // Maps each sum to the tracker that first reached it and the previous sum. Only earlier trackers are used, so none
-  // counts twice.
+  // Maps each possible sum of weights to the tracker that first produced it, and to the sum without that tracker. Each
+  // tracker is added only to sums of earlier trackers, so no tracker is counted twice.
   const reachableSums = new Map<number, { readonly before: number; readonly tracker: T } | null>([[0, null]]);
   for (const tracker of others) {
     for (const before of [...reachableSums.keys()]) {

@@ -1,4 +1,4 @@
-/** Validation rules for in-path checks (`via: vip`) and for the firewall marks of checks. */
+/** Validation rules for health checks that go through the VIP (`via: vip`), and for the firewall marks of checks. */
 
 import { getFamily } from '../../address.ts';
 import { CHECK_KINDS } from '../check-kinds.ts';
@@ -125,7 +125,10 @@ function findInPathProblem(
   return undefined;
 }
 
-/** Each probe path needs its own firewall mark, and its own source ports on each listener. */
+/**
+ * Checks that there are enough firewall marks and source ports for the checks with `via: vip`. Each path to a
+ * realserver needs its own mark, and its own source ports on each listener.
+ */
 function checkProbeCapacity({ config, report }: RuleContext): void {
   const all = listInPathProbes(config.services);
   const marks = new Set(all.map(({ path }) => formatPathKey(path))).size;

@@ -1,4 +1,4 @@
-/** Validation rules for listeners and firewall marks. Each may belong to only one service. */
+/** Validation rules for listeners and firewall marks. Each listener and each mark may belong to only one service. */
 import { formatEndpoint, getFamily } from '../../address.ts';
 import type { Listener } from '../listener.ts';
 import { isProbeMark } from '../resolve/firewall-marks.ts';
@@ -52,7 +52,7 @@ function checkListenerOptions({ config, report }: RuleContext): void {
     const { name, listen, persistence, onePacket } = service;
     for (const [index, { port, protocol }] of listen.entries()) {
       const steps = ['services', name, 'listen', index];
-      // ip_vs_ctl.c, do_ip_vs_set_ctl: port 0 needs the persistent flag.
+      // The kernel accepts port 0 only for a persistent service (ip_vs_ctl.c, do_ip_vs_set_ctl).
       if (port === 0 && persistence === null) {
         report(steps, 'port 0 (any port) requires `persistence`', { expected: 'a port, or persistence' });
       }

@@ -8,7 +8,10 @@ import { type Finding, sortFindings } from '../problem.ts';
 import { suggestName } from '../suggest-name.ts';
 
 interface Reference {
-  /** `*` matches any key. Lists add no path step; for a mapping inside a list, its `name` value is checked. */
+  /**
+   * The key path at which the names appear. `*` matches any key. List indexes are not part of the path. If a list item
+   * is a mapping, its `name` value is checked.
+   */
   readonly path: readonly string[];
   /** The sections that may define the name. */
   readonly sections: readonly string[];
@@ -40,8 +43,8 @@ export function findNameErrors(root: Raw): Finding[] {
 }
 
 /**
- * Whether the section is missing but a similar key exists. The typo is reported already, so references into the section
- * are not.
+ * Whether the section is missing but a key with a similar name exists. That typo has already been reported, so
+ * references to names in the section are not reported as additional errors.
  */
 function isMisspelt(section: string, root: Raw): boolean {
   return root.kind === 'map' && !root.entries.has(section) && suggestName(section, root.entries.keys()) !== null;

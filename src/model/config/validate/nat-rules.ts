@@ -84,7 +84,10 @@ function staysOnSameDirector(
 const LOOPBACK_V4 = parseAddress('127.0.0.0');
 const LOOPBACK_V6 = parseAddress('::1');
 
-/** Measured: DR to 127.0.0.1 works as a local node, but NAT to it times out. */
+/**
+ * Rejects a loopback sorry server in NAT mode. In tests, DR to 127.0.0.1 reaches the director itself, but NAT to that
+ * address times out.
+ */
 function checkNatSorryServer({ config, report }: RuleContext): void {
   for (const { name, sorry } of config.services) {
     if (sorry?.kind !== 'host' || sorry.mode !== 'nat') continue;
@@ -98,8 +101,9 @@ function checkNatSorryServer({ config, report }: RuleContext): void {
 }
 
 /**
- * SCTP looks up its route before it chooses a source address (net/sctp/protocol.c, sctp_v4_get_dst). The policy rule
- * for packets from the RIP therefore does not match, and replies bypass the director. Measured: the client aborts.
+ * Reports SCTP services in NAT mode. SCTP looks up its route before it chooses a source address (net/sctp/protocol.c,
+ * sctp_v4_get_dst). The policy routing rule for packets from the RIP therefore does not match, and replies bypass the
+ * director. In tests, the client then aborts the connection.
  */
 function checkSctpWithNat({ config, report }: RuleContext): void {
   for (const { name, mode, listen } of config.services) {

@@ -18,7 +18,7 @@ export class PriorityFormatter {
     this.#instanceSuffix = member === null ? '' : ` in instance ${member}`;
   }
 
-  /** The challenger and its priority, such as `lb2's priority of 100`. */
+  /** Formats the director that would take over and its priority, such as `lb2's priority of 100`. */
   get challenger(): string {
     const { challenger, member } = this.#election;
     return `${challenger.director}'s priority of ${clampPriority((challenger.priorities[member] ?? 0) + this.#bonus)}${this.#instanceSuffix}`;
@@ -39,7 +39,7 @@ export class PriorityFormatter {
     return `when ${events} on ${master.director}, its priority is ${this.#formatHealthyPriority(base)}${terms} = ${result}`;
   }
 
-  /** Explains that clamping gives both directors the same priority. */
+  /** Explains that the priority limit of 254 gives both directors the same priority. */
   get tie(): string {
     const { master, challenger, member } = this.#election;
     const [masterText, challengerText] = [master, challenger].map(({ director, priorities }) => {

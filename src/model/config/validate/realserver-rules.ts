@@ -9,8 +9,8 @@ import { findDnsExpectProblem, findTargetProblem } from './check-options.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
 /**
- * Returns the path of the last service entry that names the realserver, directly or through a group. Falls back to the
- * service.
+ * Returns the key path of the last entry in the service's `realservers` that names the realserver, directly or through
+ * a group. If there is no such entry, returns the key path of the service.
  */
 export function findRealserverEntryPath(
   { rawTopology }: RuleContext,

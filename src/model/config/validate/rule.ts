@@ -11,9 +11,12 @@ export interface RuleContext {
 }
 
 export interface Rule {
-  /** Sections that must have no errors for the rule to run. With incomplete input it would report false problems. */
+  /**
+   * The topology sections that must be free of errors before the rule runs. With incomplete input, the rule would
+   * report false problems.
+   */
   readonly requires: readonly string[];
-  /** If set, undefined names also count as such errors. */
+  /** If set, references to undefined names in those sections also prevent the rule from running. */
   readonly requiresValidNames?: true;
   readonly check: (context: RuleContext) => void;
 }

@@ -51,7 +51,10 @@ export function runValidationRules(context: RuleContext, earlier: EarlierFinding
   }
 }
 
-/** Returns the key path of a finding. A misspelled section name also invalidates the section that was meant. */
+/**
+ * Returns the key paths that a finding makes invalid. For a misspelled section name, this includes the section that was
+ * meant.
+ */
 function listInvalidPaths({ path, suggestion }: Finding): string[][] {
   const steps = path.split(/[.[]/);
   return steps.length === 1 && suggestion !== null ? [steps, [suggestion]] : [steps];

@@ -21,8 +21,8 @@ function checkSchedulerFlags({ rawTopology, report }: RuleContext): void {
 }
 
 /**
- * Measured: without fallback, sh and mh refuse clients that hash to a realserver with weight 0. dh refuses all clients
- * of that destination.
+ * Checks for hash schedulers that refuse clients of a realserver with weight 0. In tests, sh and mh without fallback
+ * refuse the clients that hash to such a realserver. dh refuses all clients of a destination address that hashes to it.
  */
 function checkQuiesceWithoutFallback({ config, root, report }: RuleContext): void {
   for (const service of config.services) {
@@ -41,8 +41,8 @@ function checkQuiesceWithoutFallback({ config, root, report }: RuleContext): voi
 }
 
 /**
- * Measured: `wait` sets expire_quiescent_template to 0, so new connections of persistent clients still go to a
- * realserver with weight 0.
+ * Checks the combination of `quiesce` and `drain.persistent: wait`, which sets expire_quiescent_template to 0. In
+ * tests, new connections of persistent clients then still go to a realserver with weight 0.
  */
 function checkQuiesceWithPersistence({ config, report }: RuleContext): void {
   for (const service of config.services) {
@@ -55,7 +55,10 @@ function checkQuiesceWithPersistence({ config, report }: RuleContext): void {
   }
 }
 
-/** During the `on_fail.after` delay the realserver has weight 0, which causes the same problems as `quiesce`. */
+/**
+ * During the delay set in `on_fail.after`, the realserver has weight 0. This causes the same problems as the `quiesce`
+ * action.
+ */
 function checkRemovalDelay({ config, report }: RuleContext): void {
   for (const service of config.services) {
     const { name, scheduler, onFail } = service;
@@ -99,8 +102,8 @@ function warnAboutHashWithPersistence({ config, report }: RuleContext): void {
 }
 
 /**
- * net.ipv4.vs.expire_quiescent_template applies to the whole director, so all persistent services must use the same
- * mode.
+ * All persistent services must have the same `drain.persistent` setting, because net.ipv4.vs.expire_quiescent_template
+ * applies to the whole director.
  */
 function checkPersistentDrainModes({ config, report }: RuleContext): void {
   const persistent = config.services.filter(({ persistence }) => persistence !== null);

@@ -1,5 +1,6 @@
 /**
- * Lists the trackers of a VRRP instance and validates them, for example against trackers that can never change state.
+ * Lists the trackers of a VRRP instance and validates them. For example, it reports trackers that can never change
+ * state.
  */
 import type { Config } from '../config.ts';
 import type { PathStep } from '../parser/raw-tree.ts';
@@ -13,7 +14,7 @@ export interface Tracker {
   readonly weight: number;
   /** A label for messages, such as `script nginx`. */
   readonly label: string;
-  /** The verb for going down, such as `fails`. */
+  /** The verb that messages use when the tracker goes down, such as `fails`. */
   readonly failureVerb: string;
   /** The key path of the tracker. */
   readonly steps: readonly PathStep[];
@@ -88,7 +89,10 @@ function describeLoweredPriority(weight: number, priority: number): string {
   return `always at priority ${priority} − ${-weight} = ${Math.max(1, priority + weight)}`;
 }
 
-/** A realserver without checks is always up, so a service can be unable to lose its quorum. */
+/**
+ * Reports a tracker that can never go down. For example, a realserver without checks is always up, so a tracked service
+ * with such realservers may never lose its quorum.
+ */
 function checkNeverDown(
   { kind, name, label, steps }: Tracker,
   { config, report }: Pick<RuleContext, 'config' | 'report'>,
@@ -103,7 +107,8 @@ function checkNeverDown(
 }
 
 /**
- * With `only_when_master`, a director that steps down stops checking the service, so the tracker's state goes stale.
+ * Warns about tracking a service that has `only_when_master`. A director that is no longer MASTER stops checking the
+ * service, so the tracker's state becomes outdated.
  */
 function warnAboutMasterOnlyService(
   { kind, name, label, steps }: Tracker,
@@ -116,8 +121,8 @@ function warnAboutMasterOnlyService(
 }
 
 /**
- * The interface that an instance runs on is always tracked. In a sync group, so are the interfaces of the other
- * members.
+ * The interface that an instance runs on is always tracked. In a sync group, the interfaces of the other members are
+ * always tracked too.
  */
 function checkTrackedVrrpInterfaces({ config, report }: RuleContext): void {
   for (const instance of config.instances) {
@@ -143,8 +148,8 @@ function runsOnInterface({ speakers }: InstanceConfig, name: string): boolean {
 }
 
 /**
- * All directors check the same realservers, so a tracked service with weight 0 usually puts all of them into FAULT at
- * once.
+ * Warns about a service tracker with weight 0. All directors check the same realservers, so a failure of the service
+ * usually puts all directors into FAULT at once.
  */
 function warnAboutClusterWideFault({ config, report }: RuleContext): void {
   for (const instance of config.instances) {

@@ -1,6 +1,7 @@
 /**
- * Checks that tracker weights can actually cause a failover. A weight that is too small is a very common keepalived
- * mistake, so this rule simulates all tracker failures and shows the arithmetic in the error.
+ * Checks that tracker weights are large enough to cause a failover. A weight that is too small is a very common mistake
+ * in keepalived configurations. This rule simulates all tracker failures and shows the priority calculation in the
+ * error message.
  */
 import type { Config } from '../config.ts';
 import { applySyncGroupSettings } from '../sync-group.ts';
@@ -69,7 +70,8 @@ function checkTrackerWeights({ config, report }: RuleContext): void {
   for (const unit of listFailoverUnits(config)) {
     const { candidates, trackers, members } = unit;
     const [preferred] = candidates;
-    // The priorities of unmanaged peers are unknown. Another rule reports group members with different directors.
+    // Skip these cases. The priorities of peers that lvsctl does not manage are unknown. Another rule reports sync
+    // group members that have different directors.
     if (preferred === undefined || members.some(hasOnlyUnmanagedPeers) || !haveSameDirectors(members)) continue;
     if (candidates.length === 1) {
       for (const { label, steps } of trackers) {
@@ -98,8 +100,9 @@ function haveSameDirectors(members: readonly InstanceConfig[]): boolean {
 }
 
 /**
- * Reports errors for the preferred director. If there are none, warns about each following director, assuming that all
- * before it are down.
+ * Simulates failovers with the preferred director as MASTER, and reports problems as errors. If there are no errors,
+ * simulates each of the other directors as MASTER, with all higher-priority directors down. Problems in these cases are
+ * warnings.
  */
 function checkElections(unit: FailoverUnit, report: RuleContext['report']): void {
   const { candidates, trackers } = unit;

@@ -1,7 +1,10 @@
 /** Validation rules for tunnels. */
 import type { Rule, RuleContext } from './rule.ts';
 
-/** A realserver has one GRE device per address, and it accepts packets either with or without a checksum, not both. */
+/**
+ * A realserver has one GRE device per address. The device accepts either packets with a checksum or packets without
+ * one, but not both.
+ */
 function checkGreChecksums({ config, report }: RuleContext): void {
   const first = new Map<string, { readonly service: string; readonly checksum: boolean }>();
   for (const { name: service, mode, tunnel, realservers } of config.services) {

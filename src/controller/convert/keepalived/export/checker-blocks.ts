@@ -18,7 +18,7 @@ export function buildTimingLines(timing: CheckTiming, inherited: CheckTiming | n
 
 export interface CheckerContext {
   readonly timing: CheckTiming;
-  /** The port that the checker connects to by default. */
+  /** The port that the keepalived checker connects to by default. */
   readonly port: number;
   /** The key path for reports, such as `services.http.checks`. */
   readonly path: string;
@@ -86,8 +86,8 @@ export function buildCheckerBlock(
 }
 
 /**
- * keepalived always uses a rise of 1. For lvsctl's default, the manual documents the difference, so it is not reported
- * for every check.
+ * lvsctl's default for `rise`, the number of successful checks that make a realserver healthy. keepalived always uses
+ * 1. The export does not report this difference for checks that use the default, because the manual documents it.
  */
 const DEFAULT_RISE = 2;
 

@@ -15,7 +15,7 @@ export interface ExportResult {
 }
 
 /**
- * @param config with secrets resolved if they are to be included
+ * @param config the configuration; its secrets must be resolved if they are to be written
  * @param secrets whether to write passwords into the files
  */
 export function exportKeepalived(config: Config, secrets: 'shown' | 'left out'): ExportResult {

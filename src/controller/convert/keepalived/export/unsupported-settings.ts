@@ -26,8 +26,8 @@ export class UnsupportedSettings {
   }
 
   /**
-   * Returns the line `KEYWORD "command" USER`. Returns no line if there is no command or if it cannot be quoted, which
-   * is reported.
+   * Returns the line `KEYWORD "command" USER`. Returns no line if there is no command. If the command cannot be quoted,
+   * returns no line and records the setting as unsupported.
    */
   formatCommand(keyword: string, argv: Argv | null, user: string | null, path: string): string[] {
     if (argv === null) return [];

@@ -47,8 +47,8 @@ export function parseAuthHmac(statement: Statement, notes: ImportNotes): HmacSet
 }
 
 /**
- * Converts a passphrase to hex. Only the hex notation can keep keepalived's key ID; for a passphrase, lvsctl derives
- * its own.
+ * Converts a passphrase to hex notation. Only in that notation can the topology keep keepalived's key ID. For a
+ * passphrase, lvsctl would derive a key ID itself.
  */
 function toHexKey(key: string): string {
   if (/^hex:/i.test(key)) return key;

@@ -1,5 +1,6 @@
 /**
- * Reads keepalived.conf blocks by calling one handler per keyword. Every statement without a handler produces a note.
+ * Reads keepalived.conf blocks by calling one handler per keyword. A statement without a handler is reported to the
+ * user in an import note.
  */
 import { type Address, parseAddress } from '../../../../model/address.ts';
 import { type Draft, type Entry, entry, type Origin, values } from '../../topology-draft.ts';

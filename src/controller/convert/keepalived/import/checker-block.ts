@@ -62,7 +62,7 @@ interface CheckerState {
   connect: Entry | null;
   readonly from: Entry[];
   readonly more: Entry[];
-  /** The value of the key that names the kind of check, such as the command of `script`. */
+  /** The value of the topology key that selects the check type. For example, the value of `script` is the command. */
   argument: Draft | null;
   sni: boolean;
   readonly urls: Statement[];

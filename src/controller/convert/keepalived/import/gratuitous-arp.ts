@@ -4,7 +4,10 @@ import { formatDuration, type KeywordHandlers, parseInteger, parseSecondsAsMs } 
 import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
 
-/** The entries by topology key. keepalived has a single setting for both `count` and `again`. */
+/**
+ * The converted settings, by topology key. One keepalived setting provides the values of both topology keys `count` and
+ * `again`.
+ */
 export type GarpSettings = Readonly<Record<string, Entry>>;
 
 export function createGarpHandlers(

@@ -1,7 +1,7 @@
 /**
  * Converts one or two keepalived.conf files into a valid topology, plus notes on everything that was not imported. The
- * importer validates its own draft, removes and reports whatever validation rejects, and repeats until the draft is
- * valid.
+ * importer validates the topology that it has drafted. It removes and reports each item that fails validation, and
+ * repeats this until the topology is valid.
  */
 
 import type { Address } from '../../../../model/address.ts';
@@ -33,7 +33,7 @@ export interface ImportRequest {
   readonly addresses: readonly DirectorAddress[];
   /** Realserver names chosen by the user. */
   readonly names: RealserverNames;
-  /** null if the user has not given a name. */
+  /** The cluster name, or null if the user has not given one. */
   readonly cluster: string | null;
   /** Whether secrets are written as `${env:…}` references or as plain text. @default 'reference' */
   readonly secrets?: 'reference' | 'text';
@@ -189,7 +189,10 @@ function removeEmptyServices(draft: Draft, notes: ImportNotes): Draft {
 
 const NO_REALSERVERS_REASON = 'none of its realservers could be imported';
 
-/** Removing one item can cause a new error, but every pass removes something, so the loop ends. */
+/**
+ * The maximum number of validation passes. Removing one item can cause a new error, so several passes may be needed.
+ * Every pass removes something, so the loop always ends.
+ */
 const MAX_PASSES = 100;
 
 function pruneUntilValid(first: Draft, notes: ImportNotes): ImportResult['topology'] {
@@ -233,8 +236,8 @@ function findItemToRemove(problem: Problem, draft: Draft, notes: ImportNotes): I
 }
 
 /**
- * Widens the path to the whole check, tracker or service, because removing only one of its keys would change its
- * meaning.
+ * Returns the path of the whole check, tracker or service that contains the rejected key. Removing only that key would
+ * change the meaning of the item.
  */
 function getRemovalPath(path: string): string {
   const item = /^.*?\.(?:checks|track\.[a-z]+)\[\d+\](?=\.|$)/.exec(path)?.[0];

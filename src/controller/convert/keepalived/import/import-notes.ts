@@ -7,8 +7,11 @@ import type { Origin } from '../../topology-draft.ts';
 export interface ImportNote {
   readonly at: Origin;
   /**
-   * `wrong`: a fatal error. `lost`: not imported, so behaviour changes. `decide`: needs the user's decision.
-   * `harmless`: not imported, with no effect.
+   * The kind of note:
+   * - `wrong`: a fatal error.
+   * - `lost`: the statement is not imported, so the behaviour changes.
+   * - `decide`: the user must make a decision.
+   * - `harmless`: the statement is not imported, but this has no effect.
    */
   readonly kind: 'wrong' | 'lost' | 'decide' | 'harmless';
   /** The statement from the file, truncated. */

@@ -15,7 +15,10 @@ export interface KeepalivedListener {
   readonly mark: number | null;
 }
 
-/** Ranges are expanded into a list of addresses, and a longer list would be unreadable. */
+/**
+ * The maximum number of addresses in a range. A range is expanded into a list of addresses, and a longer list would be
+ * unreadable.
+ */
 const MAX_RANGE_SIZE = 256;
 
 export function parseServerGroup(statement: Statement, notes: ImportNotes): KeepalivedListener[] {
@@ -51,7 +54,8 @@ function parseListener(statement: Statement, words: readonly string[], notes: Im
 }
 
 /**
- * Parses `A`, `A-B`, `A-N` (N replaces the last group) or `A/BITS`. Returns an error message if the range is invalid.
+ * Parses an address `A`, a range `A-B`, a range `A-N` or a prefix `A/BITS`. In `A-N`, the last address is A with its
+ * last number replaced by N. Returns an error message if the range is invalid.
  */
 function parseAddressRange(text: string): readonly Address[] | string {
   const [host = '', rest = ''] = text.split(/[-/]/, 2);

@@ -17,7 +17,8 @@ export interface VirtualRouter {
 }
 
 /**
- * Matches instances across files by VRID and family. If one file has the same pair twice, the interface must match too.
+ * Matches instances across files by VRID and address family. If one file has two instances with the same VRID and
+ * family, the interface must match too.
  */
 export function mergeVirtualRouters(directors: readonly ImportedDirector[]): VirtualRouter[] {
   const sides = directors.flatMap(({ name, keepalived }) =>
@@ -41,7 +42,8 @@ export function mergeVirtualRouters(directors: readonly ImportedDirector[]): Vir
 }
 
 /**
- * The same VRID on two interfaces of one director means two routers. Otherwise interface names may differ between
+ * Whether instances with the same VRID are on the same network. If one director uses the VRID on two interfaces, these
+ * are two different virtual routers. In all other cases the interface name is ignored, because it may differ between
  * hosts.
  */
 function isSameSegment(

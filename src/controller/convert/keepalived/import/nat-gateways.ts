@@ -4,10 +4,16 @@ import { type Address, commonPrefixLength, getFamily, isLinkLocal, parseAddress 
 import type { Draft } from '../../topology-draft.ts';
 import type { ImportedDirector, VirtualRouter } from './merge-directors.ts';
 
-/** A gateway must share at least this many leading bits with the realserver; wider subnets are rare. */
+/**
+ * A gateway address must have at least this many leading bits in common with the realserver's address. Larger subnets
+ * are rare.
+ */
 const MIN_COMMON_PREFIX = { 4: 16, 6: 48 } as const;
 
-/** Maps each NAT realserver to the VIP with the longest common prefix, among the VIPs that no service listens on. */
+/**
+ * Maps each NAT realserver to the VIP that has the longest prefix in common with the realserver's address. Only VIPs
+ * that no service listens on are considered.
+ */
 export function guessNatGateways(
   directors: readonly ImportedDirector[],
   routers: readonly VirtualRouter[],

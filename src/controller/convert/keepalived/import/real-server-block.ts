@@ -26,7 +26,10 @@ export interface KeepalivedDestination {
   readonly checks: readonly Draft[];
 }
 
-/** The state of the enclosing virtual_server. A real_server inherits from it and may add to it. */
+/**
+ * The settings parsed so far for the enclosing virtual_server. A real_server inherits these settings and may add to
+ * them.
+ */
 export interface ParentServiceState {
   readonly parts: Map<string, Entry>;
   readonly notified: { up: Entry | null; down: Entry | null; user: Entry | null };

@@ -16,7 +16,10 @@ import type { ImportNotes } from './import-notes.ts';
 import { parseUser } from './notify-commands.ts';
 import type { Statement } from './statement-parser.ts';
 
-/** @param into collects the items for each key of `track`; they become list items, so their own keys are ignored */
+/**
+ * @param into collects the items for each key of the topology's `track` section; the items are written as a list, so
+ * the `key` of each Entry is ignored
+ */
 export function createTrackHandlers(into: Map<string, Entry[]>, notes: ImportNotes): KeywordHandlers {
   const take = (kind: string) => (statement: Statement) => {
     for (const line of getBlockStatements(statement)) {

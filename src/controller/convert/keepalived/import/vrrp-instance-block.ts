@@ -166,7 +166,7 @@ function resolveVersion(state: InstanceState, family: Family, defaults: Instance
   return version;
 }
 
-/** In keepalived, `state MASTER` without a priority means the address owner (vrrp.c). */
+/** In keepalived, `state MASTER` without a priority means priority 255, the address owner (vrrp.c). */
 function resolvePriority({ priority, isMaster }: InstanceState): number {
   return priority ?? (isMaster ? 255 : 100);
 }
@@ -181,8 +181,8 @@ function buildTrackEntry({ tracked }: InstanceState): Entry[] {
 }
 
 /**
- * In keepalived, `state MASTER` overrides nopreempt and preempt_delay (vrrp.c). The address owner always preempts and
- * needs no entry.
+ * Builds the preemption settings. In keepalived, `state MASTER` overrides nopreempt and preempt_delay (vrrp.c). The
+ * address owner always preempts, so no setting is written for it.
  */
 function buildPreemptEntries(state: InstanceState, at: Origin): Entry[] {
   const { nopreempt, isMaster, delay } = state;

@@ -54,7 +54,10 @@ function buildInstanceEntry(
 const PEERS_COMMENT =
   'DECIDE: these VRRP peers are not directors in this topology. To manage them, import their keepalived.conf too.';
 
-/** Omits `interface` if it equals the default: each director's first `dip`, which comes from its first instance. */
+/**
+ * Builds the `interface` entry, or omits it if the default is correct. The default is the interface of each director's
+ * first `dip` entry, which the importer takes from that director's first instance.
+ */
 function buildInterfaceEntry({ sides }: VirtualRouter, routers: readonly VirtualRouter[]): Entry[] {
   const [first] = sides;
   const interfaceName = first?.instance.interface;
@@ -69,7 +72,8 @@ function buildInterfaceEntry({ sides }: VirtualRouter, routers: readonly Virtual
 
 function listUnmanagedPeers({ sides }: VirtualRouter): Address[] {
   const own = new Set(sides.flatMap(({ instance }) => instance.source ?? []));
-  // If a director's file has no source address, its address is one of the peers listed in the other file.
+  // If a director's file has no source address, that director's address must be one of the peers in the other
+  // director's file.
   const unknownSourceCount = sides.filter(({ instance }) => instance.source === null).length;
   const peers = [...new Set(sides.flatMap(({ instance }) => instance.peers))].filter((peer) => !own.has(peer));
   return sides[0]?.instance.transport === 'unicast'
@@ -127,7 +131,10 @@ function reportSecretMismatch(what: string, sides: number, found: readonly Secre
     notes.add('decide', at, what, "differs between the directors, so they reject each other's advertisements");
 }
 
-/** By default a secret is not copied into the topology, which refers to an environment variable instead. */
+/**
+ * Formats a secret for the topology. By default, the result is a reference to an environment variable and not the
+ * secret itself.
+ */
 function formatSecret(
   { at, text }: Secret,
   {
