@@ -8,12 +8,12 @@
  * - stepping down after a stall, that is, after the process could not run for too long
  *
  * ```
- * startup                    Active_Down_Timer expires
- * INIT ─────────────▶ BACKUP ────────────────────────────────────────▶ MASTER
- * │ owner (255) or    ▲ │ ◀───────────────────────────────────────────  │
- * │ adopted           │ │   higher priority seen, hand-over, stall      │
- * └──────▶ MASTER     │ ▼ faults                                 faults │
- * FAULT ◀───────────────────────────────────────────┘
+ *            startup                    Active_Down_Timer expires
+ *   INIT ─────────────▶ BACKUP ────────────────────────────────────────▶ MASTER
+ *     │ owner (255) or    ▲ │ ◀───────────────────────────────────────────  │
+ *     │ adopted           │ │   higher priority seen, hand-over, stall      │
+ *     └──────▶ MASTER     │ ▼ faults                                 faults │
+ *                         FAULT ◀───────────────────────────────────────────┘
  * ```
  */
 import {
