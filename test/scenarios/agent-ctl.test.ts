@@ -1,4 +1,4 @@
-/** `lvs-agent ctl`: what an operator has on the director itself. */
+/** Tests `lvs-agent ctl`, the command that an operator runs on the director itself. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runCtl } from '../../src/agent/api/ctl-command.ts';
 import type { InstanceReport } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
@@ -23,7 +23,7 @@ async function ctl(...argv: string[]) {
   return { code, ...output };
 }
 
-it('shows the state, drains and takes it back', async () => {
+it('prints the state, and drains and undrains a realserver', async () => {
   const { code, stdout } = await ctl('status');
   expect([code, JSON.parse(stdout).director]).toEqual([0, 'lb1']);
   expect(await ctl('drain', 'web1', '--service', 'http', '--reason', 'fire')).toMatchObject({ code: 0, stderr: '' });
@@ -31,7 +31,7 @@ it('shows the state, drains and takes it back', async () => {
   expect(JSON.parse((await ctl('undrain', 'web1', '--service', 'http')).stdout)).toMatchObject({ removed: 1 });
 });
 
-describe('a drain on the director', () => {
+describe('ctl drain', () => {
   const WEIGHTS = '127.0.0.21:80=1 127.0.0.22:80=2';
   beforeEach(async () => {
     const servers = [await agent.realserver(1), await agent.realserver(2)];
@@ -40,7 +40,7 @@ describe('a drain on the director', () => {
     await expect.poll(() => agent.weights(), { timeout: 10_000 }).toBe(WEIGHTS);
   });
 
-  it('is refused where it would leave nobody, unless forced', async () => {
+  it('refuses to drain the last realserver without --force', async () => {
     expect(await ctl('drain', 'web1', 'web2')).toEqual({
       code: 1,
       stdout: '',
@@ -53,7 +53,7 @@ describe('a drain on the director', () => {
     for (const { until } of overrides) expect(Math.abs((until ?? 0) - at - 7_200_000)).toBeLessThan(60_000);
   });
 
-  it('is waited for until nothing is left', async () => {
+  it('waits until the realserver has no connections with --wait or --timeout', async () => {
     const count = (active: number) => agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active });
     count(3);
     const waiting = ctl('drain', 'web1', '--wait');
@@ -79,7 +79,7 @@ describe('a drain on the director', () => {
   });
 });
 
-it('holds an instance, or all of them, and lets go of whatever is held', async () => {
+it('holds and releases one instance or all instances', async () => {
   const holdResult = await ctl('hold', 'public', '--reason', 'new cable', '--minutes', '5');
   expect(JSON.parse(holdResult.stdout).holds).toMatchObject([{ instance: 'public', reason: 'new cable' }]);
   expect(await ctl('hold')).toMatchObject({ code: 0 });
@@ -95,7 +95,7 @@ it('holds an instance, or all of them, and lets go of whatever is held', async (
   });
 });
 
-it('hands a role over, and waits for what comes of it', async () => {
+it('hands over the MASTER role and waits for the result', async () => {
   const vrrp = await agent.startVrrp();
   await expect.poll(() => vrrp.connections, { timeout: 5_000 }).toBe(1);
   const report = (more: Partial<InstanceState>): void =>
@@ -125,7 +125,7 @@ it('hands a role over, and waits for what comes of it', async () => {
   expect(await ctl('failover', 'gone')).toMatchObject({ code: 1, stderr: expect.stringContaining('no instance gone') });
 });
 
-it('says why it was refused', async () => {
+it('prints the reason when a request fails', async () => {
   expect(await ctl('drain', 'web9')).toMatchObject({
     code: 1,
     stdout: '',
@@ -135,7 +135,7 @@ it('says why it was refused', async () => {
   expect((await ctl('status')).stderr).toMatch(/^the agent does not answer on .*control\.sock: /);
 });
 
-it('starts and ends a recording of the VRRP process', async () => {
+it('starts and stops a recording of the VRRP process', async () => {
   expect(await ctl('record', 'start')).toMatchObject({
     code: 1,
     stderr: '{"error":"the VRRP process does not answer"}\n',

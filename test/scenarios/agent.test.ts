@@ -1,4 +1,4 @@
-/** The supervisor as a whole: real control socket, real probes to loopback, a kernel in memory. */
+/** Tests the whole supervisor with a real control socket, real probes on loopback and a fake kernel. */
 import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -29,14 +29,14 @@ async function startServing(more: Partial<WebOptions> = {}) {
 }
 
 describe('an agent', () => {
-  it('runs without a configuration, and says so', async () => {
+  it('runs without a configuration and reports generation 0', async () => {
     await agent.start();
     expect(await agent.state()).toMatchObject({ cluster: '', config: { generation: 0 }, alarms: [] });
     expect(agent.manager.notifications).toContain('READY=1');
     expect(statSync(agent.socket).mode & 0o777).toBe(0o600);
   });
 
-  it('programs what it is sent, new realservers only once they have answered', async () => {
+  it('programs IPVS and enables a new realserver only after its check passes', async () => {
     const servers = [await agent.realserver(1), await agent.realserver(2)];
     servers[1]!.behaviour = 'fail';
     await agent.start();
@@ -60,7 +60,7 @@ describe('an agent', () => {
   });
 
   it.each(['fail', 'hang'] as const)(
-    'takes a realserver out that starts to %s, and brings it back',
+    'sets weight 0 when a realserver starts to %s, and restores the weight when it recovers',
     async (behaviour) => {
       const { servers } = await startServing();
       servers[0].behaviour = behaviour;
@@ -74,7 +74,7 @@ describe('an agent', () => {
     },
   );
 
-  it('puts back what vanishes from the kernel, soon', async () => {
+  it('restores a flushed IPVS table within 4 s', async () => {
     await startServing();
     await agent.ipvs.flush();
     const started = performance.now();
@@ -82,7 +82,7 @@ describe('an agent', () => {
     expect(performance.now() - started).toBeLessThan(4_000);
   });
 
-  it('leaves foreign services alone', async () => {
+  it('does not change IPVS services that it does not manage', async () => {
     const address = parseAddress('10.9.9.9')!;
     const id = { kind: 'address', protocol: 'tcp', address, port: 99 } as const;
     const flags = { onePacket: false, schedulerFallback: false, schedulerPort: false, persistence: null };
@@ -95,7 +95,7 @@ describe('an agent', () => {
 });
 
 describe('a restart', () => {
-  it('keeps what the kernel has: no change, no realserver out', async () => {
+  it('does not change the IPVS table', async () => {
     await startServing();
     await agent.stop();
     const before = agent.ipvs.changes.length;
@@ -104,7 +104,7 @@ describe('a restart', () => {
     expect(agent.ipvs.changes.slice(before)).toEqual([]);
   });
 
-  it('brings up what was down only after its rise', async () => {
+  it('enables a failed realserver only after `rise` successful probes', async () => {
     const { servers } = await startServing();
     servers[0].behaviour = 'fail';
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=2');
@@ -116,7 +116,7 @@ describe('a restart', () => {
     expect(servers[0].requests).toBeGreaterThanOrEqual(2);
   });
 
-  it('takes the last good configuration when the file is damaged', async () => {
+  it('loads the last good configuration when the file is corrupt', async () => {
     await startServing();
     await agent.stop();
     writeFileSync(agent.configPath, '{"generation": 1, "config": {}');
@@ -127,7 +127,7 @@ describe('a restart', () => {
     expect(JSON.parse(readFileSync(agent.configPath, 'utf8')).hash).toBe('hash-1');
   });
 
-  it('takes away what an earlier configuration named, also when that was long ago', async () => {
+  it('continues to drain a realserver that was removed from the configuration', async () => {
     const { ports } = await startServing();
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.22:80', { active: 3 });
     await agent.request(
@@ -145,14 +145,14 @@ describe('a restart', () => {
 });
 
 describe('a new configuration', () => {
-  it('changes a scheduler and a weight as edits', async () => {
+  it('changes the scheduler by editing the service in place', async () => {
     const { ports } = await startServing();
     const before = agent.ipvs.changes.length;
     await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports, scheduler: 'wlc' }), { generation: 2 }));
     expect(agent.ipvs.changes.slice(before).map(({ op }) => op)).toEqual(['set-service']);
   });
 
-  it('does not take a realserver out because an option of its check has changed', async () => {
+  it('keeps a realserver in service when an option of its check changes', async () => {
     const { ports } = await startServing();
     const before = agent.ipvs.changes.length;
     const other = webTopology({ ports }).replaceAll('http: /,', 'http: /other,');
@@ -163,7 +163,7 @@ describe('a new configuration', () => {
     expect(agent.ipvs.changes.slice(before)).toEqual([]);
   });
 
-  it('is rolled back when the kernel refuses it', async () => {
+  it('is rolled back when the kernel rejects it', async () => {
     const { ports } = await startServing();
     agent.ipvs.missingSchedulers.add('mh');
     const refused = storedConfig(webTopology({ ports, scheduler: 'mh' }), { generation: 2, hash: 'hash-2' });
@@ -177,7 +177,7 @@ describe('a new configuration', () => {
     expect((await agent.state()).config).toMatchObject({ generation: 1, error: answer.json.error });
   });
 
-  it('is rolled back when the VRRP process refuses it', async () => {
+  it('is rolled back when the VRRP process rejects it', async () => {
     const vrrp = await agent.startVrrp();
     const { ports } = await startServing();
     await eventually(() => vrrp.connections).toBe(1);
@@ -189,7 +189,7 @@ describe('a new configuration', () => {
     });
   });
 
-  it('is refused when it is older than the one in force', async () => {
+  it('is rejected when it is older than the active configuration', async () => {
     const { ports } = await startServing();
     const older = storedConfig(webTopology({ ports }), { generation: 0 });
     expect(await agent.request('PUT', '/v1/config', older)).toMatchObject({ status: 409 });
@@ -206,7 +206,7 @@ describe('a new configuration', () => {
     expect((await agent.state()).ipvs.services[0]).toMatchObject({ protocol: 'fwm', mark: 6, address: '' });
   });
 
-  it('starts both sync daemons on the last dip, and leaves them alone afterwards', async () => {
+  it('starts both sync daemons on the interface of the last DIP, and does not restart them later', async () => {
     const { ports } = await startServing();
     const daemons = await agent.ipvs.daemons();
     expect(daemons.map(({ role, interface: device, maxlen }) => [role, device, maxlen])).toEqual([
@@ -220,14 +220,14 @@ describe('a new configuration', () => {
 });
 
 describe('without ip_vs', () => {
-  it('a configuration with services is refused, naming the module', async () => {
+  it('a configuration with services is rejected with an error that names the module', async () => {
     agent.ipvs.loaded = false;
     await agent.start();
     const answer = await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports: [1] })));
     expect(answer).toMatchObject({ status: 422, json: { error: expect.stringContaining('modprobe ip_vs') } });
   });
 
-  it('an agent goes on, alarms, and programs the table once the module is there', async () => {
+  it('the agent keeps running, reports the error, and programs the table once the module is loaded', async () => {
     const { ports } = await startServing();
     await agent.stop();
     Object.assign(agent, { ipvs: new FakeIpvs() });
@@ -246,7 +246,7 @@ describe('without ip_vs', () => {
     ]);
   });
 
-  it('a configuration without services never asks for it', async () => {
+  it('a configuration without services is accepted', async () => {
     agent.ipvs.loaded = false;
     await agent.start();
     const topology = readFileSync(join(import.meta.dirname, '../../inventory/topologies/vrrp-only.yaml'), 'utf8');
@@ -257,7 +257,7 @@ describe('without ip_vs', () => {
 });
 
 describe('a drain', () => {
-  it('sets weight 0, survives a restart, and is taken back', async () => {
+  it('sets weight 0, survives a restart, and is removed by undrain', async () => {
     await startServing();
     const drained = await agent.request('POST', '/v1/drain', {
       realservers: ['web1'],
@@ -278,7 +278,7 @@ describe('a drain', () => {
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
   });
 
-  it('ends by itself at its time', async () => {
+  it('expires at its end time', async () => {
     await startServing();
     const body = { realservers: ['web2'], services: ['http'], owner: 'ann', until: Date.now() + 300 };
     await agent.request('POST', '/v1/drain', body);
@@ -287,7 +287,7 @@ describe('a drain', () => {
     expect((await agent.state()).overrides).toEqual([]);
   });
 
-  it('of what is not there is refused', async () => {
+  it('is rejected for an unknown realserver or service', async () => {
     await startServing();
     const requestDrain = (body: object) => agent.request('POST', '/v1/drain', { owner: 'ann', ...body });
     expect(await requestDrain({ realservers: ['web9'] })).toMatchObject({
@@ -300,10 +300,10 @@ describe('a drain', () => {
   });
 });
 
-describe('beside the VRRP process', () => {
+describe('the link to the VRRP process', () => {
   const report = (state: InstanceReport['state']): InstanceReport => instanceReport({ state });
 
-  it('opens the gate once IPVS is programmed and every check was answered, and again for a new process', async () => {
+  it('sends `ready` once IPVS is programmed and every check has run, and again to a new process', async () => {
     const vrrp = await agent.startVrrp();
     const { servers } = await startServing();
     await eventually(() => vrrp.received.some(({ type }) => type === 'ready')).toBe(true);
@@ -318,7 +318,7 @@ describe('beside the VRRP process', () => {
     ]);
   });
 
-  it('shows its report, hands on a request to yield, and follows its transitions', async () => {
+  it('exposes reports and transitions in the state, and forwards step-down requests', async () => {
     await startServing();
     expect(await agent.request('POST', '/v1/yield', { instance: 'public' })).toMatchObject({ status: 503 });
     const vrrp = await agent.startVrrp();
@@ -335,7 +335,7 @@ describe('beside the VRRP process', () => {
     await eventually(() => vrrp.received.at(-1)).toEqual({ type: 'yield', instance: 'public' });
   });
 
-  it('tells it how what its instances track stands, and says why', async () => {
+  it('sends the state of each tracker, and raises an alarm for those that are down', async () => {
     const vrrp = await agent.startVrrp();
     const [hold, unsafe] = [join(agent.folder, 'hold'), join(agent.folder, 'check')];
     writeFileSync(unsafe, '#!/bin/sh\n');

@@ -1,4 +1,4 @@
-/** Mail and webhook against real servers on loopback: what they are sent, and what is said when they do not take it. */
+/** Tests the mail and webhook channels against real servers on loopback: the data sent, and the errors reported. */
 import { once } from 'node:events';
 import { createServer as createHttp, type RequestListener, type Server } from 'node:http';
 import { createServer as createHttps } from 'node:https';
@@ -48,7 +48,7 @@ const LOGIN = { user: 'lvs', password: literal('hunter2') };
 const mail = (port: number, change: Partial<Smtp> = {}) => createMailChannel(settings(port, change), 'lb1', trust);
 
 describe('mail', () => {
-  it('is one message however many alerts there are, and says who sends it', async () => {
+  it('sends several alerts in one message that names the director', async () => {
     const server = await startSmtpServer();
     expect(
       await mail(server.port).send([alert('1', { cause: 'größer → kleiner' }), alert('2')], neverAborted),
@@ -70,19 +70,19 @@ describe('mail', () => {
     );
   });
 
-  it('goes by STARTTLS, with a login', async () => {
+  it('logs in and sends over STARTTLS', async () => {
     const server = await startSmtpServer({ tls: certificate });
     await mail(server.port, { tls: 'starttls', helo: 'lb.example.com', ...LOGIN }).send([alert('1')], neverAborted);
     expect(server.received).toMatchObject([{ helo: 'lb.example.com', secure: true, login: 'lvs:hunter2' }]);
   });
 
-  it('goes by TLS from the first byte', async () => {
+  it('sends over implicit TLS', async () => {
     const server = await startSmtpServer({ tls: certificate, implicit: true });
     await mail(server.port, { tls: 'required', ...LOGIN }).send([alert('1')], neverAborted);
     expect(server.received).toMatchObject([{ secure: true, login: 'lvs:hunter2' }]);
   });
 
-  it('is not sent without TLS where TLS is wanted, nor to somebody without a certificate that is believed', async () => {
+  it('fails when the server offers no STARTTLS or has an untrusted certificate', async () => {
     const plain = await startSmtpServer();
     await expect(mail(plain.port, { tls: 'starttls', ...LOGIN }).send([alert('1')], neverAborted)).rejects.toThrow(
       /STARTTLS/i,
@@ -93,14 +93,14 @@ describe('mail', () => {
     expect([...plain.received, ...server.received]).toEqual([]);
   });
 
-  it('that is refused for some is taken for the others, and says for whom it was refused', async () => {
+  it('delivers to the accepted recipients and reports the rejected ones', async () => {
     const server = await startSmtpServer();
     server.unknownRecipients.add('boss@example.com');
     expect(await mail(server.port).send([alert('1')], neverAborted)).toBe('refused for boss@example.com');
     expect(server.received[0]?.to).toEqual(['ops@example.com']);
   });
 
-  it('fails where the server is busy, refuses the login, or is not there; never with the password in its words', async () => {
+  it('fails when the server is busy, rejects the login or is down, and redacts the password', async () => {
     const server = await startSmtpServer();
     server.behaviour = 'busy';
     await expect(mail(server.port).send([alert('1')], neverAborted)).rejects.toThrow(/451 try again later/);
@@ -113,7 +113,7 @@ describe('mail', () => {
     await expect(mail(server.port).send([alert('1')], neverAborted)).rejects.toThrow(/ECONNREFUSED/);
   });
 
-  it('ends with its time, and with the agent', async () => {
+  it('stops on timeout and on abort', async () => {
     const server = await startSmtpServer();
     server.behaviour = 'silent';
     await expect(mail(server.port, { timeoutMs: 300 }).send([alert('1')], neverAborted)).rejects.toThrow(
@@ -161,7 +161,7 @@ async function listen(server: Server): Promise<number> {
 }
 
 describe('a webhook', () => {
-  it('is sent each alert as JSON of its schema, with the headers that were given', async () => {
+  it('receives each alert as JSON that matches the schema, with the configured headers', async () => {
     const { port, posted } = await startWebhook();
     const headers = { authorization: literal('Bearer t0ken'), 'x-team': literal('ops') };
     const channel = createWebhookChannel({ url: `http://127.0.0.1:${port}/hook?key=s3cret`, headers });
@@ -181,14 +181,14 @@ describe('a webhook', () => {
     [302, 'it answers 302, and redirects are not followed'],
     [500, 'it answers 500'],
     [401, 'it answers 401'],
-  ])('that answers %i has not taken it', async (status, message) => {
+  ])('fails on status %i', async (status, message) => {
     const { port } = await startWebhook(status);
     await expect(
       createWebhookChannel({ url: `http://127.0.0.1:${port}/`, headers: {} }).send([alert('1')], neverAborted),
     ).rejects.toThrow(message);
   });
 
-  it('that refuses what one alert says is not asked again: those after it would wait for days', async () => {
+  it('drops an alert that is rejected for its content, so that it does not block later alerts', async () => {
     const { port, posted } = await startWebhook(413);
     const warning = await createWebhookChannel({ url: `http://127.0.0.1:${port}/`, headers: {} }).send(
       [alert('1')],
@@ -198,7 +198,7 @@ describe('a webhook', () => {
     expect(posted).toHaveLength(1);
   });
 
-  it('is verified where it speaks TLS', async () => {
+  it('verifies the TLS certificate', async () => {
     const server = createHttps({ ...certificate }, (_request, response) => response.end()) as unknown as Server;
     const url = `https://127.0.0.1:${await listen(server)}/t0ken`;
     await createWebhookChannel({ url, headers: {} }, trust).send([alert('1')], neverAborted);
@@ -207,7 +207,7 @@ describe('a webhook', () => {
     );
   });
 
-  it('that never answers is left with the agent', async () => {
+  it('aborts a request that gets no response', async () => {
     let hasRequest = false;
     const server = createHttp(() => {
       hasRequest = true;
@@ -220,7 +220,7 @@ describe('a webhook', () => {
     await expect(pending).rejects.toThrow();
   });
 
-  it('that is gone, or a header that cannot be sent, is a failure without secrets', async () => {
+  it('reports a refused connection or an invalid header without revealing secrets', async () => {
     const { port, server } = await startWebhook();
     server.close();
     await expect.poll(() => canConnect(port)).toBe(false);

@@ -1,7 +1,7 @@
 /**
- * Playbooks and inventories as people have them leave the same files behind as under ansible-playbook, byte for byte, with the same
- * owners and modes, and count the same. What Ansible did stands beside each case in ansible.json; the full counts run it again, and
- * write the file where there is none.
+ * Checks that lvsctl runs typical playbooks and inventories like ansible-playbook: same file contents, owners, modes
+ * and recap counts. Each case has Ansible's result in ansible.json. Soak runs repeat the Ansible run, and write
+ * ansible.json if it is missing.
  */
 import { cpSync, existsSync, globSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
@@ -13,12 +13,12 @@ import { createLvsctlRunner } from './lvsctl-runner.ts';
 import { type OverlayHost, startOverlayHost } from './overlay-host.ts';
 
 const CASES = resolve(import.meta.dirname, 'ansible');
-/** What either leaves of itself. */
+/** Paths where Ansible and lvsctl write their own working files. They are not compared. */
 const IGNORED_PATHS = /^\/(?:root|tmp|run|usr)\/|^\/var\/(?:$|lib\/|log\/|cache\/|tmp\/)|^\/etc\/$/;
 const ANSIBLE_TIMEOUT_MS = 600_000;
 
 interface PlayResult {
-  /** Of PLAY RECAP. */
+  /** The PLAY RECAP counts of each host. */
   readonly counts: Readonly<Record<string, string>>;
   readonly files: Readonly<Record<string, Readonly<Record<string, string>>>>;
 }
@@ -26,7 +26,7 @@ interface PlayResult {
 let folder = '';
 let hosts: readonly OverlayHost[] = [];
 
-describe.runIf(userInfo().uid === 0)('the same playbook', () => {
+describe.runIf(userInfo().uid === 0)('an Ansible playbook', () => {
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), 'lvsctl-ansible-'));
   });
@@ -39,7 +39,7 @@ describe.runIf(userInfo().uid === 0)('the same playbook', () => {
   const cases = readdirSync(CASES).sort();
 
   it.runIf(inject('soak')).each(cases)(
-    '%s, by Ansible',
+    '%s gives the recorded result with ansible-playbook',
     async (name) => {
       await ensureHostPackages({ update: () => {}, done: () => {} }, { 'ansible-playbook': 'ansible-core' });
       const result = await runWithAnsible(name);
@@ -50,9 +50,10 @@ describe.runIf(userInfo().uid === 0)('the same playbook', () => {
     ANSIBLE_TIMEOUT_MS,
   );
 
-  it.each(cases)('%s', async (name) => {
+  it.each(cases)('%s gives the recorded result with lvsctl', async (name) => {
     const { at, inventory } = copyCase(name);
-    // One inventory: a folder is read whole, but for names that end in .ini.
+    // Merge the inventories into one folder. Files that end in .ini are ignored in an inventory folder, so drop that
+    // suffix.
     const inventoryFolder = join(at, 'whole');
     for (const part of ['reached.yml', inventory, 'group_vars', 'host_vars'])
       if (existsSync(join(at, part)))
@@ -76,7 +77,7 @@ async function runWithAnsible(name: string): Promise<PlayResult> {
   return { counts, files: getChangedFiles() };
 }
 
-/** A copy of the case, with how to reach the hosts beside its inventory. */
+/** Copies a case to a temporary folder, and adds an inventory with the SSH settings of the test hosts. */
 function copyCase(name: string): { readonly at: string; readonly inventory: string } {
   const at = mkdtempSync(join(folder, name));
   cpSync(join(CASES, name), at, { recursive: true });
@@ -108,7 +109,7 @@ function getChangedFiles(): PlayResult['files'] {
   );
 }
 
-/** But `ok`: one of the two gathers facts always, the other where they are spoken of. */
+/** Omits the `ok` count: Ansible always gathers facts, but lvsctl gathers them only if the playbook uses them. */
 function parseRecapCounts(output: string): Record<string, string> {
   const lines = output.matchAll(/^(h\d)\s+: ok=\d+\s+(changed=.*?ignored=\d+)/gm);
   return Object.fromEntries([...lines].map(([, host = '', counts = '']) => [host, counts.split(/\s+/).join(' ')]));

@@ -1,6 +1,6 @@
 /**
- * Applies that do not come to their end, on hosts that run the agent they are sent: ^C, and lvsctl or its connections killed at any
- * moment. What is told then is true, nothing is half written, and the next apply goes on from there.
+ * Interrupts `lvsctl apply` on hosts that run the real agent: with Ctrl-C, by killing lvsctl, or by cutting its
+ * connections. The output must be accurate, no file may be partly written, and the next apply must finish the work.
  */
 import { createHash } from 'node:crypto';
 import { userInfo } from 'node:os';
@@ -21,7 +21,7 @@ const INVALIDATE_RELEASE = 'rm /opt/lvs-agent/releases/*/stamp';
 
 let cluster: SystemdCluster;
 
-/** The next apply makes it good, and a plan after it has nothing to do. */
+/** Expects the next apply to succeed, with no changes left to plan and no temporary files or locks left behind. */
 async function expectConverges(path: string): Promise<void> {
   const result = await cluster.lvsctl('apply', path, '--yes').ended;
   expect(result.exitCode, result.stdout + result.stderr).toBe(0);
@@ -31,7 +31,7 @@ async function expectConverges(path: string): Promise<void> {
   expect(await Promise.all(HOSTS.map((name) => cluster.sh(name, findLeftovers)))).toEqual(['', '', '', '']);
 }
 
-/** Every file of ours is as somebody wanted it: its header has the hash of the rest. */
+/** Expects every managed file to be complete: the hash in its header must match the rest of the file. */
 async function expectIntactFiles(): Promise<void> {
   for (const name of HOSTS) {
     const printed = await cluster.sh(name, `head -v -c 99999 ${Object.values(MANAGED_PATHS).join(' ')} 2>/dev/null; :`);
@@ -47,7 +47,7 @@ async function expectIntactFiles(): Promise<void> {
   }
 }
 
-describe.runIf(userInfo().uid === 0)('an apply', () => {
+describe.runIf(userInfo().uid === 0)('lvsctl apply', () => {
   beforeAll(async () => {
     cluster = await SystemdCluster.start();
     const result = await cluster.lvsctl('apply', cluster.writeNextTopology(), '--yes').ended;
@@ -55,7 +55,7 @@ describe.runIf(userInfo().uid === 0)('an apply', () => {
   });
   afterAll(() => cluster.stop());
 
-  it('leaves on a terminal a line a host with what was done to it', async () => {
+  it('prints one result line per host on a terminal', async () => {
     const terminal = new Terminal();
     try {
       await terminal.open({ columns: 100, rows: 40 });
@@ -77,7 +77,7 @@ describe.runIf(userInfo().uid === 0)('an apply', () => {
     }
   });
 
-  it('stops after the current host at ^C, and says what is done and what is not', async () => {
+  it('stops after the current host on Ctrl-C, and lists the finished and pending hosts', async () => {
     const path = cluster.writeNextTopology();
     const running = cluster.lvsctl('apply', path, '--yes');
     await running.waitForStderr(/lb1: director\n/);
@@ -93,7 +93,7 @@ describe.runIf(userInfo().uid === 0)('an apply', () => {
     await expectConverges(path);
   });
 
-  it('stops at once at the second ^C, and keeps nobody out', async () => {
+  it('stops immediately on the second Ctrl-C, and does not block the next run', async () => {
     const path = cluster.writeNextTopology();
     await cluster.sh('lb1', 'systemctl stop lvs-agent.service lvs-vrrp.service');
     const running = cluster.lvsctl('apply', path, '--yes');
@@ -109,7 +109,7 @@ describe.runIf(userInfo().uid === 0)('an apply', () => {
     await expectConverges(path);
   });
 
-  it('waits no longer for the lock of another run after ^C', async () => {
+  it('stops waiting for the lock on Ctrl-C', async () => {
     const path = cluster.writeNextTopology();
     const other = await cluster.connect('lb1');
     const lock = await acquireLock([other], {
@@ -128,7 +128,7 @@ describe.runIf(userInfo().uid === 0)('an apply', () => {
     expect(stderr).toMatch(/^error: interrupted before anything was changed$/m);
   });
 
-  it('with nothing to change leaves the lock of a living run, and removes that of a dead one', async () => {
+  it('keeps a live lock and removes a stale lock when there is nothing to change', async () => {
     const path = cluster.writeNextTopology();
     await expectConverges(path);
     const other = await cluster.connect('lb1');
@@ -143,17 +143,17 @@ describe.runIf(userInfo().uid === 0)('an apply', () => {
 
   const killPoints = fc.sample(
     fc.record({
-      /** Percent of the time from the plan to the end. */
+      /** When to kill, as a percentage of the time between the plan and the end of the run. */
       at: fc.noBias(fc.integer({ min: 0, max: 100 })),
       dies: fc.constantFrom('lvsctl', 'its connections'),
-      // 40 MB that are sent again take their time
+      // Uploading the 40 MB release again is slow, so only soak runs do it.
       before: fc.constantFrom('', 'systemctl stop lvs-agent.service', ...(inject('soak') ? [INVALIDATE_RELEASE] : [])),
       isReleased: fc.boolean(),
     }),
     { seed: inject('seed'), numRuns: inject('soak') ? 50 : 3 },
   );
 
-  it(`converges after ${killPoints.length} deaths`, { timeout: 60_000 * killPoints.length }, async () => {
+  it(`converges after each of ${points.length} random kills`, { timeout: 60_000 * killPoints.length }, async () => {
     for (const { at, dies, before, isReleased } of killPoints) {
       if (before !== '') await Promise.all(DIRECTORS.map((name) => cluster.sh(name, before)));
       const path = cluster.writeNextTopology();

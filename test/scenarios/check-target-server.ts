@@ -1,4 +1,7 @@
-/** A server of Debian's in a process group of its own, with its own configuration and its own /run, ended with all that it started. */
+/**
+ * Runs a real server (nginx, unbound, OpenSMTPD) as a health check target, with its own configuration, /run and process
+ * group.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,7 +15,10 @@ import { createTcpConnector } from '../../src/agent/kernel/tcp-connector.ts';
 import type { CheckConfig } from '../../src/model/config/health-check.ts';
 import { buildSpec } from '../agent/checks/probes/probe-builders.ts';
 
-/** 'passed', or why not; asked once, on loopback. */
+/**
+ * Runs a check once against a loopback port.
+ * @returns 'passed', or the error without the address
+ */
 export async function runCheck(check: CheckConfig, port: number): Promise<string> {
   const sockets = openProbeSockets(loadRawio());
   const runScript = () => Promise.resolve({ exitCode: null, problem: 'no scripts here' });
@@ -31,7 +37,7 @@ export class CheckTargetServer {
   private constructor(port: number, folder: string, command: string) {
     this.port = port;
     this.#folder = folder;
-    // What it keeps under these folders is the machine's own service's, or that of a test that runs at the same time.
+    // Hide these folders: the machine's own service or a concurrent test may be using them.
     const user = process.getuid?.() === 0 ? [] : ['--user', '--map-root-user'];
     const hide = ['/run', '/var/spool/smtpd'].map((path) => `mount -t tmpfs -o mode=711 tmpfs ${path} 2>/dev/null`);
     this.#child = spawn(
@@ -49,7 +55,10 @@ export class CheckTargetServer {
       });
   }
 
-  /** @param isReady - asked again and again; what it throws at the end is thrown, with what the server has said */
+  /**
+   * @param isReady - polled until it returns true
+   * @throws Error with the server's output if it exits or is not ready within 30 s
+   */
   static async start(
     { command, config }: { command: string; config: (port: number) => string },
     isReady: (port: number) => Promise<boolean>,
@@ -67,7 +76,7 @@ export class CheckTargetServer {
     return server;
   }
 
-  /** To all of its processes. */
+  /** Sends a signal to the server's process group. */
   signal(name: NodeJS.Signals): void {
     if (this.#child.pid !== undefined) process.kill(-this.#child.pid, name);
   }
@@ -82,7 +91,7 @@ export class CheckTargetServer {
   }
 }
 
-/** For TCP; whoever asks takes it at once. */
+/** Returns a free TCP port. It is not reserved, so the caller must bind it promptly. */
 async function findFreePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');

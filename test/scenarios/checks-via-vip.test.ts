@@ -1,4 +1,7 @@
-/** Checks with `via: vip` through the whole agent, on a kernel that is faked: what is marked goes where the table says. */
+/**
+ * Tests checks with `via: vip` through the whole agent. A fake connector routes marked probes according to the fake
+ * IPVS table.
+ */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { TcpTarget } from '../../src/agent/kernel/tcp-connector.ts';
 import type { FromVrrp } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
@@ -10,7 +13,7 @@ import { storedConfig } from '../agent/stored-config-fixture.ts';
 
 let agent: AgentFixture;
 let servers: Realserver[];
-/** Whether the packets of probes keep their marks. */
+/** Whether probe packets keep their firewall marks. */
 let keepsMarks: boolean;
 
 beforeEach(async () => {
@@ -24,7 +27,9 @@ afterEach(() => agent.end());
 /** Probes run every 100 ms; a busy machine may need seconds. */
 const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 10_000, interval: 10 });
 
-/** By the service of its mark, as IPVS does it, else by that of the address, else to the director itself, where nobody listens. */
+/**
+ * Routes a probe as IPVS does: by firewall mark first, then by address. Without a match it goes to a closed local port.
+ */
 function routeLikeIpvs({ address, port, mark }: TcpTarget): { host: string; port: number } {
   const found = table.get(`fwm ${mark}`);
   const [key, destinations] =
@@ -38,7 +43,7 @@ function routeLikeIpvs({ address, port, mark }: TcpTarget): { host: string; port
   return { host, port: Number(to) };
 }
 
-/** What the kernel has, looked at again and again: a fake's reads are promises. */
+/** A polled copy of the fake IPVS table. Reading the table is asynchronous, but routeLikeIpvs must be synchronous. */
 let table = new Map<string, string[]>();
 let refreshTimer: NodeJS.Timeout;
 beforeEach(() => {
@@ -78,13 +83,13 @@ const verdicts = async () => (await agent.state()).checks.map(({ realserver, ver
 const fwmarkServices = () => [...table.keys()].filter((key) => key.startsWith('fwm '));
 const downLogLines = () => agent.lines.filter((line) => line.includes(' is down for '));
 
-describe('checks by the VIP', () => {
+describe('checks via the VIP', () => {
   beforeEach(async () => {
     await agent.start();
     await put(topology(), 1);
   });
 
-  it('ask each realserver through IPVS, with its own mark and ports, by the director’s own address', async () => {
+  it('probe each realserver through IPVS from the DIP, each with its own mark and source ports', async () => {
     await eventually(verdicts).toEqual(['web1 up', 'web2 up']);
     await eventually(() => servers.every(({ requests }) => requests > 5)).toBe(true);
     const { targets } = agent.streams;
@@ -97,7 +102,7 @@ describe('checks by the VIP', () => {
     expect((await agent.state()).checks[0]?.check).toBe('http 10.77.1.100:80 / through IPVS to 127.0.0.21');
   });
 
-  it('find the one that fails, and only that', async () => {
+  it('mark only the failing realserver as down', async () => {
     await eventually(verdicts).toEqual(['web1 up', 'web2 up']);
     servers[0]!.behaviour = 'fail';
     await eventually(verdicts).toEqual(['web1 down', 'web2 up']);
@@ -106,7 +111,7 @@ describe('checks by the VIP', () => {
     await eventually(verdicts).toEqual(['web1 up', 'web2 up']);
   });
 
-  it('have services of their own that nobody is shown, and that go with the checks', async () => {
+  it('use hidden fwmark services that are removed with the checks', async () => {
     await eventually(() => fwmarkServices().length).toBe(2);
     const { ipvs } = await agent.state();
     expect(ipvs.services.map(({ name, protocol }) => [name, protocol])).toEqual([['web', 'tcp']]);
@@ -115,7 +120,7 @@ describe('checks by the VIP', () => {
     expect((await agent.state()).ipvs).toMatchObject({ leaving: [], inSync: true });
   });
 
-  it('keep marks and ports when the agent is started anew', async () => {
+  it('keep their marks and ports across an agent restart', async () => {
     await eventually(verdicts).toEqual(['web1 up', 'web2 up']);
     const seen = () => new Set(agent.streams.targets.map(({ mark, from }) => `${mark} ${from?.port}`));
     await eventually(() => seen().size).toBe(8);
@@ -127,7 +132,7 @@ describe('checks by the VIP', () => {
     expect(seen()).toEqual(before);
   });
 
-  it('ask nobody while this director serves what it has handed over', async () => {
+  it('pause while this director is a lame duck', async () => {
     const vrrp = await agent.startVrrp();
     await eventually(() => vrrp.connections).toBe(1);
     const report = (lameDuckUntil?: number): FromVrrp => ({
@@ -140,13 +145,13 @@ describe('checks by the VIP', () => {
     await eventually(async () => (await agent.state()).vrrp.instances[0]?.lameDuckUntil).toBeGreaterThan(0);
     const before = await verdicts();
     const { length } = agent.streams.targets;
-    await new Promise((resolve) => setTimeout(resolve, 500)); // five intervals in which nothing shall happen
+    await new Promise((resolve) => setTimeout(resolve, 500)); // No probe may run during these five intervals.
     expect([await verdicts(), agent.streams.targets.length - length]).toEqual([before, 0]);
     vrrp.send(report());
     await eventually(verdicts).toEqual(['web1 down', 'web2 up']);
   });
 
-  it('blame nobody for a table that somebody empties', async () => {
+  it('mark no realserver as down when the IPVS table is flushed', async () => {
     await eventually(verdicts).toEqual(['web1 up', 'web2 up']);
     for (let round = 0; round < 3; round++) {
       await agent.ipvs.flush();
@@ -157,12 +162,12 @@ describe('checks by the VIP', () => {
     expect(downLogLines()).toEqual([]);
   });
 
-  it('blame nobody when somebody takes their marks away, and say so', async () => {
+  it('raise an alarm and mark no realserver as down when the firewall marks are lost', async () => {
     await eventually(verdicts).toEqual(['web1 up', 'web2 up']);
     keepsMarks = false;
     for (const key of fwmarkServices())
       for (const item of table.get(key) ?? []) agent.ipvs.setCounters(key, item, { inactive: 0 });
-    servers[0]!.behaviour = 'fail'; // the first of the service that they come to now
+    servers[0]!.behaviour = 'fail'; // Unmarked probes now all reach this realserver.
     await eventually(async () => (await agent.state()).alarms.join('\n')).toMatch(
       /a check via: vip cannot be made: 127\.0\.0\.21 for 10\.77\.1\.100:80: what was sent did not come to IPVS with mark \d+/,
     );
@@ -174,7 +179,7 @@ describe('checks by the VIP', () => {
   });
 });
 
-it('a director that cannot send says so, and blames nobody', async () => {
+it('a director that cannot send probes raises an alarm and marks no realserver as down', async () => {
   agent.streams = new FakeTcpConnector(() => 'EADDRNOTAVAIL');
   await agent.start();
   await put(topology(), 1);

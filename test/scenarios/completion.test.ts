@@ -1,4 +1,4 @@
-/** Completion as the shells do it: each loads what lvsctl prints, and is asked what stands at the cursor. */
+/** Tests the completion scripts in real bash, zsh and fish shells. */
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -12,14 +12,14 @@ symlinkSync(resolve(ROOT, 'inventory/topologies/dr.yaml'), join(FOLDER, 'topolog
 const launcher = join(FOLDER, 'lvsctl');
 writeFileSync(launcher, `#!/bin/sh\nexec '${process.execPath}' '${ROOT}/src/cli.ts' "$@"\n`, { mode: 0o755 });
 
-/** What it prints is asked for `lvsctl drain w`: names of the topology that lies here. */
+/** For each shell, a script that loads the completion code and completes `lvsctl drain w` from ./topology.yaml. */
 const COMPLETION_SCRIPTS = {
   bash: `source <(lvsctl completion bash); COMP_WORDS=(lvsctl drain w); COMP_CWORD=2; _lvsctl; printf '%s\\n' "\${COMPREPLY[@]}"`,
   zsh: `compadd() { shift; print -l -- "$@" }; source <(lvsctl completion zsh); words=(lvsctl drain w); CURRENT=3; _lvsctl`,
   fish: `lvsctl completion fish | source; complete -C 'lvsctl drain w'`,
 } as const;
 
-it.each(Object.entries(COMPLETION_SCRIPTS))('%s', async (shell, script) => {
+it.each(Object.entries(COMPLETION_SCRIPTS))('%s completes realserver names', async (shell, script) => {
   const flags = { bash: ['--norc'], zsh: ['-f'], fish: ['--no-config'] }[shell] ?? [];
   const { stdout } = await execa(shell, [...flags, '-c', script], {
     cwd: FOLDER,

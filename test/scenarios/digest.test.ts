@@ -1,4 +1,4 @@
-/** digest against a real server: the digests of what a check would read. */
+/** Tests `lvsctl digest` against a real HTTP server. It must hash the same body that a health check reads. */
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -32,7 +32,7 @@ it('prints MD5 as genhash does, and SHA-256', async () => {
   expect(json).toMatchObject({ status: 200, bytes: 4, md5: hash('md5', 'shop') });
 });
 
-it('follows no redirect, and tells who does not answer from what is no URL', async () => {
+it('follows no redirect, and uses different exit codes for an unreachable server and an invalid URL', async () => {
   expect(await lvsctl('digest', `${base}/gone`)).toMatchObject({
     exitCode: 2,
     stderr: expect.stringContaining('status 302'),

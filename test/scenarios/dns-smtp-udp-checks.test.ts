@@ -1,4 +1,4 @@
-/** Checks against the servers that people run, in the ways that those fail. */
+/** Tests DNS, SMTP and UDP checks against real servers, including their failure modes. */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
@@ -66,9 +66,9 @@ remote-control:
     ['example', 'TXT', 'v=spf1 -all'],
     ['_sip._tcp.example', 'SRV', 'sip.example'],
     ['1.2.0.192.in-addr.arpa', 'PTR', 'www.example'],
-    ['example', 'A', null], // exists, without an address
-    ['long.example', 'TXT', null], // cut short for UDP
-    ['long.example', 'TXT', LONG[11]!], // and whole over TCP
+    ['example', 'A', null], // The name exists but has no A record.
+    ['long.example', 'TXT', null], // The response is truncated over UDP.
+    ['long.example', 'TXT', LONG[11]!], // The complete response is fetched over TCP.
   ])('passes %s %s with %j', async (name, type, expected) => {
     expect(await runCheck(dns(name, type, expected), server.port)).toBe('passed');
   });
@@ -86,7 +86,7 @@ remote-control:
     expect(await runCheck(dns(name, type, expected, timeoutMs), server.port)).toMatch(error);
   });
 
-  it('fails while it hangs, and passes again', async () => {
+  it('fails while the server is stopped, and passes after it resumes', async () => {
     server.signal('SIGSTOP');
     try {
       expect(await runCheck(dns('www.example', 'A', null, 300), server.port)).toBe('did not answer within 300 ms');
@@ -96,15 +96,15 @@ remote-control:
     await expect.poll(() => runCheck(dns('www.example'), server.port), { timeout: 10_000 }).toBe('passed');
   });
 
-  it('fails when it is gone', async () => {
+  it('fails after the server has exited', async () => {
     await server.stop();
-    // what it had open is closed a moment later
+    // The server's sockets close shortly after it is killed.
     const now = () => runCheck(dns('www.example', 'A', null, 300), server.port);
     await expect.poll(now, { timeout: 20_000 }).toMatch(/nobody listens on this port/);
   });
 });
 
-/** Becomes another user for each of its processes, which needs root. */
+/** OpenSMTPD switches its processes to other users, which requires root. */
 describe.runIf(process.getuid?.() === 0)('smtp, against OpenSMTPD', () => {
   const smtp = (helo = 'lb.example', timeoutMs = 10_000): CheckConfig =>
     buildCheck({ kind: 'smtp', helo }, { timeoutMs });
@@ -131,11 +131,11 @@ match for local action "local"
     for (let count = 0; count < 5; count++) expect(await runCheck(smtp(), server.port)).toBe('passed');
   });
 
-  it('fails with a name that it does not take', async () => {
+  it('fails when the server rejects the HELO name', async () => {
     expect(await runCheck(smtp('<none>'), server.port)).toMatch(/^answered 5\d\d .* to HELO$/);
   });
 
-  it('fails while it hangs: the kernel accepts for it, and no greeting comes', async () => {
+  it('fails while the server is stopped: the kernel accepts the connection, but no greeting arrives', async () => {
     server.signal('SIGSTOP');
     try {
       expect(await runCheck(smtp('lb.example', 300), server.port)).toBe(
@@ -147,7 +147,7 @@ match for local action "local"
     await expect.poll(() => runCheck(smtp(), server.port), { timeout: 20_000 }).toBe('passed');
   });
 
-  it('does not care for other clients that say nothing', async () => {
+  it('passes while other clients hold idle connections', async () => {
     for (let count = 0; count < 10; count++) {
       const socket = connect(server.port, '127.0.0.1').on('error', () => {});
       sockets.push(socket);
@@ -156,7 +156,7 @@ match for local action "local"
     expect(await runCheck(smtp(), server.port)).toBe('passed');
   });
 
-  it('fails when it is gone', async () => {
+  it('fails after the server has exited', async () => {
     await server.stop();
     await expect
       .poll(() => runCheck(smtp('lb.example', 300), server.port), { timeout: 20_000 })
@@ -164,11 +164,11 @@ match for local action "local"
   });
 });
 
-describe('udp, against an echo', () => {
+describe('udp, against an echo server', () => {
   const udp = (expectHex: string | null, timeoutMs = 5_000): CheckConfig =>
     buildCheck({ kind: 'udp', sendHex: '3031', expectHex }, { timeoutMs });
 
-  it('passes what comes back, fails other bytes and an answer after the timeout, and hears when it is gone', async () => {
+  it('passes on the expected reply, and fails on other bytes, a late reply or a closed port', async () => {
     const echo = createSocket('udp4');
     let delayMs = 0;
     echo.on('message', (bytes, { port, address }) => {

@@ -1,4 +1,4 @@
-/** A drain as lvsctl conducts it, at two real agents on fake kernels: one restarts in the middle, the other is away. */
+/** Tests the controller's drain logic against two real agents with fake kernels, while an agent restarts or is down. */
 import { randomInt } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ import { storedConfig, webTopology } from '../agent/stored-config-fixture.ts';
 let lb1: AgentFixture;
 let lb2: AgentFixture;
 let topology: string;
-/** The port of the exchange is fixed, and another run of this test may be on this machine. */
+/** The peer sync port is fixed, so use random addresses to avoid conflicts with a concurrent run of this test. */
 const host = randomInt(1, 250);
 
 const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 15_000, interval: 20 });
@@ -87,7 +87,7 @@ async function run(directors: ReadonlyMap<string, DirectorAgent>, more: Partial<
 }
 
 describe('a drain', () => {
-  it('is kept over a restart, counts on, and is over when nothing is left', async () => {
+  it('survives an agent restart, keeps reporting progress, and finishes when no connections remain', async () => {
     lb1.ipvs.setCounters(HTTP, WEB1, { active: 2 });
     const progress: string[] = [];
     const draining = run(bothDirectors(), { doing: (_realserver, what) => progress.push(what) });
@@ -102,7 +102,7 @@ describe('a drain', () => {
     expect(await draining).toMatchObject({ realservers: [{ outcome: 'empty' }], failures: [] });
   });
 
-  it('and its end come to the director that was away', async () => {
+  it('reaches a director that was down, and so does the undrain', async () => {
     await lb2.stop();
     const onlyLb1 = new Map([...bothDirectors()].slice(0, 1));
     expect(await run(onlyLb1)).toMatchObject({ realservers: [{ outcome: 'empty' }], failures: [] });
@@ -119,7 +119,7 @@ describe('a drain', () => {
     await eventually(() => lb2.weights()).toBe(SERVING);
   });
 
-  it('is taken back, too, where only the director that is away knows of it', async () => {
+  it('can be removed even if only a stopped director has it', async () => {
     await lb1.stop();
     await lb2.request('POST', '/v1/drain', { realservers: ['web1'], owner: 'ann@ops' });
     await eventually(() => lb2.weights()).toBe(DRAINED);
@@ -133,7 +133,7 @@ describe('a drain', () => {
     expect([(await lb1.state()).overrides, await lb1.weights()]).toEqual([[], SERVING]);
   });
 
-  it('of the last one is objected to by what the agents say', async () => {
+  it("of the last realserver raises an objection based on the agents' state", async () => {
     await run(bothDirectors(), { waitMs: null });
     const states = [await lb1.state(), await lb2.state()];
     expect(findDrainObjections(storedConfig(topology).config, states, resolveTargets('web2'))).toEqual([

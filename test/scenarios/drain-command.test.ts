@@ -1,4 +1,7 @@
-/** drain and undrain as whole programs, over SSH, at two agents on fake kernels: what is printed, what is done, how it ends. */
+/**
+ * Runs `lvsctl drain` and `undrain` over SSH against two agents with fake kernels. Checks output, weights and exit
+ * codes.
+ */
 import { randomInt } from 'node:crypto';
 import { userInfo } from 'node:os';
 import { resolve } from 'node:path';
@@ -13,7 +16,7 @@ const HTTP = 'tcp 10.77.1.100:80';
 const WEB1 = '127.0.0.21:80';
 const SERVING = '127.0.0.21:80=1 127.0.0.22:80=2';
 const DRAINED = '127.0.0.21:80=0 127.0.0.22:80=2';
-/** The port of the exchange is fixed, and another run of this test may be on this machine. */
+/** The peer sync port is fixed, so use random addresses to avoid conflicts with a concurrent run of this test. */
 const host = randomInt(1, 250);
 
 const [lb1, lb2] = [new SshDirector('lb1'), new SshDirector('lb2')];
@@ -58,7 +61,7 @@ const setCounters = (counters: { active?: number; inactive?: number }) =>
 const weights = () => Promise.all(both.map(({ agent }) => agent.weights()));
 
 describe.runIf(userInfo().uid === 0)('lvsctl drain', () => {
-  it('drains at every director, and shows so in status until undrain', async () => {
+  it('drains on every director, and appears in status until undrain', async () => {
     setCounters({ active: 2, inactive: 1 });
     expect(await lvsctl('drain', 'web1', '--reason', 'new kernel', '--for', '2h')).toEqual({
       exitCode: 0,
@@ -80,7 +83,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl drain', () => {
     });
   });
 
-  it('waits until nothing is left, and counts down meanwhile', async () => {
+  it('prints progress until no connections remain with --wait', async () => {
     setCounters({ active: 2 });
     const draining = start('drain', 'web1', '--wait');
     let progress = '';
@@ -96,7 +99,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl drain', () => {
     expect(stdout).toMatch(/^web1 is drained and empty after \S+ s$/);
   });
 
-  it('ends with 3 when the time is over, with 130 when it is interrupted, and says what stays', async () => {
+  it('exits with 3 on timeout and 130 on interrupt, and reports that the drain remains', async () => {
     setCounters({ active: 2 });
     const timedOut = await lvsctl('drain', 'web1', '--timeout', '1s', '--json');
     expect([timedOut.exitCode, JSON.parse(timedOut.stdout)]).toMatchObject([
@@ -125,7 +128,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl drain', () => {
     expect(await weights()).toEqual([DRAINED, DRAINED]);
   });
 
-  it('refuses to take the last one out, unless forced', async () => {
+  it('refuses to drain the last realserver without --force', async () => {
     expect(await lvsctl('drain', 'web*')).toEqual({
       exitCode: 3,
       stdout: '',
@@ -139,15 +142,15 @@ describe.runIf(userInfo().uid === 0)('lvsctl drain', () => {
     expect(await lb2.agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=0');
   });
 
-  it('does not undrain for one service what is drained in all', async () => {
+  it('refuses to undrain one service of a realserver that is drained in all services', async () => {
     await lvsctl('drain', 'web1');
     const { exitCode, stderr } = await lvsctl('undrain', 'web1', '--service', 'http');
     expect([exitCode, stderr]).toEqual([2, expect.stringContaining('error: web1 is drained in all services\n')]);
     expect(await weights()).toEqual([DRAINED, DRAINED]);
   });
 
-  // the last: its way to lb2 does not come back
-  it('drains at the others when a director cannot be reached, which learns it from them', async () => {
+  // This test must be last, because it stops the sshd of lb2.
+  it('drains on the reachable director, which passes the drain to the unreachable one', async () => {
     await lb2.ssh.stop();
     const { exitCode, stdout, stderr } = await lvsctl('drain', 'web1');
     expect(exitCode, stderr).toBe(4);

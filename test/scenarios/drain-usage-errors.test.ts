@@ -1,4 +1,4 @@
-/** drain and undrain as whole programs, as far as they go without a host. */
+/** Tests the usage errors of `lvsctl drain` and `undrain`, which are detected before connecting to any host. */
 import { resolve } from 'node:path';
 import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 const ROOT = resolve(import.meta.dirname, '../..');
 const DR = resolve(ROOT, 'inventory/topologies/dr.yaml');
 
-describe('what is not understood', () => {
+describe('invalid arguments', () => {
   it.each([
     [
       ['drain', 'web11', '-t', DR],
@@ -18,7 +18,7 @@ describe('what is not understood', () => {
     [['drain', 'web1', '--timeout', '0s', '-t', DR], 'error: --timeout 0s: expected a duration'],
     [['drain', 'web1', '--reason', 'x'.repeat(201), '-t', DR], 'error: --reason: expected 200 characters at most'],
     [['drain', '-t', DR], "missing required argument 'rs'"],
-  ])('%j ends 5 without asking anybody', async (args, error) => {
+  ])('%j exits with 5 without connecting', async (args, error) => {
     const { exitCode, stdout, stderr } = await execa(process.execPath, [resolve(ROOT, 'src/cli.ts'), ...args], {
       cwd: '/',
       reject: false,

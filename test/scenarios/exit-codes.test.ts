@@ -1,7 +1,7 @@
 /**
- * The exit codes that scripts rely on, each reached by the whole program. One sshd stands for all hosts; /run is its own, for the
- * lock is kept there. 1 is a bug's: one is planted, since none is known. 3 and 130 end work on a cluster: test/lab,
- * drain-command.test.ts, apply-ends.test.ts and maintain-ends.test.ts.
+ * Tests the exit codes that scripts rely on. One sshd serves as all hosts; it has a private /run because the cluster
+ * lock is stored there. Code 1 means a bug, so its test injects one. Codes 3 and 130 need a cluster: see test/lab,
+ * drain-command.test.ts, apply-interrupted.test.ts and maintain-interrupted.test.ts.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
@@ -17,7 +17,7 @@ let sshd: Sshd;
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-codes-'));
 const lvsctl = createLvsctlRunner(folder);
 
-/** A host that has nothing of ours, and one thing to be changed by a topology that wants it. */
+/** Writes a topology and an inventory for unconfigured hosts. With `sysctl`, web1 has one pending change. */
 function topology(name: string, { port = sshd.port, known = 'known_hosts', sysctl = '' } = {}): string {
   const file = join(folder, `${name}.yaml`);
   const inventory = join(folder, `${name}-hosts.yaml`);
@@ -44,7 +44,7 @@ describe.runIf(userInfo().uid === 0)('exit code', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('0: nothing to change; 2: differences, which a cron job waits for', async () => {
+  it('0 when there is nothing to change, 2 when there are differences', async () => {
     const same = await lvsctl('plan', topology('same'), '--limit', 'web1');
     expect(same.exitCode, same.stderr).toBe(0);
     const other = topology('other', { sysctl: ', sysctl: { net.core.somaxconn: 4097 }' });
@@ -52,17 +52,17 @@ describe.runIf(userInfo().uid === 0)('exit code', () => {
     const differs = await lvsctl('plan', other, '--limit', 'realservers', '--diff', '-o', plan);
     expect(differs.exitCode, differs.stderr).toBe(2);
     expect(differs.stdout).toMatch(/\+-net\.core\.somaxconn = 4097/);
-    // The topology goes another way meanwhile.
+    // Change the topology after the plan was saved.
     topology('other', { sysctl: ', sysctl: { net.core.somaxconn: 4098 }' });
     const stale = await lvsctl('apply', plan);
     expect(stale.stderr).toMatch(/things have moved since this plan was made .*\n.*somaxconn = 4098/s);
     expect(stale.exitCode).toBe(5);
-    // A host key that is not known any more ranks higher.
+    // An unknown host key takes precedence over the other exit codes.
     topology('other', { sysctl: ', sysctl: { net.core.somaxconn: 4097 }', known: 'nobody' });
     expect((await lvsctl('apply', plan)).exitCode).toBe(7);
   });
 
-  it('1: what nobody has foreseen, in one line', async () => {
+  it('1 for an unexpected error, reported in one line', async () => {
     const bug = 'data:text/javascript,process.stdout.write = () => { throw new TypeError("a bug"); };';
     const result = await execa(process.execPath, ['--import', bug, join(ROOT, 'src/cli.ts'), 'schema'], {
       reject: false,
@@ -71,18 +71,18 @@ describe.runIf(userInfo().uid === 0)('exit code', () => {
     expect(result.exitCode).toBe(1);
   });
 
-  it('4: hosts that cannot be reached, and no difference is told of the others', async () => {
+  it('4 when hosts are unreachable', async () => {
     const { exitCode, stderr } = await lvsctl('plan', topology('away', { port: 1 }));
     expect(exitCode, stderr).toBe(4);
   });
 
-  it('5: what was asked for does not exist', async () => {
+  it('5 when an argument names an unknown host', async () => {
     const { exitCode, stderr } = await lvsctl('plan', topology('same'), '--limit', 'web*,!wbe1');
     expect(stderr).toMatch(/--limit: no host or group is called 'wbe1'; did you mean web1\?/);
     expect(exitCode).toBe(5);
   });
 
-  it('6: somebody else is at work, and who', async () => {
+  it('6 when another run holds the lock, with the name of the holder', async () => {
     const connection = await createConnect({})(sshd.host);
     const holder = { token: 'a', who: 'ops@desk', since: '2026-12-01T10:00:00Z', why: 'apply of a' };
     const lock = await acquireLock([connection], holder);
@@ -95,13 +95,13 @@ describe.runIf(userInfo().uid === 0)('exit code', () => {
     expect(refused.exitCode).toBe(6);
     expect((await lvsctl('lock', 'release', file, '--force')).exitCode).toBe(0);
     expect((await lvsctl('lock', 'status', file)).stdout).toBe('lb1: free');
-    // Whoever had it can do nothing there any more.
+    // The forced release also ends the session of the former holder.
     await expect(connection.runScript([{ name: 'more', text: ':' }])).rejects.toThrow();
     await lock.release();
     await connection.close();
   });
 
-  it('7: a host key that nobody knows', async () => {
+  it('7 for an unknown host key', async () => {
     const { exitCode, stderr } = await lvsctl('plan', topology('strange', { known: 'none' }));
     expect(stderr).toMatch(/host key is not known/);
     expect(exitCode).toBe(7);

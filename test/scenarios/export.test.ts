@@ -1,4 +1,4 @@
-/** export as a whole program: data on stdout, what cannot be said on stderr, and the exit code. */
+/** Tests `lvsctl export`: the result on stdout, unsupported settings on stderr, and the exit code. */
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -11,7 +11,7 @@ afterAll(() => rmSync(FOLDER, { recursive: true }));
 const lvsctl = createLvsctlRunner(FOLDER);
 const topology = (name: string) => resolve(ROOT, `inventory/topologies/${name}.yaml`);
 
-it('tells what keepalived cannot say, ends 2, and wants to know which director', async () => {
+it('lists settings that keepalived cannot express and exits with 2, and requires --director', async () => {
   expect(await lvsctl('export', 'keepalived', topology('fwmark'), '--director', 'lb1')).toEqual({
     exitCode: 2,
     stdout: expect.stringContaining('virtual_server fwmark 6 {'),
@@ -24,7 +24,7 @@ it('tells what keepalived cannot say, ends 2, and wants to know which director',
   });
 });
 
-it('writes a file for each director, with passwords only when asked, and nobody else reads it', async () => {
+it('writes one private file per director, with passwords only if --secrets is given', async () => {
   const text = readFileSync(topology('vrrp-only'), 'utf8').replace(
     /vrid: (\d+),/,
     `vrid: $1, version: 2, authentication: { pass: "\${cmd:echo s3cret}" },`,
@@ -38,7 +38,7 @@ it('writes a file for each director, with passwords only when asked, and nobody 
   expect(statSync(file).mode & 0o077).toBe(0);
 });
 
-it('gives records that a name server takes', async () => {
+it('prints DNS records that named-checkzone accepts', async () => {
   const { stdout } = await lvsctl('export', 'dns', topology('dual-master'));
   const head =
     '$ORIGIN example.com.\n@ 300 IN SOA ns.example.com. ops.example.com. 1 2 3 4 5\n@ 300 IN NS ns\nns A 192.0.2.1\n';

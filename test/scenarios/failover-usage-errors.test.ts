@@ -1,4 +1,4 @@
-/** failover as a whole program, as far as it goes without a host. */
+/** Tests the usage errors of `lvsctl failover`, which are detected before connecting to any host. */
 import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { createLvsctlRunner, ROOT } from './lvsctl-runner.ts';
@@ -20,7 +20,7 @@ describe('lvsctl failover', () => {
     [['-t', DR, '--timeout', '5'], 'error: --timeout 5: expected a duration such as 30s or 2m'],
     [['-t', DR, '--allow-loss', ''], 'error: --allow-loss : expected a number of connections'],
     [['-t', DR, '--allow-loss', '1e3'], 'error: --allow-loss 1e3: expected a number of connections'],
-  ])('%j ends 5 without asking anybody', async (args, error) => {
+  ])('%j exits with 5 without connecting', async (args, error) => {
     const { exitCode, stdout, stderr } = await lvsctl('failover', ...args);
     expect({ exitCode, stdout }).toEqual({ exitCode: 5, stdout: '' });
     expect(stderr).toContain(error);

@@ -1,4 +1,4 @@
-/** A realserver that comes and goes, through the whole agent. */
+/** Tests flap damping of realservers through the whole agent. */
 import { expect, it, onTestFinished } from 'vitest';
 import { AgentFixture } from '../agent/agent-fixture.ts';
 import { storedConfig, webTopology } from '../agent/stored-config-fixture.ts';
@@ -17,7 +17,7 @@ async function startAgent() {
   return { agent, flapping, weighs: waitForWeight };
 }
 
-it('a realserver that flaps is kept out for longer, and journal and alarms tell of it', async () => {
+it('a flapping realserver stays down longer, and is reported in the log and the alarms', async () => {
   const { agent, flapping, weighs: waitForWeight } = await startAgent();
   for (let failures = 0; failures < 3; failures++) {
     flapping.behaviour = 'serve';
@@ -30,11 +30,11 @@ it('a realserver that flaps is kept out for longer, and journal and alarms tell 
   const recoveredAtMs = performance.now();
   flapping.behaviour = 'serve';
   await waitForWeight(1);
-  // eight probes, 100 ms apart; its `rise` is two
+  // Eight probes at 100 ms intervals are needed, although `rise` is 2.
   expect(performance.now() - recoveredAtMs).toBeGreaterThan(600);
 });
 
-it('a drained realserver that is rebooted again and again does not flap', async () => {
+it('a drained realserver that reboots repeatedly does not count as flapping', async () => {
   const { agent, flapping, weighs: waitForWeight } = await startAgent();
   await waitForWeight(1);
   await agent.request('POST', '/v1/drain', { realservers: ['web1'], owner: 'ops' });

@@ -1,4 +1,4 @@
-/** Two supervisors on loopback that are given another key, each with a VRRP process that listens: who is told what, when. */
+/** Tests HMAC key rotation between two supervisors on loopback, each with a fake VRRP process. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -24,7 +24,7 @@ function putConfig(agent: AgentFixture, self: string, generation: number, number
   return agent.request('PUT', '/v1/config', stored);
 }
 
-/** By the file that the VRRP process is told to read. */
+/** Reads the signing key from hmac.json, the file that the VRRP process loads. */
 function getSigningKeyId(agent: AgentFixture): number | null {
   const rings = validate(
     rotationStatesSchema,
@@ -45,8 +45,8 @@ afterEach(async () => {
   await lb2.end();
 });
 
-describe('a key', () => {
-  it('begins to be signed with when both have told each other that they have it, and so does the next', async () => {
+describe('an HMAC key', () => {
+  it('is added, replaced or removed for signing only after both directors have the change', async () => {
     await putConfig(lb1, 'lb1', 1, null);
     await putConfig(lb2, 'lb2', 1, null);
     for (const [generation, before, next] of [
@@ -67,7 +67,7 @@ describe('a key', () => {
     expect(output).not.toContain('4a4a');
   });
 
-  it('that one of them refuses is not signed with by the other', async () => {
+  it('is not used for signing if the other director rejects the configuration', async () => {
     await putConfig(lb1, 'lb1', 1, 3);
     await putConfig(lb2, 'lb2', 1, 3);
     lb1.vrrp!.refusal = 'no';

@@ -1,4 +1,4 @@
-/** Holds over the control socket: told to the VRRP process, kept over restarts, and ended by those whom they concern. */
+/** Tests holds through the control socket: delivery to the VRRP process, persistence, expiry and release. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -23,7 +23,7 @@ const lastHolds = () => {
 };
 
 describe('a hold', () => {
-  it('is told to the VRRP process at once, and to every new one', async () => {
+  it('is sent to the VRRP process immediately, and again after that process restarts', async () => {
     const vrrp = await agent.startVrrp();
     await eventually(lastHolds).toEqual([]);
     expect(await hold({ reason: 'new cable' })).toMatchObject({ status: 200 });
@@ -35,7 +35,7 @@ describe('a hold', () => {
     await eventually(lastHolds).toEqual([]);
   });
 
-  it('is told in the state with its end, ten minutes later unless said otherwise, and survives a restart', async () => {
+  it('lasts ten minutes by default, appears in the state, and survives a restart', async () => {
     await hold();
     await hold({ instance: null, owner: 'bob', forMs: 60_000 });
     await agent.restart();
@@ -46,7 +46,7 @@ describe('a hold', () => {
     ]);
   });
 
-  it('ends by itself, and says so', async () => {
+  it('expires and logs the expiry', async () => {
     const vrrp = await agent.startVrrp();
     await eventually(lastHolds).toEqual([]);
     await hold({ forMs: 200 });
@@ -58,7 +58,7 @@ describe('a hold', () => {
     expect(agent.lines.filter((line) => line.includes('the hold of public by ann@ops has run out'))).toHaveLength(1);
   });
 
-  it('of one owner is not let go with that of another', async () => {
+  it('is not released together with the hold of another owner', async () => {
     await hold();
     await hold({ owner: 'bob' });
     expect(await release({ owner: 'ann@ops' })).toMatchObject({ json: { released: 1, holds: [{ owner: 'bob' }] } });
@@ -66,14 +66,14 @@ describe('a hold', () => {
     expect(await release({ instance: 'public' })).toMatchObject({ json: { released: 1, holds: [] } });
   });
 
-  it('of what is not there, of nobody or without end is refused', async () => {
+  it('is rejected for an unknown instance, an empty owner or an excessive duration', async () => {
     expect(await hold({ instance: 'private' })).toMatchObject({ status: 404 });
     expect(await hold({ owner: '' })).toMatchObject({ status: 400 });
     expect(await hold({ forMs: 1e9 })).toMatchObject({ status: 400 });
     expect((await agent.state()).holds).toEqual([]);
   });
 
-  it('on a disk that damaged it holds nothing, which is said', async () => {
+  it('is dropped with a log message if holds.json is corrupt', async () => {
     await hold();
     await agent.stop();
     writeFileSync(join(agent.folder, 'holds.json'), '[{"instance": 1}]');

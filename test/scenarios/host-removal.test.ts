@@ -1,4 +1,4 @@
-/** Hosts that leave a cluster: undone while the others go on, by the command and by the playbook, and refused while they are needed. */
+/** Tests removing a host from a running cluster, with `lvsctl destroy` and with the remove-realserver playbook. */
 import { userInfo } from 'node:os';
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -10,7 +10,10 @@ const LIST_MANAGED_FILES = 'ls /etc/sysctl.d | grep lvsctl || :';
 let cluster: SystemdCluster;
 let path = '';
 
-/** @returns what it printed on both streams */
+/**
+ * Runs lvsctl and checks its exit code.
+ * @returns stdout followed by stderr
+ */
 async function lvsctl(exitCode: number, ...args: string[]): Promise<string> {
   const result = await cluster.lvsctl(...args).ended;
   const output = result.stdout + result.stderr;
@@ -18,7 +21,7 @@ async function lvsctl(exitCode: number, ...args: string[]): Promise<string> {
   return output;
 }
 
-describe.runIf(userInfo().uid === 0)('a host that leaves', () => {
+describe.runIf(userInfo().uid === 0)('removing a host', () => {
   beforeAll(async () => {
     cluster = await SystemdCluster.start();
     path = cluster.writeNextTopology();
@@ -26,7 +29,7 @@ describe.runIf(userInfo().uid === 0)('a host that leaves', () => {
   });
   afterAll(() => cluster.stop());
 
-  it('has nothing of lvsctl any more, and nothing has changed elsewhere', async () => {
+  it('deletes its managed files and does not change other hosts', async () => {
     const playbook = resolve(ROOT, 'playbooks/remove-realserver.yaml');
     const commands = [
       ['destroy', path, '--limit', 'web2', '--yes'],
@@ -42,7 +45,7 @@ describe.runIf(userInfo().uid === 0)('a host that leaves', () => {
     }
   });
 
-  it('stays as it is while it is needed', async () => {
+  it('is refused while the cluster needs the host', async () => {
     const refused = await lvsctl(3, 'destroy', path, '--limit', 'directors', '--yes');
     expect(refused).toMatch(/nothing is undone: no director would be left/);
     expect(await lvsctl(0, 'plan', path)).toMatch(/^Nothing to change$/m);

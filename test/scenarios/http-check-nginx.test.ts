@@ -1,4 +1,4 @@
-/** HTTP checks against nginx, in the ways that it fails itself and passes on the failures of what is behind it. */
+/** Tests HTTP checks against a real nginx, including failures of nginx itself and of its upstream. */
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
@@ -14,7 +14,7 @@ const PAGE = 'ok: all is well\n';
 const md5 = (text: string) => createHash('md5').update(text).digest('hex');
 const sha256 = (text: string) => createHash('sha256').update(text).digest('hex');
 
-/** One process, as whoever runs the tests: workers of another user would need root. */
+/** Runs nginx as a single process of the current user, because workers of another user would require root. */
 const config = (port: number, upstream: number): string => `master_process off;
 pid nginx.pid;
 error_log stderr crit;
@@ -42,7 +42,7 @@ http {
 }
 `;
 
-/** An application behind it, by the first line of the request: each way of not answering properly. */
+/** The upstream application. The request line selects how it misbehaves. */
 function respond(line: string, socket: Socket): void {
   const head = (length: number) => `HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: ${length}\r\n\r\n`;
   if (line.includes('/short')) socket.end(`${head(100)}only a part`);
@@ -50,7 +50,7 @@ function respond(line: string, socket: Socket): void {
   if (line.includes('/whole')) socket.end(`${head(PAGE.length)}${PAGE}`);
   if (line.includes('/nothing')) socket.end();
   if (line.includes('/late')) setTimeout(() => socket.end(`${head(PAGE.length)}${PAGE}`), 700);
-  // what comes to /silent waits for ever
+  // A request for /silent never gets a response.
 }
 
 let upstream: Server;
@@ -79,7 +79,7 @@ afterAll(async () => {
   upstream?.close();
 });
 
-describe('passes', () => {
+describe('an HTTP check passes', () => {
   it.each<[string, CheckConfig]>([
     ['a page', http('/')],
     ['its MD5, in either case', http('/', { md5: md5(PAGE).toUpperCase() })],
@@ -94,7 +94,7 @@ describe('passes', () => {
   });
 });
 
-describe('fails', () => {
+describe('an HTTP check fails', () => {
   it.each<[string, CheckConfig, RegExp]>([
     ['502: nobody listens behind it', http('/dead'), /^answered 502 Bad Gateway, expected 200–299$/],
     ['502: the application hangs up', http('/behind/nothing'), /^answered 502 Bad Gateway, expected 200–299$/],
@@ -133,7 +133,7 @@ describe('fails', () => {
     expect(await runCheck(check, server.port)).toMatch(error);
   });
 
-  it('while it hangs: the kernel accepts for it, and nothing comes', async () => {
+  it('while nginx is stopped: the kernel accepts the connection, but no response arrives', async () => {
     server.signal('SIGSTOP');
     try {
       expect(await runCheck(http('/', {}, 300), server.port)).toBe(
@@ -145,7 +145,7 @@ describe('fails', () => {
     await expect.poll(() => runCheck(http('/'), server.port), { timeout: 20_000 }).toBe('passed');
   });
 
-  it('when it is gone', async () => {
+  it('after nginx has exited', async () => {
     await server.stop();
     await expect
       .poll(() => runCheck(http('/', {}, 300), server.port), { timeout: 20_000 })

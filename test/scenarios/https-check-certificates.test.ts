@@ -1,4 +1,6 @@
-/** TLS servers whose certificates come from an authority that the system believes, and are wrong in other ways. */
+/**
+ * Tests HTTPS checks against servers whose certificates come from a trusted CA but may be invalid for other reasons.
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -23,7 +25,7 @@ beforeAll(() => {
   const sign = ['x509', '-req', '-in', 'request', '-CA', 'root.pem', '-CAkey', 'root.key', '-copy_extensions', 'copy'];
   openssl(...sign, '-days', '2', '-out', 'valid');
   openssl(...sign, '-days', '-1', '-out', 'expired');
-  process.env['SSL_CERT_FILE'] = join(folder, 'root.pem'); // read with the first need, which comes later
+  process.env['SSL_CERT_FILE'] = join(folder, 'root.pem'); // The trust store is loaded lazily, by the first probe.
 });
 afterEach(() => servers.close());
 afterAll(() => {
@@ -51,12 +53,12 @@ async function probeOutcome(...args: Parameters<typeof probe>): Promise<string> 
 }
 
 describe('https', () => {
-  it('passes a valid certificate, and without verification any', async () => {
+  it('accepts a valid certificate, and any certificate when verification is off', async () => {
     expect(await probeOutcome('valid', {})).toBe('passed');
     expect(await probeOutcome('expired', { verify: false })).toBe('passed');
   });
 
-  it('tells when the certificate ends', async () => {
+  it('reports the expiry time of the certificate', async () => {
     const inTwoDays = Date.now() + 2 * 86_400_000;
     const { certificateUntil = 0 } = (await probe('valid', {})) as { certificateUntil?: number };
     expect(Math.abs(certificateUntil - inTwoDays)).toBeLessThan(600_000);
@@ -69,7 +71,7 @@ describe('https', () => {
     ['another body', 'valid', { sha256: '0'.repeat(64) }, /sent a body with SHA-256 [0-9a-f]{64}, expected 0{64}$/],
     ['502', 'valid', {}, /answered 502 Bad Gateway, expected 200–299$/, 'HTTP/1.1 502 Bad Gateway\r\n\r\n'],
     ['an answer that ends in the middle', 'valid', {}, /in the middle of the answer/, OK.slice(0, -2)],
-  ])('fails %s', async (_title, certificate, options, error, response) => {
+  ])('fails on %s', async (_title, certificate, options, error, response) => {
     expect(await probeOutcome(certificate, options, response)).toMatch(error);
   });
 });

@@ -1,4 +1,4 @@
-/** import as a whole program: the topology on stdout, the rest on stderr, and the exit code. */
+/** Tests `lvsctl import`: the topology on stdout, notes on stderr, and the exit code. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -12,7 +12,7 @@ afterAll(() => rmSync(FOLDER, { recursive: true }));
 const lvsctl = createLvsctlRunner(FOLDER);
 
 describe('lvsctl import', () => {
-  it('writes a topology that validate accepts, and ends 0 when all is carried', async () => {
+  it('prints a valid topology, and exits with 0 when everything is converted', async () => {
     const pair = ['lb1.conf', 'lb2.conf'].map((name) => resolve(CASES, 'pair', name));
     const { exitCode, stdout, stderr } = await lvsctl(
       'import',
@@ -31,7 +31,7 @@ describe('lvsctl import', () => {
     });
   });
 
-  it('ends 2 when something is lost, and names it; --json has it as data', async () => {
+  it('exits with 2 and lists the settings that were not converted, also with --json', async () => {
     const files = ['one=lb1.conf', 'two=lb2.conf'].map((word) => word.replace('=', `=${resolve(CASES, 'much')}/`));
     const { exitCode, stderr } = await lvsctl('import', ...files);
     expect(exitCode).toBe(2);
@@ -43,7 +43,7 @@ describe('lvsctl import', () => {
     expect(topology).toContain('one: { dip:');
   });
 
-  it('reads included files beside the including one', async () => {
+  it('resolves includes relative to the including file', async () => {
     mkdirSync(join(FOLDER, 'conf.d'));
     writeFileSync(join(FOLDER, 'lb1.conf'), 'include conf.d/*.conf\n');
     const instance = 'interface eth0\nvirtual_router_id 7\nmcast_src_ip 10.0.0.1\nvirtual_ipaddress { 10.0.0.9 }';
@@ -51,7 +51,7 @@ describe('lvsctl import', () => {
     expect((await lvsctl('import', 'lb1.conf')).stdout).toContain('vrid: 7');
   });
 
-  it('tells why nothing is left, and obeys no escape sequence of the file', async () => {
+  it('explains an invalid result, and does not print escape sequences from the input', async () => {
     writeFileSync(
       join(FOLDER, 'odd.conf'),
       'vrrp_instance A {\n bad \x1b[31mred\n virtual_ipaddress { x }\n}\nx "\x1b[2J\n',
@@ -68,7 +68,7 @@ describe('lvsctl import', () => {
     expect(invalid.stderr).toContain('odd.conf:1: directors.odd.dip.eth0; rm');
   });
 
-  it('reads no device that a file includes', async () => {
+  it('refuses to include a device file', async () => {
     writeFileSync(join(FOLDER, 'odd.conf'), 'include /dev/zero\n');
     const { exitCode, stderr } = await lvsctl('import', 'odd.conf');
     expect(exitCode).toBe(5);
@@ -79,7 +79,7 @@ describe('lvsctl import', () => {
     [['none.conf'], 'error: none.conf cannot be read: there is no such file'],
     [['x', '--dip', 'lb1=1'], "error: --dip 'lb1=1' is not understood"],
     [['x', '--name', 'web1=10.0.0.1'], "error: --name 'web1=10.0.0.1' is not understood"],
-  ])('%j ends 5', async (args, error) => {
+  ])('%j exits with 5', async (args, error) => {
     writeFileSync(join(FOLDER, 'x'), '');
     const { exitCode, stderr, stdout } = await lvsctl('import', ...args);
     expect({ exitCode, stdout }).toEqual({ exitCode: 5, stdout: '' });

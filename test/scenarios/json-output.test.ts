@@ -1,6 +1,6 @@
 /**
- * Every command of the catalogue with --json, whatever becomes of it: stdout is JSON alone, stderr has no stack. The hosts are not
- * there, so that a command that is new to the catalogue can do no harm here.
+ * Runs every command with --json. Whatever the result, stdout must contain only JSON and stderr no stack trace. The
+ * hosts are unreachable, so a newly added command cannot change anything.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -24,10 +24,10 @@ services: { http: { listen: 10.0.0.9:80, mode: dr, checks: [{ tcp: 80 }] } }
 `,
 );
 
-/** The lab's own machines are no business of this test. */
+/** The only subcommands to run for these commands. The others would change the lab's virtual machines. */
 const SAFE_SUBCOMMANDS: Readonly<Record<string, readonly string[]>> = { lab: ['status'] };
 
-/** What stands for an argument by its name. */
+/** A sample value for each positional argument, by argument name. */
 const SAMPLE_ARGUMENTS: Readonly<Record<string, string>> = {
   topology: TOPOLOGY,
   director: 'lb1',
@@ -51,7 +51,7 @@ const commands = (
 const lvsctl = createLvsctlRunner(FOLDER);
 
 describe('with --json', () => {
-  it('sees every command', () => {
+  it('covers every command', () => {
     expect(new Set(commands.map(([name]) => name)).size).toBe(CATALOGUE.length);
   });
 
@@ -65,7 +65,7 @@ describe('with --json', () => {
     },
   );
 
-  it('prints the plan of what can be read', async () => {
+  it('plan prints a document even if hosts are unreachable', async () => {
     const { stdout, exitCode } = await lvsctl('plan', resolve(ROOT, TOPOLOGY), '--json');
     expect(exitCode).toBe(4);
     expect(JSON.parse(stdout)).toMatchObject({
@@ -75,7 +75,7 @@ describe('with --json', () => {
   });
 });
 
-/** Nothing, one document, or one a line. */
+/** Accepts empty output, one JSON document, or JSON Lines. */
 function isJson(text: string): boolean {
   const parses = (piece: string): boolean => {
     try {

@@ -1,4 +1,4 @@
-/** The built lvsctl while it runs: what it has said so far, signals to it, and how it ends. */
+/** Starts the built lvsctl in the background, so that a test can wait for output, send signals and get the result. */
 import { resolve } from 'node:path';
 import { execa } from 'execa';
 
@@ -12,14 +12,17 @@ export interface ProcessResult {
 
 export interface LvsctlProcess {
   readonly pid: number;
-  /** Waits until stderr has it. @throws Error when lvsctl ends without having said it. */
+  /**
+   * Waits until stderr matches the pattern.
+   * @throws Error if lvsctl exits first
+   */
   waitForStderr(pattern: RegExp): Promise<void>;
-  /** -1 as exit code: a signal has ended it. */
+  /** The exit code is -1 if a signal killed the process. */
   readonly ended: Promise<ProcessResult>;
   kill(signal?: NodeJS.Signals): void;
 }
 
-/** Runs from a folder that is not the project's. */
+/** The working directory is /, so that nothing depends on the project folder. */
 export function startBuiltLvsctl(args: readonly string[], env: Readonly<Record<string, string>> = {}): LvsctlProcess {
   const child = execa(LVSCTL, args, {
     cwd: '/',

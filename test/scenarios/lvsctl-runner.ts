@@ -1,4 +1,4 @@
-/** lvsctl from its sources, as a whole program that finds neither colours nor a topology in its surroundings. */
+/** Runs lvsctl from source as a child process, without colours and without LVSCTL_TOPOLOGY. */
 import { resolve } from 'node:path';
 import { execa } from 'execa';
 
@@ -10,7 +10,7 @@ export interface RunResult {
   readonly exitCode: number | undefined;
 }
 
-/** @param folder - where it is run */
+/** @param folder - the working directory */
 export function createLvsctlRunner(folder: string): (...args: string[]) => Promise<RunResult> {
   return async (...args) => {
     const { stdout, stderr, exitCode } = await execa(process.execPath, [resolve(ROOT, 'src/cli.ts'), ...args], {

@@ -1,6 +1,6 @@
 /**
- * Maintenance that does not come to its end: ^C, and lvsctl or its connections killed at any moment. Whoever is out is given back, or
- * told of until somebody does; the same command goes on from there.
+ * Interrupts maintenance with Ctrl-C, by killing lvsctl, or by cutting its connections. A drained realserver must be
+ * either undrained or reported, and running the same command again must finish the work.
  */
 import { randomInt } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -21,9 +21,9 @@ const HTTP = 'tcp 10.77.1.100:80';
 const WEB1 = '127.0.0.21:80';
 const SERVING = '127.0.0.21:80=1 127.0.0.22:80=2';
 const DRAINED = '127.0.0.21:80=0 127.0.0.22:80=2';
-/** From the start of a run for both of them to its end, on a quiet machine. */
+/** Duration of a complete run for both realservers on an idle machine. */
 const FULL_RUN_MS = 8_000;
-/** The port of the exchange is fixed, and another run of this test may be on this machine. */
+/** The peer sync port is fixed, so use random addresses to avoid conflicts with a concurrent run of this test. */
 const host = randomInt(1, 250);
 
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-maintain-'));
@@ -65,7 +65,7 @@ const weights = () => Promise.all(directors.map(({ agent }) => agent.weights()))
 const lvsctl = (...args: readonly string[]): LvsctlProcess =>
   startBuiltLvsctl([...args, '-t', join(folder, 'topology.yaml'), '-i', join(folder, 'hosts.yaml')], { NO_COLOR: '1' });
 
-/** Notes on the host that it has begun, and waits until it may end. */
+/** Returns a shell command that records its start on the host and then blocks until the test lets it finish. */
 function createBlockingCommand() {
   count += 1;
   const go = join(folder, `go-${count}`);
@@ -73,7 +73,7 @@ function createBlockingCommand() {
   return { command, number: count, letGo: () => writeFileSync(go, '') };
 }
 
-/** How often a host has begun a command. */
+/** Returns how many times a host has started the command, or '' if it never did. */
 async function countStarts(web: number, number: number): Promise<string> {
   const { sshd } = webs[web - 1] as OverlayHost;
   const connection = await createConnect()(sshd.host);
@@ -84,8 +84,8 @@ async function countStarts(web: number, number: number): Promise<string> {
   return steps[0]?.stdout.trim() ?? '';
 }
 
-describe.runIf(userInfo().uid === 0)('maintenance', () => {
-  it('ends with the current host at ^C, which is given back', async () => {
+describe.runIf(userInfo().uid === 0)('lvsctl maintain', () => {
+  it('finishes and undrains the current host on Ctrl-C, then stops', async () => {
     const { command, number, letGo } = createBlockingCommand();
     const running = lvsctl('maintain', 'web1', 'web2', '--run', command);
     await running.waitForStderr(/web1: works\n/);
@@ -100,7 +100,7 @@ describe.runIf(userInfo().uid === 0)('maintenance', () => {
     expect([await countStarts(1, number), await countStarts(2, number)]).toEqual(['1', '']);
   });
 
-  it('gives back at ^C who is still drained, and begins nothing', async () => {
+  it('undrains a host that is still draining on Ctrl-C, and does not run the command', async () => {
     directors[0].agent.ipvs.setCounters(HTTP, WEB1, { active: 2 });
     const running = lvsctl('maintain', 'web1', '--run', 'true');
     await running.waitForStderr(/web1: 2 active at lb1/);
@@ -111,7 +111,7 @@ describe.runIf(userInfo().uid === 0)('maintenance', () => {
     expect(await weights()).toEqual([SERVING, SERVING]);
   });
 
-  it('waits for nothing at the second ^C, says who is out, and goes on when it is run again', async () => {
+  it('stops immediately on the second Ctrl-C, reports the drained host, and resumes when run again', async () => {
     const { command, number, letGo } = createBlockingCommand();
     const running = lvsctl('maintain', 'web1', 'web2', '--run', command);
     await running.waitForStderr(/web1: works\n/);
@@ -137,7 +137,7 @@ describe.runIf(userInfo().uid === 0)('maintenance', () => {
 
   const killPoints = fc.sample(
     fc.record({
-      /** Percent of WHOLE_MS. */
+      /** When to kill, as a percentage of FULL_RUN_MS. */
       at: fc.noBias(fc.integer({ min: 0, max: 100 })),
       dies: fc.constantFrom('lvsctl', 'its connections'),
       isReleased: fc.boolean(),
@@ -145,7 +145,7 @@ describe.runIf(userInfo().uid === 0)('maintenance', () => {
     { seed: inject('seed'), numRuns: inject('soak') ? 50 : 3 },
   );
 
-  it(`comes to its end after ${killPoints.length} deaths`, { timeout: 60_000 * killPoints.length }, async () => {
+  it(`completes after each of ${points.length} random kills`, { timeout: 60_000 * killPoints.length }, async () => {
     for (const { at, dies, isReleased } of killPoints) {
       const { command, number, letGo } = createBlockingCommand();
       letGo();
@@ -168,7 +168,7 @@ describe.runIf(userInfo().uid === 0)('maintenance', () => {
   });
 });
 
-/** Takes its hosts in turn, as playbooks/rolling-maintenance.yaml does. */
+/** Writes a playbook that handles one host at a time, like playbooks/rolling-maintenance.yaml. */
 function writeRollingPlaybook(command: string): string {
   const file = join(folder, 'rolling.yaml');
   const tasks = [
@@ -180,8 +180,8 @@ function writeRollingPlaybook(command: string): string {
   return file;
 }
 
-describe.runIf(userInfo().uid === 0)('a playbook that takes its hosts in turn', () => {
-  it('ends with the current host at ^C', async () => {
+describe.runIf(userInfo().uid === 0)('a rolling playbook', () => {
+  it('finishes the current host on Ctrl-C, then stops', async () => {
     const { command, number, letGo } = createBlockingCommand();
     const running = lvsctl('play', writeRollingPlaybook(command));
     await expect.poll(() => countStarts(1, number)).toBe('1');
@@ -195,7 +195,7 @@ describe.runIf(userInfo().uid === 0)('a playbook that takes its hosts in turn', 
     expect(await weights()).toEqual([SERVING, SERVING]);
   });
 
-  it('waits for nothing at the second ^C, and says who is out', async () => {
+  it('stops immediately on the second Ctrl-C and reports the drained host', async () => {
     const { command, number, letGo } = createBlockingCommand();
     const running = lvsctl('play', writeRollingPlaybook(command));
     await expect.poll(() => countStarts(1, number)).toBe('1');
@@ -211,7 +211,7 @@ describe.runIf(userInfo().uid === 0)('a playbook that takes its hosts in turn', 
   });
 });
 
-/** Whoever is drained anywhere is told of by `status`, and why. */
+/** Expects `lvsctl status` to list, with its reason, every realserver that is drained on any director. */
 async function expectDrainsInStatus(): Promise<void> {
   const states = await Promise.all(directors.map(({ agent }) => agent.state()));
   const drained = new Set(states.flatMap(({ overrides }) => overrides.map(({ realserver }) => realserver)));

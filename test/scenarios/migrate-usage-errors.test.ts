@@ -1,4 +1,4 @@
-/** migrate as a whole program, as far as it goes without a host. */
+/** Tests the help and the usage errors of `lvsctl migrate`, which need no host. */
 import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { createLvsctlRunner, ROOT } from './lvsctl-runner.ts';
@@ -8,7 +8,7 @@ const DR = resolve(ROOT, 'inventory/topologies/dr.yaml');
 const lvsctl = createLvsctlRunner('/');
 
 describe('lvsctl migrate', () => {
-  it('explains itself with examples', async () => {
+  it('shows examples in its help', async () => {
     const { stdout, exitCode } = await lvsctl('migrate', '--help');
     expect(exitCode).toBe(0);
     expect(stdout).toContain('lvsctl migrate lb2 --back');
@@ -19,7 +19,7 @@ describe('lvsctl migrate', () => {
     [['migrate', 'web1', '-t', DR], 'error: the topology has no director web1\n  it has lb1, lb2'],
     [['migrate', '-t', DR], "error: missing required argument 'director'"],
     [['migrate', 'lb1'], 'error: the topology topology.yaml cannot be read: there is no such file'],
-  ])('%j ends 5', async (args, error) => {
+  ])('%j exits with 5', async (args, error) => {
     const { exitCode, stderr, stdout } = await lvsctl(...args);
     expect({ exitCode, stdout }).toEqual({ exitCode: 5, stdout: '' });
     expect(stderr).toContain(error);

@@ -1,4 +1,4 @@
-/** Metrics, alert rules and dashboard, judged by Prometheus' own tool: each alert fires for its reason, and none does when all is well. */
+/** Checks metrics, alert rules and the dashboard with promtool. Each alert must fire for its own fault only. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -52,7 +52,7 @@ const state = agentState({
 });
 const processUsage = { cpuSeconds: 1, residentBytes: 2, openFiles: 3 };
 
-it('names and help texts pass the linter of Prometheus', async () => {
+it("metric names and help texts pass promtool's linter", async () => {
   for (const text of [
     formatMetrics(state, processUsage),
     formatClusterMetrics([
@@ -65,7 +65,7 @@ it('names and help texts pass the linter of Prometheus', async () => {
   }
 });
 
-it('rules and dashboard speak of metrics that there are, and each alert has its runbook', () => {
+it('rules and dashboard use only existing metrics, and each alert has a runbook', () => {
   const { ipvs } = createAgentState('lb1', { services: 1, realservers: 1 }, 1);
   const known = new Set(formatMetrics({ ...state, ipvs }, processUsage).match(/^lvs_\w+/gm));
   const dashboard = readFileSync(DASHBOARD, 'utf8');
@@ -85,7 +85,7 @@ type Series = readonly (readonly [series: string, values: string])[];
 const formatSeries = (director: string, name: string, labels = ''): string =>
   `${name}{job="lvs",instance="${director}"${labels === '' ? '' : `,${labels}`}}`;
 
-/** A cluster of two for two days, a sample a minute; what is given replaces what is well. */
+/** Builds two days of samples, one per minute, for a healthy cluster of two directors. `change` overrides series. */
 function buildClusterSeries(change: Series = []): { series: string; values: string }[] {
   const healthy: Series = ['lb1', 'lb2'].flatMap(
     (item): Series => [
@@ -128,10 +128,10 @@ const FAULTS_BY_ALERT: Readonly<Record<string, Series>> = {
   LvsForgottenDrain: [[formatSeries('lb1', 'lvs_override_weight', 'realserver="web2",service=""'), '0x2880']],
 };
 
-it('each alert fires for its reason, and for nothing else', async () => {
+it('each alert fires for its own fault and for no other', async () => {
   expect(Object.keys(FAULTS_BY_ALERT)).toEqual(rules.map(({ alert }) => alert));
   const firing = (alert: string) => `count(ALERTS{alertname="${alert}",alertstate="firing"}) or vector(0)`;
-  // Only that one rule waits for a day, and promtool evaluates every minute of it.
+  // Only LvsForgottenDrain needs a whole day. The other cases use one hour, because promtool evaluates every minute.
   const tests = [['', []] as const, ...Object.entries(FAULTS_BY_ALERT)].map(([broken, change]) => ({
     interval: '1m',
     input_series: buildClusterSeries(change),
@@ -151,7 +151,7 @@ async function expectRuleTestsPass(tests: readonly object[]): Promise<void> {
   expect([succeeded, output]).toEqual([true, expect.stringContaining('SUCCESS')]);
 }
 
-it('alerts that compare directors fire also where all come from one target, as by lvsctl metrics', async () => {
+it('alerts that compare directors also fire when all series come from one target, as with lvsctl metrics', async () => {
   const tests = ['LvsSplitBrain', 'LvsNoMaster', 'LvsConfigDiffers'].map((alert) => ({
     interval: '1m',
     input_series: buildClusterSeries(FAULTS_BY_ALERT[alert]).map(({ series, values }) => ({
@@ -169,7 +169,7 @@ it('alerts that compare directors fire also where all come from one target, as b
   await expectRuleTestsPass(tests);
 });
 
-it('the dashboard counts a connection once that the sync daemon has told the BACKUP of', async () => {
+it('the dashboard counts a connection once even if it is synced to the BACKUP', async () => {
   const { panels }: { panels: { targets: { expr: string }[] }[] } = JSON.parse(readFileSync(DASHBOARD, 'utf8'));
   const name = 'lvs_ipvs_active_connections';
   const query = panels.flatMap(({ targets }) => targets).find(({ expr }) => expr.includes(name));

@@ -1,4 +1,4 @@
-/** The small C programs and the addon as they are shipped. `npm run build` has made them. */
+/** Tests the shipped builds of the native addon and the C helper programs. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -14,12 +14,12 @@ const nativePath = (name: string): string => join(DIST, process.arch, name);
 
 beforeAll(() => buildNative(), 60_000);
 
-describe('what is shipped', () => {
+describe('the shipped binaries', () => {
   const all = ['x64', 'arm64'].flatMap((arch) =>
     ['rawio.node', 'stdio', 'lvs-run', 'twin'].map((name) => [arch, name]),
   );
 
-  it.each(all)('%s/%s is for that CPU and needs no glibc beyond 2.28', async (arch = '', name = '') => {
+  it.each(all)('%s/%s targets that CPU and needs at most glibc 2.28', async (arch = '', name = '') => {
     const { stdout } = await execa('readelf', ['-hVd', join(DIST, arch, name)]);
     expect(stdout).toContain(arch === 'x64' ? 'X86-64' : 'AArch64');
     const versions = [...stdout.matchAll(/GLIBC_(\d+)\.(\d+)/g)].map(
@@ -36,7 +36,7 @@ describe('rawio', () => {
   const AF_INET = 2;
   const SOCK_DGRAM = 2;
 
-  it('answers −errno and never throws for it', () => {
+  it('returns a negative errno instead of throwing', () => {
     expect(rawio.socket(9999, 1, 0)).toBe(-97);
     expect(rawio.bind(-1, new Uint8Array(16))).toBe(-9);
     expect(rawio.sendmsg(-1, new Uint8Array(1), null, null, 0)).toBe(-9);
@@ -46,7 +46,7 @@ describe('rawio', () => {
     expect(rawio.poll(-1, 1, () => {})).toBeLessThan(0);
   });
 
-  it('delivers a datagram, its address, and the end of a watch', async () => {
+  it('receives a datagram with its source address, and stops polling on request', async () => {
     const fd = rawio.socket(AF_INET, SOCK_DGRAM, 0);
     const address = Uint8Array.of(2, 0, 0, 0, 127, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0);
     expect(rawio.bind(fd, address)).toBe(0);
@@ -66,9 +66,9 @@ describe('rawio', () => {
     expect(rawio.close(fd)).toBe(0);
   });
 
-  it('goes on after a socket error, whose errno recvmsg tells', async () => {
+  it('keeps polling after a socket error, and recvmsg returns the errno', async () => {
     const fd = rawio.socket(AF_INET, SOCK_DGRAM, 0);
-    // Discard's port: nobody listens, and ICMP's refusal becomes ECONNREFUSED, which libuv takes for the end of the watch.
+    // The discard port is closed, so the ICMP error becomes ECONNREFUSED. libuv stops polling on such an error.
     expect(rawio.connect(fd, Uint8Array.of(2, 0, 0, 9, 127, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0))).toBe(0);
     const errors: number[] = [];
     await new Promise<void>((done) => {
@@ -86,7 +86,7 @@ describe('rawio', () => {
     rawio.close(fd);
   });
 
-  it('lets a worker with an open watch be terminated, and end by itself', async () => {
+  it('lets a worker thread with an active poll be terminated or exit', async () => {
     const program = (end: string): string => `
       const rawio = require(${JSON.stringify(nativePath('rawio.node'))});
       rawio.poll(rawio.socket(2, 2, 0), 1, () => {});
@@ -144,7 +144,7 @@ describe('stdio', () => {
     expect(Buffer.compare(Buffer.from(result.stdout), big)).toBe(0);
   });
 
-  it('does not stand still when both sides write without reading first', async () => {
+  it('does not deadlock when both sides write before reading', async () => {
     const big = Buffer.alloc(2_000_000, 'x');
     onConnection = (socket) => {
       let got = 0;
@@ -162,13 +162,13 @@ describe('stdio', () => {
     expect(Buffer.from(result.stdout.subarray(big.length)).toString()).toBe('2000000');
   });
 
-  it('ends when the socket closes, although its input is open', async () => {
+  it('exits when the socket closes, even if stdin is still open', async () => {
     onConnection = (socket) => socket.end('bye');
     const child = execa(nativePath('stdio'), [join(folder, 'agent.sock')], { stdin: 'pipe', timeout: 10_000 });
     expect((await child).stdout).toBe('bye');
   });
 
-  it('says in a sentence that nobody listens', async () => {
+  it('prints an error when it cannot connect', async () => {
     const result = await execa(nativePath('stdio'), [join(folder, 'nobody.sock')], { reject: false });
     expect([result.exitCode, result.stderr]).toEqual([
       1,
@@ -179,7 +179,7 @@ describe('stdio', () => {
 });
 
 describe.runIf(process.getuid?.() === 0)('lvs-run (as root)', () => {
-  it('runs a program as the user, without any capability, and with no way back', async () => {
+  it('runs a program as the given user, with no capabilities and with no_new_privs', async () => {
     const { stdout } = await execa(nativePath('lvs-run'), ['nobody', '--', 'cat', '/proc/self/status']);
     const status = Object.fromEntries(stdout.split('\n').map((line) => line.split(/:\s+/)));
     for (const set of ['CapInh', 'CapPrm', 'CapEff', 'CapBnd', 'CapAmb']) expect(status[set]).toBe('0'.repeat(16));
@@ -202,7 +202,7 @@ describe.runIf(process.getuid?.() === 0)('lvs-run (as root)', () => {
     [['nobody', '--', '/no/such'], 127, 'lvs-run: cannot run /no/such: No such file or directory'],
     [['nobody', '--', '/etc/passwd'], 126, 'lvs-run: cannot run /etc/passwd: Permission denied'],
     [['nobody', 'true'], 125, 'usage: lvs-run USER -- PROGRAM [ARGUMENTS]'],
-  ])('refuses %j with %i', async (args, status, message) => {
+  ])('rejects %j with exit code %i', async (args, status, message) => {
     const result = await execa(nativePath('lvs-run'), args, { reject: false });
     expect([result.exitCode, result.stderr]).toEqual([status, message]);
   });

@@ -1,4 +1,4 @@
-/** Who is told of what happens on a director: real commands, a real mail server and webhook, and the agent restarted in between. */
+/** Tests notify commands and alerts through the whole agent, with real scripts, a real mail server and a webhook. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -14,7 +14,7 @@ import { storedConfig, webTopology } from '../agent/stored-config-fixture.ts';
 import { instanceState } from '../controller/host/facts/agent-state-fixture.ts';
 import { SmtpServer } from './smtp-server.ts';
 
-/** Mails gather for 2 s; a busy machine may need as long again for each step. */
+/** Alerts are batched for 2 s before a mail is sent, and each step can take as long again on a busy machine. */
 const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 15_000, interval: 20 });
 const isRoot = process.getuid?.() === 0;
 const [PASSWORD, TOKEN] = ['hunter2', 't0ken'];
@@ -51,7 +51,7 @@ async function events(): Promise<AgentEvent[]> {
 }
 const alerts = () => readdirSync(join(agent.folder, 'alerts'));
 
-/** The agent with this topology, linked with a VRRP process that says `state`. */
+/** Starts the agent with this topology, and waits until it has received `state` from the fake VRRP process. */
 async function startAgent(topology: string, state: State = 'BACKUP'): Promise<void> {
   await agent.start();
   expect(await agent.request('PUT', '/v1/config', storedConfig(topology))).toMatchObject({ status: 200 });
@@ -64,7 +64,7 @@ async function waitForVrrpState(state: State): Promise<void> {
   }).toBe(state);
 }
 
-describe.runIf(isRoot)('notify', () => {
+describe.runIf(isRoot)('a notify command', () => {
   let folder: string;
   let topology: string;
   beforeAll(() => {
@@ -76,7 +76,7 @@ describe.runIf(isRoot)('notify', () => {
     cleanups.push(() => rmSync(folder, { recursive: true }));
     writeFileSync(join(folder, 'told'), '');
     chmodSync(join(folder, 'told'), 0o666);
-    // Long enough that a second one would overlap, if it were started too early.
+    // The script sleeps so that a second run would overlap if it started too early.
     const script = `#!/bin/sh
 echo "begin $* [$(id -un) $LVS_NAME $LVS_FROM>$LVS_STATE $LVS_CAUSE]" >>${folder}/told
 sleep 0.1
@@ -91,7 +91,7 @@ echo end >>${folder}/told
   const scriptLog = () => readFileSync(join(folder, 'told'), 'utf8').split('\n').slice(0, -1);
   const beginLines = () => scriptLog().filter((line) => line.startsWith('begin'));
 
-  it('runs in the order of the transitions, none overlapping, none as root', async () => {
+  it('runs in transition order, one at a time, as the configured user', async () => {
     await startAgent(topology);
     sendTransition('BACKUP', 'MASTER');
     sendTransition('MASTER', 'FAULT');
@@ -117,7 +117,7 @@ echo end >>${folder}/told
     );
   });
 
-  it('runs once across a restart, and then for what is new', async () => {
+  it('does not run again after an agent restart unless the state has changed', async () => {
     await startAgent(topology, 'MASTER');
     await eventually(() => scriptLog().length).toBe(4);
     await agent.restart();
@@ -128,7 +128,7 @@ echo end >>${folder}/told
     expect(beginLines().map((line) => line.split(' ')[1])).toEqual(['master', 'any', 'backup', 'any']);
   });
 
-  it('runs stop at a stop for good, before the agent has ended, and not at a restart', async () => {
+  it('runs for STOP before the agent exits permanently', async () => {
     await startAgent(topology, 'MASTER');
     await eventually(() => scriptLog().length).toBe(4);
     writeFileSync(join(agent.folder, 'handover'), '');
@@ -141,7 +141,7 @@ echo end >>${folder}/told
     ]);
   });
 
-  it('refuses what root shall run and others can change', async () => {
+  it('is not run as root if other users can modify it', async () => {
     chmodSync(join(folder, 'tell'), 0o777);
     await startAgent(topology.replace('user: nobody', 'user: root'), 'MASTER');
     await eventually(async () => (await events()).filter(({ kind }) => kind === 'notify').at(-1)?.message).toBe(
@@ -188,7 +188,7 @@ describe('alerts', () => {
   smtp: { server: "127.0.0.1:${mailPort}", from: lvs@example.com, to: [ops@example.com], tls: none, user: lvs, password: ${PASSWORD} }
   webhook: { url: "http://127.0.0.1:${hookPort}/${TOKEN}", headers: { authorization: "Bearer ${TOKEN}" } }`;
 
-  it('tell a failover once each by webhook, and in one mail', async () => {
+  it('send one webhook request per transition, and one mail for all of them', async () => {
     await startAgent(topology);
     sendTransition('BACKUP', 'MASTER');
     sendTransition('MASTER', 'FAULT');
@@ -206,7 +206,7 @@ describe('alerts', () => {
     );
   });
 
-  it('outlive a mail server that is away and a restart of the agent, and no secret is written anywhere', async () => {
+  it('survive a mail server outage and an agent restart, and never contain secrets', async () => {
     await startAgent(topology);
     const { port: mailPort } = mail;
     await mail.stop();
@@ -230,7 +230,7 @@ describe('alerts', () => {
         expect(text).not.toContain(secret);
   });
 
-  it('tell what the agent finds when it comes back', async () => {
+  it('report a transition that happened while the agent was down', async () => {
     await startAgent(topology);
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=1');
     await agent.restart();
@@ -238,7 +238,7 @@ describe('alerts', () => {
     await eventually(() => posted.map(({ from, to, late }) => [from, to, late])).toEqual([['BACKUP', 'MASTER', true]]);
   });
 
-  it('are tried at once at a stop for good', async () => {
+  it('are sent immediately when the agent stops permanently', async () => {
     await startAgent(topology);
     sendTransition('BACKUP', 'MASTER');
     await eventually(() => posted.length).toBe(1);
@@ -251,7 +251,7 @@ describe('alerts', () => {
     expect(alerts()).toEqual([]);
   });
 
-  it('tell of a realserver that goes down and comes back, and of its service', async () => {
+  it('report when a realserver and its service go down and recover', async () => {
     await startAgent(topology);
     await eventually(() => realserver.requests).toBeGreaterThan(1);
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=1');

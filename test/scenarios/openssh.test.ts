@@ -1,4 +1,7 @@
-/** Connections by the system's ssh, which logs in by a certificate; whoever uses them notices no difference. */
+/**
+ * Tests the transport that runs the system's ssh, here with a certificate login. It must behave like the ssh2
+ * transport.
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
@@ -53,8 +56,8 @@ function hostWith(change: Partial<HostSettings> = {}): HostConnection {
 
 const listControlFolders = () => readdirSync(tmpdir()).filter((name) => name.startsWith('lvsctl-ssh-'));
 
-describe('the transport openssh', () => {
-  it('logs in by a certificate, once, for scripts, programs and uploads', async () => {
+describe('the openssh transport', () => {
+  it('uses one certificate login for scripts, programs and uploads', async () => {
     const before = listControlFolders();
     const connection = await createConnect()(hostWith());
     const steps = [
@@ -65,7 +68,7 @@ describe('the transport openssh', () => {
     expect(first).toMatchObject({ steps: [{ stderr: 'complaint\n' }, { exitCode: 1 }], failed: { name: 'two' } });
     const stream = await connection.open(['/bin/sh', '-c', 'cat; echo "$SSH_CONNECTION"']);
     stream.end('there and back\n');
-    // the same client port: one login
+    // The same client port shows that the login was reused.
     expect(Buffer.concat(await stream.toArray()).toString()).toBe(`there and back\n${first.steps[0]?.stdout}`);
     const path = join(folder, 'uploaded');
     const content = Buffer.alloc(3_000_000, 'x');
@@ -75,7 +78,7 @@ describe('the transport openssh', () => {
     expect(listControlFolders()).toEqual(before);
   });
 
-  it('tells refusals as ssh2 does', async () => {
+  it('reports connection failures like the ssh2 transport', async () => {
     const describeFailure = (host: HostConnection) =>
       createConnect()(host).then(
         () => 0,
@@ -92,7 +95,7 @@ describe('the transport openssh', () => {
     expect(await describeFailure(hostWith({ port: 1 }))).toMatch(/^4 h1 .*connection refused/);
   });
 
-  it('is lost when the host goes away in the middle of a script', async () => {
+  it('fails when the connection is lost during a script', async () => {
     const connection = await createConnect()(hostWith());
     const script = connection.runScript([{ name: 'end', text: 'kill -9 $PPID' }]);
     await expect(script).rejects.toMatchObject({ code: 2 });

@@ -1,7 +1,7 @@
 /**
- * Hosts for whatever changes files: sshd in a mount namespace of its own, whose root is this machine's with a layer above it that
- * takes all that is written. So the layer is what has changed, and nothing of this machine does. Home is empty, and the system says
- * that it is Debian 12, whatever it is.
+ * A test host on which files can be changed safely: an sshd in its own mount namespace, whose root is an overlay of
+ * this machine's root. All writes go to the upper layer, which therefore lists the changes. The home directory is
+ * empty, and the host always identifies itself as Debian 12.
  */
 import {
   lstatSync,
@@ -19,7 +19,7 @@ import { type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.t
 
 export interface OverlayHost {
   readonly sshd: Sshd;
-  /** Everything that differs from this machine: path → what it is. */
+  /** Maps each changed path to a description of its mode, owner and content. */
   listChanges(): ReadonlyMap<string, string>;
   stop(): Promise<void>;
 }
@@ -35,9 +35,9 @@ eval "$more"
 exec chroot "$root" "$@"`;
 
 export interface OverlayOptions {
-  /** Shell commands before sshd starts; `$folder` is this host's own, and `$root` will be its root. */
+  /** Shell commands to run before sshd starts. `$folder` is the host's temporary folder and `$root` its future root. */
   readonly setupScript?: string;
-  /** Further namespaces, as unshare(1) has them. */
+  /** Flags of unshare(1) for additional namespaces. */
   readonly unshareFlags?: readonly string[];
   /** Lines for sshd_config. */
   readonly config?: readonly string[];
@@ -52,7 +52,7 @@ export async function startOverlayHost({
   for (const name of ['upper', 'work', 'root', 'home']) mkdirSync(join(folder, name));
   writeFileSync(join(folder, 'debian_version'), '12.5\n');
   writeFileSync(join(folder, 'os-release'), 'ID=debian\nNAME="Debian GNU/Linux"\nVERSION_ID="12"\n');
-  // With whoever runs the tests it ends too, however that was ended; and with its namespaces all that is mounted.
+  // --pdeathsig kills the host when the test process dies. Its mounts then disappear with the namespace.
   const wrap = [
     'setpriv',
     '--pdeathsig',
@@ -86,7 +86,7 @@ function listLayerEntries(root: string, path: string): [string, string][] {
     const kind = mode & 0o170000;
     if (kind === 0o040000) return [[`${at}/`, modeAndOwner], ...listLayerEntries(root, at)];
     if (kind === 0o120000) return [[at, `→ ${readlinkSync(join(root, at))}`]];
-    // How the layer says that something below it is gone.
+    // overlayfs marks a deleted file with a character device (a whiteout).
     if (kind === 0o020000) return [[at, 'gone']];
     return [[at, `${modeAndOwner} ${nlink > 1 ? 'linked ' : ''}${readFileSync(join(root, at), 'latin1')}`]];
   });

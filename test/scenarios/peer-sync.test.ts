@@ -33,7 +33,7 @@ afterEach(async () => {
 const agreesWithPeer = (agent: AgentFixture) => agent.state().then(({ exchange }) => exchange?.peers[0]?.agrees);
 
 describe('two agents', () => {
-  it('hear each other, and tell so in their states without showing the key', async () => {
+  it('sync with each other, and report the peer state without revealing the key', async () => {
     await eventually(() => agreesWithPeer(lb1)).toBe(true);
     await eventually(() => agreesWithPeer(lb2)).toBe(true);
     const { exchange } = await lb1.state();
@@ -42,7 +42,7 @@ describe('two agents', () => {
     expect(JSON.stringify(await lb1.state())).not.toContain(Buffer.from(KEY).toString('hex'));
   });
 
-  it('hold the one that was away while the other got a newer configuration, until it has that', async () => {
+  it('hold a director that missed a new configuration until it receives that configuration', async () => {
     await eventually(() => agreesWithPeer(lb2)).toBe(true);
     await lb2.stop();
     await putConfig(lb1, 'lb1', 8);
@@ -57,7 +57,7 @@ describe('two agents', () => {
     await eventually(() => agreesWithPeer(lb1)).toBe(true);
   });
 
-  it('let a hold last beyond its time as long as another says that it is MASTER, and rest once none does', async () => {
+  it('keep an expired hold while a peer reports MASTER, and suspend it when none does', async () => {
     const vips = ['10.77.1.100'];
     const instances = [instanceState({ state: 'MASTER', vips }) as InstanceReport];
     const report = () => lb1.vrrp?.send({ type: 'report', latenessMs: { last: 0, worst: 0 }, instances });
@@ -78,7 +78,7 @@ describe('two agents', () => {
     }
   });
 
-  it('give a role to the one that sees more, and to nobody where both see the same', async () => {
+  it('move the MASTER role to the director that reaches more realservers, but not if both reach the same', async () => {
     const servers: Realserver[] = [];
     for (const [agent, self] of [[lb1, 'lb1'] as const, [lb2, 'lb2'] as const]) {
       const own = [await agent.realserver(1), await agent.realserver(2)];
@@ -112,14 +112,14 @@ describe('two agents', () => {
     }
   });
 
-  it('let an operator free the one that is held', async () => {
+  it('let an operator release a director that is held for an outdated configuration', async () => {
     await putConfig(lb1, 'lb1', 8);
     await eventually(() => lastHoldReasons(lb2)).toEqual([OUTDATED_REASON]);
     expect(await lb2.request('POST', '/v1/release', {})).toMatchObject({ json: { released: 1, holds: [] } });
     await eventually(() => lastHoldReasons(lb2)).toEqual([]);
   });
 
-  it('know of a drain that was set while one was away before that one may become MASTER', async () => {
+  it('sync a drain to a restarted director before it may become MASTER', async () => {
     await eventually(() => agreesWithPeer(lb2)).toBe(true);
     await lb2.stop();
     await lb1.request('POST', '/v1/drain', { realservers: ['web1'], owner: 'ann', reason: 'disk' });

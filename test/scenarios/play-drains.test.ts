@@ -1,4 +1,4 @@
-/** Playbooks and other commands as whole programs at two agents on fake kernels, whose realservers others drain, too. */
+/** Runs playbooks and commands against two agents with fake kernels, including realservers that are already drained. */
 import { randomInt } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
@@ -12,7 +12,7 @@ import { startBuiltLvsctl } from './lvsctl-process.ts';
 import { ROOT } from './lvsctl-runner.ts';
 import { SshDirector, writeClusterFiles } from './ssh-director.ts';
 
-/** The port of the exchange is fixed, and another run of this test may be on this machine. */
+/** The peer sync port is fixed, so use random addresses to avoid conflicts with a concurrent run of this test. */
 const host = randomInt(1, 250);
 const both = [new SshDirector('lb1'), new SshDirector('lb2')] as const;
 const [lb1] = both;
@@ -32,7 +32,7 @@ function play(hosts: string, task: object) {
   return lvsctl('play', file);
 }
 
-describe.runIf(userInfo().uid === 0)('at directors that serve', () => {
+describe.runIf(userInfo().uid === 0)('on a running cluster', () => {
   beforeAll(async () => {
     await buildNative();
     const servers = [await lb1.agent.realserver(1), await lb1.agent.realserver(2)];
@@ -49,7 +49,7 @@ describe.runIf(userInfo().uid === 0)('at directors that serve', () => {
     for (const { agent } of both) await agent.request('POST', '/v1/undrain', { realservers: ['web1', 'web2'] });
   });
 
-  it('the end of an emergency stop leaves out who was out before', async () => {
+  it('ending an emergency stop keeps earlier drains', async () => {
     await lvsctl('drain', 'web1', '--force', '--reason', 'disk');
     await lvsctl('drain', 'web2', '--force', '--reason', 'spam', '--service', 'mail');
     expect(await emergency('stop=true')).toMatchObject({ exitCode: 0 });
@@ -62,7 +62,7 @@ describe.runIf(userInfo().uid === 0)('at directors that serve', () => {
     expect(await drains()).toEqual(['web1 all: disk', 'web2 mail: spam']);
   });
 
-  it('the end of an emergency stop leaves out who was taken out of a service meanwhile', async () => {
+  it('ending an emergency stop keeps a drain that was added during the stop', async () => {
     await emergency('stop=true');
     const body = { realservers: ['web2'], services: ['mail'], owner: 'ops', reason: 'spam' };
     for (const { agent } of both) await agent.request('POST', '/v1/drain', body);
@@ -70,7 +70,7 @@ describe.runIf(userInfo().uid === 0)('at directors that serve', () => {
     expect(await drains()).toEqual(['web2 mail: spam']);
   });
 
-  it('an emergency stop does not say that it is done when it is not', async () => {
+  it('an emergency stop fails if it cannot do what was requested', async () => {
     const misspelt = await emergency('service=htpp');
     expect(misspelt).toMatchObject({
       exitCode: 5,
@@ -83,7 +83,7 @@ describe.runIf(userInfo().uid === 0)('at directors that serve', () => {
     expect(await drains()).toEqual([]);
   });
 
-  it('an emergency stop does not wait for a director that is away', async () => {
+  it('an emergency stop proceeds when a director is unreachable', async () => {
     const [, topology = '', , inventory = ''] = files;
     const brokenInventory = join(lb1.agent.folder, 'away.yaml');
     writeFileSync(brokenInventory, readFileSync(inventory, 'utf8').replace(`port: ${both[1].ssh.port}`, 'port: 1'));
@@ -92,13 +92,13 @@ describe.runIf(userInfo().uid === 0)('at directors that serve', () => {
     expect(await drains()).toEqual(['web1 all: emergency stop', 'web2 all: emergency stop']);
   });
 
-  it('each host is drained by its own arguments', async () => {
+  it('the drain module evaluates its arguments for each host', async () => {
     const services = "{{ 'http' if inventory_hostname == 'web1' else 'mail' }}";
     await play('realservers', { drain: { services, wait: false, force: true } });
     expect(await drains()).toEqual(['web1 http: playbook', 'web2 mail: playbook']);
   });
 
-  it('a playbook takes no more from clients than an apply would', async () => {
+  it('a playbook needs allow_removals to remove a service', async () => {
     const [, topology = '', ...inventory] = files;
     const reducedTopology = join(lb1.agent.folder, 'less.yaml');
     writeFileSync(reducedTopology, readFileSync(topology, 'utf8').replace(/^ {2}mail:.*/m, ''));
@@ -109,7 +109,7 @@ describe.runIf(userInfo().uid === 0)('at directors that serve', () => {
     expect(exitCode).toBe(3);
   });
 
-  it('--json is JSON alone also when all goes well', async () => {
+  it('successful commands print only JSON with --json', async () => {
     const commands = ['status', 'metrics', 'lock status', 'lock release', 'drain web1 --force', 'undrain web1'];
     for (const args of commands) {
       const { stdout, stderr } = await lvsctl(...args.split(' '), '--json');
@@ -121,7 +121,7 @@ describe.runIf(userInfo().uid === 0)('at directors that serve', () => {
     }
   });
 
-  it('a playbook ends with 6 where another run holds the lock', async () => {
+  it('a playbook exits with 6 when another run holds the lock', async () => {
     const connection = await createConnect()(lb1.ssh.host);
     const lock = await acquireLock([connection], {
       token: 'a',

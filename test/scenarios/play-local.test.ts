@@ -1,4 +1,4 @@
-/** `lvsctl play` on hosts that are this machine, by the whole program. */
+/** Tests `lvsctl play` with hosts that use `ansible_connection: local`. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ const folder = mkdtempSync(join(tmpdir(), 'lvsctl-here-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 const lvsctl = createLvsctlRunner(folder);
 
-it.runIf(userInfo().uid === 0)('needs no SSH where it is said, and knows whom the last run has failed on', async () => {
+it.runIf(userInfo().uid === 0)('runs local hosts without SSH, and supports --limit @failed', async () => {
   writeFileSync(join(folder, 'hosts.yaml'), 'all: { vars: { ansible_connection: local }, hosts: { a: , b: , c: } }\n');
   writeFileSync(
     join(folder, 'play.yml'),
@@ -32,7 +32,7 @@ it.runIf(userInfo().uid === 0)('needs no SSH where it is said, and knows whom th
   expect(wrong.stderr).toMatch(/^wrong\.yml:1:\d+: delegate_to: there is no host 'lb9'/);
 });
 
-it.runIf(userInfo().uid === 0)('takes realservers from an inventory, and no tag that nothing has', async () => {
+it.runIf(userInfo().uid === 0)('takes the realservers group from an inventory, and rejects unknown tags', async () => {
   writeFileSync(join(folder, 'own.ini'), '[realservers]\na ansible_connection=local\n');
   writeFileSync(
     join(folder, 'tagged.yml'),
@@ -52,7 +52,7 @@ it.each([
   ],
   ['tasks: [command: id], handlers: [meta: noop]', /:1:\d+: handlers: .* not supported as handlers/],
   ['tasks: [{ command: id, run_once: "{{ once }}" }]', /in the value of a keyword: 'once' is not defined/],
-])('ends with 5 for %s', async (text, message) => {
+])('exits with 5 for %s', async (text, message) => {
   writeFileSync(join(folder, 'odd.yml'), `- { hosts: all, ${text} }\n`);
   const { exitCode, stderr } = await lvsctl('play', 'odd.yml', '-i', 'a,b');
   expect(stderr).toMatch(message);

@@ -1,4 +1,4 @@
-/** What a playbook's hosts are doing, in a real terminal: the built program over SSH at this machine under two names. */
+/** Tests the live per-host progress of `lvsctl play` in a real terminal. Both hosts are one local sshd. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -25,7 +25,10 @@ afterAll(() => Promise.all([sshd?.stop(), terminal.close()]));
 const file = (name: string): string => join(terminal.folder, name);
 const expectScreen = (pattern: RegExp) => expect.poll(() => terminal.screen(), POLL_OPTIONS).toMatch(pattern);
 
-/** @returns the command that runs them on web1 and web2 */
+/**
+ * Writes a playbook with these tasks and an inventory.
+ * @returns the shell command that runs it on web1 and web2
+ */
 function preparePlay(tasks: string): string {
   const common = `-o UserKnownHostsFile=${sshd.folder}/known_hosts -o StrictHostKeyChecking=yes`;
   const login = `ansible_host: 127.0.0.1, ansible_port: ${sshd.port}, ansible_user: ${userInfo().username}, ansible_private_key_file: ${sshd.folder}/id`;
@@ -35,7 +38,7 @@ function preparePlay(tasks: string): string {
   return `clear; ${resolve(ROOT, 'bin/lvsctl')} play ${file('play.yaml')} -i ${file('hosts.yaml')}; echo ended with $?`;
 }
 
-it('each host that is at work has a line with its task, which is gone when the recap is there; ^C works', async () => {
+it('shows the current task of each busy host until the recap, and stops on Ctrl-C', async () => {
   const wait = `until [ -e ${file('go')} ]; do sleep 0.1; done`;
   const tasks = `    - { name: Say so, shell: echo so }\n    - { name: Wait for it, shell: '${wait}' }\n`;
   const play = preparePlay(tasks);
@@ -56,7 +59,7 @@ it('each host that is at work has a line with its task, which is gone when the r
   expect(await terminal.screen()).not.toContain('busy');
 });
 
-it('a slow host keeps its line when another has failed, and top is told how each has ended', async () => {
+it('keeps showing a slow host after another fails, and records each result for lvsctl top', async () => {
   const work = `test {{ inventory_hostname }} = web2 && until [ -e ${file('on')} ]; do sleep 0.1; done`;
   await terminal.run(preparePlay(`    - { name: Work, shell: '${work}' }\n`));
   try {

@@ -1,4 +1,4 @@
-/** An agent with checks that it makes on the director itself: scripts and files, and the weights that scripts want. */
+/** Tests the checks that run locally on the director: script checks (which can set weights) and file checks. */
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -38,12 +38,12 @@ async function startServing(checks: string): Promise<void> {
   expect(await agent.request('PUT', '/v1/config', storedConfig(topology(checks)))).toMatchObject({ status: 200 });
 }
 
-/** Ends as the file of its realserver says. */
+/** A script check whose exit code is the content of the file named after the realserver's address. */
 const SCRIPT = `{ script: [/bin/sh, -c, 'exit "$(cat ${folder}/$LVS_ADDRESS)"'], sets_weight: true, user: nobody }`;
 
-/** To run anything as another user needs root. */
-describe.runIf(process.getuid?.() === 0)('a script', () => {
-  it('takes each realserver out and in, and sets its weight, by its exit code', async () => {
+/** Running a script as another user requires root. */
+describe.runIf(process.getuid?.() === 0)('a script check', () => {
+  it('sets the health and weight of each realserver from the exit code', async () => {
     await startServing(SCRIPT);
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=10 127.0.0.22:80=10');
     writeFileSync(inFolder('127.0.0.21'), '5');
@@ -58,7 +58,7 @@ describe.runIf(process.getuid?.() === 0)('a script', () => {
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=10 127.0.0.22:80=253');
   });
 
-  it('has its weight kept over a restart of the agent, and gives way to a drain', async () => {
+  it('keeps its weight across an agent restart, and is overridden by a drain', async () => {
     await startServing(SCRIPT);
     writeFileSync(inFolder('127.0.0.21'), '5');
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=3 127.0.0.22:80=10');
@@ -72,7 +72,7 @@ describe.runIf(process.getuid?.() === 0)('a script', () => {
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=10');
   });
 
-  it('that cannot be started, or does not end in time, is a failure and no weight', async () => {
+  it('fails without setting a weight when the script cannot start or times out', async () => {
     await startServing('{ script: [/no/such/check], sets_weight: true, user: nobody }');
     await eventually(async () => (await agent.state()).checks.map(({ verdict }) => verdict)).toEqual(['down', 'down']);
     expect((await agent.state()).checks[0]).toMatchObject({

@@ -1,4 +1,6 @@
-/** What a service does with verdicts, through the whole agent: quorum, sorry server, fail-open, slow start, and restarts. */
+/**
+ * Tests service policies through the whole agent: quorum, sorry server, fail-open and slow start, also across restarts.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -19,7 +21,7 @@ const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { time
 
 const ALL = '127.0.0.21:80=1 127.0.0.22:80=2 127.0.0.23:80=3';
 
-/** Three realservers of weights 1, 2 and 3. */
+/** Starts the agent with three realservers of weights 1, 2 and 3. */
 async function startServing(service: string, weights = ALL): Promise<Realserver[]> {
   const servers = [await agent.realserver(1), await agent.realserver(2), await agent.realserver(3)];
   await agent.start();
@@ -40,9 +42,9 @@ const QUORUM = `${NO_FAIL_OPEN}    quorum: { weight: 4, hysteresis: 1 }\n`;
 const SORRY = `${QUORUM}    sorry: { address: 10.77.1.200, port: 9, mode: nat`;
 
 describe('a quorum', () => {
-  it('is lost below its weight less the hysteresis, and regained from its weight and the hysteresis on', async () => {
+  it('is lost below weight minus hysteresis, and regained at weight plus hysteresis', async () => {
     const servers = await startServing(QUORUM);
-    servers[1]!.behaviour = 'fail'; // 4 of 6: as it was
+    servers[1]!.behaviour = 'fail'; // Weight 4 of 6: the quorum is still up.
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0 127.0.0.23:80=3');
     expect(await policy()).toMatchObject({ quorum: { state: 'up', alive: 4, needed: 4 } });
     servers[0]!.behaviour = 'fail';
@@ -50,7 +52,7 @@ describe('a quorum', () => {
     await eventually(async () => (await policy()).quorum.state).toBe('down');
     expect((await agent.state()).alarms.join()).toContain('http has no quorum since');
     servers[0]!.behaviour = 'serve';
-    servers[2]!.behaviour = 'serve'; // 4 again: still lost
+    servers[2]!.behaviour = 'serve'; // Weight 4 again: the quorum is still lost.
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0 127.0.0.23:80=3');
     expect((await policy()).quorum).toMatchObject({ state: 'down', alive: 4 });
     servers[1]!.behaviour = 'serve';
@@ -59,7 +61,7 @@ describe('a quorum', () => {
     expect(await agent.text('/v1/metrics')).toContain('lvs_service_quorum{service="http"} 1');
   });
 
-  it('is lost by a drain, too', async () => {
+  it('can be lost through a drain', async () => {
     await startServing(QUORUM);
     await agent.request('POST', '/v1/drain', { realservers: ['web3', 'web2'], owner: 'x' });
     await eventually(async () => (await policy()).quorum).toMatchObject({ state: 'down', alive: 1 });
@@ -68,7 +70,7 @@ describe('a quorum', () => {
 });
 
 describe('a sorry server', () => {
-  it('is not counted among the realservers that live', async () => {
+  it('is not counted as a healthy realserver', async () => {
     const { port } = await agent.realserver(4);
     const sorry = `    sorry: { address: 10.77.1.200, port: 9, mode: nat, checks: [{ tcp: ${port}, connect: { address: 127.0.0.24 } }] }`;
     const servers = await startServing(sorry);
@@ -77,7 +79,7 @@ describe('a sorry server', () => {
     await eventually(async () => (await agent.state()).alarms).toContain('only 1 of 3 realservers of http live');
   });
 
-  it('has the place of the realservers while the quorum is lost', async () => {
+  it('replaces the realservers while the quorum is lost', async () => {
     const servers = await startServing(`${SORRY} }`);
     expect(await policy()).toMatchObject({ sorry: 'ready' });
     servers[2]!.behaviour = 'fail';
@@ -90,7 +92,7 @@ describe('a sorry server', () => {
     await eventually(async () => (await agent.weights()).split(' ').sort().join(' ')).toBe(ALL);
   });
 
-  it('with quiesce has them beside it at weight 0, and never deletes one', async () => {
+  it('with quiesce keeps the realservers in the table at weight 0', async () => {
     const servers = await startServing(`${SORRY}, quiesce: true }`);
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 5 });
     const from = agent.ipvs.changes.length;
@@ -102,7 +104,7 @@ describe('a sorry server', () => {
     expect(deleted).toMatchObject([{ op: 'delete-destination', destination: { address: '10.77.1.200' } }]);
   });
 
-  it('without quiesce lets connections end before a realserver goes', async () => {
+  it('without quiesce removes a realserver only after its connections have ended', async () => {
     const servers = await startServing(`${SORRY} }`);
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 5 });
     for (const server of servers.slice(1)) server.behaviour = 'fail';
@@ -111,7 +113,7 @@ describe('a sorry server', () => {
     await eventually(() => agent.weights()).toBe('10.77.1.200:9=1');
   });
 
-  it('that is dead takes nobody’s place', async () => {
+  it('does not replace the realservers while its own check fails', async () => {
     const sorry = await agent.realserver(79);
     sorry.behaviour = 'fail';
     const servers = await startServing(
@@ -125,7 +127,7 @@ describe('a sorry server', () => {
     await eventually(() => agent.weights()).toBe('10.77.1.200:9=1');
   });
 
-  it('serves on through a restart of the agent, which changes nothing', async () => {
+  it('stays in service across an agent restart', async () => {
     const servers = await startServing(`${SORRY}, quiesce: true }`);
     servers[2]!.behaviour = 'fail';
     servers[1]!.behaviour = 'fail';
@@ -141,7 +143,7 @@ describe('a sorry server', () => {
 });
 
 describe('fail-open', () => {
-  it('keeps the last set when all fail at once, tells it, and ends when they recover', async () => {
+  it('keeps the last healthy set when all realservers fail at once, raises an alarm, and ends on recovery', async () => {
     const servers = await startServing('');
     for (const server of servers) server.behaviour = 'fail';
     await eventually(async () => (await policy()).failOpen?.realservers.length).toBe(3);
@@ -155,7 +157,7 @@ describe('fail-open', () => {
     expect([countLogLines('http fails open:'), countLogLines('http no longer fails open')]).toEqual([1, 1]);
   });
 
-  it('takes out whoever still fails once the others have been back for a while', async () => {
+  it('sets weight 0 for a realserver that still fails after the others have recovered', async () => {
     const servers = await startServing('');
     for (const server of servers) server.behaviour = 'fail';
     await eventually(async () => (await policy()).failOpen?.realservers.length).toBe(3);
@@ -163,7 +165,7 @@ describe('fail-open', () => {
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=2 127.0.0.23:80=3');
   });
 
-  it('gives a drained realserver nothing', async () => {
+  it('does not enable a drained realserver', async () => {
     const servers = await startServing('');
     await agent.request('POST', '/v1/drain', { realservers: ['web3'], owner: 'x' });
     for (const server of servers) server.behaviour = 'fail';
@@ -171,7 +173,7 @@ describe('fail-open', () => {
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2 127.0.0.23:80=0');
   });
 
-  it('leaves the place to a sorry server, unless it is asked for', async () => {
+  it('is off by default when there is a sorry server', async () => {
     const servers = await startServing('    sorry: local\n');
     for (const server of servers) server.behaviour = 'fail';
     await eventually(() => agent.weights()).toBe('127.0.0.1:80=1');
@@ -181,7 +183,7 @@ describe('fail-open', () => {
 describe('slow start', () => {
   const SLOW = `${NO_FAIL_OPEN}    slow_start: 3s\n`;
 
-  it('raises the weight of a realserver that comes back, by edits alone', async () => {
+  it('raises the weight of a recovered realserver in steps, editing it in place', async () => {
     const servers = await startServing(SLOW);
     servers[2]!.behaviour = 'fail';
     await eventually(() => agent.weights()).toContain('127.0.0.23:80=0');
@@ -197,7 +199,7 @@ describe('slow start', () => {
     expect(weights).toEqual([1, 2, 3]);
   });
 
-  it('follows an undrain', async () => {
+  it('also applies after an undrain', async () => {
     await startServing(SLOW);
     await agent.request('POST', '/v1/drain', { realservers: ['web3'], owner: 'x' });
     expect(await agent.weights()).toContain('127.0.0.23:80=0');
@@ -206,7 +208,7 @@ describe('slow start', () => {
     await eventually(() => agent.weights()).toBe(ALL);
   });
 
-  it('goes on through a restart, and takes no weight back', async () => {
+  it('resumes from the current weight after an agent restart', async () => {
     await startServing(`${NO_FAIL_OPEN}    slow_start: 1h\n`, '127.0.0.21:80=1 127.0.0.22:80=1 127.0.0.23:80=1');
     const id = (await agent.ipvs.read())[0]!.service.id;
     const found = (await agent.ipvs.read())[0]!.destinations[2]!.destination;
@@ -222,8 +224,8 @@ describe('slow start', () => {
   });
 });
 
-describe('a table that cannot be read when the agent starts', () => {
-  it('is not an empty one: nobody who serves is taken out, and the checks begin when it is known', async () => {
+describe('an IPVS table that is unreadable at startup', () => {
+  it('is not treated as empty: nothing is changed, and the checks start once it can be read', async () => {
     const servers = await startServing(NO_FAIL_OPEN);
     await agent.stop();
     const [changes, requests] = [agent.ipvs.changes.length, servers[0]!.requests];
@@ -250,7 +252,7 @@ it.each([
     53,
     '0',
   ],
-])('UDP leaves a realserver that has failed: %s', async (_title, service, key, port, expectedExpiry) => {
+])('a failed UDP realserver is removed: %s', async (_title, service, key, port, expectedExpiry) => {
   const expiry = 'net.ipv4.vs.expire_nodest_conn';
   agent.sysctls.values.set(expiry, '0');
   const servers = [await agent.realserver(1), await agent.realserver(2)];
@@ -274,7 +276,7 @@ it.each([
 it.each([
   ['with persistence, until it is empty', '    persistence: 5m\n'],
   ['without, too: conn_reuse_mode knows only of ends that the director saw', ''],
-])('reused source ports are turned away from a drained realserver %s', async (_title, service) => {
+])('expire_nodest_conn keeps reused source ports away from a drained realserver %s', async (_title, service) => {
   const expiry = 'net.ipv4.vs.expire_nodest_conn';
   agent.sysctls.values.set(expiry, '0');
   await startServing(service);
@@ -286,7 +288,7 @@ it.each([
   await eventually(() => agent.sysctls.read(expiry)).toBe('0');
 });
 
-describe('the setting that a drain has borrowed', () => {
+describe('expire_nodest_conn set temporarily by a drain', () => {
   const expiry = 'net.ipv4.vs.expire_nodest_conn';
   let servers: Realserver[];
   beforeEach(async () => {
@@ -296,7 +298,7 @@ describe('the setting that a drain has borrowed', () => {
     await agent.request('POST', '/v1/drain', { realservers: ['web1'], owner: 'ops' });
   });
 
-  it('stays over a restart, and is given back at a stop for good', async () => {
+  it('stays set across a restart, and is restored when the agent stops permanently', async () => {
     const write = vi.spyOn(agent.sysctls, 'write');
     await agent.restart();
     expect([agent.sysctls.read(expiry), write.mock.calls]).toEqual(['1', []]);
@@ -305,7 +307,7 @@ describe('the setting that a drain has borrowed', () => {
     expect(agent.sysctls.read(expiry)).toBe('0');
   });
 
-  it('stays when the topology has come to want it', async () => {
+  it('stays set if the topology starts to set it', async () => {
     const text = `${webTopology({ ports: servers.map(({ port }) => port) })}\nipvs: { sysctl: { expire_nodest_conn: 1 } }\n`;
     await agent.request('PUT', '/v1/config', storedConfig(text, { generation: 2 }));
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { inactive: 0 });
@@ -314,7 +316,7 @@ describe('the setting that a drain has borrowed', () => {
   });
 });
 
-it('a failed realserver turns reused ports away at weight 0, and keeps its connections when it is removed', async () => {
+it('expire_nodest_conn is 1 while a failed realserver has weight 0, and 0 when it is removed, so its connections survive', async () => {
   const expiry = 'net.ipv4.vs.expire_nodest_conn';
   agent.sysctls.values.set(expiry, '0');
   const servers = await startServing(NO_FAIL_OPEN);
@@ -333,7 +335,7 @@ it('a failed realserver turns reused ports away at weight 0, and keeps its conne
 });
 
 describe('a changed check', () => {
-  it('does not bring back a realserver that on_fail has removed', async () => {
+  it('does not restore a realserver that on_fail has removed', async () => {
     const removing = `${NO_FAIL_OPEN}    on_fail: { action: remove }\n`;
     const servers = await startServing(removing);
     servers[0]!.behaviour = 'fail';
@@ -355,14 +357,14 @@ describe('a changed check', () => {
   });
 });
 
-describe('a service for the MASTER only', () => {
+describe('a service with only_when_master', () => {
   const report = (state: InstanceReport['state'], lameDuckUntil?: number): FromVrrp => ({
     type: 'report',
     instances: [instanceReport({ state, lameDuckUntil })],
     latenessMs: { last: 0, worst: 0 },
   });
 
-  it('is checked and served while this director is MASTER, or still serves what is relayed to it', async () => {
+  it('is checked and served only while this director is MASTER or a lame duck', async () => {
     const vrrp = await agent.startVrrp();
     const servers = [await agent.realserver(1), await agent.realserver(2), await agent.realserver(3)];
     await agent.start();
@@ -384,7 +386,7 @@ describe('a service for the MASTER only', () => {
     expect((await agent.state()).alarms.filter((alarm) => alarm.includes('http'))).toEqual([]);
   });
 
-  it('is looked at once for many reports that come meanwhile, and again after a failure', async () => {
+  it('is reconciled once for a burst of reports, and again after a failure', async () => {
     const vrrp = await agent.startVrrp();
     const servers = [await agent.realserver(1), await agent.realserver(2), await agent.realserver(3)];
     await agent.start();
@@ -400,7 +402,7 @@ describe('a service for the MASTER only', () => {
     read.mockRestore();
   });
 
-  it('goes on through a restart of the agent before the VRRP process has said anything', async () => {
+  it('stays programmed across an agent restart, before the VRRP process has reported', async () => {
     const vrrp = await agent.startVrrp();
     const servers = [await agent.realserver(1), await agent.realserver(2), await agent.realserver(3)];
     await agent.start();

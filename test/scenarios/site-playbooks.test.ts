@@ -1,4 +1,7 @@
-/** The shipped playbooks that do parts of an apply, on hosts that run the agent they are sent. Those under load are in test/lab. */
+/**
+ * Tests the shipped playbooks that perform parts of an apply, on hosts that run the real agent. Tests under load are in
+ * test/lab.
+ */
 import { userInfo } from 'node:os';
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -24,20 +27,21 @@ describe.runIf(userInfo().uid === 0)('the playbook', () => {
   });
   afterAll(() => cluster.stop());
 
-  it('site.yaml does all that apply does, and nothing a second time', async () => {
+  it('site.yaml does the same as apply, and is idempotent', async () => {
     const path = cluster.writeNextTopology();
     await play('site', path);
     await expectApplied(path);
     expect(await play('site', path)).not.toMatch(/changed=[1-9]/);
   });
 
-  it('realserver.yaml, director.yaml and add-realserver.yaml do their parts of it', async () => {
+  it('realserver.yaml, director.yaml and add-realserver.yaml together do the same as apply', async () => {
     const path = cluster.writeNextTopology();
     await play('realserver', path, '--limit', 'web1');
     await play('director', path);
     await play('add-realserver', path, '-e', 'realservers=web2');
     await expectApplied(path);
-    // Each of these hosts is alone in its network, where its director is MASTER: what waits for one MASTER is for the lab.
+    // Each host has an isolated network, so both directors are MASTER. A real upgrade waits for a single MASTER and
+    // needs the lab.
     expect(await play('rolling-agent-upgrade', path, '--check')).not.toMatch(/changed=[1-9]/);
   });
 });

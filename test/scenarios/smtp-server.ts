@@ -1,4 +1,7 @@
-/** A mail server on loopback, as much of RFC 5321, 3207 and 4954 as a client meets: it keeps what it takes, or misbehaves as told. */
+/**
+ * A minimal SMTP server on loopback (RFC 5321, 3207 and 4954). It stores the mails it accepts, and can simulate
+ * failures.
+ */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -10,7 +13,7 @@ import { TLSSocket } from 'node:tls';
 export interface ReceivedMail {
   readonly helo: string;
   readonly secure: boolean;
-  /** user:password, as it was given. */
+  /** The credentials that the client sent, as `user:password`. */
   readonly login: string | null;
   readonly from: string;
   readonly to: readonly string[];
@@ -18,9 +21,9 @@ export interface ReceivedMail {
 }
 
 export interface SmtpOptions {
-  /** Certificate and key; without them it offers no TLS. */
+  /** Without a certificate, the server does not offer TLS. */
   readonly tls?: Certificate;
-  /** TLS from the first byte. */
+  /** Use implicit TLS instead of STARTTLS. */
   readonly implicit?: boolean;
 }
 
@@ -29,7 +32,7 @@ export interface Certificate {
   readonly key: string;
 }
 
-/** Self-signed, for 127.0.0.1. */
+/** Creates a self-signed certificate for 127.0.0.1. */
 export function createSelfSignedCertificate(): Certificate {
   const folder = mkdtempSync(join(tmpdir(), 'certificate-'));
   try {
@@ -45,9 +48,9 @@ export function createSelfSignedCertificate(): Certificate {
 
 export class SmtpServer {
   readonly received: ReceivedMail[] = [];
-  /** `quote`: refuses a login, and says with what. `silent`: answers nothing after its greeting. */
+  /** `quote` rejects the login and echoes the credentials. `silent` sends nothing after the greeting. */
   behaviour: 'take' | 'busy' | 'quote' | 'silent' = 'take';
-  /** Receivers that it does not know. */
+  /** Recipients to reject with code 550. */
   readonly unknownRecipients = new Set<string>();
   port = 0;
   connections = 0;
@@ -65,7 +68,7 @@ export class SmtpServer {
     });
   }
 
-  /** @param port - the same one as before, after a stop */
+  /** @param port - pass the previous port to restart after a stop */
   async start(port = 0): Promise<this> {
     this.#server.listen(port, '127.0.0.1');
     await once(this.#server, 'listening');
@@ -96,7 +99,7 @@ export class SmtpServer {
   }
 }
 
-/** One connection. */
+/** The SMTP state of one client connection. */
 class Session {
   readonly #server: SmtpServer;
   #socket: Socket;

@@ -1,4 +1,4 @@
-/** A director as lvsctl meets it over SSH: sshd on loopback, and behind it an agent on a fake kernel. Needs root. */
+/** A director that lvsctl can reach over SSH: an sshd on loopback and an agent with a fake kernel. Requires root. */
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { AgentFixture } from '../agent/agent-fixture.ts';
@@ -8,7 +8,6 @@ import { type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.t
 
 const ROOT = resolve(import.meta.dirname, '../..');
 
-/** An agent, and the way to it. */
 export class SshDirector {
   readonly name: string;
   readonly agent = new AgentFixture();
@@ -30,7 +29,7 @@ export class SshDirector {
     await this.agent.request('PUT', '/v1/config', storedConfig(topology, { self: this.name }));
   }
 
-  /** In a mount namespace in which the agent is where a director has it, and root's shell starts as bare as there. */
+  /** Starts sshd in a mount namespace that has the agent's files at their production paths and an empty ~/.bashrc. */
   async listen(): Promise<void> {
     const release = join(this.agent.folder, 'current');
     mkdirSync(release, { recursive: true });
@@ -58,7 +57,10 @@ export class SshDirector {
   }
 }
 
-/** Writes topology and inventory. @returns the options that name them */
+/**
+ * Writes the topology and the inventory.
+ * @returns the -t and -i options for these files
+ */
 export function writeClusterFiles(folder: string, topology: string, directors: readonly SshDirector[]): string[] {
   const hosts = directors.map(({ name, ssh: { port, folder: keys } }) => {
     const common = `-o UserKnownHostsFile=${keys}/known_hosts -o StrictHostKeyChecking=yes`;

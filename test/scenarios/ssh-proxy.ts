@@ -1,18 +1,18 @@
-/** The way to an sshd of this machine, as an inventory has it: one that can be cut. */
+/** A TCP proxy in front of a local sshd, so that tests can cut SSH connections. */
 import { writeFileSync } from 'node:fs';
 import { createServer, connect as dial, type Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Sshd } from '../controller/transport/ssh/sshd-fixture.ts';
 
 export interface SshProxy {
-  /** A line of an inventory's `hosts`. */
+  /** Returns the entry for this host in an inventory's `hosts` map. */
   inventoryLine(name: string): string;
-  /** Breaks every connection off that there is. */
+  /** Cuts all open connections. */
   cut(): void;
   end(): void;
 }
 
-/** For both lvsctl and Ansible. */
+/** Formats an inventory entry that works for both lvsctl and Ansible. */
 export function formatInventoryHost(
   name: string,
   { port, folder }: Pick<Sshd, 'port' | 'folder'>,

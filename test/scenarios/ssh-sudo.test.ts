@@ -1,6 +1,6 @@
 /**
- * Becoming root by the real sudo and doas: sshd runs in a mount namespace of its own with other passwd, shadow and sudoers files,
- * so nothing of this machine changes.
+ * Tests privilege escalation with the real sudo and doas. sshd runs in a private mount namespace with its own passwd,
+ * shadow and sudoers files, so this machine is not changed.
  */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -14,7 +14,7 @@ import { ConnectionFailure } from '../../src/controller/transport/ssh/connection
 import { type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
 
 const PASSWORD = "it's $ecret \\";
-/** Each may do something else by sudo. */
+/** Each user has different sudo rules or a different login shell setup. */
 const USERS = ['free', 'asked', 'forbidden', 'tty', 'noisy', 'bare'];
 
 const SUDOERS = `Defaults env_reset
@@ -46,7 +46,7 @@ function createAccounts(): void {
   mkdirSync(join(folder, 'etc'));
   writeFileSync(join(folder, 'etc/doas.conf'), 'permit nopass free\npermit asked\n', { mode: 0o600 });
   writeFileSync(join(home('bare'), '.bashrc'), 'PATH=/nowhere\n');
-  // bash reads it when sshd starts it, and everything it prints stands before what the program says.
+  // bash reads .bashrc when sshd starts it, so this output precedes the output of the remote command.
   writeFileSync(join(home('noisy'), '.bashrc'), 'echo Welcome; echo lvs-ready-0123456789abcdef; echo Beware >&2\n');
 }
 
@@ -56,7 +56,8 @@ describe.runIf(userInfo().uid === 0)('sudo', () => {
     chmodSync(folder, 0o755);
     createAccounts();
     const mounts = ['passwd', 'shadow', 'sudoers'].map((file) => `mount --bind ${folder}/${file} /etc/${file}`);
-    // There is no doas.conf to mount another one over. The layer hides what is mounted below /etc, and sudo looks its host up.
+    // /etc/doas.conf does not exist, so it is added with an overlay instead of a bind mount. The overlay hides the
+    // mounts below /etc, so copy /etc/hosts, which sudo needs to resolve the host name.
     copyFileSync('/etc/hosts', join(folder, 'etc/hosts'));
     mounts.unshift(`mount -t overlay overlay -o lowerdir=${folder}/etc:/etc /etc`);
     sshd = await startSshd({ wrap: ['unshare', '-m', 'sh', '-c', `${mounts.join(' && ')} && exec "$@"`, 'sh'] });
@@ -100,16 +101,16 @@ describe.runIf(userInfo().uid === 0)('sudo', () => {
     expect(await getEffectiveUser(asUser('free'))).toBe('root');
   });
 
-  it('is not confused by what a login shell prints first', async () => {
+  it('ignores output from the login shell', async () => {
     expect(await getEffectiveUser(asUser('noisy'))).toBe('root');
   });
 
-  it('gives the password when it is asked, and only then', async () => {
+  it('sends the password only when sudo prompts for it', async () => {
     expect(await getEffectiveUser(asUser('asked', PASSWORD))).toBe('root');
     expect(await getEffectiveUser(asUser('free', PASSWORD))).toBe('root');
   });
 
-  it('says that a password is wanted, wrong, or of no use', async () => {
+  it('reports a missing password, a wrong password, a missing permission and requiretty', async () => {
     const missing = await expectRefusal(asUser('asked'));
     expect(missing.message).toMatch(/^h1 \(.*\): sudo asks for a password$/);
     expect(missing.code).toBe(7);
@@ -127,7 +128,7 @@ describe.runIf(userInfo().uid === 0)('sudo', () => {
     await connection.close();
   });
 
-  it('becomes root by doas, and says why not', async () => {
+  it('becomes root with doas, and reports a missing password or permission', async () => {
     expect(await getEffectiveUser({ ...asUser('free'), become: 'doas' })).toBe('root');
     const missing = await expectRefusal({ ...asUser('asked'), become: 'doas' });
     expect(missing.message).toMatch(/doas asks for a password$/);
@@ -142,7 +143,7 @@ describe.runIf(userInfo().uid === 0)('sudo', () => {
     become: 'doas',
   });
 
-  it('gives doas the password, and says when it is wrong or of no use', async () => {
+  it('sends the password to doas, and reports why doas fails', async () => {
     expect(await getEffectiveUser(asDoasUser('asked'))).toBe('root');
     expect(await getEffectiveUser(asDoasUser('free'))).toBe('root');
     const wrong = await expectRefusal(asDoasUser('asked', 'wrong'));
@@ -152,7 +153,7 @@ describe.runIf(userInfo().uid === 0)('sudo', () => {
     expect((await expectRefusal(asDoasUser('bare'))).message).toMatch(/doas is not installed$/);
   });
 
-  it('keeps the terminal of doas away from data and programs, and the password out of ps', async () => {
+  it('isolates data and programs from the terminal that doas needs, and hides the password from ps', async () => {
     const connection = await createConnect()(asDoasUser('asked'));
     onTestFinished(() => connection.close());
     const [path, data] = [join(folder, 'by-doas'), randomBytes(1_000_000)];
@@ -169,7 +170,7 @@ describe.runIf(userInfo().uid === 0)('sudo', () => {
     expect(steps[1]?.stdout).not.toContain('$ecret');
   });
 
-  it('says that doas is not installed', async () => {
+  it('reports that doas is not installed', async () => {
     expect((await expectRefusal({ ...asUser('bare'), become: 'doas' })).message).toMatch(/doas is not installed$/);
   });
 });

@@ -73,7 +73,7 @@ const knownHosts = (text: string): Partial<HostConnection> => {
   return { knownHostsFiles: [file] };
 };
 
-/** A TCP server that does with each connection what it is told; ends with the test. */
+/** Starts a TCP server that passes each connection to `serve`. The caller must close it. */
 async function startTcpServer(serve: (socket: Socket) => void): Promise<{ port: number; close: () => void }> {
   const sockets = new Set<Socket>();
   const server: Server = createServer((socket) => {
@@ -91,7 +91,7 @@ async function startTcpServer(serve: (socket: Socket) => void): Promise<{ port: 
 }
 
 describe('scripts', () => {
-  it('runs steps in one shell, apart by stream, and stops after the first that fails', async () => {
+  it('runs steps in one shell, separates stdout from stderr, and stops at the first failure', async () => {
     await withConnection(sshd.host, async (connection) => {
       const { steps, failed } = await connection.runScript([
         { name: 'both streams', text: 'printf out; printf err >&2' },
@@ -115,7 +115,7 @@ describe('scripts', () => {
     });
   });
 
-  it('writes, links and removes files whatever their content, atomically and with the mode asked for', async () => {
+  it('writes files with any content atomically and with the requested mode, and links and removes files', async () => {
     const place = join(folder, 'made', 'here');
     const content = `it's $HOME \`x\` "q" \\ \x01\x7f é – 漢\nLVS_END_0\nno newline at the end`;
     await withConnection(sshd.host, async (connection) => {
@@ -149,7 +149,7 @@ describe('scripts', () => {
     expect(execFileSync('readlink', [join(place, 'link')], { encoding: 'utf8' })).toBe('/tmp\n');
   });
 
-  it('bounds what a step may say, and says that it did', async () => {
+  it('truncates large output and flags the step as truncated', async () => {
     await withConnection(sshd.host, async (connection) => {
       const { steps } = await connection.runScript([
         { name: 'huge', text: 'head -c 30000000 /dev/zero; head -c 3000000 /dev/zero >&2' },
@@ -161,7 +161,7 @@ describe('scripts', () => {
     });
   });
 
-  it('names the step in which the shell ended', async () => {
+  it('names the step during which the shell exited', async () => {
     await withConnection(sshd.host, async (connection) => {
       const failure = await expectFailure(
         connection.runScript([
@@ -175,14 +175,14 @@ describe('scripts', () => {
     });
   });
 
-  it('tells a syntax error of a step by the words of the shell', async () => {
+  it("reports the shell's message for a syntax error", async () => {
     await withConnection(sshd.host, async (connection) => {
       const failure = await expectFailure(connection.runScript([{ name: 'broken', text: 'if' }]));
       expect(failure.message).toMatch(/syntax error/i);
     });
   });
 
-  it('ends by its timeout and by its signal', async () => {
+  it('stops on timeout and on abort', async () => {
     const slow = [{ name: 'slow', text: 'sleep 60' }];
     const timedOut = await withConnection(sshd.host, (c) => expectFailure(c.runScript(slow, { timeoutMs: 300 })));
     expect(timedOut.message).toMatch(/no answer within 0\.3 s/);
@@ -195,7 +195,7 @@ describe('scripts', () => {
     expect(aborted.code).toBe(130);
   });
 
-  it('keeps runs of one connection in their order', async () => {
+  it('runs the scripts of one connection in order', async () => {
     await withConnection(sshd.host, async (connection) => {
       const runs = ['1', '2', '3'].map((n) =>
         connection.runScript([{ name: n, text: `lvs_order="\${lvs_order-}${n}"; echo $lvs_order` }]),
@@ -206,7 +206,7 @@ describe('scripts', () => {
 });
 
 describe('host keys', () => {
-  it('takes a hashed entry, as Debian writes them', async () => {
+  it('accepts a hashed known_hosts entry, the Debian default', async () => {
     const file = join(folder, 'hashed');
     writeFileSync(file, `[127.0.0.1]:${sshd.port} ${sshd.hostKey}\n`);
     execFileSync('ssh-keygen', ['-q', '-H', '-f', file], { stdio: 'ignore' });
@@ -214,7 +214,7 @@ describe('host keys', () => {
     await withConnection(hostWith({ knownHostsFiles: [join(folder, 'missing'), file] }), async () => {});
   });
 
-  it('refuses an unknown host, names its fingerprint and sends nothing', async () => {
+  it('rejects an unknown host key and shows its fingerprint', async () => {
     const failure = await expectConnectFailure(knownHosts('# nothing\n'));
     const shown = execFileSync('ssh-keygen', ['-lf', join(sshd.folder, 'host.pub')], { encoding: 'utf8' }).split(
       ' ',
@@ -223,7 +223,7 @@ describe('host keys', () => {
     expect([failure.phase, failure.code]).toEqual(['hostkey', 7]);
   });
 
-  it('refuses a changed key, and says where the old one stands and how to remove it', async () => {
+  it('rejects a changed key, and shows where the old key is and how to remove it', async () => {
     keygen(join(folder, 'other'), 'ed25519');
     const other = readFileSync(join(folder, 'other.pub'), 'utf8').split(' ').slice(0, 2).join(' ');
     const outdated = knownHosts(`# a comment\n[127.0.0.1]:${sshd.port} ${other}\n`);
@@ -234,13 +234,13 @@ describe('host keys', () => {
     expect((await expectConnectFailure({ ...outdated, hostKeyPolicy: 'accept-new' })).code).toBe(7);
   });
 
-  it('refuses a revoked key although it is listed, whatever the policy', async () => {
+  it('rejects a revoked key under any policy, even if it is also listed as known', async () => {
     const text = `* ${sshd.hostKey}\n@revoked * ${sshd.hostKey}\n@cert-authority * ${sshd.hostKey}\n`;
     expect((await expectConnectFailure(knownHosts(text))).message).toMatch(/is revoked in .*:2$/);
     expect((await expectConnectFailure({ ...knownHosts(text), hostKeyPolicy: 'accept-new' })).code).toBe(7);
   });
 
-  it('learns a new key by accept-new, once, and is strict with it afterwards', async () => {
+  it('stores a new key once with accept-new, and accepts it under the strict policy afterwards', async () => {
     const file = join(folder, 'new', 'known_hosts');
     const host = hostWith({ knownHostsFiles: [file], hostKeyPolicy: 'accept-new' });
     await withConnection(host, async () => {});
@@ -250,7 +250,7 @@ describe('host keys', () => {
     expect(readFileSync(file, 'utf8').trim().split('\n')).toHaveLength(1);
   });
 
-  it.each(['rsa', 'ecdsa'] as const)('asks for the key type that is known (%s)', async (hostKeyType) => {
+  it.each(['rsa', 'ecdsa'] as const)('negotiates the key type that is in known_hosts (%s)', async (hostKeyType) => {
     const both = await startSshd({ hostKeyType });
     try {
       keygen(join(both.folder, 'second'), 'ed25519');
@@ -261,15 +261,15 @@ describe('host keys', () => {
   });
 });
 
-describe('the login', () => {
-  it('is refused with what was tried', async () => {
+describe('authentication', () => {
+  it('lists the keys that were tried when it fails', async () => {
     keygen(join(folder, 'stranger'), 'ed25519');
     const failure = await expectConnectFailure({ identities: [join(folder, 'stranger')] });
     expect(failure.message).toMatch(/the login as \S+ was refused \(tried key .*stranger\)$/);
     expect([failure.phase, failure.code]).toEqual(['auth', 7]);
   });
 
-  it('names a key that needs a passphrase, and opens it when somebody tells', async () => {
+  it('reports a key that needs a passphrase, and uses the key when the passphrase is supplied', async () => {
     const file = join(folder, 'locked');
     keygen(file, 'ed25519', 'open sesame');
     writeFileSync(
@@ -282,7 +282,7 @@ describe('the login', () => {
     await (await connect(hostWith({ identities: [file] }))).close();
   });
 
-  it('says when there is nothing to log in with, and when a key is none', async () => {
+  it('reports a missing key file and an invalid key file', async () => {
     expect((await expectConnectFailure({ identities: [join(folder, 'missing')] })).message).toContain(
       'there is nothing to log in with',
     );
@@ -293,7 +293,7 @@ describe('the login', () => {
     );
   });
 
-  it('uses an agent, and with IdentitiesOnly only the keys that are named', async () => {
+  it('uses ssh-agent, and with IdentitiesOnly offers only the configured keys', async () => {
     const started = execFileSync('ssh-agent', ['-a', join(folder, 'agent.sock')], { encoding: 'utf8' });
     const pid = Number(/SSH_AGENT_PID=(\d+)/.exec(started)?.[1]);
     const env = { ...process.env, SSH_AUTH_SOCK: join(folder, 'agent.sock') };
@@ -311,8 +311,8 @@ describe('the login', () => {
   });
 });
 
-describe('the way there', () => {
-  it('goes through a ProxyCommand, and says what that said when it fails', async () => {
+describe('proxies and jump hosts', () => {
+  it('connects through a ProxyCommand, and reports its stderr when it fails', async () => {
     const proxyCommand = `socat - TCP:127.0.0.1:${sshd.port}`;
     await withConnection(hostWith({ proxyCommand }), async (connection) => {
       expect((await connection.runScript([{ name: 'x', text: 'echo here' }])).steps[0]?.stdout).toBe('here\n');
@@ -325,7 +325,7 @@ describe('the way there', () => {
     );
   });
 
-  it('leaves no ProxyCommand behind, even one that ignores the end of its input', async () => {
+  it('kills a ProxyCommand on abort, even if it ignores EOF', async () => {
     const mark = join(folder, 'proxy.pid');
     const proxyCommand = `sh -c 'echo $$ >${mark}; sleep 300'`;
     const abort = new AbortController();
@@ -337,7 +337,7 @@ describe('the way there', () => {
     await expect.poll(() => existsSync(`/proc/${pid()}`)).toBe(false);
   });
 
-  it('is lost at once when its ProxyCommand ends in the middle of a script', { timeout: 20_000 }, async () => {
+  it('fails immediately when the ProxyCommand exits during a script', { timeout: 20_000 }, async () => {
     const mark = join(folder, 'socat.pid');
     const proxyCommand = `sh -c 'echo $$ >${mark}; exec socat - TCP:127.0.0.1:${sshd.port}'`;
     await withConnection(hostWith({ proxyCommand }), async (connection) => {
@@ -356,7 +356,7 @@ describe('the way there', () => {
     });
   });
 
-  it('hops through a jump host whose key is checked by its own name, one connection for all', async () => {
+  it("shares one jump host connection, and verifies the jump host's own key", async () => {
     const inner = await startSshd();
     try {
       const jump = hostWith({ name: 'bastion' });
@@ -378,7 +378,7 @@ describe('the way there', () => {
   });
 });
 
-it('says that the login was refused when there are too many keys', async () => {
+it('reports an authentication failure when the keys exceed MaxAuthTries', async () => {
   const limited = await startSshd({ config: ['MaxAuthTries 2'] });
   onTestFinished(() => limited.stop());
   const identities = ['k1', 'k2', 'k3', 'k4'].map((name) => join(folder, name));
@@ -387,8 +387,8 @@ it('says that the login was refused when there are too many keys', async () => {
   expect([failure.phase, failure.code, failure.message]).toEqual(['auth', 7, expect.stringContaining('was refused')]);
 });
 
-describe('servers that do not behave', () => {
-  it('tells a closed port, a name that does not exist and a host that hangs', async () => {
+describe('misbehaving servers', () => {
+  it('reports a closed port, an unresolvable name and an unresponsive host', async () => {
     expect((await expectConnectFailure({ port: await freePort() })).message).toContain('connection refused');
     const unknown = await expectConnectFailure({ address: 'no-such-host.invalid' });
     expect([unknown.code, unknown.message]).toEqual([4, expect.stringContaining('its name cannot be resolved')]);
@@ -407,7 +407,7 @@ describe('servers that do not behave', () => {
     ['a banner without end', Buffer.alloc(1024 * 1024, 0x41)],
     ['SSH 1', 'SSH-1.5-old\r\n'],
     ['a good banner, then nonsense', Buffer.concat([Buffer.from('SSH-2.0-x\r\n'), Buffer.alloc(4096, 0xff)])],
-  ])('is not led astray by %s', async (_what, bytes) => {
+  ])('fails with a short one-line message on %s', async (_what, bytes) => {
     const server = await startTcpServer((socket) => socket.end(bytes));
     try {
       const failure = await expectConnectFailure({ port: server.port }, 3000);
@@ -419,7 +419,7 @@ describe('servers that do not behave', () => {
     }
   });
 
-  /** Stands between us and sshd, and cuts. */
+  /** Starts a TCP relay to sshd whose connections the test can cut. */
   async function startCuttableRelay(): Promise<{ port: number; cut: () => void; close: () => void }> {
     const links: Socket[] = [];
     const relay = await startTcpServer((socket) => {
@@ -434,7 +434,7 @@ describe('servers that do not behave', () => {
     return { ...relay, cut };
   }
 
-  it('leaves nothing of an upload that is cut in the middle', async () => {
+  it('removes the partial file when the connection is cut during an upload', async () => {
     const relay = await startCuttableRelay();
     const path = join(folder, 'cut');
     try {
@@ -459,7 +459,7 @@ describe('servers that do not behave', () => {
     }
   });
 
-  it('begins no further step on a host whose connection is gone', async () => {
+  it('starts no further step after the connection is cut', async () => {
     const relay = await startCuttableRelay();
     const markerPath = (name: string): string => join(folder, `steps-${name}`);
     try {
@@ -485,7 +485,7 @@ describe('servers that do not behave', () => {
     }
   });
 
-  it('tells a connection that is cut in the middle of a script, at once', async () => {
+  it('fails immediately when the connection is cut during a script', async () => {
     const relay = await startCuttableRelay();
     try {
       const connection = await createConnect()(hostWith({ port: relay.port }));
@@ -511,7 +511,7 @@ describe('servers that do not behave', () => {
 });
 
 describe('files and streams', () => {
-  it('uploads with the mode asked for and tells progress', async () => {
+  it('uploads with the requested mode and reports progress', async () => {
     const bytes = Buffer.from(Array.from({ length: 300_000 }, (_, index) => index % 256));
     const path = join(folder, 'uploaded');
     const progress: number[] = [];
@@ -522,7 +522,7 @@ describe('files and streams', () => {
     expect(progress.at(-1)).toBe(bytes.length);
   });
 
-  it.runIf(isRoot)('leaves nothing of an upload to a full disk, and names host and path', async () => {
+  it.runIf(isRoot)('removes the partial file when the disk is full, and names the host and path', async () => {
     const small = join(folder, 'small');
     mkdirSync(small);
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'none', small]);
@@ -534,7 +534,7 @@ describe('files and streams', () => {
     expect(readdirSync(small)).toEqual([]);
   });
 
-  it('removes an upload that came too short, and never writes over a file', async () => {
+  it('removes a truncated upload, and never overwrites a file', async () => {
     const short = join(folder, 'short');
     const failure = await withConnection(sshd.host, (c) =>
       expectFailure(c.upload(short, Buffer.from('abc'), { size: 4 })),
@@ -547,7 +547,7 @@ describe('files and streams', () => {
     expect(readFileSync(kept, 'utf8')).toBe('old');
   });
 
-  it('tells why the source of an upload failed, and leaves nothing', async () => {
+  it('reports an unreadable upload source, and leaves no file', async () => {
     const path = join(folder, 'from-nowhere');
     const failure = await withConnection(sshd.host, (c) =>
       expectFailure(c.upload(path, createReadStream(join(folder, 'no such file')), { size: 10 })),
@@ -556,7 +556,7 @@ describe('files and streams', () => {
     await expect.poll(() => existsSync(path)).toBe(false);
   });
 
-  it('carries a program both ways, and tells when it fails', async () => {
+  it('streams to and from a remote program, and reports its failure', async () => {
     await withConnection(sshd.host, async (connection) => {
       const echo = await connection.open(['cat']);
       echo.end('there and back');
@@ -568,8 +568,8 @@ describe('files and streams', () => {
   });
 });
 
-describe('an agent behind the connection', () => {
-  it('answers through a program that copies', async () => {
+describe('the agent client over SSH', () => {
+  it('reaches the control socket through a relay program', async () => {
     const socket = join(folder, 'control.sock');
     const server = createHttpServer((request, response) => response.end(JSON.stringify({ asked: request.url })));
     await new Promise<void>((resolve) => server.listen(socket, resolve));
@@ -595,8 +595,8 @@ async function text(stream: AsyncIterable<Buffer>): Promise<string> {
   return Buffer.concat(chunks).toString();
 }
 
-describe('many at once', () => {
-  it('serves 20 connections, each its own', async () => {
+describe('concurrent connections', () => {
+  it('keeps the output of 20 connections separate', async () => {
     const connect = createConnect();
     const names = Array.from({ length: 20 }, (_, index) => `h${index}`);
     const results = await mapSettledWithLimit(names, 50, async (name) => {

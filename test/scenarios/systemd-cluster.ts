@@ -1,4 +1,4 @@
-/** Two directors and two realservers of systemd-host.ts, and a topology for them that is another one each time. */
+/** A cluster of two directors and two realservers (see systemd-host.ts), with a generator of changing topologies. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -40,7 +40,10 @@ export class SystemdCluster {
     return new SystemdCluster(await Promise.all(hosts));
   }
 
-  /** A topology by which every host has something to change. @returns its path */
+  /**
+   * Writes a new topology that requires a change on every host.
+   * @returns its path
+   */
   writeNextTopology(): string {
     this.#revision += 1;
     const path = join(this.#folder, `edition-${this.#revision}.yaml`);
@@ -66,19 +69,22 @@ vrrp:
     return startBuiltLvsctl(args, { XDG_STATE_HOME: this.#folder });
   }
 
-  /** Breaks every SSH connection off. */
+  /** Cuts all SSH connections that lvsctl has open. */
   cutConnections(): void {
     for (const { proxy } of this.#hosts) proxy.cut();
   }
 
-  /** Past what {@link cut} cuts. */
+  /** Connects directly, bypassing the proxy, so {@link cutConnections} does not affect this connection. */
   async connect(name: HostName): Promise<Connection> {
     const host = this.#hosts.find((candidate) => candidate.name === name);
     if (host === undefined) throw new Error(`there is no ${name}`);
     return createConnect()(host.overlay.sshd.host);
   }
 
-  /** @returns what it printed */
+  /**
+   * Runs a shell script on a host.
+   * @returns its stdout
+   */
   async sh(name: HostName, text: string): Promise<string> {
     const connection = await this.connect(name);
     try {

@@ -1,16 +1,20 @@
 /**
- * A host as an apply wants it, without a machine: its own files (overlay-host.ts), processes and network, and a stand-in for
- * systemctl that starts what the units say. So the agent that lvsctl sends there runs; only ip_vs is missing, and with it services.
+ * A test host for `lvsctl apply` that needs no virtual machine. It has its own files (overlay-host.ts), processes and
+ * network, and a fake systemctl that starts units. The installed agent really runs, but without ip_vs it cannot have
+ * virtual services.
  */
 import { resolve } from 'node:path';
 import { type OverlayHost, startOverlayHost } from './overlay-host.ts';
 
 const SYSTEMCTL = resolve(import.meta.dirname, 'systemctl');
 
-/** sshd listens on this machine's loopback; whoever comes in is in the host's own network. */
+/** sshd listens on this machine's loopback, so each session must enter the host's network namespace. */
 const FORCE_COMMAND = 'ForceCommand exec nsenter --net=/run/network /bin/sh -c "$SSH_ORIGINAL_COMMAND"';
 
-/** unshare(1) finds its own network below /proc, which must be that of its processes; the last line is a guard against any other. */
+/**
+ * unshare(1) finds the new network namespace through /proc, so /proc must belong to the host's PID namespace. The last
+ * line fails if any other network namespace was bound.
+ */
 const buildSetupScript = (address: string): string => `mount -t proc proc /proc
 mount --bind /proc "$root/proc"
 mount -t tmpfs -o mode=755 none "$root/run"
@@ -26,7 +30,7 @@ addr add ${address}/24 dev eth1
 LINES
 nsenter --net="$root/run/network" ip link show eth1 >/dev/null`;
 
-/** @param address - of its eth1, in a /24 */
+/** @param address - the address of eth1, with prefix length 24 */
 export function startSystemdHost(address: string): Promise<OverlayHost> {
   const config = [FORCE_COMMAND, 'Subsystem sftp /usr/lib/openssh/sftp-server'];
   return startOverlayHost({

@@ -9,7 +9,7 @@ import { openServiceManager } from '../../src/agent/kernel/systemd-notify.ts';
 const rawio = loadRawio();
 const [AF_UNIX, SOCK_DGRAM] = [1, 2];
 
-/** Everything told to a socket at `path` by `work`; sent datagrams lie there at once. */
+/** Binds a socket at `path`, calls `send`, and returns the datagrams. Unix datagrams are queued synchronously. */
 function captureDatagrams(path: string, send: () => void): string[] {
   const fd = rawio.socket(AF_UNIX, SOCK_DGRAM, 0);
   expect(rawio.bind(fd, encodeUnixSockaddr(path))).toBe(0);
@@ -24,7 +24,7 @@ function captureDatagrams(path: string, send: () => void): string[] {
   return lines;
 }
 
-it.each(['path', 'abstract'])('tells systemd at a socket that is a %s name', async (kind) => {
+it.each(['path', 'abstract'])('sends notifications to the %s socket in NOTIFY_SOCKET', async (kind) => {
   const folder = await mkdtemp(join(tmpdir(), 'notify-'));
   try {
     const path = kind === 'path' ? join(folder, 'sock') : `@lvsctl-notify-${process.pid}`;
@@ -42,7 +42,7 @@ it.each(['path', 'abstract'])('tells systemd at a socket that is a %s name', asy
   }
 });
 
-it('tells nobody where systemd did not start us, or does not listen', () => {
+it('does nothing if NOTIFY_SOCKET is unset or has no listener', () => {
   const withoutSystemd = openServiceManager(rawio, {});
   withoutSystemd.ready();
   expect(withoutSystemd.watchdogIntervalMs).toBeNull();

@@ -1,4 +1,4 @@
-/** A shell in a real terminal, held by tmux: keys go in, and what is on the screen comes out. */
+/** A shell in a real terminal (tmux). Tests send keys to it and read its screen. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ const EXIT_TIMEOUT_MS = 10_000;
 export class Terminal {
   readonly folder = mkdtempSync(join(tmpdir(), 'lvsctl-terminal-'));
 
-  /** Nothing is remembered from other runs; CI in the environment would make Ink draw the last frame only. */
+  /** Starts with an empty state folder. CI is unset because Ink would otherwise draw only the last frame. */
   async open({ columns, rows }: TerminalSize): Promise<void> {
     const shell = ['env', '-u', 'CI', '-u', 'NO_COLOR', '-u', 'LVSCTL_TOPOLOGY', '-u', 'INK_SCREEN_READER'];
     const settings = ['LANG=C.UTF-8', 'PS1=ready> ', `XDG_STATE_HOME=${this.folder}`, 'bash', '--norc', '--noprofile'];
@@ -24,7 +24,7 @@ export class Terminal {
     await this.#tmux('set-option', '-g', 'escape-time', '0');
   }
 
-  /** Names as tmux has them (Enter, Escape, Tab, PPage, C-c), or single characters. */
+  /** Sends keys: tmux key names (Enter, Escape, Tab, PPage, C-c) or single characters. */
   async press(...keys: string[]): Promise<void> {
     await this.#tmux('send-keys', '--', ...keys);
   }
@@ -38,13 +38,13 @@ export class Terminal {
     await this.press('Enter');
   }
 
-  /** Lines without the blanks at their ends. */
+  /** Returns the screen content without trailing spaces. */
   async screen(): Promise<string> {
     const text = await this.#tmux('capture-pane', '-p');
     return text.split('\n').map((line) => line.trimEnd()).join('\n').trimEnd(); // biome-ignore format: one thought
   }
 
-  /** The same with its colours, as SGR codes. */
+  /** Returns the screen content with SGR colour codes. */
   async screenWithColors(): Promise<string> {
     return this.#tmux('capture-pane', '-p', '-e');
   }
@@ -53,7 +53,7 @@ export class Terminal {
     await this.#tmux('resize-window', '-x', String(columns), '-y', String(rows));
   }
 
-  /** Whether a program has the whole screen, and whether the cursor can be seen. */
+  /** Returns whether the alternate screen is active and whether the cursor is visible. */
   async modes(): Promise<{ readonly isAlternateScreen: boolean; readonly hasCursor: boolean }> {
     const [alternate, cursor] = (await this.#tmux('display-message', '-p', '#{alternate_on} #{cursor_flag}')).split(
       ' ',
@@ -61,12 +61,11 @@ export class Terminal {
     return { isAlternateScreen: alternate === '1', hasCursor: cursor?.trim() === '1' };
   }
 
-  /** Its process id. */
   async shellPid(): Promise<number> {
     return Number(await this.#tmux('display-message', '-p', '#{pane_pid}'));
   }
 
-  /** What runs in it may write down what it remembers when it ends: only then is the folder nobody's. */
+  /** Waits for the session's processes before removing the folder, because they may save state there when they exit. */
   async close(): Promise<void> {
     const shell = await this.shellPid().catch(() => null);
     await this.#tmux('kill-server').catch(() => undefined);

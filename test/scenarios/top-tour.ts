@@ -1,8 +1,11 @@
-/** Every view of lvsctl top and every key that changes nothing, at lb1 and lb2 with one service `http` of web1 and web2. */
+/**
+ * A key sequence that visits every view and read-only key of `lvsctl top`. It assumes directors lb1 and lb2, and one
+ * service `http` with realservers web1 and web2.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Keys and what is seen after them; each goes on from where the one before it ended. */
+/** Steps of keys to press and the expected screen. Each step continues from the previous one. */
 export type Tour = readonly (readonly [keys: readonly string[], seen: RegExp])[];
 
 export const TOUR: Tour = [
@@ -44,12 +47,15 @@ export const TOUR: Tour = [
   [[':', 'x', 'Enter'], /there is no view x; there are services, rates,/],
 ];
 
-/** A playbook that changes nothing, for the view of runs. @returns its path */
+/**
+ * Writes a playbook that changes nothing, to fill the runs view.
+ * @returns its path
+ */
 export function writeIdlePlaybook(folder: string): string {
   const path = join(folder, 'idle.yaml');
   writeFileSync(path, '- hosts: lb1\n  gather_facts: false\n  tasks:\n    - debug: { msg: hello }\n');
   return path;
 }
 
-/** What that view has of it afterwards. */
+/** The expected content of the runs view after that playbook has run. */
 export const IDLE_RUN = /lvsctl play +over.*\n +lb1 +● ok /;

@@ -1,4 +1,4 @@
-/** lvsctl top as a person has it: the built program in a real terminal, over SSH, at two agents on fake kernels. */
+/** Tests the built `lvsctl top` in a real terminal, over SSH, against two agents with fake kernels. */
 import { randomInt } from 'node:crypto';
 import { chmodSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
@@ -39,7 +39,7 @@ beforeAll(async () => {
 const since = Date.now();
 let reporting: NodeJS.Timeout;
 
-/** An agent that hears nothing of its VRRP process says so. */
+/** Sends VRRP reports. Without them, the agents would raise an alarm about their VRRP process. */
 function report(): void {
   for (const { agent, name } of both) {
     const role = name === 'lb1' ? ({ state: 'MASTER' } as const) : { priority: 100, basePriority: 100 };
@@ -69,14 +69,14 @@ async function listChildPids(pid: number): Promise<number[]> {
   return stdout.trim().split(/\s+/).map(Number);
 }
 
-/** The shell has the terminal as it was. */
+/** Expects top to exit with this code, restore the terminal modes and print no stack trace. */
 async function expectTerminalRestored(code: number): Promise<void> {
   await expectScreen(new RegExp(`ended with ${code}\nready>$`));
   expect(await terminal.modes()).toEqual({ isAlternateScreen: false, hasCursor: true });
   expect(await terminal.screen()).not.toMatch(/^ +at /m);
 }
 
-/** What these directors have to show. */
+/** The expected content of each view for these directors. */
 const VIEWS: Tour = [
   [['1'], /TCP {2}10\.77\.1\.100:80 wrr {2}http .*\n.* -> 127\.0\.0\.21:80 +Route +1 +\d+ +\d+ {2}web1 +● up/],
   [['4'], /public +51 +lb1 +● MASTER +110[\s\S]*lb2 +○ BACKUP +100/],
@@ -86,7 +86,7 @@ const VIEWS: Tour = [
 ];
 
 describe.runIf(userInfo().uid === 0)('lvsctl top', { timeout: 400_000 }, () => {
-  it('has every view and key', async () => {
+  it('shows every view and responds to every key', async () => {
     const play = ['play', writeIdlePlaybook(terminal.folder), ...files.split(' ')];
     await execa(resolve(ROOT, 'bin/lvsctl'), play, { env: { XDG_STATE_HOME: terminal.folder }, stdin: 'ignore' });
     await start();
@@ -98,7 +98,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl top', { timeout: 400_000 }, () => {
     await expectTerminalRestored(0);
   });
 
-  it('drains and gives back, asking first with Cancel chosen; with --readonly it does neither', async () => {
+  it('drains and undrains after a confirmation that defaults to Cancel, but not with --readonly', async () => {
     await start();
     await terminal.press('j', 'D');
     await expectScreen(/Drain web1\?[\s\S]*http: weight 2 of 3 stays, 1 needed: enough[\s\S]*\[▶ Cancel\]/);
@@ -128,7 +128,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl top', { timeout: 400_000 }, () => {
     expect(await terminal.screenWithColors()).not.toContain('\x1b[3');
   });
 
-  it('leaves no wrong cell behind after 20 changes of its size, 1×1 among them', async () => {
+  it('redraws correctly after 20 resizes, including 1×1', async () => {
     await start();
     await terminal.press('p');
     await expectScreen(/PAUSED/);
@@ -144,7 +144,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl top', { timeout: 400_000 }, () => {
     await expect.poll(() => terminal.screen(), POLL_OPTIONS).toBe(before);
   });
 
-  it('gives the terminal back on ^C, SIGTERM and a crash, and takes it again after ^Z', async () => {
+  it('restores the terminal on Ctrl-C, SIGTERM and a crash, and resumes after Ctrl-Z', async () => {
     await start();
     await terminal.press('C-c');
     await expectTerminalRestored(130);
@@ -172,7 +172,7 @@ setInterval(() => { if (existsSync('${now}')) throw new Error('a fault of ours')
     expect(await terminal.screen()).toContain('a fault of ours');
   });
 
-  it('tells of a director whose agent talks nonsense or is gone, and has it back by itself', async () => {
+  it('marks a director as stale when its agent sends garbage, and reconnects automatically', async () => {
     await start();
     const helper = join(lb2.agent.folder, 'current/stdio');
     renameSync(helper, `${helper}.good`);
@@ -186,7 +186,7 @@ setInterval(() => { if (existsSync('${now}')) throw new Error('a fault of ours')
     await expectScreen(/lb1 . live {2}lb2 . live/);
   });
 
-  it('has one SSH connection a director, and another when that hangs and dies', async () => {
+  it('uses one SSH connection per director, and reconnects when it hangs and dies', async () => {
     await start();
     await terminal.press('5');
     await expectScreen(/lb2: 0 \(none\)/);
@@ -204,7 +204,7 @@ setInterval(() => { if (existsSync('${now}')) throw new Error('a fault of ours')
     await expectTerminalRestored(0);
   });
 
-  it('remembers view and filter, speaks to screen readers, and refuses what is no terminal in a sentence', async () => {
+  it('remembers the view and filter, supports screen readers, and requires a terminal', async () => {
     await start();
     await terminal.press('4', '/', 'l', 'b', '1', 'Enter');
     await expectScreen(/^1\/1 {2}\/lb1/m);
@@ -226,7 +226,7 @@ setInterval(() => { if (existsSync('${now}')) throw new Error('a fault of ours')
     await expectScreen(/lvsctl top needs a terminal[\s\S]*ended with 5/);
   });
 
-  it('is told in lines by status --watch, which ends when nobody reads it any more', async () => {
+  it('status --watch prints plain lines, and exits when its reader exits', async () => {
     await terminal.run(
       `clear; ${resolve(ROOT, 'bin/lvsctl')} status --watch ${files} | head -2; echo ended with \${PIPESTATUS[0]}`,
     );

@@ -1,4 +1,4 @@
-/** validate, schema, explain and init as whole programs: what goes to stdout, what to stderr, and the exit code. */
+/** Tests the stdout, stderr and exit codes of `lvsctl validate`, `schema`, `explain` and `init`. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -14,19 +14,19 @@ const BAD = join(FOLDER, 'bad.yaml');
 writeFileSync(BAD, 'cluster: a\ndirectors: { lb1: { dip: { eth1: 10.0.0.1 } } }\nvrpp: {}\nfirewall: "\u001b[31mx"\n');
 
 describe('lvsctl validate', () => {
-  it('says in one line what is valid, and ends 0', async () => {
+  it('prints a one-line summary of a valid topology and exits with 0', async () => {
     const topology = resolve(ROOT, 'inventory/topologies/dr.yaml');
     const result = await lvsctl('validate', topology);
     expect(result).toMatchObject({ exitCode: 0, stderr: '' });
     expect(result.stdout).toBe(`${topology} is valid: 2 directors, 2 realservers, 1 VRRP instance, 1 service`);
   });
 
-  it('has nothing against any key of the format', async () => {
+  it('accepts a topology that uses every key', async () => {
     const { exitCode, stdout } = await lvsctl('-t', resolve(ROOT, 'inventory/topologies/full.yaml'), 'validate');
     expect([exitCode, stdout]).toEqual([0, expect.stringMatching(/is valid: 3 directors/)]);
   });
 
-  it('prints every problem on stderr, harmlessly, and ends 5', async () => {
+  it('prints every problem on stderr with control characters escaped, and exits with 5', async () => {
     const { exitCode, stderr, stdout } = await lvsctl('validate', BAD);
     expect({ exitCode, stdout }).toEqual({ exitCode: 5, stdout: '' });
     expect(stderr.split('\n')).toEqual([
@@ -49,7 +49,7 @@ describe('lvsctl validate', () => {
   });
 
   it.each([[['validate']], [['validate', 'nowhere.yaml']], [['validate', '/']]])(
-    '%j ends 5 with a sentence',
+    '%j exits with 5 and an error message',
     async (args) => {
       const { exitCode, stderr } = await lvsctl(...args);
       expect(exitCode).toBe(5);
@@ -67,7 +67,7 @@ describe('lvsctl explain', () => {
     );
   });
 
-  it('ends 5 with a suggestion for what is no key', async () => {
+  it('exits with 5 and a suggestion for an unknown key', async () => {
     expect(await lvsctl('explain', 'preemt')).toMatchObject({
       exitCode: 5,
       stdout: '',
@@ -85,7 +85,7 @@ describe('lvsctl schema', () => {
 });
 
 describe('lvsctl init', () => {
-  it('writes a topology that validates, with an inventory for all its hosts, and never writes over it', async () => {
+  it('writes a valid topology with a complete inventory, and never overwrites it', async () => {
     expect((await lvsctl('init', 'new/cluster')).exitCode).toBe(0);
     const topology = join(FOLDER, 'new/cluster/topology.yaml');
     expect(await lvsctl('validate', topology)).toMatchObject({ exitCode: 0, stderr: '' });

@@ -1,4 +1,4 @@
-/** Two processes of one program, one working and one waiting (src/agent/native/twin.c): who has its turn when. */
+/** Tests src/agent/native/twin.c, which runs one active and one standby process of a program. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,7 +25,9 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** One that notes each step of its life: `PID loaded VERSION`, `PID turn VERSION`, `PID told`. */
+/**
+ * Writes a test program that logs each lifecycle step: `PID loaded VERSION`, `PID active VERSION`, `PID terminated`.
+ */
 function writeProgram(version: string, before = ''): void {
   const path = join(folder, 'program');
   const log = join(folder, 'log');
@@ -34,14 +36,14 @@ function writeProgram(version: string, before = ''): void {
     before,
     `echo $$ loaded ${version} >>${log}`,
     'printf r >&0',
-    // dd and not read: the shell's own reading could take more than the one byte
+    // Use dd because the shell's `read` could consume more than one byte.
     'dd bs=1 count=1 2>/dev/null | grep -q g || exit 1',
     `echo $$ turn ${version} >>${log}`,
     'while :; do sleep 0.05; done',
   ];
   writeFileSync(`${path}.new`, `#!/bin/sh\n${steps.join('\n')}\n`);
   chmodSync(`${path}.new`, 0o755);
-  // as a release is changed: the name points at another file
+  // Replace the file by renaming, as a release upgrade does.
   renameSync(`${path}.new`, path);
 }
 
@@ -84,7 +86,7 @@ const count = (log: readonly LogLine[], what: string) => log.filter((line) => li
 const workers = (log: readonly LogLine[]) => log.filter(({ what }) => what.startsWith('turn')).map(({ pid }) => pid);
 
 describe('twin', () => {
-  it('has one work and one wait; when the first dies, the second works', async () => {
+  it('activates the standby when the active process dies', async () => {
     writeProgram('1');
     start();
     const before = await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'turn 1') === 1);
@@ -93,11 +95,11 @@ describe('twin', () => {
     process.kill(first, 'SIGKILL');
     const after = await waitForLog((log) => count(log, 'turn 1') === 2);
     expect(workers(after)).toEqual([first, spare]);
-    // and a third waits
+    // A new standby is started.
     await waitForLog((log) => count(log, 'loaded 1') === 3);
   });
 
-  it('loads another one when the one that waits dies', async () => {
+  it('starts a new standby when the standby dies', async () => {
     writeProgram('1');
     start();
     const before = await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'turn 1') === 1);
@@ -107,7 +109,7 @@ describe('twin', () => {
     expect(workers(after)).toEqual([first]);
   });
 
-  it('renews: the old one works until the new one is loaded, and is told to end', async () => {
+  it('on SIGHUP, terminates the old process only after the new version has loaded', async () => {
     writeProgram('1');
     const twin = start();
     await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'turn 1') === 1);
@@ -119,7 +121,7 @@ describe('twin', () => {
     await waitForLog((now) => count(now, 'loaded 2') === 2);
   });
 
-  it('keeps the old one when the new one cannot be loaded, and does not start it without a pause', async () => {
+  it('keeps the old process when the new version fails to load, and retries with backoff', async () => {
     writeProgram('1');
     const twin = start();
     const [first] = workers(await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'turn 1') === 1));
@@ -129,14 +131,14 @@ describe('twin', () => {
     const endMs = performance.now() + 1_500;
     while (performance.now() < endMs) await sleep(20);
     expect(workers(readLog())).toEqual([first]);
-    // doubled from 100 ms on: at 0.1, 0.3, 0.7 and 1.5 s
+    // The delay starts at 100 ms and doubles, so retries happen at 0.1, 0.3, 0.7 and 1.5 s.
     expect(readFileSync(tries, 'utf8').split('\n').length - 1).toBeLessThanOrEqual(5);
     expect(count(readLog(), 'told')).toBe(0);
     writeProgram('3');
     await waitForLog((log) => count(log, 'loaded 3') === 1);
   });
 
-  it('passes SIGTERM on to the one that works, once, and ends with its exit code', async () => {
+  it('forwards SIGTERM once to the active process, and exits with its exit code', async () => {
     writeProgram('1');
     const twin = start();
     await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'turn 1') === 1);
@@ -147,7 +149,7 @@ describe('twin', () => {
     for (const { pid } of readLog()) expect(() => process.kill(pid, 0)).toThrow('ESRCH');
   });
 
-  it('leaves nobody behind when it is killed itself', async () => {
+  it('leaves no child running when it is killed', async () => {
     writeProgram('1');
     const twin = start();
     const log = await waitForLog((now) => count(now, 'loaded 1') === 2 && count(now, 'turn 1') === 1);

@@ -1,4 +1,4 @@
-/** Two supervisors that exchange what they know over loopback, each with a VRRP process that listens; no configuration yet. */
+/** Starts two unconfigured supervisors that can sync over loopback, each with a fake VRRP process. */
 import { randomInt } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,14 +9,17 @@ import { webTopology } from '../agent/stored-config-fixture.ts';
 export interface TwoAgents {
   readonly lb1: AgentFixture;
   readonly lb2: AgentFixture;
-  /** One service of two realservers, both of them lb1's. */
+  /** A topology with one service and two realservers. The lb1 fixture runs both realservers. */
   readonly topology: string;
 }
 
-/** The port is fixed, and another run of these tests may be on this machine. */
+/** The peer sync port is fixed, so use random addresses to avoid conflicts with a concurrent run of these tests. */
 export const SUBNET_OCTET = randomInt(1, 250);
 
-/** @param network of 127.0.0.0/8, another for each test file: they may run at the same time */
+/**
+ * @param network - the second octet in 127.0.0.0/8; use a different one in each test file, because files run in
+ * parallel
+ */
 export async function startTwoAgents(network: number): Promise<TwoAgents> {
   const [lb1, lb2] = [new AgentFixture(), new AgentFixture()];
   const servers = [await lb1.realserver(1), await lb1.realserver(2)];
