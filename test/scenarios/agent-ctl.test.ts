@@ -44,7 +44,8 @@ describe('ctl drain', () => {
     expect(await ctl('drain', 'web1', 'web2')).toEqual({
       code: 1,
       stdout: '',
-      stderr: '{"error":"http would keep weight 0 of 3, and its quorum is 1 (--force drains all the same)"}\n',
+      stderr:
+        '{"error":"service http would lose its quorum: the total weight would drop from 3 to 0, but the quorum is 1 (use --force to drain anyway)","code":"unsafe_drain"}\n',
     });
     expect(await agent.weights()).toBe(WEIGHTS);
     expect(await ctl('drain', 'web1', 'web2', '--force', '--for', '2h')).toMatchObject({ code: 0 });
@@ -66,7 +67,7 @@ describe('ctl drain', () => {
     ]);
     count(1);
     const again = ctl('drain', 'web1', '--wait');
-    await expect.poll(() => agent.lines.filter((line) => line.includes('is drained')).length).toBe(2);
+    await expect.poll(() => agent.lines.filter((line) => line.includes('code=override.set')).length).toBe(2);
     await agent.restart();
     count(0);
     expect((await again).code).toBe(0);
@@ -91,7 +92,7 @@ it('holds and releases one instance or all instances', async () => {
   expect(JSON.parse((await ctl('release')).stdout)).toMatchObject({ released: 1, holds: [] });
   expect(await ctl('hold', 'private')).toMatchObject({
     code: 1,
-    stderr: '{"error":"there is no instance private here"}\n',
+    stderr: '{"error":"this director has no VRRP instance named private","code":"unknown_instance"}\n',
   });
 });
 
@@ -120,25 +121,28 @@ it('hands over the MASTER role and waits for the result', async () => {
   const failedHandover = ctl('failover', 'public');
   report({ handingOver: { since: 1, deadline: 2, cause: 'x' } });
   await expect.poll(async () => (await agent.state()).vrrp.instances[0]?.handingOver, { timeout: 5_000 }).toBeDefined();
-  setTimeout(() => report({ cause: 'still MASTER: nobody took it' }), 600);
-  expect(await failedHandover).toMatchObject({ code: 1, stderr: expect.stringContaining('nobody took it') });
-  expect(await ctl('failover', 'gone')).toMatchObject({ code: 1, stderr: expect.stringContaining('no instance gone') });
+  setTimeout(() => report({ cause: 'still MASTER: no BACKUP took over' }), 600);
+  expect(await failedHandover).toMatchObject({ code: 1, stderr: expect.stringContaining('no BACKUP took over') });
+  expect(await ctl('failover', 'gone')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('no VRRP instance named gone'),
+  });
 });
 
 it('prints the reason when a request fails', async () => {
   expect(await ctl('drain', 'web9')).toMatchObject({
     code: 1,
     stdout: '',
-    stderr: '{"error":"no service has a realserver web9"}\n',
+    stderr: '{"error":"web9 is not a realserver of any service","code":"unknown_realserver"}\n',
   });
   await agent.stop();
-  expect((await ctl('status')).stderr).toMatch(/^the agent does not answer on .*control\.sock: /);
+  expect((await ctl('status')).stderr).toMatch(/^no response from the agent on .*control\.sock: /);
 });
 
 it('starts and stops a recording of the VRRP process', async () => {
   expect(await ctl('record', 'start')).toMatchObject({
     code: 1,
-    stderr: '{"error":"the VRRP process does not answer"}\n',
+    stderr: '{"error":"the VRRP process is not responding","code":"vrrp_unavailable"}\n',
   });
   await agent.startVrrp();
   await expect.poll(() => agent.vrrp?.connections).toBe(1);
@@ -146,7 +150,10 @@ it('starts and stops a recording of the VRRP process', async () => {
     .poll(() => ctl('record', 'start'))
     .toMatchObject({ code: 0, stdout: '{"path":"/x/1.jsonl","bytes":7}\n' });
   expect(agent.vrrp?.received.at(-1)).toEqual({ type: 'record', on: true });
-  expect(await ctl('record', 'stop')).toMatchObject({ code: 1, stderr: '{"error":"nothing is recorded"}\n' });
+  expect(await ctl('record', 'stop')).toMatchObject({
+    code: 1,
+    stderr: '{"error":"nothing is recorded","code":"recording_failed"}\n',
+  });
 });
 
 it.each([

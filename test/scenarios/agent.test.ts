@@ -65,9 +65,9 @@ describe('an agent', () => {
       const { servers } = await startServing();
       servers[0].behaviour = behaviour;
       await eventually(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=2');
-      expect(agent.lines.filter((line) => line.includes('web1 is down') && line.includes('kind=check'))).toHaveLength(
-        1,
-      );
+      expect(
+        agent.lines.filter((line) => line.includes('web1 is down') && line.includes('code=check.realserver_down')),
+      ).toHaveLength(1);
       expect((await agent.state()).checks[0]).toMatchObject({ verdict: 'down', lastError: expect.any(String) });
       servers[0].behaviour = 'serve';
       await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
@@ -122,7 +122,10 @@ describe('a restart', () => {
     writeFileSync(agent.configPath, '{"generation": 1, "config": {}');
     await agent.start();
     const state = await agent.state();
-    expect(state.config).toMatchObject({ generation: 1, error: expect.stringContaining('config.json cannot be used') });
+    expect(state.config).toMatchObject({
+      generation: 1,
+      error: expect.stringMatching(/cannot load \S+config\.json: /),
+    });
     expect(state.ipvs.services).toHaveLength(1);
     expect(JSON.parse(readFileSync(agent.configPath, 'utf8')).hash).toBe('hash-1');
   });
@@ -170,7 +173,7 @@ describe('a new configuration', () => {
     const answer = await agent.request('PUT', '/v1/config', refused);
     expect(answer).toMatchObject({
       status: 422,
-      json: { error: expect.stringContaining('configuration 2 was rolled back') },
+      json: { error: expect.stringContaining('configuration generation 2 was rolled back') },
     });
     expect(await agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
     expect(JSON.parse(readFileSync(agent.configPath, 'utf8')).hash).toBe('hash-1');
@@ -185,7 +188,7 @@ describe('a new configuration', () => {
     const next = storedConfig(webTopology({ ports }), { generation: 2 });
     expect(await agent.request('PUT', '/v1/config', next)).toMatchObject({
       status: 422,
-      json: { error: 'configuration 2 was rolled back: the VRRP process refused it: no such interface' },
+      json: { error: 'configuration generation 2 was rolled back: the VRRP process rejected it: no such interface' },
     });
   });
 
@@ -241,8 +244,8 @@ describe('without ip_vs', () => {
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
     expect(ports).toHaveLength(2);
     expect((await agent.state()).alarms).toEqual([
-      'the VRRP process does not answer',
-      expect.stringContaining('no exchange with the other directors'),
+      'the VRRP process is not responding',
+      expect.stringContaining('cannot sync with the other directors'),
     ]);
   });
 
@@ -292,7 +295,7 @@ describe('a drain', () => {
     const requestDrain = (body: object) => agent.request('POST', '/v1/drain', { owner: 'ann', ...body });
     expect(await requestDrain({ realservers: ['web9'] })).toMatchObject({
       status: 404,
-      json: { error: 'no service has a realserver web9' },
+      json: { error: 'web9 is not a realserver of any service', code: 'unknown_realserver' },
     });
     expect(await requestDrain({ realservers: ['web1'], services: ['ftp'] })).toMatchObject({ status: 404 });
     expect(await requestDrain({ realservers: [] })).toMatchObject({ status: 400 });
@@ -362,10 +365,12 @@ describe('the link to the VRRP process', () => {
     vrrp.send({ type: 'report', latenessMs: { last: 1, worst: 2 }, instances: [{ ...report('FAULT'), trackers }] });
     await eventually(async () => (await agent.state()).vrrp.instances[0]?.trackers.length).toBe(3);
     const { alarms, vrrp: seen } = await agent.state();
-    const refusal = `${unsafe} is not run as root: others than root can change ${unsafe}`;
+    const refusal = `refusing to run ${unsafe} as root: ${unsafe} can be modified by a non-root user`;
     expect(seen.instances[0]?.trackers.at(-1)).toEqual({ ...trackers[2], error: refusal });
     const trackerAlarms = ['service http is down', `file ${hold} exists`, `script own is down: ${refusal}`];
-    const policyAlarm = expect.stringMatching(/^http (fails open|has no quorum) since/);
+    const policyAlarm = expect.stringMatching(
+      /^service http(: .* FAILING their checks.*fail_open since| lost its quorum at)/,
+    );
     expect(alarms).toEqual([expect.stringContaining('exchange.key'), policyAlarm, ...trackerAlarms]);
     expect(agent.lines.join('')).toContain(`<4>script own is down: ${refusal}`);
   });

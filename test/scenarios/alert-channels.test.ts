@@ -62,11 +62,11 @@ describe('mail', () => {
       from: 'lvs@example.com',
       to: ['ops@example.com', 'boss@example.com'],
     });
-    expect(data).toMatch(/^Subject: \[shop\] 2 alerts of lb1, the last: /m);
+    expect(data).toMatch(/^Subject: \[shop\] 2 alerts from lb1, latest: /m);
     expect(data).toMatch(/^Auto-Submitted: auto-generated$/m);
     expect(data).toMatch(/^Message-ID: <1\.2@example\.com>$/im);
     expect(data.replaceAll('=\n', '')).toContain(
-      '2026-11-21 09:38:50 UTC  public is MASTER on lb1, was BACKUP: gr=C3=B6=C3=9Fer',
+      '2026-11-21 09:38:50 UTC  public is MASTER on lb1 (was BACKUP): gr=C3=B6=C3=9Fer',
     );
   });
 
@@ -96,7 +96,9 @@ describe('mail', () => {
   it('delivers to the accepted recipients and reports the rejected ones', async () => {
     const server = await startSmtpServer();
     server.unknownRecipients.add('boss@example.com');
-    expect(await mail(server.port).send([alert('1')], neverAborted)).toBe('refused for boss@example.com');
+    expect(await mail(server.port).send([alert('1')], neverAborted)).toBe(
+      'the server rejected these recipients: boss@example.com',
+    );
     expect(server.received[0]?.to).toEqual(['ops@example.com']);
   });
 
@@ -108,7 +110,7 @@ describe('mail', () => {
     const refused = await mail(server.port, LOGIN)
       .send([alert('1')], neverAborted)
       .catch((error: Error) => error.message);
-    expect(refused).toMatch(/535 cannot make anything of AUTH PLAIN \*\*\*/);
+    expect(refused).toMatch(/535 invalid command: AUTH PLAIN \*\*\*/);
     await server.stop();
     await expect(mail(server.port).send([alert('1')], neverAborted)).rejects.toThrow(/ECONNREFUSED/);
   });
@@ -117,7 +119,7 @@ describe('mail', () => {
     const server = await startSmtpServer();
     server.behaviour = 'silent';
     await expect(mail(server.port, { timeoutMs: 300 }).send([alert('1')], neverAborted)).rejects.toThrow(
-      'it was not taken within 0.3 s',
+      'the mail server did not accept the message within 0.3 s',
     );
     const aborter = new AbortController();
     const pending = mail(server.port).send([alert('1')], aborter.signal);
@@ -178,9 +180,9 @@ describe('a webhook', () => {
   });
 
   it.each([
-    [302, 'it answers 302, and redirects are not followed'],
-    [500, 'it answers 500'],
-    [401, 'it answers 401'],
+    [302, 'the webhook returned HTTP 302; redirects are not followed'],
+    [500, 'the webhook returned HTTP 500'],
+    [401, 'the webhook returned HTTP 401'],
   ])('fails on status %i', async (status, message) => {
     const { port } = await startWebhook(status);
     await expect(
@@ -194,7 +196,9 @@ describe('a webhook', () => {
       [alert('1')],
       neverAborted,
     );
-    expect(warning).toBe(`it refuses the alert (413), which is given up: ${alert('1').message}`);
+    expect(warning).toBe(
+      `the webhook rejected this alert with HTTP 413, so it will not be retried: ${alert('1').message}`,
+    );
     expect(posted).toHaveLength(1);
   });
 

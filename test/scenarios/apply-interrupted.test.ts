@@ -60,9 +60,9 @@ describe.runIf(userInfo().uid === 0)('lvsctl apply', () => {
     try {
       await terminal.open({ columns: 100, rows: 40 });
       await terminal.run(
-        `${resolve(ROOT, 'bin/lvsctl')} apply ${cluster.writeNextTopology()} --yes; echo ended with $?`,
+        `${resolve(ROOT, 'bin/lvsctl')} apply ${cluster.writeNextTopology()} --yes; echo exited with $?`,
       );
-      await expect.poll(() => terminal.screen(), { timeout: 90_000 }).toMatch(/ended with 0/);
+      await expect.poll(() => terminal.screen(), { timeout: 90_000 }).toMatch(/exited with 0/);
       const screen = await terminal.screen();
       for (const [name, what] of [
         ['web1', 'realserver'],
@@ -82,13 +82,13 @@ describe.runIf(userInfo().uid === 0)('lvsctl apply', () => {
     const running = cluster.lvsctl('apply', path, '--yes');
     await running.waitForStderr(/lb1: director\n/);
     running.kill('SIGINT');
-    await running.waitForStderr(/stopping after the current host; \^C again gives up at once\n/);
+    await running.waitForStderr(/stopping after the current host; press Ctrl-C again to stop immediately\n/);
     const { exitCode, stdout, stderr } = await running.ended;
     expect(exitCode, stderr).toBe(130);
     expect(stderr).toMatch(/lb1: director: 1 change\n/);
     expect(stderr).not.toContain('lb2: director');
-    expect(stderr).toContain('\nstopped: what was done stands, and the next apply goes on from there\n');
-    expect(stderr).toMatch(/\nas the topology says: lb1, web1, web2\nnot yet: lb2$/);
+    expect(stderr).toContain('\napply stopped: completed changes are kept; run lvsctl apply again to continue\n');
+    expect(stderr).toMatch(/\nup to date: lb1, web1, web2\nchanges pending: lb2$/);
     expect(stdout).toMatch(/^lb2 +: ok=1 +changed=0 +unreachable=0 +failed=0/m);
     await expectConverges(path);
   });
@@ -104,8 +104,8 @@ describe.runIf(userInfo().uid === 0)('lvsctl apply', () => {
     const { exitCode, stderr } = await running.ended;
     expect(exitCode, stderr).toBe(130);
     expect(stderr).toMatch(/lb1: FAILED: .*interrupted/);
-    expect(stderr).toContain('\nstopped: what was done stands, and the next apply goes on from there\n');
-    expect(stderr).toMatch(/\nas the topology says: web1, web2\nnot yet: lb1, lb2$/);
+    expect(stderr).toContain('\napply stopped: completed changes are kept; run lvsctl apply again to continue\n');
+    expect(stderr).toMatch(/\nup to date: web1, web2\nchanges pending: lb1, lb2$/);
     await expectConverges(path);
   });
 
@@ -119,7 +119,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl apply', () => {
       why: 'a test',
     });
     const running = cluster.lvsctl('apply', path, '--yes', '--lock-wait', '10m');
-    await running.waitForStderr(/lb1: waits for the lock of ops@desk \(a test\)\n/);
+    await running.waitForStderr(/lb1: waiting for the lock held by ops@desk \(a test\)\n/);
     running.kill('SIGINT');
     const { exitCode, stderr } = await running.ended;
     await lock.release();
@@ -153,7 +153,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl apply', () => {
     { seed: inject('seed'), numRuns: inject('soak') ? 50 : 3 },
   );
 
-  it(`converges after each of ${points.length} random kills`, { timeout: 60_000 * killPoints.length }, async () => {
+  it(`converges after each of ${killPoints.length} random kills`, { timeout: 60_000 * killPoints.length }, async () => {
     for (const { at, dies, before, isReleased } of killPoints) {
       if (before !== '') await Promise.all(DIRECTORS.map((name) => cluster.sh(name, before)));
       const path = cluster.writeNextTopology();

@@ -71,7 +71,7 @@ export class CheckTargetServer {
     while (!(await isReady(port))) {
       if (performance.now() < endMs && server.#child.exitCode === null) continue;
       await server.stop();
-      throw new Error(`${command} does not answer: ${server.#output}`);
+      throw new Error(`${command} did not become ready: ${server.#output}`);
     }
     return server;
   }

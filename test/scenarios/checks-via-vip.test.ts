@@ -81,7 +81,7 @@ async function put(text: string, generation: number): Promise<void> {
 
 const verdicts = async () => (await agent.state()).checks.map(({ realserver, verdict }) => `${realserver} ${verdict}`);
 const fwmarkServices = () => [...table.keys()].filter((key) => key.startsWith('fwm '));
-const downLogLines = () => agent.lines.filter((line) => line.includes(' is down for '));
+const downLogLines = () => agent.lines.filter((line) => line.includes('code=check.realserver_down'));
 
 describe('checks via the VIP', () => {
   beforeEach(async () => {
@@ -169,13 +169,13 @@ describe('checks via the VIP', () => {
       for (const item of table.get(key) ?? []) agent.ipvs.setCounters(key, item, { inactive: 0 });
     servers[0]!.behaviour = 'fail'; // Unmarked probes now all reach this realserver.
     await eventually(async () => (await agent.state()).alarms.join('\n')).toMatch(
-      /a check via: vip cannot be made: 127\.0\.0\.21 for 10\.77\.1\.100:80: what was sent did not come to IPVS with mark \d+/,
+      /cannot run a `via: vip` check: realserver 127\.0\.0\.21 via 10\.77\.1\.100:80: the check's packets did not reach IPVS with mark \d+/,
     );
     expect(await verdicts()).toEqual(['web1 up', 'web2 up']);
     servers[0]!.behaviour = 'serve';
     keepsMarks = true;
     await eventually(async () => (await agent.state()).alarms.join('\n')).not.toContain('via: vip');
-    expect(agent.lines.join()).toContain('checks via: vip can be made again');
+    expect(agent.lines.join()).toContain('code=check.vip_path_recovered');
   });
 });
 
@@ -184,7 +184,7 @@ it('a director that cannot send probes raises an alarm and marks no realserver a
   await agent.start();
   await put(topology(), 1);
   await eventually(async () => (await agent.state()).alarms.join('\n')).toContain(
-    'a check via: vip cannot be made: 10.77.1.100:80 (through IPVS to 127.0.0.21) cannot be asked from the address or port',
+    'cannot run a `via: vip` check: 10.77.1.100:80 (through IPVS to 127.0.0.21) cannot be checked: the source address or port is not available',
   );
   expect(await verdicts()).toEqual(['web1 unknown', 'web2 unknown']);
 });

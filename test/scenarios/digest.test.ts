@@ -27,7 +27,7 @@ const hash = (kind: string, text: string) => createHash(kind).update(text).diges
 it('prints MD5 as genhash does, and SHA-256', async () => {
   const { stdout, exitCode, stderr } = await lvsctl('digest', `${base}/index.html`);
   expect([exitCode, stdout]).toEqual([0, `MD5SUM = ${hash('md5', PAGE)}\nSHA256 = ${hash('sha256', PAGE)}`]);
-  expect(stderr).toBe(`as a check: { http: /index.html, sha256: ${hash('sha256', PAGE)} }`);
+  expect(stderr).toBe(`health check for the topology: { http: /index.html, sha256: ${hash('sha256', PAGE)} }`);
   const json = JSON.parse((await lvsctl('digest', base, '--host', 'shop', '--json')).stdout);
   expect(json).toMatchObject({ status: 200, bytes: 4, md5: hash('md5', 'shop') });
 });

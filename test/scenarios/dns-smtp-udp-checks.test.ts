@@ -36,7 +36,7 @@ ${LONG.map((text) => `  local-data: 'long.example. IN TXT "${text}"'`).join('\n'
   local-zone: "silent.example." deny
   local-zone: "refused.example." refuse
 forward-zone:
-  # by itself it asks no server on loopback: it has nobody to ask
+  # By default unbound does not query loopback, so this zone returns SERVFAIL.
   name: "broken.example2."
   forward-addr: 127.0.0.1@9
 remote-control:
@@ -100,7 +100,7 @@ remote-control:
     await server.stop();
     // The server's sockets close shortly after it is killed.
     const now = () => runCheck(dns('www.example', 'A', null, 300), server.port);
-    await expect.poll(now, { timeout: 20_000 }).toMatch(/nobody listens on this port/);
+    await expect.poll(now, { timeout: 20_000 }).toMatch(/is not listening on this port/);
   });
 });
 
@@ -139,7 +139,7 @@ match for local action "local"
     server.signal('SIGSTOP');
     try {
       expect(await runCheck(smtp('lb.example', 300), server.port)).toBe(
-        'did not answer within 300 ms (the connection was accepted, but no greeting came)',
+        'did not answer within 300 ms (connected, waiting for the greeting)',
       );
     } finally {
       server.signal('SIGCONT');
@@ -179,11 +179,11 @@ describe('udp, against an echo server', () => {
     const { port } = echo.address();
     expect(await runCheck(udp(null), port)).toBe('passed');
     expect(await runCheck(udp('30'), port)).toBe('passed');
-    expect(await runCheck(udp('31'), port)).toBe('answered 0x3031, expected 0x31 at the beginning');
+    expect(await runCheck(udp('31'), port)).toBe('answered 0x3031, expected a response starting with 0x31');
     delayMs = 600;
     expect(await runCheck(udp('30', 200), port)).toBe('did not answer within 200 ms');
     echo.close();
     await once(echo, 'close');
-    expect(await runCheck(udp(null), port)).toMatch(/^answered that nobody listens on this port/);
+    expect(await runCheck(udp(null), port)).toMatch(/^is not listening on this port/);
   });
 });

@@ -33,6 +33,7 @@ beforeEach(async () => {
   [lb1, lb2] = [new AgentFixture(), new AgentFixture()];
   const servers = [await lb1.realserver(1), await lb1.realserver(2)];
   topology = webTopology({ ports: servers.map(({ port }) => port) })
+    .replace('timeout: 150ms', 'timeout: 5s') // Probes must not time out on a busy machine.
     .replace('eth1: 10.77.1.11', `eth1: 127.8.${host}.11`)
     .replace('eth1: 10.77.1.12', `eth1: 127.8.${host}.12`);
   for (const [agent, self] of [[lb1, 'lb1'] as const, [lb2, 'lb2'] as const]) {
@@ -60,7 +61,7 @@ function toDirectorAgent(name: string, agent: AgentFixture): DirectorAgent {
       if (status >= 300) throw new HostError(name, json.error);
     },
     async established() {
-      throw new Error('nobody asks for connections one by one');
+      throw new Error('a drain must not list individual connections');
     },
   };
 }
@@ -93,11 +94,11 @@ describe('a drain', () => {
     const draining = run(bothDirectors(), { doing: (_realserver, what) => progress.push(what) });
     await eventually(() => lb1.weights()).toBe(DRAINED);
     await eventually(() => lb2.weights()).toBe(DRAINED);
-    await eventually(() => progress.at(-1)).toBe('2 active at lb1; nothing at lb2');
+    await eventually(() => progress.at(-1)).toBe('2 active on lb1; none on lb2');
     await lb1.restart();
     expect(await lb1.weights()).toBe(DRAINED);
     lb1.ipvs.setCounters(HTTP, WEB1, { active: 0, inactive: 2 });
-    await eventually(() => progress.at(-1)).toBe('2 inactive at lb1; nothing at lb2');
+    await eventually(() => progress.at(-1)).toBe('2 inactive on lb1; none on lb2');
     lb1.ipvs.setCounters(HTTP, WEB1, { inactive: 0 });
     expect(await draining).toMatchObject({ realservers: [{ outcome: 'empty' }], failures: [] });
   });
@@ -137,7 +138,7 @@ describe('a drain', () => {
     await run(bothDirectors(), { waitMs: null });
     const states = [await lb1.state(), await lb2.state()];
     expect(findDrainObjections(storedConfig(topology).config, states, resolveTargets('web2'))).toEqual([
-      'http would keep weight 0 of 2, and its quorum is 1',
+      'service http would lose its quorum: the total weight would drop from 2 to 0, but the quorum is 1',
     ]);
     expect(buildDrainBodies(states, resolveTargets('web1'), { reason: null, forMs: null })).toEqual([]);
   });

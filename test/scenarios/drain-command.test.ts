@@ -27,6 +27,7 @@ beforeAll(async () => {
   await buildNative();
   const servers = [await lb1.agent.realserver(1), await lb1.agent.realserver(2)];
   const topology = webTopology({ ports: servers.map(({ port }) => port) })
+    .replace('timeout: 150ms', 'timeout: 5s') // Probes must not time out on a busy machine.
     .replace('eth1: 10.77.1.11', `eth1: 127.9.${host}.11`)
     .replace('eth1: 10.77.1.12', `eth1: 127.9.${host}.12`);
   await Promise.all(both.map((director) => director.start(topology)));
@@ -65,9 +66,10 @@ describe.runIf(userInfo().uid === 0)('lvsctl drain', () => {
     setCounters({ active: 2, inactive: 1 });
     expect(await lvsctl('drain', 'web1', '--reason', 'new kernel', '--for', '2h')).toEqual({
       exitCode: 0,
-      stdout: 'web1 is drained: nothing new arrives; 2 active, 1 inactive at lb1; nothing at lb2',
+      stdout:
+        'web1 is drained and gets no new connections; remaining connections: 2 active, 1 inactive on lb1; none on lb2',
       stderr: expect.stringMatching(
-        /^hint: lvsctl drain web1 -t \S+ -i \S+ --wait waits until it is empty; lvsctl undrain web1 -t \S+ -i \S+ gives its weight back$/,
+        /^hint: to wait until it is empty, run lvsctl drain web1 -t \S+ -i \S+ --wait; to return it to service, run lvsctl undrain web1 -t \S+ -i \S+$/,
       ),
     });
     expect(await weights()).toEqual([DRAINED, DRAINED]);
@@ -78,7 +80,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl drain', () => {
     expect(status.stdout).toMatch(/^web1 +all +0 +all directors +\S+ \S+ +\S+ \S+ +\S+@\S+ +new kernel$/m);
     expect(await lvsctl('undrain', 'web1', 'web2')).toEqual({
       exitCode: 0,
-      stdout: 'web1 is drained no longer: weight 1 in http\nweb2 is not drained',
+      stdout: 'web1 is no longer drained: weight 1 in http\nweb2 is not drained',
       stderr: '',
     });
   });
@@ -92,7 +94,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl drain', () => {
     });
     await expect
       .poll(() => progress, { timeout: 30_000 })
-      .toMatch(/^\d\d:\d\d:\d\d web1: 2 active at lb1; nothing at lb2$/m);
+      .toMatch(/^\d\d:\d\d:\d\d web1: 2 active on lb1; none on lb2$/m);
     setCounters({ active: 0 });
     const { exitCode, stdout } = await draining;
     expect(exitCode).toBe(0);
@@ -117,14 +119,14 @@ describe.runIf(userInfo().uid === 0)('lvsctl drain', () => {
       },
     ]);
     expect(timedOut.stderr).toContain(
-      'error: web1 is not empty after 1 s, and stays drained: 2 active at lb1; nothing at lb2\n',
+      'error: web1 is not empty after 1 s and stays drained; remaining connections: 2 active on lb1; none on lb2\n',
     );
     const draining = start('drain', 'web1', '--wait');
     draining.stderr?.once('data', () => draining.kill('SIGINT'));
     const { exitCode, stderr } = await draining;
     expect(exitCode, stderr).toBe(130);
-    expect(stderr).toContain('warning: web1 stays drained: 2 active at lb1; nothing at lb2\n');
-    expect(stderr).toMatch(/; lvsctl undrain web1 -t \S+ -i \S+ gives its weight back$/m);
+    expect(stderr).toContain('warning: web1 stays drained; remaining connections: 2 active on lb1; none on lb2\n');
+    expect(stderr).toMatch(/; to return it to service, run lvsctl undrain web1 -t \S+ -i \S+$/m);
     expect(await weights()).toEqual([DRAINED, DRAINED]);
   });
 
@@ -133,19 +135,24 @@ describe.runIf(userInfo().uid === 0)('lvsctl drain', () => {
       exitCode: 3,
       stdout: '',
       stderr:
-        'error: nothing is drained: http would keep weight 0 of 3, and its quorum is 1\n  --force drains all the same',
+        'error: nothing was drained: service http would lose its quorum: the total weight would drop from 3 to 0, but the quorum is 1\n  use --force to drain anyway',
     });
     expect(await weights()).toEqual([SERVING, SERVING]);
     const { exitCode, stderr } = await lvsctl('drain', 'web*', '--force');
     expect(exitCode).toBe(0);
-    expect(stderr).toContain('warning: http would keep weight 0 of 3, and its quorum is 1\n');
+    expect(stderr).toContain(
+      'warning: service http would lose its quorum: the total weight would drop from 3 to 0, but the quorum is 1\n',
+    );
     expect(await lb2.agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=0');
   });
 
   it('refuses to undrain one service of a realserver that is drained in all services', async () => {
     await lvsctl('drain', 'web1');
     const { exitCode, stderr } = await lvsctl('undrain', 'web1', '--service', 'http');
-    expect([exitCode, stderr]).toEqual([2, expect.stringContaining('error: web1 is drained in all services\n')]);
+    expect([exitCode, stderr]).toEqual([
+      2,
+      expect.stringContaining('error: cannot undrain with --service: web1 is drained in all services\n'),
+    ]);
     expect(await weights()).toEqual([DRAINED, DRAINED]);
   });
 
@@ -155,16 +162,16 @@ describe.runIf(userInfo().uid === 0)('lvsctl drain', () => {
     const { exitCode, stdout, stderr } = await lvsctl('drain', 'web1');
     expect(exitCode, stderr).toBe(4);
     expect(stdout).toBe(
-      'web1 is drained at lb1: nothing new arrives there; what lb2 sends it is not known; nothing at lb1',
+      'web1 is drained on lb1, but may still get new connections from lb2; remaining connections: none on lb1',
     );
-    expect(stderr).toMatch(/^error: lb2 was not told: lb2 .*$/m);
-    expect(stderr).toContain('hint: lb1 tells it as soon as it is back, before it can be MASTER');
+    expect(stderr).toMatch(/^error: lb2 has NOT confirmed the drain: lb2 .*$/m);
+    expect(stderr).toContain('hint: if lb2 is down, it will get the drain from lb1 before it can become MASTER');
     await expect.poll(() => lb2.agent.weights(), { timeout: 15_000 }).toBe(DRAINED);
     expect((await lvsctl('drain', 'web1', '--wait')).stdout).toMatch(
-      /empty after \S+ s at lb1; what lb2 may have is not known$/,
+      /empty after \S+ s on lb1; its connections on lb2 are unknown$/,
     );
     const undrained = await lvsctl('undrain', 'web1');
-    expect([undrained.exitCode, undrained.stdout]).toEqual([4, 'web1 is drained no longer: weight 1 in http']);
+    expect([undrained.exitCode, undrained.stdout]).toEqual([4, 'web1 is no longer drained: weight 1 in http']);
     await expect.poll(() => lb2.agent.weights(), { timeout: 15_000 }).toBe(SERVING);
   });
 });

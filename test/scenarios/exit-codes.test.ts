@@ -55,7 +55,7 @@ describe.runIf(userInfo().uid === 0)('exit code', () => {
     // Change the topology after the plan was saved.
     topology('other', { sysctl: ', sysctl: { net.core.somaxconn: 4098 }' });
     const stale = await lvsctl('apply', plan);
-    expect(stale.stderr).toMatch(/things have moved since this plan was made .*\n.*somaxconn = 4098/s);
+    expect(stale.stderr).toMatch(/the plan is out of date\. Changes since it was saved .*\n.*somaxconn = 4098/s);
     expect(stale.exitCode).toBe(5);
     // An unknown host key takes precedence over the other exit codes.
     topology('other', { sysctl: ', sysctl: { net.core.somaxconn: 4097 }', known: 'nobody' });
@@ -67,7 +67,7 @@ describe.runIf(userInfo().uid === 0)('exit code', () => {
     const result = await execa(process.execPath, ['--import', bug, join(ROOT, 'src/cli.ts'), 'schema'], {
       reject: false,
     });
-    expect(result.stderr).toMatch(/^\S+ unexpected: a bug \(-vv shows where\)$/);
+    expect(result.stderr).toMatch(/^\S+ unexpected: a bug \(use -vv for a stack trace\)$/);
     expect(result.exitCode).toBe(1);
   });
 
@@ -78,7 +78,7 @@ describe.runIf(userInfo().uid === 0)('exit code', () => {
 
   it('5 when an argument names an unknown host', async () => {
     const { exitCode, stderr } = await lvsctl('plan', topology('same'), '--limit', 'web*,!wbe1');
-    expect(stderr).toMatch(/--limit: no host or group is called 'wbe1'; did you mean web1\?/);
+    expect(stderr).toMatch(/--limit: unknown host or group 'wbe1'; did you mean web1\?/);
     expect(exitCode).toBe(5);
   });
 
@@ -91,7 +91,7 @@ describe.runIf(userInfo().uid === 0)('exit code', () => {
       'lb1: held by ops@desk since 2026-12-01T10:00:00Z (apply of a)',
     );
     const refused = await lvsctl('lock', 'release', file);
-    expect(refused.stderr).toMatch(/held by ops@desk since .*that run lives/);
+    expect(refused.stderr).toMatch(/held by ops@desk since .*that run is still active/);
     expect(refused.exitCode).toBe(6);
     expect((await lvsctl('lock', 'release', file, '--force')).exitCode).toBe(0);
     expect((await lvsctl('lock', 'status', file)).stdout).toBe('lb1: free');
@@ -103,7 +103,7 @@ describe.runIf(userInfo().uid === 0)('exit code', () => {
 
   it('7 for an unknown host key', async () => {
     const { exitCode, stderr } = await lvsctl('plan', topology('strange', { known: 'none' }));
-    expect(stderr).toMatch(/host key is not known/);
+    expect(stderr).toMatch(/unknown host key/);
     expect(exitCode).toBe(7);
   });
 });

@@ -11,12 +11,12 @@ const lvsctl = createLvsctlRunner('/');
 
 describe('lvsctl failover', () => {
   it.each([
-    [['-t', DR, '--to', 'lb9'], 'error: there is no director lb9\n  the topology has lb1, lb2'],
-    [['-t', DR, '--to', ''], 'error: there is no director \n  the topology has lb1, lb2'],
-    [['nobody', '-t', DR], 'error: there is no instance nobody\n  the topology has public'],
-    [['-t', DUAL_MASTER], 'error: there are 2 roles that could move: say which\n  one of '],
+    [['-t', DR, '--to', 'lb9'], 'error: unknown director lb9\n  valid names: lb1, lb2'],
+    [['-t', DR, '--to', ''], 'error: unknown director \n  valid names: lb1, lb2'],
+    [['nobody', '-t', DR], 'error: unknown VRRP instance nobody\n  valid names: public'],
+    [['-t', DUAL_MASTER], 'error: there are 2 instances or sync groups: specify which one to move\n  valid names: '],
     [['-t', NO_VRRP], 'error: the topology has no VRRP instance'],
-    [['-t', DR, '--to', 'lb1', '--back'], 'error: --to and --back are two different wishes\n  say one of them'],
+    [['-t', DR, '--to', 'lb1', '--back'], 'error: --to and --back cannot be used together\n  use only one of them'],
     [['-t', DR, '--timeout', '5'], 'error: --timeout 5: expected a duration such as 30s or 2m'],
     [['-t', DR, '--allow-loss', ''], 'error: --allow-loss : expected a number of connections'],
     [['-t', DR, '--allow-loss', '1e3'], 'error: --allow-loss 1e3: expected a number of connections'],

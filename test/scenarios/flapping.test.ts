@@ -25,8 +25,10 @@ it('a flapping realserver stays down longer, and is reported in the log and the 
     flapping.behaviour = 'fail';
     await waitForWeight(0);
   }
-  expect(agent.lines.join('')).toContain('it flaps, and is back after 8 successes in a row');
-  expect((await agent.state()).alarms.join('\n')).toMatch(/web1 flaps: .* failed 3 times .* 8 successes/);
+  expect(agent.lines.join('')).toContain('it is flapping and must pass 8 checks in a row to come back up');
+  expect((await agent.state()).alarms.join('\n')).toMatch(
+    /web1 is flapping: .* failed 3 times .* must now pass 8 times in a row/,
+  );
   const recoveredAtMs = performance.now();
   flapping.behaviour = 'serve';
   await waitForWeight(1);
@@ -50,5 +52,5 @@ it('a drained realserver that reboots repeatedly does not count as flapping', as
     flapping.behaviour = 'serve';
     await eventually(verdict).toBe('up');
   }
-  expect([...agent.lines, ...(await agent.state()).alarms].join('')).not.toContain('flaps');
+  expect([...agent.lines, ...(await agent.state()).alarms].join('')).not.toContain('is flapping');
 });

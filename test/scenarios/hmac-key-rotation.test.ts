@@ -54,7 +54,6 @@ describe('an HMAC key', () => {
       [3, 3, 4],
       [4, 4, null],
     ] as const) {
-      // biome-ignore format: short
       const messages = countKeyUpdates(lb1);
       expect(await putConfig(lb2, 'lb2', generation, next)).toMatchObject({ status: 200 });
       expect(getSigningKeyId(lb2)).toBe(before);
@@ -63,7 +62,7 @@ describe('an HMAC key', () => {
       expect(countKeyUpdates(lb1)).toBeGreaterThan(messages);
     }
     const output = [...lb1.lines, ...lb2.lines, JSON.stringify(await lb1.state())].join();
-    expect(output).toContain('public signs with key 4 from now on');
+    expect(output).toContain('public: advertisements are now signed with key 4');
     expect(output).not.toContain('4a4a');
   });
 

@@ -27,10 +27,10 @@ describe('a hold', () => {
     const vrrp = await agent.startVrrp();
     await eventually(lastHolds).toEqual([]);
     expect(await hold({ reason: 'new cable' })).toMatchObject({ status: 200 });
-    await eventually(lastHolds).toEqual(['public: release by ann@ops (new cable)']);
+    await eventually(lastHolds).toEqual(['public: ann@ops to release the hold (new cable)']);
     await vrrp.close();
     await agent.startVrrp();
-    await eventually(lastHolds).toEqual(['public: release by ann@ops (new cable)']);
+    await eventually(lastHolds).toEqual(['public: ann@ops to release the hold (new cable)']);
     await release();
     await eventually(lastHolds).toEqual([]);
   });
@@ -55,7 +55,9 @@ describe('a hold', () => {
     );
     await eventually(lastHolds).toEqual([]);
     expect((await agent.state()).holds).toEqual([]);
-    expect(agent.lines.filter((line) => line.includes('the hold of public by ann@ops has run out'))).toHaveLength(1);
+    expect(
+      agent.lines.filter((line) => line.includes('the hold on public placed by ann@ops has expired')),
+    ).toHaveLength(1);
   });
 
   it('is not released together with the hold of another owner', async () => {
@@ -79,6 +81,6 @@ describe('a hold', () => {
     writeFileSync(join(agent.folder, 'holds.json'), '[{"instance": 1}]');
     await agent.start();
     expect((await agent.state()).holds).toEqual([]);
-    expect(agent.lines.some((line) => line.includes('nothing is held: holds[0].instance'))).toBe(true);
+    expect(agent.lines.some((line) => line.includes('the saved holds are lost: holds[0].instance'))).toBe(true);
   });
 });

@@ -47,7 +47,7 @@ describe.runIf(userInfo().uid === 0)('removing a host', () => {
 
   it('is refused while the cluster needs the host', async () => {
     const refused = await lvsctl(3, 'destroy', path, '--limit', 'directors', '--yes');
-    expect(refused).toMatch(/nothing is undone: no director would be left/);
+    expect(refused).toMatch(/nothing was removed: no director would remain/);
     expect(await lvsctl(0, 'plan', path)).toMatch(/^Nothing to change$/m);
   });
 });

@@ -27,7 +27,7 @@ http {
   uwsgi_temp_path uwsgi;
   scgi_temp_path scgi;
   default_type text/plain;
-  # as it comes, not when it is whole
+  # Forward partial responses immediately.
   proxy_buffering off;
   server {
     listen 127.0.0.1:${port};
@@ -35,9 +35,9 @@ http {
     location = /moved { return 301 /; }
     location = /busy { return 503; }
     location = /slammed { return 444; }
-    # nobody listens there: the application has died
+    # A closed port simulates a dead application.
     location = /dead { proxy_pass http://127.0.0.1:9/; }
-    location /behind/ { proxy_pass http://127.0.0.1:${upstream}/; proxy_read_timeout 1s; }
+    location /upstream/ { proxy_pass http://127.0.0.1:${upstream}/; proxy_read_timeout 1s; }
   }
 }
 `;
@@ -82,13 +82,13 @@ afterAll(async () => {
 describe('an HTTP check passes', () => {
   it.each<[string, CheckConfig]>([
     ['a page', http('/')],
-    ['its MD5, in either case', http('/', { md5: md5(PAGE).toUpperCase() })],
-    ['its SHA-256', http('/', { sha256: sha256(PAGE) })],
+    ['an MD5 digest in upper case', http('/', { md5: md5(PAGE).toUpperCase() })],
+    ['a SHA-256 digest', http('/', { sha256: sha256(PAGE) })],
     ['a pattern', http('/', { body: '^ok: ' })],
     ['HEAD', http('/', { method: 'HEAD' })],
-    ['a redirection that is wanted', http('/moved', { status: [[301, 301]] })],
-    ['what comes from behind it', http('/behind/whole', { sha256: sha256(PAGE) })],
-    ['an answer that is late, but not too late', http('/behind/late')],
+    ['an expected redirect', http('/moved', { status: [[301, 301]] })],
+    ['a response from the upstream', http('/upstream/whole', { sha256: sha256(PAGE) })],
+    ['a slow response within the timeout', http('/upstream/late')],
   ])('%s', async (_what, check) => {
     expect(await runCheck(check, server.port)).toBe('passed');
   });
@@ -96,35 +96,43 @@ describe('an HTTP check passes', () => {
 
 describe('an HTTP check fails', () => {
   it.each<[string, CheckConfig, RegExp]>([
-    ['502: nobody listens behind it', http('/dead'), /^answered 502 Bad Gateway, expected 200–299$/],
-    ['502: the application hangs up', http('/behind/nothing'), /^answered 502 Bad Gateway, expected 200–299$/],
-    ['504: the application says nothing', http('/behind/silent'), /^answered 504 Gateway Time-out, expected 200–299$/],
+    ['502: the upstream port is closed', http('/dead'), /^answered 502 Bad Gateway, expected 200–299$/],
+    [
+      '502: the upstream closes the connection',
+      http('/upstream/nothing'),
+      /^answered 502 Bad Gateway, expected 200–299$/,
+    ],
+    [
+      '504: the upstream does not respond',
+      http('/upstream/silent'),
+      /^answered 504 Gateway Time-out, expected 200–299$/,
+    ],
     ['503', http('/busy'), /^answered 503 Service Temporarily Unavailable, expected 200–299$/],
-    ['a redirection', http('/moved'), /^answered 301 Moved Permanently, expected 200–299$/],
+    ['an unexpected redirect', http('/moved'), /^answered 301 Moved Permanently, expected 200–299$/],
     ['no such page', http('/none'), /^answered 404 Not Found, expected 200–299$/],
     [
-      'an end in the middle of the page',
-      http('/behind/short'),
-      /^closed the connection in the middle of the answer \(after 11 of 100 bytes of the body\)$/,
+      'a truncated body',
+      http('/upstream/short'),
+      /^closed the connection in the middle of the response \(after 11 of 100 bytes of the body\)$/,
     ],
     [
       'a reset in the middle of the page',
-      http('/behind/torn'),
-      /^closed the connection in the middle of the answer \(after \d+ of 100 bytes of the body\)$/,
+      http('/upstream/torn'),
+      /^closed the connection in the middle of the response \(after \d+ of 100 bytes of the body\)$/,
     ],
     [
-      'a connection that is closed without an answer (444)',
+      'a connection that is closed without a response (444)',
       http('/slammed'),
-      /^closed the connection without an answer$/,
+      /^closed the connection without a response$/,
     ],
-    ['an answer after the timeout', http('/behind/late', {}, 300), /^did not answer within 300 ms/],
+    ['a response after the timeout', http('/upstream/late', {}, 300), /^did not answer within 300 ms/],
     [
-      'another page than expected',
+      'a wrong MD5 digest',
       http('/', { md5: md5('other') }),
       new RegExp(`^sent a body with MD5 ${md5(PAGE)}, expected ${md5('other')}$`),
     ],
     [
-      'another page, by SHA-256',
+      'a wrong SHA-256 digest',
       http('/', { sha256: sha256('other') }),
       new RegExp(`^sent a body with SHA-256 ${sha256(PAGE)}, `),
     ],
@@ -137,7 +145,7 @@ describe('an HTTP check fails', () => {
     server.signal('SIGSTOP');
     try {
       expect(await runCheck(http('/', {}, 300), server.port)).toBe(
-        'did not answer within 300 ms (the connection was accepted, but nothing came)',
+        'did not answer within 300 ms (connected, waiting for the response)',
       );
     } finally {
       server.signal('SIGCONT');

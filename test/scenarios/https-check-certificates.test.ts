@@ -66,11 +66,26 @@ describe('https', () => {
 
   it.each<[string, 'valid' | 'expired', object, RegExp, string?]>([
     ['an expired certificate', 'expired', {}, /has a certificate that has expired \(CERT_HAS_EXPIRED\)$/],
-    ['a certificate for another name', 'valid', { sni: 'www.example' }, /has a certificate for another name \(/],
-    ['one that expires soon', 'valid', { expiresWithinMs: 3 * 86_400_000 }, /a certificate that expires on \d{4}-/],
-    ['another body', 'valid', { sha256: '0'.repeat(64) }, /sent a body with SHA-256 [0-9a-f]{64}, expected 0{64}$/],
-    ['502', 'valid', {}, /answered 502 Bad Gateway, expected 200–299$/, 'HTTP/1.1 502 Bad Gateway\r\n\r\n'],
-    ['an answer that ends in the middle', 'valid', {}, /in the middle of the answer/, OK.slice(0, -2)],
+    [
+      'a certificate for another name',
+      'valid',
+      { sni: 'www.example' },
+      /has a certificate for a different host name \(/,
+    ],
+    [
+      'a certificate that expires soon',
+      'valid',
+      { expiresWithinMs: 3 * 86_400_000 },
+      /a certificate that expires on \d{4}-/,
+    ],
+    [
+      'an unexpected body',
+      'valid',
+      { sha256: '0'.repeat(64) },
+      /sent a body with SHA-256 [0-9a-f]{64}, expected 0{64}$/,
+    ],
+    ['status 502', 'valid', {}, /answered 502 Bad Gateway, expected 200–299$/, 'HTTP/1.1 502 Bad Gateway\r\n\r\n'],
+    ['a truncated response', 'valid', {}, /in the middle of the response/, OK.slice(0, -2)],
   ])('fails on %s', async (_title, certificate, options, error, response) => {
     expect(await probeOutcome(certificate, options, response)).toMatch(error);
   });

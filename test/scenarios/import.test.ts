@@ -23,7 +23,9 @@ describe('lvsctl import', () => {
       'shop',
     );
     expect(exitCode).toBe(0);
-    expect(stderr).toMatch(/^To decide:\n {2}.*lb1\.conf:18: auth_pass: set VRRP_PASS_SHOP to it/);
+    expect(stderr).toMatch(
+      /^Needs your decision:\n {2}.*lb1\.conf:18: auth_pass: .*set the environment variable VRRP_PASS_SHOP to it/,
+    );
     writeFileSync(join(FOLDER, 'topology.yaml'), stdout);
     expect(await lvsctl('validate', 'topology.yaml')).toMatchObject({
       exitCode: 0,
@@ -35,9 +37,7 @@ describe('lvsctl import', () => {
     const files = ['one=lb1.conf', 'two=lb2.conf'].map((word) => word.replace('=', `=${resolve(CASES, 'much')}/`));
     const { exitCode, stderr } = await lvsctl('import', ...files);
     expect(exitCode).toBe(2);
-    expect(stderr).toMatch(
-      /Not carried over:\n(?: {2}.*\n)* {2}.*lb1\.conf:7: unheard_of 1: lvsctl has nothing like it\n/,
-    );
+    expect(stderr).toMatch(/Not imported:\n(?: {2}.*\n)* {2}.*lb1\.conf:7: unheard_of 1: not supported by lvsctl\n/);
     const { notes, topology } = JSON.parse((await lvsctl('import', ...files, '--json')).stdout);
     expect(notes).toContainEqual(expect.objectContaining({ kind: 'lost', what: 'unheard_of 1' }));
     expect(topology).toContain('one: { dip:');
@@ -72,13 +72,13 @@ describe('lvsctl import', () => {
     writeFileSync(join(FOLDER, 'odd.conf'), 'include /dev/zero\n');
     const { exitCode, stderr } = await lvsctl('import', 'odd.conf');
     expect(exitCode).toBe(5);
-    expect(stderr).toContain('odd.conf:1: include /dev/zero: /dev/zero is no regular file');
+    expect(stderr).toContain('odd.conf:1: include /dev/zero: /dev/zero is not a regular file');
   });
 
   it.each([
-    [['none.conf'], 'error: none.conf cannot be read: there is no such file'],
-    [['x', '--dip', 'lb1=1'], "error: --dip 'lb1=1' is not understood"],
-    [['x', '--name', 'web1=10.0.0.1'], "error: --name 'web1=10.0.0.1' is not understood"],
+    [['none.conf'], 'error: cannot read none.conf: no such file or directory'],
+    [['x', '--dip', 'lb1=1'], "error: --dip 'lb1=1': expected DIRECTOR:INTERFACE=ADDRESS"],
+    [['x', '--name', 'web1=10.0.0.1'], "error: --name 'web1=10.0.0.1': expected ADDRESS=NAME"],
   ])('%j exits with 5', async (args, error) => {
     writeFileSync(join(FOLDER, 'x'), '');
     const { exitCode, stderr, stdout } = await lvsctl('import', ...args);

@@ -55,7 +55,7 @@ export function startBuiltLvsctl(args: readonly string[], env: Readonly<Record<s
           if (!matches && !hasExited) return;
           listeners.delete(listener);
           if (matches) resolve();
-          else reject(new Error(`lvsctl ended without ${pattern}:\n${stderrText}`));
+          else reject(new Error(`lvsctl exited without printing ${pattern}:\n${stderrText}`));
         };
         listeners.add(listener);
         listener();

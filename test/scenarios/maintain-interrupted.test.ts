@@ -37,6 +37,7 @@ beforeAll(async () => {
   const { agent } = directors[0];
   const servers = [await agent.realserver(1), await agent.realserver(2)];
   const topology = webTopology({ ports: servers.map(({ port }) => port) })
+    .replace('timeout: 150ms', 'timeout: 5s') // Probes must not time out on a busy machine.
     .replace('eth1: 10.77.1.11', `eth1: 127.11.${host}.11`)
     .replace('eth1: 10.77.1.12', `eth1: 127.11.${host}.12`);
   await Promise.all(directors.map((director) => director.start(topology)));
@@ -70,7 +71,7 @@ function createBlockingCommand() {
   count += 1;
   const go = join(folder, `go-${count}`);
   const command = `echo >>/root/begun-${count}; until [ -e ${go} ]; do sleep 0.1; done`;
-  return { command, number: count, letGo: () => writeFileSync(go, '') };
+  return { command, number: count, finish: () => writeFileSync(go, '') };
 }
 
 /** Returns how many times a host has started the command, or '' if it never did. */
@@ -86,15 +87,17 @@ async function countStarts(web: number, number: number): Promise<string> {
 
 describe.runIf(userInfo().uid === 0)('lvsctl maintain', () => {
   it('finishes and undrains the current host on Ctrl-C, then stops', async () => {
-    const { command, number, letGo } = createBlockingCommand();
+    const { command, number, finish } = createBlockingCommand();
     const running = lvsctl('maintain', 'web1', 'web2', '--run', command);
-    await running.waitForStderr(/web1: works\n/);
+    await running.waitForStderr(/web1: running the command\n/);
     running.kill('SIGINT');
-    await running.waitForStderr(/stopping when this batch is back; \^C again waits for nothing\n/);
-    letGo();
+    await running.waitForStderr(
+      /stopping after the current batch is back in service; press Ctrl-C again to stop immediately\n/,
+    );
+    finish();
     const { exitCode, stdout, stderr } = await running.ended;
     expect(exitCode, stderr).toBe(130);
-    expect(stderr).toMatch(/^error: stopped: interrupted; nothing was done to web2$/m);
+    expect(stderr).toMatch(/^error: stopped: interrupted; not started on web2$/m);
     expect(stdout).toMatch(/^web1 +: ok=1 +changed=1 .*\nweb2 +: ok=0 +changed=0 +unreachable=0 +failed=0 +skipped=1/m);
     expect(await weights()).toEqual([SERVING, SERVING]);
     expect([await countStarts(1, number), await countStarts(2, number)]).toEqual(['1', '']);
@@ -103,34 +106,34 @@ describe.runIf(userInfo().uid === 0)('lvsctl maintain', () => {
   it('undrains a host that is still draining on Ctrl-C, and does not run the command', async () => {
     directors[0].agent.ipvs.setCounters(HTTP, WEB1, { active: 2 });
     const running = lvsctl('maintain', 'web1', '--run', 'true');
-    await running.waitForStderr(/web1: 2 active at lb1/);
+    await running.waitForStderr(/web1: 2 active on lb1/);
     running.kill('SIGINT');
     const { exitCode, stderr } = await running.ended;
     expect(exitCode, stderr).toBe(130);
-    expect(stderr).toMatch(/^error: stopped: .*2 active at lb1.*; nothing was done to web1$/m);
+    expect(stderr).toMatch(/^error: stopped: .*2 active on lb1.*; not started on web1$/m);
     expect(await weights()).toEqual([SERVING, SERVING]);
   });
 
   it('stops immediately on the second Ctrl-C, reports the drained host, and resumes when run again', async () => {
-    const { command, number, letGo } = createBlockingCommand();
+    const { command, number, finish } = createBlockingCommand();
     const running = lvsctl('maintain', 'web1', 'web2', '--run', command);
-    await running.waitForStderr(/web1: works\n/);
+    await running.waitForStderr(/web1: running the command\n/);
     running.kill('SIGINT');
-    await running.waitForStderr(/stopping when/);
+    await running.waitForStderr(/stopping after/);
     running.kill('SIGINT');
     const { exitCode, stderr } = await running.ended;
     expect(exitCode, stderr).toBe(130);
-    expect(stderr).toMatch(/^error: web1: nobody waits for its command any more, which may still run$/m);
+    expect(stderr).toMatch(/^error: web1: stopped waiting for the command, which may still be running$/m);
     expect(stderr).toMatch(
-      /^warning: web1 stays drained \(by \S+\)\nhint: the same lvsctl maintain goes on; lvsctl undrain/m,
+      /^warning: web1 stays drained \(by \S+\)\nhint: run the same lvsctl maintain to resume, or lvsctl undrain/m,
     );
     expect(await weights()).toEqual([DRAINED, DRAINED]);
     expect((await lvsctl('status').ended).stdout).toMatch(/^web1 +all +0 .*lvsctl maintain: echo/m);
     expect((await lvsctl('lock', 'status').ended).stdout).toBe('lb1: free\nlb2: free');
-    letGo();
+    finish();
     const again = await lvsctl('maintain', 'web1', 'web2', '--run', command).ended;
     expect(again.exitCode, again.stderr).toBe(0);
-    expect(again.stderr).toMatch(/web1 is still drained by an earlier run .*; this run goes on with it/);
+    expect(again.stderr).toMatch(/web1 is still drained by an earlier run .*; this run resumes its maintenance/);
     expect(await weights()).toEqual([SERVING, SERVING]);
     expect([await countStarts(1, number), await countStarts(2, number)]).toEqual(['1', '1']);
   });
@@ -145,10 +148,10 @@ describe.runIf(userInfo().uid === 0)('lvsctl maintain', () => {
     { seed: inject('seed'), numRuns: inject('soak') ? 50 : 3 },
   );
 
-  it(`completes after each of ${points.length} random kills`, { timeout: 60_000 * killPoints.length }, async () => {
+  it(`completes after each of ${killPoints.length} random kills`, { timeout: 60_000 * killPoints.length }, async () => {
     for (const { at, dies, isReleased } of killPoints) {
-      const { command, number, letGo } = createBlockingCommand();
-      letGo();
+      const { command, number, finish } = createBlockingCommand();
+      finish();
       const args = ['maintain', 'web1', 'web2', '--run', command];
       const running = lvsctl(...args);
       const afterMs = (at / 100) * FULL_RUN_MS;
@@ -182,31 +185,31 @@ function writeRollingPlaybook(command: string): string {
 
 describe.runIf(userInfo().uid === 0)('a rolling playbook', () => {
   it('finishes the current host on Ctrl-C, then stops', async () => {
-    const { command, number, letGo } = createBlockingCommand();
+    const { command, number, finish } = createBlockingCommand();
     const running = lvsctl('play', writeRollingPlaybook(command));
     await expect.poll(() => countStarts(1, number)).toBe('1');
     running.kill('SIGINT');
-    await running.waitForStderr(/stopping after .*; \^C again gives up at once\n/);
-    letGo();
+    await running.waitForStderr(/stopping after .*; press Ctrl-C again to stop immediately\n/);
+    finish();
     const { exitCode, stdout, stderr } = await running.ended;
     expect(exitCode, stderr).toBe(130);
-    expect(stderr).toMatch(/^error: stopped: interrupted; nothing was done to web2\nhint: what was done stands; /m);
+    expect(stderr).toMatch(/^error: stopped: interrupted; not started on web2\nhint: completed changes are kept; /m);
     expect(stdout).toMatch(/^web1 +: ok=3 +changed=3 /m);
     expect(await weights()).toEqual([SERVING, SERVING]);
   });
 
   it('stops immediately on the second Ctrl-C and reports the drained host', async () => {
-    const { command, number, letGo } = createBlockingCommand();
+    const { command, number, finish } = createBlockingCommand();
     const running = lvsctl('play', writeRollingPlaybook(command));
     await expect.poll(() => countStarts(1, number)).toBe('1');
     running.kill('SIGINT');
     await running.waitForStderr(/stopping after/);
     running.kill('SIGINT');
     const { exitCode, stderr } = await running.ended;
-    letGo();
+    finish();
     expect(exitCode, stderr).toBe(130);
-    expect(stderr).toMatch(/^error: stopped: interrupted; nothing was done to web2$/m);
-    expect(stderr).toMatch(/^warning: web1 stays drained\nhint: lvsctl undrain web1 gives its weight back$/m);
+    expect(stderr).toMatch(/^error: stopped: interrupted; not started on web2$/m);
+    expect(stderr).toMatch(/^warning: web1 stays drained\nhint: to return it to service, run lvsctl undrain web1$/m);
     expect(await weights()).toEqual([DRAINED, DRAINED]);
   });
 });

@@ -15,10 +15,10 @@ describe('lvsctl migrate', () => {
   });
 
   it.each([
-    [['migrate', 'lb9', '-t', DR], 'error: the topology has no director lb9\n  it has lb1, lb2'],
-    [['migrate', 'web1', '-t', DR], 'error: the topology has no director web1\n  it has lb1, lb2'],
+    [['migrate', 'lb9', '-t', DR], 'error: the topology has no director lb9\n  known directors: lb1, lb2'],
+    [['migrate', 'web1', '-t', DR], 'error: the topology has no director web1\n  known directors: lb1, lb2'],
     [['migrate', '-t', DR], "error: missing required argument 'director'"],
-    [['migrate', 'lb1'], 'error: the topology topology.yaml cannot be read: there is no such file'],
+    [['migrate', 'lb1'], 'error: cannot read the topology topology.yaml: no such file or directory'],
   ])('%j exits with 5', async (args, error) => {
     const { exitCode, stderr, stdout } = await lvsctl(...args);
     expect({ exitCode, stdout }).toEqual({ exitCode: 5, stdout: '' });

@@ -74,21 +74,21 @@ describe.runIf(isRoot)('a notify command', () => {
     folder = mkdtempSync(join(tmpdir(), 'notices-'));
     chmodSync(folder, 0o755);
     cleanups.push(() => rmSync(folder, { recursive: true }));
-    writeFileSync(join(folder, 'told'), '');
-    chmodSync(join(folder, 'told'), 0o666);
+    writeFileSync(join(folder, 'log'), '');
+    chmodSync(join(folder, 'log'), 0o666);
     // The script sleeps so that a second run would overlap if it started too early.
     const script = `#!/bin/sh
-echo "begin $* [$(id -un) $LVS_NAME $LVS_FROM>$LVS_STATE $LVS_CAUSE]" >>${folder}/told
+echo "begin $* [$(id -un) $LVS_NAME $LVS_FROM>$LVS_STATE $LVS_CAUSE]" >>${folder}/log
 sleep 0.1
-echo "said $1"
-echo end >>${folder}/told
+echo "ran $1"
+echo end >>${folder}/log
 `;
-    writeFileSync(join(folder, 'tell'), script, { mode: 0o755 });
-    const commands = ['master', 'backup', 'fault', 'stop'].map((state) => `${state}: [${folder}/tell, ${state}]`);
-    const notify = `notify: { ${commands.join(', ')}, any: [${folder}/tell, any], user: nobody }`;
+    writeFileSync(join(folder, 'script'), script, { mode: 0o755 });
+    const commands = ['master', 'backup', 'fault', 'stop'].map((state) => `${state}: [${folder}/script, ${state}]`);
+    const notify = `notify: { ${commands.join(', ')}, any: [${folder}/script, any], user: nobody }`;
     topology = webTopology({ ports: [1] }).replace('prefer: [lb1, lb2] }', `prefer: [lb1, lb2], ${notify} }`);
   });
-  const scriptLog = () => readFileSync(join(folder, 'told'), 'utf8').split('\n').slice(0, -1);
+  const scriptLog = () => readFileSync(join(folder, 'log'), 'utf8').split('\n').slice(0, -1);
   const beginLines = () => scriptLog().filter((line) => line.startsWith('begin'));
 
   it('runs in transition order, one at a time, as the configured user', async () => {
@@ -108,12 +108,12 @@ echo end >>${folder}/told
     const seen = (await events()).filter(({ kind }) => kind === 'vrrp' || kind === 'notify');
     expect(seen.map(({ seq }) => seq)).toEqual(seen.map(({ seq }) => seq).toSorted((a, b) => a - b));
     expect(seen.filter(({ message }) => message.startsWith('public')).map(({ message }) => message)).toEqual([
-      expect.stringMatching(/^public is BACKUP since .* \(as found\)$/),
+      expect.stringMatching(/^public has been BACKUP since .* \(as found\)$/),
       'public: BACKUP → MASTER (from BACKUP)',
       'public: MASTER → FAULT (from MASTER)',
     ]);
     expect(seen.filter(({ kind }) => kind === 'notify').map(({ message }) => message)).toContain(
-      'notify master of public (MASTER) is done: said master',
+      'notify command "master" for public (MASTER) succeeded: ran master',
     );
   });
 
@@ -142,10 +142,10 @@ echo end >>${folder}/told
   });
 
   it('is not run as root if other users can modify it', async () => {
-    chmodSync(join(folder, 'tell'), 0o777);
+    chmodSync(join(folder, 'script'), 0o777);
     await startAgent(topology.replace('user: nobody', 'user: root'), 'MASTER');
     await eventually(async () => (await events()).filter(({ kind }) => kind === 'notify').at(-1)?.message).toBe(
-      `notify any of public (MASTER) failed: ${folder}/tell is not run as root: others than root can change ${folder}/tell`,
+      `notify command "any" for public (MASTER) failed: refusing to run ${folder}/script as root: ${folder}/script can be modified by a non-root user`,
     );
     expect(scriptLog()).toEqual([]);
   });
@@ -202,7 +202,7 @@ describe('alerts', () => {
     expect(mail.received[0]).toMatchObject({ helo: 'lb1', login: `lvs:${PASSWORD}`, to: ['ops@example.com'] });
     await eventually(alerts).toEqual([]);
     expect((await events()).filter(({ kind }) => kind === 'alert').map(({ message }) => message)).toContain(
-      `3 alerts sent by mail to 127.0.0.1:${mail.port}`,
+      `sent 3 alerts by mail to 127.0.0.1:${mail.port}`,
     );
   });
 
@@ -213,7 +213,7 @@ describe('alerts', () => {
     isHookDown = true;
     sendTransition('BACKUP', 'MASTER');
     const wait =
-      /1 alerts wait to be sent by (mail|webhook) to 127\.0\.0\.1:\d+: (connect ECONNREFUSED|it answers 503)/;
+      /cannot send 1 alert by (mail|webhook) to 127\.0\.0\.1:\d+: (connect ECONNREFUSED|the webhook returned HTTP 503)/;
     await eventually(async () => (await agent.state()).alarms.filter((alarm) => wait.test(alarm)).length).toBe(2);
     expect(alerts()).toHaveLength(1);
     const spooled = readFileSync(join(agent.folder, 'alerts', alerts()[0]!), 'utf8');

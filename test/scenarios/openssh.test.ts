@@ -85,7 +85,7 @@ describe('the openssh transport', () => {
         (error: { code: number; message: string }) => `${error.code} ${error.message}`,
       );
     expect(await describeFailure(hostWith({ identity: join(folder, 'stranger') }))).toMatch(
-      /^7 h1 .* the login as \S+ was refused/,
+      /^7 h1 .* SSH login as \S+ was rejected/,
     );
     const emptyKnownHosts = join(folder, 'nobody');
     writeFileSync(emptyKnownHosts, '');

@@ -18,7 +18,7 @@ const lastHoldReasons = ({ vrrp }: AgentFixture) => {
   const last = vrrp?.received.findLast(({ type }) => type === 'holds');
   return last?.type === 'holds' ? last.holds.map(({ reason }) => reason) : undefined;
 };
-const OUTDATED_REASON = 'generation 8 of the configuration, which lb1 has (ours is 7)';
+const OUTDATED_REASON = 'configuration generation 8 (lb1 has it, this director has 7)';
 
 beforeEach(async () => {
   ({ lb1, lb2, topology } = await startTwoAgents(7));
@@ -51,7 +51,9 @@ describe('two agents', () => {
     expect((await lb2.state()).holds).toMatchObject([
       { instance: null, owner: 'lvs-agent', reason: OUTDATED_REASON, until: null },
     ]);
-    expect((await lb1.state()).alarms).toContain('lb2 has generation 7 of the configuration, this director 8');
+    expect((await lb1.state()).alarms).toContain(
+      'lb2 has configuration generation 7, but this director has 8; run `lvsctl apply`',
+    );
     await putConfig(lb2, 'lb2', 8);
     await eventually(() => lastHoldReasons(lb2)).toEqual([]);
     await eventually(() => agreesWithPeer(lb1)).toBe(true);
@@ -68,7 +70,7 @@ describe('two agents', () => {
       const body = { instance: 'comes-later', owner: 'lvsctl apply', whileServed: vips, comes: true, forMs: 1 };
       expect(await lb2.request('POST', '/v1/hold', { ...body, comes: false })).toMatchObject({ status: 404 });
       expect(await lb2.request('POST', '/v1/hold', body)).toMatchObject({ status: 200 });
-      await eventually(() => lastHoldReasons(lb2)).toEqual(['release by lvsctl apply']);
+      await eventually(() => lastHoldReasons(lb2)).toEqual(['lvsctl apply to release the hold']);
       await eventually(async () => (await lb2.state()).holds).toMatchObject([{ instance: 'comes-later', until: null }]);
       await lb1.stop();
       await eventually(() => lastHoldReasons(lb2)).toEqual([]);
@@ -96,8 +98,12 @@ describe('two agents', () => {
       for (const agent of [lb1, lb2]) await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
       for (const realserver of [first, second]) realserver!.behaviour = 'fail';
       await eventually(() => yields(lb1)).toBe(1);
-      await eventually(() => lastHoldReasons(lb1)).toEqual(['sight of http, which lb2 has']);
-      expect((await lb1.state()).alarms.join()).toContain('public waits for sight of http, which lb2 has');
+      await eventually(() => lastHoldReasons(lb1)).toEqual([
+        'the checks of service http to pass here as they do on lb2',
+      ]);
+      expect((await lb1.state()).alarms.join()).toContain(
+        'public avoids the MASTER role on this director: waiting for the checks of service http to pass here as they do on lb2',
+      );
       expect([await lb1.weights(), yields(lb2), lastHoldReasons(lb2)]).toEqual([
         '127.0.0.21:80=1 127.0.0.22:80=2',
         0,
@@ -133,6 +139,6 @@ describe('two agents', () => {
     await eventually(() => lb2.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=2');
     await lb2.request('POST', '/v1/undrain', { realservers: ['web1'] });
     await eventually(async () => (await lb1.state()).overrides).toEqual([]);
-    expect(lb1.lines.some((line) => line.includes('by ann was taken back, as lb2 knows'))).toBe(true);
+    expect(lb1.lines.some((line) => line.includes('set by ann was removed, synced from lb2'))).toBe(true);
   });
 });

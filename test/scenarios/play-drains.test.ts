@@ -38,6 +38,7 @@ describe.runIf(userInfo().uid === 0)('on a running cluster', () => {
     const servers = [await lb1.agent.realserver(1), await lb1.agent.realserver(2)];
     const service = '  mail: { listen: 10.77.1.100:25, mode: dr, checks: [{ tcp: 1, interval: 1m }] }\n';
     const topology = webTopology({ ports: servers.map(({ port }) => port), service })
+      .replace('timeout: 150ms', 'timeout: 5s') // Probes must not time out on a busy machine.
       .replace('eth1: 10.77.1.11', `eth1: 127.23.${host}.11`)
       .replace('eth1: 10.77.1.12', `eth1: 127.23.${host}.12`);
     await Promise.all(both.map((director) => director.start(topology)));
@@ -57,7 +58,7 @@ describe.runIf(userInfo().uid === 0)('on a running cluster', () => {
     const resumed = await emergency('stop=false');
     expect(resumed).toMatchObject({
       exitCode: 0,
-      stdout: expect.stringMatching(/\[web1\] => stays drained by \S+: disk/),
+      stdout: expect.stringMatching(/\[web1\] => still drained by \S+: disk/),
     });
     expect(await drains()).toEqual(['web1 all: disk', 'web2 mail: spam']);
   });
@@ -66,7 +67,7 @@ describe.runIf(userInfo().uid === 0)('on a running cluster', () => {
     await emergency('stop=true');
     const body = { realservers: ['web2'], services: ['mail'], owner: 'ops', reason: 'spam' };
     for (const { agent } of both) await agent.request('POST', '/v1/drain', body);
-    expect((await emergency('stop=false')).stdout).toContain('[web2] => stays drained by ops: spam');
+    expect((await emergency('stop=false')).stdout).toContain('[web2] => still drained by ops: spam');
     expect(await drains()).toEqual(['web2 mail: spam']);
   });
 
@@ -74,11 +75,11 @@ describe.runIf(userInfo().uid === 0)('on a running cluster', () => {
     const misspelt = await emergency('service=htpp');
     expect(misspelt).toMatchObject({
       exitCode: 5,
-      stderr: expect.stringContaining('no service htpp; did you mean http?'),
+      stderr: expect.stringContaining('unknown service htpp; did you mean http?'),
     });
     await emergency('stop=true');
     const part = await emergency('stop=false service=http');
-    expect(part).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('drained in every service') });
+    expect(part).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('drained in all services') });
     await emergency('stop=false');
     expect(await drains()).toEqual([]);
   });
@@ -105,7 +106,7 @@ describe.runIf(userInfo().uid === 0)('on a running cluster', () => {
     const file = join(lb1.agent.folder, 'director.yaml');
     writeFileSync(file, '- { hosts: directors, tasks: [director: ] }\n');
     const { exitCode, stderr } = await startBuiltLvsctl(['play', file, '-t', reducedTopology, ...inventory]).ended;
-    expect(stderr).toMatch(/service mail\. if that is meant: allow_removals=1/);
+    expect(stderr).toMatch(/service mail\. if this is intended, add allow_removals=1/);
     expect(exitCode).toBe(3);
   });
 

@@ -29,7 +29,7 @@ it.runIf(userInfo().uid === 0)('runs local hosts without SSH, and supports --lim
   writeFileSync(join(folder, 'wrong.yml'), '- { hosts: all, tasks: [{ command: id, delegate_to: lb9 }] }\n');
   const wrong = await lvsctl('play', 'wrong.yml', '-i', 'hosts.yaml');
   expect(wrong.exitCode).toBe(5);
-  expect(wrong.stderr).toMatch(/^wrong\.yml:1:\d+: delegate_to: there is no host 'lb9'/);
+  expect(wrong.stderr).toMatch(/^wrong\.yml:1:\d+: delegate_to: unknown host 'lb9'/);
 });
 
 it.runIf(userInfo().uid === 0)('takes the realservers group from an inventory, and rejects unknown tags', async () => {

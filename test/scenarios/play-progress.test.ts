@@ -35,12 +35,12 @@ function preparePlay(tasks: string): string {
   const host = (name: string) => `    ${name}: { ${login}, ansible_ssh_common_args: '${common}' }\n`;
   writeFileSync(file('hosts.yaml'), `all:\n  hosts:\n${host('web1')}${host('web2')}`);
   writeFileSync(file('play.yaml'), `- hosts: all\n  gather_facts: false\n  tasks:\n${tasks}`);
-  return `clear; ${resolve(ROOT, 'bin/lvsctl')} play ${file('play.yaml')} -i ${file('hosts.yaml')}; echo ended with $?`;
+  return `clear; ${resolve(ROOT, 'bin/lvsctl')} play ${file('play.yaml')} -i ${file('hosts.yaml')}; echo exited with $?`;
 }
 
 it('shows the current task of each busy host until the recap, and stops on Ctrl-C', async () => {
   const wait = `until [ -e ${file('go')} ]; do sleep 0.1; done`;
-  const tasks = `    - { name: Say so, shell: echo so }\n    - { name: Wait for it, shell: '${wait}' }\n`;
+  const tasks = `    - { name: Greet, shell: echo hello }\n    - { name: Wait for it, shell: '${wait}' }\n`;
   const play = preparePlay(tasks);
 
   await terminal.run(play);
@@ -50,12 +50,12 @@ it('shows the current task of each busy host until the recap, and stops on Ctrl-
   await terminal.press('C-c');
   await expectScreen(/stopping after the current tasks/);
   writeFileSync(file('go'), '');
-  await expectScreen(/ended with 130\nready>$/);
+  await expectScreen(/exited with 130\nready>$/);
   expect(await terminal.screen()).toContain('stopping after the current tasks');
   expect(await terminal.screen()).not.toContain('busy');
 
   await terminal.run(play);
-  await expectScreen(/PLAY RECAP[\s\S]*ended with 0\nready>$/);
+  await expectScreen(/PLAY RECAP[\s\S]*exited with 0\nready>$/);
   expect(await terminal.screen()).not.toContain('busy');
 });
 
@@ -67,7 +67,7 @@ it('keeps showing a slow host after another fails, and records each result for l
   } finally {
     writeFileSync(file('on'), '');
   }
-  await expectScreen(/ended with [1-9]\nready>$/);
+  await expectScreen(/exited with [1-9]\nready>$/);
   vi.stubEnv('XDG_STATE_HOME', terminal.folder);
   const results = getLatestHostActivity(readRuns()[0]?.events ?? []).map(
     ({ host, finish, what }) => `${host} ${finish} ${what}`,

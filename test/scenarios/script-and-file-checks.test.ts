@@ -49,7 +49,7 @@ describe.runIf(process.getuid?.() === 0)('a script check', () => {
     writeFileSync(inFolder('127.0.0.21'), '5');
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=3 127.0.0.22:80=10');
     expect((await agent.state()).checks).toMatchObject([{ verdict: 'up', weight: 3 }, { verdict: 'up' }]);
-    expect(agent.lines.some((line) => line.includes('web1 gets weight 3 for http'))).toBe(true);
+    expect(agent.lines.some((line) => line.includes('web1 now has weight 3 in http'))).toBe(true);
     writeFileSync(inFolder('127.0.0.22'), '1');
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=3 127.0.0.22:80=0');
     writeFileSync(inFolder('127.0.0.22'), '255');
@@ -76,13 +76,13 @@ describe.runIf(process.getuid?.() === 0)('a script check', () => {
     await startServing('{ script: [/no/such/check], sets_weight: true, user: nobody }');
     await eventually(async () => (await agent.state()).checks.map(({ verdict }) => verdict)).toEqual(['down', 'down']);
     expect((await agent.state()).checks[0]).toMatchObject({
-      lastError: expect.stringMatching(/ended with 127: lvs-run: /),
+      lastError: expect.stringMatching(/exited with code 127: lvs-run: /),
     });
     const hanging = '{ script: [/bin/sh, -c, "sleep 60 & sleep 60"], timeout: 200ms, sets_weight: true, user: nobody }';
     const next = storedConfig(topology(hanging), { generation: 2 });
     expect(await agent.request('PUT', '/v1/config', next)).toMatchObject({ status: 200 });
     await eventually(async () => (await agent.state()).checks.map(({ lastError }) => lastError)).toEqual(
-      Array.from({ length: 2 }, () => '/bin/sh did not end within 200 ms'),
+      Array.from({ length: 2 }, () => '/bin/sh timed out after 200 ms'),
     );
   });
 });

@@ -50,14 +50,14 @@ describe('a quorum', () => {
     servers[0]!.behaviour = 'fail';
     servers[2]!.behaviour = 'fail';
     await eventually(async () => (await policy()).quorum.state).toBe('down');
-    expect((await agent.state()).alarms.join()).toContain('http has no quorum since');
+    expect((await agent.state()).alarms.join()).toContain('service http lost its quorum at');
     servers[0]!.behaviour = 'serve';
     servers[2]!.behaviour = 'serve'; // Weight 4 again: the quorum is still lost.
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0 127.0.0.23:80=3');
     expect((await policy()).quorum).toMatchObject({ state: 'down', alive: 4 });
     servers[1]!.behaviour = 'serve';
     await eventually(async () => (await policy()).quorum.state).toBe('up');
-    expect([countLogLines('has lost its quorum'), countLogLines('has its quorum again')]).toEqual([1, 1]);
+    expect([countLogLines('http lost quorum:'), countLogLines('http regained quorum:')]).toEqual([1, 1]);
     expect(await agent.text('/v1/metrics')).toContain('lvs_service_quorum{service="http"} 1');
   });
 
@@ -76,7 +76,9 @@ describe('a sorry server', () => {
     const servers = await startServing(sorry);
     await eventually(async () => (await policy()).sorry).toBe('ready');
     for (const server of servers.slice(1)) server.behaviour = 'fail';
-    await eventually(async () => (await agent.state()).alarms).toContain('only 1 of 3 realservers of http live');
+    await eventually(async () => (await agent.state()).alarms).toContain(
+      'only 1 of 3 realservers of service http are healthy',
+    );
   });
 
   it('replaces the realservers while the quorum is lost', async () => {
@@ -122,7 +124,7 @@ describe('a sorry server', () => {
     await eventually(async () => (await policy()).sorry).toBe('down');
     for (const server of servers.slice(1)) server.behaviour = 'fail';
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0 127.0.0.23:80=0');
-    expect((await agent.state()).alarms.join()).toContain('; the sorry server is down, too');
+    expect((await agent.state()).alarms.join()).toContain('; the sorry server is also down');
     sorry.behaviour = 'serve';
     await eventually(() => agent.weights()).toBe('10.77.1.200:9=1');
   });
@@ -149,12 +151,12 @@ describe('fail-open', () => {
     await eventually(async () => (await policy()).failOpen?.realservers.length).toBe(3);
     await eventually(() => agent.weights()).toBe(ALL);
     const { alarms, checks } = await agent.state();
-    expect(alarms.join()).toContain('http fails open since');
+    expect(alarms.join()).toMatch(/service http: web1, web2, web3 are FAILING their checks.*fail_open since/);
     expect(checks.map(({ verdict }) => verdict)).toEqual(['down', 'down', 'down']);
     for (const server of servers) server.behaviour = 'serve';
     await eventually(async () => (await policy()).failOpen).toBeNull();
     expect(await agent.weights()).toBe(ALL);
-    expect([countLogLines('http fails open:'), countLogLines('http no longer fails open')]).toEqual([1, 1]);
+    expect([countLogLines('http entered fail-open:'), countLogLines('http left fail-open:')]).toEqual([1, 1]);
   });
 
   it('sets weight 0 for a realserver that still fails after the others have recovered', async () => {
@@ -243,10 +245,10 @@ describe('an IPVS table that is unreadable at startup', () => {
 });
 
 it.each([
-  ['the kernel forgets what went there', '', 'udp 10.77.1.100:53', 53, '1'],
-  ['behind a mark, too', '    fwmark: 5', 'fwm 5', 0, '1'],
+  ['its flows are expired', '', 'udp 10.77.1.100:53', 53, '1'],
+  ['its flows are also expired in a fwmark service', '    fwmark: 5', 'fwm 5', 0, '1'],
   [
-    'with one_packet there is nothing to forget',
+    'with one_packet there are no flows to expire',
     '    one_packet: true\n    on_fail: { action: remove }',
     'udp 10.77.1.100:53',
     53,
@@ -275,7 +277,7 @@ it.each([
 
 it.each([
   ['with persistence, until it is empty', '    persistence: 5m\n'],
-  ['without, too: conn_reuse_mode knows only of ends that the director saw', ''],
+  ['without persistence, because conn_reuse_mode only covers closes that the director saw', ''],
 ])('expire_nodest_conn keeps reused source ports away from a drained realserver %s', async (_title, service) => {
   const expiry = 'net.ipv4.vs.expire_nodest_conn';
   agent.sysctls.values.set(expiry, '0');

@@ -49,7 +49,7 @@ export function createSelfSignedCertificate(): Certificate {
 export class SmtpServer {
   readonly received: ReceivedMail[] = [];
   /** `quote` rejects the login and echoes the credentials. `silent` sends nothing after the greeting. */
-  behaviour: 'take' | 'busy' | 'quote' | 'silent' = 'take';
+  behaviour: 'accept' | 'busy' | 'quote' | 'silent' = 'accept';
   /** Recipients to reject with code 550. */
   readonly unknownRecipients = new Set<string>();
   port = 0;
@@ -152,11 +152,11 @@ class Session {
     else if (verb === 'RCPT') this.#handleRcptTo(line.replace(/^.*<(.*)>.*$/, '$1'));
     else if (verb === 'DATA') {
       this.#data = [];
-      this.#reply('354 go on');
+      this.#reply('354 start mail input');
     } else if (verb === 'QUIT') {
       this.#reply('221 bye');
       this.#socket.end();
-    } else this.#reply('500 what?');
+    } else this.#reply('500 unknown command');
   }
 
   #handleEhlo(name: string): void {
@@ -166,7 +166,7 @@ class Session {
   }
 
   #upgrade(): void {
-    this.#reply('220 go on');
+    this.#reply('220 ready to start TLS');
     this.#socket.removeAllListeners('data');
     this.#socket = this.#server.wrapInTls(this.#socket);
     this.#secure = true;
@@ -176,7 +176,7 @@ class Session {
 
   #authenticate(line: string): void {
     if (this.#server.behaviour === 'quote') {
-      this.#reply(`535 cannot make anything of ${line}`);
+      this.#reply(`535 invalid command: ${line}`);
       return;
     }
     this.#login = Buffer.from(line.replace(/^AUTH PLAIN /, ''), 'base64')
@@ -196,7 +196,7 @@ class Session {
   #handleRcptTo(address: string): void {
     const isKnown = !this.#server.unknownRecipients.has(address);
     if (isKnown) this.#to.push(address);
-    this.#reply(isKnown ? '250 ok' : '550 nobody of that name');
+    this.#reply(isKnown ? '250 ok' : '550 unknown recipient');
   }
 
   #handleDataLine(line: string, data: string[]): void {
@@ -207,6 +207,6 @@ class Session {
     const [helo, secure, login, from, to] = [this.#helo, this.#secure, this.#login, this.#from, this.#to];
     this.#server.received.push({ helo, secure, login, from, to, data: data.join('\n') });
     this.#data = null;
-    this.#reply('250 taken');
+    this.#reply('250 accepted');
   }
 }

@@ -18,7 +18,7 @@ export class SshDirector {
   }
 
   get ssh(): Sshd {
-    if (this.#sshd === undefined) throw new Error(`${this.name} is not there yet`);
+    if (this.#sshd === undefined) throw new Error(`${this.name} has no sshd yet: call listen() first`);
     return this.#sshd;
   }
 

@@ -40,7 +40,7 @@ export async function startSshProxy({ port: to, folder, hostKey }: Sshd): Promis
       done(typeof address === 'object' && address !== null ? address.port : 0);
     });
   });
-  const knownHostsFile = join(folder, 'known_way');
+  const knownHostsFile = join(folder, 'known_hosts_proxy');
   writeFileSync(knownHostsFile, `[127.0.0.1]:${port} ${hostKey}\n`);
   const cut = (): void => {
     for (const socket of sockets) socket.destroy();

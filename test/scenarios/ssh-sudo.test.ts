@@ -112,12 +112,14 @@ describe.runIf(userInfo().uid === 0)('sudo', () => {
 
   it('reports a missing password, a wrong password, a missing permission and requiretty', async () => {
     const missing = await expectRefusal(asUser('asked'));
-    expect(missing.message).toMatch(/^h1 \(.*\): sudo asks for a password$/);
+    expect(missing.message).toMatch(/^h1 \(.*\): sudo requires a password$/);
     expect(missing.code).toBe(7);
     expect(missing.hints[0]).toContain('NOPASSWD');
-    expect((await expectRefusal(asUser('asked', 'wrong'))).message).toMatch(/sudo refused the password$/);
-    expect((await expectRefusal(asUser('forbidden', PASSWORD))).message).toMatch(/may not become root by sudo$/);
-    expect((await expectRefusal(asUser('tty'))).message).toMatch(/wants a terminal/);
+    expect((await expectRefusal(asUser('asked', 'wrong'))).message).toMatch(/sudo rejected the password$/);
+    expect((await expectRefusal(asUser('forbidden', PASSWORD))).message).toMatch(
+      /is not allowed to become root with sudo$/,
+    );
+    expect((await expectRefusal(asUser('tty'))).message).toMatch(/requires a terminal/);
   });
 
   it('uploads as root', async () => {
@@ -131,10 +133,10 @@ describe.runIf(userInfo().uid === 0)('sudo', () => {
   it('becomes root with doas, and reports a missing password or permission', async () => {
     expect(await getEffectiveUser({ ...asUser('free'), become: 'doas' })).toBe('root');
     const missing = await expectRefusal({ ...asUser('asked'), become: 'doas' });
-    expect(missing.message).toMatch(/doas asks for a password$/);
+    expect(missing.message).toMatch(/doas requires a password$/);
     expect(missing.hints[0]).toContain('nopass');
     expect((await expectRefusal({ ...asUser('forbidden'), become: 'doas' })).message).toMatch(
-      /may not become root by doas$/,
+      /is not allowed to become root with doas$/,
     );
   });
 
@@ -147,9 +149,9 @@ describe.runIf(userInfo().uid === 0)('sudo', () => {
     expect(await getEffectiveUser(asDoasUser('asked'))).toBe('root');
     expect(await getEffectiveUser(asDoasUser('free'))).toBe('root');
     const wrong = await expectRefusal(asDoasUser('asked', 'wrong'));
-    expect(wrong.message).toMatch(/doas refused the password$/);
+    expect(wrong.message).toMatch(/doas rejected the password$/);
     expect(wrong.code).toBe(7);
-    expect((await expectRefusal(asDoasUser('forbidden'))).message).toMatch(/may not become root by doas$/);
+    expect((await expectRefusal(asDoasUser('forbidden'))).message).toMatch(/is not allowed to become root with doas$/);
     expect((await expectRefusal(asDoasUser('bare'))).message).toMatch(/doas is not installed$/);
   });
 

@@ -169,7 +169,9 @@ describe('scripts', () => {
           { name: 'the last', text: 'echo goodbye >&2; exit 9' },
         ]),
       );
-      expect(failure.message).toMatch(/^h1 \(127\.0\.0\.1:\d+\): .*ended with 9 during "the last": goodbye$/);
+      expect(failure.message).toMatch(
+        /^h1 \(127\.0\.0\.1:\d+\): .*exited with code 9 during step "the last": goodbye$/,
+      );
       expect(failure.code).toBe(2);
       await expect(connection.runScript([{ name: 'more', text: ':' }])).rejects.toBe(failure);
     });
@@ -185,7 +187,7 @@ describe('scripts', () => {
   it('stops on timeout and on abort', async () => {
     const slow = [{ name: 'slow', text: 'sleep 60' }];
     const timedOut = await withConnection(sshd.host, (c) => expectFailure(c.runScript(slow, { timeoutMs: 300 })));
-    expect(timedOut.message).toMatch(/no answer within 0\.3 s/);
+    expect(timedOut.message).toMatch(/timed out after 0\.3 s/);
     const abort = new AbortController();
     const aborted = await withConnection(sshd.host, (connection) => {
       const run = expectFailure(connection.runScript(slow, { signal: abort.signal }));
@@ -219,7 +221,7 @@ describe('host keys', () => {
     const shown = execFileSync('ssh-keygen', ['-lf', join(sshd.folder, 'host.pub')], { encoding: 'utf8' }).split(
       ' ',
     )[1];
-    expect(failure.message).toContain(`its host key is not known: ssh-ed25519 ${shown}`);
+    expect(failure.message).toContain(`unknown host key ssh-ed25519 ${shown}`);
     expect([failure.phase, failure.code]).toEqual(['hostkey', 7]);
   });
 
@@ -228,7 +230,7 @@ describe('host keys', () => {
     const other = readFileSync(join(folder, 'other.pub'), 'utf8').split(' ').slice(0, 2).join(' ');
     const outdated = knownHosts(`# a comment\n[127.0.0.1]:${sshd.port} ${other}\n`);
     const failure = await expectConnectFailure(outdated);
-    expect(failure.message).toContain(`another one stands in ${outdated.knownHostsFiles?.[0]}:2`);
+    expect(failure.message).toContain(`a different key is saved in ${outdated.knownHostsFiles?.[0]}:2`);
     expect(failure.hints[1]).toBe(`ssh-keygen -R '[127.0.0.1]:${sshd.port}' -f ${outdated.knownHostsFiles?.[0]}`);
     expect(failure.code).toBe(7);
     expect((await expectConnectFailure({ ...outdated, hostKeyPolicy: 'accept-new' })).code).toBe(7);
@@ -265,7 +267,7 @@ describe('authentication', () => {
   it('lists the keys that were tried when it fails', async () => {
     keygen(join(folder, 'stranger'), 'ed25519');
     const failure = await expectConnectFailure({ identities: [join(folder, 'stranger')] });
-    expect(failure.message).toMatch(/the login as \S+ was refused \(tried key .*stranger\)$/);
+    expect(failure.message).toMatch(/SSH login as \S+ was rejected \(tried key .*stranger\)$/);
     expect([failure.phase, failure.code]).toEqual(['auth', 7]);
   });
 
@@ -284,13 +286,11 @@ describe('authentication', () => {
 
   it('reports a missing key file and an invalid key file', async () => {
     expect((await expectConnectFailure({ identities: [join(folder, 'missing')] })).message).toContain(
-      'there is nothing to log in with',
+      'no usable key file, SSH agent or password was found',
     );
     const junk = join(folder, 'junk');
     writeFileSync(junk, 'this is no key');
-    expect((await expectConnectFailure({ identities: [junk] })).message).toContain(
-      'is no private key that can be used',
-    );
+    expect((await expectConnectFailure({ identities: [junk] })).message).toContain('is not a supported private key');
   });
 
   it('uses ssh-agent, and with IdentitiesOnly offers only the configured keys', async () => {
@@ -318,7 +318,7 @@ describe('proxies and jump hosts', () => {
       expect((await connection.runScript([{ name: 'x', text: 'echo here' }])).steps[0]?.stdout).toBe('here\n');
     });
     const failure = await expectConnectFailure({ proxyCommand: 'echo sorry, no way >&2; exit 1' });
-    expect(failure.message).toContain('its ProxyCommand finds no way: sorry, no way');
+    expect(failure.message).toContain('cannot connect (via ProxyCommand): sorry, no way');
     expect(failure.code).toBe(4);
     expect((await expectConnectFailure({ proxyCommand: '/no/such/program' })).message).toMatch(
       /not found|No such file/i,
@@ -370,7 +370,7 @@ describe('proxies and jump hosts', () => {
       const failure = await expectFailure(connect(untrusted));
       expect([failure.host, failure.phase]).toEqual(['bastion', 'hostkey']);
       const closed = await expectFailure(connect({ ...target, port: await freePort() }));
-      expect(closed.message).toContain('the jump host bastion cannot reach it');
+      expect(closed.message).toContain('cannot connect from jump host bastion');
       expect(closed.code).toBe(4);
     } finally {
       await inner.stop();
@@ -384,18 +384,18 @@ it('reports an authentication failure when the keys exceed MaxAuthTries', async 
   const identities = ['k1', 'k2', 'k3', 'k4'].map((name) => join(folder, name));
   for (const file of identities) keygen(file, 'ed25519');
   const failure = await expectFailure(createConnect()({ ...limited.host, identities }));
-  expect([failure.phase, failure.code, failure.message]).toEqual(['auth', 7, expect.stringContaining('was refused')]);
+  expect([failure.phase, failure.code, failure.message]).toEqual(['auth', 7, expect.stringContaining('was rejected')]);
 });
 
 describe('misbehaving servers', () => {
   it('reports a closed port, an unresolvable name and an unresponsive host', async () => {
     expect((await expectConnectFailure({ port: await freePort() })).message).toContain('connection refused');
     const unknown = await expectConnectFailure({ address: 'no-such-host.invalid' });
-    expect([unknown.code, unknown.message]).toEqual([4, expect.stringContaining('its name cannot be resolved')]);
+    expect([unknown.code, unknown.message]).toEqual([4, expect.stringContaining('cannot resolve the host name')]);
     const silent = await startTcpServer(() => {});
     try {
       const failure = await expectConnectFailure({ port: silent.port }, 300);
-      expect([failure.code, failure.message]).toEqual([4, expect.stringContaining('no answer within 0.3 s')]);
+      expect([failure.code, failure.message]).toEqual([4, expect.stringContaining('timed out after 0.3 s')]);
     } finally {
       silent.close();
     }
@@ -404,9 +404,9 @@ describe('misbehaving servers', () => {
   it.each([
     ['a web server', 'HTTP/1.1 400 Bad Request\r\n\r\n'],
     ['random bytes', Buffer.from(Array.from({ length: 4096 }, (_, index) => (index * 7919) % 251))],
-    ['a banner without end', Buffer.alloc(1024 * 1024, 0x41)],
+    ['an endless banner', Buffer.alloc(1024 * 1024, 0x41)],
     ['SSH 1', 'SSH-1.5-old\r\n'],
-    ['a good banner, then nonsense', Buffer.concat([Buffer.from('SSH-2.0-x\r\n'), Buffer.alloc(4096, 0xff)])],
+    ['a valid banner followed by garbage', Buffer.concat([Buffer.from('SSH-2.0-x\r\n'), Buffer.alloc(4096, 0xff)])],
   ])('fails with a short one-line message on %s', async (_what, bytes) => {
     const server = await startTcpServer((socket) => socket.end(bytes));
     try {
@@ -530,7 +530,7 @@ describe('files and streams', () => {
     const failure = await withConnection(sshd.host, (connection) =>
       expectFailure(connection.upload(join(small, 'release'), Buffer.alloc(1024 * 1024), { size: 1024 * 1024 })),
     );
-    expect(failure.message).toMatch(/^h1 .*small\/release could not be uploaded: .*No space left on device$/);
+    expect(failure.message).toMatch(/^h1 .*cannot upload \S+small\/release: .*No space left on device$/);
     expect(readdirSync(small)).toEqual([]);
   });
 
@@ -539,7 +539,7 @@ describe('files and streams', () => {
     const failure = await withConnection(sshd.host, (c) =>
       expectFailure(c.upload(short, Buffer.from('abc'), { size: 4 })),
     );
-    expect(failure.message).toContain('3 of 4 bytes came');
+    expect(failure.message).toContain('received only 3 of 4 bytes');
     expect(existsSync(short)).toBe(false);
     const kept = join(folder, 'kept');
     writeFileSync(kept, 'old');
@@ -552,7 +552,7 @@ describe('files and streams', () => {
     const failure = await withConnection(sshd.host, (c) =>
       expectFailure(c.upload(path, createReadStream(join(folder, 'no such file')), { size: 10 })),
     );
-    expect(failure.message).toMatch(/from-nowhere could not be uploaded: ENOENT/);
+    expect(failure.message).toMatch(/cannot upload \S+from-nowhere: ENOENT/);
     await expect.poll(() => existsSync(path)).toBe(false);
   });
 
@@ -563,7 +563,7 @@ describe('files and streams', () => {
       expect(await text(echo)).toBe('there and back');
       const failing = await connection.open(['sh', '-c', 'echo partly; echo because >&2; exit 4']);
       const failure = await expectFailure(text(failing));
-      expect(failure.message).toMatch(/ended with 4: because$/);
+      expect(failure.message).toMatch(/exited with code 4: because$/);
     });
   });
 });
@@ -581,7 +581,7 @@ describe('the agent client over SSH', () => {
         const absent = await through('/nowhere')
           .request('GET', '/')
           .catch((error: unknown) => error);
-        expect(absent).toMatchObject({ code: 2, message: expect.stringContaining('lb1: the agent does not run') });
+        expect(absent).toMatchObject({ code: 2, message: expect.stringContaining('lb1: the agent is not running') });
       });
     } finally {
       server.close();

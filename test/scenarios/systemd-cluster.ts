@@ -46,7 +46,7 @@ export class SystemdCluster {
    */
   writeNextTopology(): string {
     this.#revision += 1;
-    const path = join(this.#folder, `edition-${this.#revision}.yaml`);
+    const path = join(this.#folder, `topology-${this.#revision}.yaml`);
     const sysctl = `sysctl: { net.core.somaxconn: ${4096 + this.#revision} }`;
     writeFileSync(
       path,
@@ -77,7 +77,7 @@ vrrp:
   /** Connects directly, bypassing the proxy, so {@link cutConnections} does not affect this connection. */
   async connect(name: HostName): Promise<Connection> {
     const host = this.#hosts.find((candidate) => candidate.name === name);
-    if (host === undefined) throw new Error(`there is no ${name}`);
+    if (host === undefined) throw new Error(`unknown host ${name}`);
     return createConnect()(host.overlay.sshd.host);
   }
 

@@ -18,9 +18,9 @@ export const TOUR: Tour = [
   [['PPage', 'Up'], /^1\/3 /m],
   [['End'], /^3\/3 /m],
   [['Home'], /^1\/3 /m],
-  [['Tab'], /figures of lb1/],
+  [['Tab'], /counters: lb1/],
   [['Tab', 'Tab'], /lb1:Weight .* lb2:Weight/],
-  [['Tab'], /figures of whoever serves/],
+  [['Tab'], /counters: serving director/],
   [['/', 'w', 'e', 'b', '2', 'Enter'], /http.*\n(?!.*web1).*web2[\s\S]*\/web2/],
   [['Escape'], /web1/],
   [['/', '!', 'w', 'e', 'b', '2', 'Enter'], /http.*\n.*web1.*\n(?!.*web2)/],
@@ -44,7 +44,7 @@ export const TOUR: Tour = [
   [['6'], /Time \(UTC\) +Director/],
   [['7'], /Runs on this machine/],
   [[':', 'v', 'r', 'Enter'], /VRRP instances/],
-  [[':', 'x', 'Enter'], /there is no view x; there are services, rates,/],
+  [[':', 'x', 'Enter'], /unknown view x; available views: services, rates,/],
 ];
 
 /**
@@ -58,4 +58,4 @@ export function writeIdlePlaybook(folder: string): string {
 }
 
 /** The expected content of the runs view after that playbook has run. */
-export const IDLE_RUN = /lvsctl play +over.*\n +lb1 +● ok /;
+export const IDLE_RUN = /lvsctl play +ended.*\n +lb1 +● ok /;

@@ -60,7 +60,7 @@ afterEach(() => terminal.close());
 const expectScreen = (pattern: RegExp) => expect.poll(() => terminal.screen(), POLL_OPTIONS).toMatch(pattern);
 
 async function start(...options: string[]): Promise<void> {
-  await terminal.run(`${resolve(ROOT, 'bin/lvsctl')} top ${files} ${options.join(' ')}; echo ended with $?`);
+  await terminal.run(`${resolve(ROOT, 'bin/lvsctl')} top ${files} ${options.join(' ')}; echo exited with $?`);
   await expectScreen(/lb1 . live {2}lb2 . live/);
 }
 
@@ -71,7 +71,7 @@ async function listChildPids(pid: number): Promise<number[]> {
 
 /** Expects top to exit with this code, restore the terminal modes and print no stack trace. */
 async function expectTerminalRestored(code: number): Promise<void> {
-  await expectScreen(new RegExp(`ended with ${code}\nready>$`));
+  await expectScreen(new RegExp(`exited with ${code}\nready>$`));
   expect(await terminal.modes()).toEqual({ isAlternateScreen: false, hasCursor: true });
   expect(await terminal.screen()).not.toMatch(/^ +at /m);
 }
@@ -81,7 +81,7 @@ const VIEWS: Tour = [
   [['1'], /TCP {2}10\.77\.1\.100:80 wrr {2}http .*\n.* -> 127\.0\.0\.21:80 +Route +1 +\d+ +\d+ {2}web1 +● up/],
   [['4'], /public +51 +lb1 +● MASTER +110[\s\S]*lb2 +○ BACKUP +100/],
   [['5'], /lb1: 0 \(none\)/],
-  [['6'], /configuration 1 is in force/],
+  [['6'], /configuration generation 1 is now active/],
   [['7'], IDLE_RUN],
 ];
 
@@ -101,7 +101,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl top', { timeout: 400_000 }, () => {
   it('drains and undrains after a confirmation that defaults to Cancel, but not with --readonly', async () => {
     await start();
     await terminal.press('j', 'D');
-    await expectScreen(/Drain web1\?[\s\S]*http: weight 2 of 3 stays, 1 needed: enough[\s\S]*\[▶ Cancel\]/);
+    await expectScreen(/Drain web1\?[\s\S]*http: weight 2 of 3 remains, 1 needed: enough[\s\S]*\[▶ Cancel\]/);
     await terminal.press('Enter', 'j');
     await expectScreen(/^3\/3 /m);
     expect(await lb1.agent.weights()).toBe(SERVING);
@@ -110,7 +110,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl top', { timeout: 400_000 }, () => {
     for (const { agent } of both) await expect.poll(() => agent.weights(), POLL_OPTIONS).toBe(DRAINED);
     await expectScreen(/^drain web1: /m);
     await terminal.press('j', 'W', '0', 'Enter', 'Right', 'Enter');
-    await expectScreen(/^drain web2 --service http: nothing is drained/m);
+    await expectScreen(/^drain web2 --service http: nothing was drained/m);
     await terminal.press('k');
     await terminal.press('U', 'Right', 'Enter');
     for (const { agent } of both) await expect.poll(() => agent.weights(), POLL_OPTIONS).toBe(SERVING);
@@ -123,7 +123,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl top', { timeout: 400_000 }, () => {
     await expectTerminalRestored(0);
     await start('--readonly', '--ascii', '--no-color');
     await terminal.press('1', 'j', 'D');
-    await expectScreen(/nothing can be done here with --readonly/);
+    await expectScreen(/operations are disabled by --readonly/);
     expect(await terminal.screen()).toMatch(/^[\n -~]*$/);
     expect(await terminal.screenWithColors()).not.toContain('\x1b[3');
   });
@@ -139,7 +139,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl top', { timeout: 400_000 }, () => {
       );
     await expectScreen(/PAUSED/);
     await terminal.resize({ columns: 50, rows: 12 });
-    await expectScreen(/^60x15 needed, this is 50x12$/);
+    await expectScreen(/^Terminal too small: need 60x15, have 50x12$/);
     await terminal.resize(SIZE);
     await expect.poll(() => terminal.screen(), POLL_OPTIONS).toBe(before);
   });
@@ -163,13 +163,13 @@ describe.runIf(userInfo().uid === 0)('lvsctl top', { timeout: 400_000 }, () => {
     await expectScreen(/ready>$/);
     const [crash, now] = ['crash.mjs', 'now'].map((name) => join(terminal.folder, name)) as [string, string];
     const text = `import { existsSync } from 'node:fs';
-setInterval(() => { if (existsSync('${now}')) throw new Error('a fault of ours'); }, 100).unref();`;
+setInterval(() => { if (existsSync('${now}')) throw new Error('injected crash'); }, 100).unref();`;
     writeFileSync(crash, text);
     await terminal.run(`clear; export NODE_OPTIONS='--import ${crash}'`);
     await start();
     writeFileSync(now, '');
     await expectTerminalRestored(1);
-    expect(await terminal.screen()).toContain('a fault of ours');
+    expect(await terminal.screen()).toContain('injected crash');
   });
 
   it('marks a director as stale when its agent sends garbage, and reconnects automatically', async () => {
@@ -181,7 +181,7 @@ setInterval(() => { if (existsSync('${now}')) throw new Error('a fault of ours')
     await lb2.agent.restart();
     await expectScreen(/lb2 ✗ data \d+s old/);
     await expectScreen(/lb2 \? BACKUP\?/);
-    expect(await terminal.modes()).toMatchObject({ isTaken: true });
+    expect(await terminal.modes()).toMatchObject({ isAlternateScreen: true });
     renameSync(`${helper}.good`, helper);
     await expectScreen(/lb1 . live {2}lb2 . live/);
   });
@@ -217,19 +217,19 @@ setInterval(() => { if (existsSync('${now}')) throw new Error('a fault of ours')
     await expectTerminalRestored(0);
     await terminal.run(`clear; ${resolve(ROOT, 'bin/lvsctl')} top ${files} --screen-reader`);
     await expectScreen(/Director: lb1/);
-    expect(await terminal.modes()).toMatchObject({ isTaken: false });
+    expect(await terminal.modes()).toMatchObject({ isAlternateScreen: false });
     await terminal.press('q');
     await expectScreen(/ready>$/);
     await terminal.run(
-      `clear; ${resolve(ROOT, 'bin/lvsctl')} top ${files} | head -1; echo ended with \${PIPESTATUS[0]}`,
+      `clear; ${resolve(ROOT, 'bin/lvsctl')} top ${files} | head -1; echo exited with \${PIPESTATUS[0]}`,
     );
-    await expectScreen(/lvsctl top needs a terminal[\s\S]*ended with 5/);
+    await expectScreen(/lvsctl top needs a terminal[\s\S]*exited with 5/);
   });
 
   it('status --watch prints plain lines, and exits when its reader exits', async () => {
     await terminal.run(
-      `clear; ${resolve(ROOT, 'bin/lvsctl')} status --watch ${files} | head -2; echo ended with \${PIPESTATUS[0]}`,
+      `clear; ${resolve(ROOT, 'bin/lvsctl')} status --watch ${files} | head -2; echo exited with \${PIPESTATUS[0]}`,
     );
-    await expectScreen(/^[\d-]+ [\d:]+ UTC\nInstance +VRID .*\nended with 0\nready>$/m);
+    await expectScreen(/^[\d-]+ [\d:]+ UTC\nInstance +VRID .*\nexited with 0\nready>$/m);
   });
 });

@@ -31,7 +31,7 @@ describe('lvsctl validate', () => {
     expect({ exitCode, stdout }).toEqual({ exitCode: 5, stdout: '' });
     expect(stderr.split('\n')).toEqual([
       expect.stringContaining(`${BAD}:3:1: vrpp: unknown key 'vrpp' (expected one of cluster, `),
-      expect.stringContaining(`${BAD}:4:11: firewall: '\\x1b[31mx' does not fit here`),
+      expect.stringContaining(`${BAD}:4:11: firewall: '\\x1b[31mx' is not valid here`),
       `error: ${BAD} has 2 errors`,
     ]);
   });
@@ -53,7 +53,7 @@ describe('lvsctl validate', () => {
     async (args) => {
       const { exitCode, stderr } = await lvsctl(...args);
       expect(exitCode).toBe(5);
-      expect(stderr).toMatch(/^error: the topology .* cannot be read: (there is no such file|it is a directory)/);
+      expect(stderr).toMatch(/^error: cannot read the topology .*: (no such file or directory|it is a directory)/);
     },
   );
 });
@@ -71,7 +71,7 @@ describe('lvsctl explain', () => {
     expect(await lvsctl('explain', 'preemt')).toMatchObject({
       exitCode: 5,
       stdout: '',
-      stderr: "error: the topology has no key 'preemt'\n  did you mean 'preempt'?",
+      stderr: "error: unknown topology key 'preemt'\n  did you mean 'preempt'?",
     });
   });
 });
@@ -92,7 +92,7 @@ describe('lvsctl init', () => {
     const before = readFileSync(topology, 'utf8');
     const again = await lvsctl('init', 'new/cluster');
     expect(again).toMatchObject({ exitCode: 5, stdout: '' });
-    expect(again.stderr).toMatch(/topology\.yaml is there already/);
+    expect(again.stderr).toMatch(/topology\.yaml already exists/);
     expect(readFileSync(topology, 'utf8')).toBe(before);
   });
 });

@@ -32,13 +32,13 @@ function writeProgram(version: string, before = ''): void {
   const path = join(folder, 'program');
   const log = join(folder, 'log');
   const steps = [
-    `trap 'echo $$ told >>${log}; exit 7' TERM`,
+    `trap 'echo $$ terminated >>${log}; exit 7' TERM`,
     before,
     `echo $$ loaded ${version} >>${log}`,
     'printf r >&0',
     // Use dd because the shell's `read` could consume more than one byte.
     'dd bs=1 count=1 2>/dev/null | grep -q g || exit 1',
-    `echo $$ turn ${version} >>${log}`,
+    `echo $$ active ${version} >>${log}`,
     'while :; do sleep 0.05; done',
   ];
   writeFileSync(`${path}.new`, `#!/bin/sh\n${steps.join('\n')}\n`);
@@ -83,17 +83,17 @@ async function waitForLog(
 }
 
 const count = (log: readonly LogLine[], what: string) => log.filter((line) => line.what === what).length;
-const workers = (log: readonly LogLine[]) => log.filter(({ what }) => what.startsWith('turn')).map(({ pid }) => pid);
+const workers = (log: readonly LogLine[]) => log.filter(({ what }) => what.startsWith('active')).map(({ pid }) => pid);
 
 describe('twin', () => {
   it('activates the standby when the active process dies', async () => {
     writeProgram('1');
     start();
-    const before = await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'turn 1') === 1);
+    const before = await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'active 1') === 1);
     const [first = 0] = workers(before);
     const spare = before.find(({ pid, what }) => what === 'loaded 1' && pid !== first)?.pid;
     process.kill(first, 'SIGKILL');
-    const after = await waitForLog((log) => count(log, 'turn 1') === 2);
+    const after = await waitForLog((log) => count(log, 'active 1') === 2);
     expect(workers(after)).toEqual([first, spare]);
     // A new standby is started.
     await waitForLog((log) => count(log, 'loaded 1') === 3);
@@ -102,7 +102,7 @@ describe('twin', () => {
   it('starts a new standby when the standby dies', async () => {
     writeProgram('1');
     start();
-    const before = await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'turn 1') === 1);
+    const before = await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'active 1') === 1);
     const [first = 0] = workers(before);
     process.kill(before.find(({ pid, what }) => what === 'loaded 1' && pid !== first)?.pid ?? 0, 'SIGKILL');
     const after = await waitForLog((log) => count(log, 'loaded 1') === 3);
@@ -112,19 +112,19 @@ describe('twin', () => {
   it('on SIGHUP, terminates the old process only after the new version has loaded', async () => {
     writeProgram('1');
     const twin = start();
-    await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'turn 1') === 1);
+    await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'active 1') === 1);
     writeProgram('2');
     twin.kill('SIGHUP');
-    const log = await waitForLog((now) => count(now, 'turn 2') === 1);
-    const order = log.map(({ what }) => what).filter((what) => /loaded 2|told|turn 2/.test(what));
-    expect(order.slice(0, 3)).toEqual(['loaded 2', 'told', 'turn 2']);
+    const log = await waitForLog((now) => count(now, 'active 2') === 1);
+    const order = log.map(({ what }) => what).filter((what) => /loaded 2|terminated|active 2/.test(what));
+    expect(order.slice(0, 3)).toEqual(['loaded 2', 'terminated', 'active 2']);
     await waitForLog((now) => count(now, 'loaded 2') === 2);
   });
 
   it('keeps the old process when the new version fails to load, and retries with backoff', async () => {
     writeProgram('1');
     const twin = start();
-    const [first] = workers(await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'turn 1') === 1));
+    const [first] = workers(await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'active 1') === 1));
     const tries = join(folder, 'tries');
     writeProgram('2', `echo x >>${tries}; exit 3`);
     twin.kill('SIGHUP');
@@ -133,7 +133,7 @@ describe('twin', () => {
     expect(workers(readLog())).toEqual([first]);
     // The delay starts at 100 ms and doubles, so retries happen at 0.1, 0.3, 0.7 and 1.5 s.
     expect(readFileSync(tries, 'utf8').split('\n').length - 1).toBeLessThanOrEqual(5);
-    expect(count(readLog(), 'told')).toBe(0);
+    expect(count(readLog(), 'terminated')).toBe(0);
     writeProgram('3');
     await waitForLog((log) => count(log, 'loaded 3') === 1);
   });
@@ -141,18 +141,18 @@ describe('twin', () => {
   it('forwards SIGTERM once to the active process, and exits with its exit code', async () => {
     writeProgram('1');
     const twin = start();
-    await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'turn 1') === 1);
+    await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'active 1') === 1);
     const ended = new Promise((done) => twin.on('exit', done));
     twin.kill('SIGTERM');
     expect(await ended).toBe(7);
-    expect(count(readLog(), 'told')).toBe(1);
+    expect(count(readLog(), 'terminated')).toBe(1);
     for (const { pid } of readLog()) expect(() => process.kill(pid, 0)).toThrow('ESRCH');
   });
 
   it('leaves no child running when it is killed', async () => {
     writeProgram('1');
     const twin = start();
-    const log = await waitForLog((now) => count(now, 'loaded 1') === 2 && count(now, 'turn 1') === 1);
+    const log = await waitForLog((now) => count(now, 'loaded 1') === 2 && count(now, 'active 1') === 1);
     twin.kill('SIGKILL');
     for (const { pid } of log)
       await expect
