@@ -105,7 +105,7 @@ describe('an incompatible VRRP change', () => {
       const { stdout: plan } = await lvsctl(lab(), ['plan', path]);
       expect(
         plan.match(
-          /! VRRP public: VRID 51 → 61 +\(incompatible change: BACKUPs are held until all directors are updated\)/g,
+          /! VRRP public: VRID 51 → 61 +\(incompatible change: BACKUPs cannot take over until all directors are updated\)/g,
         ),
       ).toHaveLength(2);
       expect(plan).toMatch(/^pinned: forced to stay BACKUP while the directors have incompatible VRRP settings; /m);

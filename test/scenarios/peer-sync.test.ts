@@ -18,7 +18,8 @@ const lastHoldReasons = ({ vrrp }: AgentFixture) => {
   const last = vrrp?.received.findLast(({ type }) => type === 'holds');
   return last?.type === 'holds' ? last.holds.map(({ reason }) => reason) : undefined;
 };
-const OUTDATED_REASON = 'configuration generation 8 (lb1 has it, this director has 7)';
+const OUTDATED_REASON =
+  'configuration generation 8 (lb1 already runs that generation, but this director runs generation 7)';
 
 beforeEach(async () => {
   ({ lb1, lb2, topology } = await startTwoAgents(7));

@@ -123,12 +123,22 @@ export class AutomaticStepDown {
       failing.length === 0 ? null : this.#options.findHealthierPeer(buildPeerQuery(instance, stored));
     if (healthierPeer === null) {
       if (before !== undefined)
-        this.#log('notice', 'vrrp.deferral_ended', name, `${name}: no longer deferring to another director`);
+        this.#log(
+          'notice',
+          'vrrp.deferral_ended',
+          name,
+          `${name}: no longer leaving the MASTER role to another director`,
+        );
       return null;
     }
     const cause = `most checks of service ${failing.join(' and ')} fail here but pass on ${healthierPeer}`;
     if (before === undefined)
-      this.#log('warning', 'vrrp.deferral_started', name, `${name}: deferring to ${healthierPeer}: ${cause}`);
+      this.#log(
+        'warning',
+        'vrrp.deferral_started',
+        name,
+        `${name}: leaving the MASTER role to ${healthierPeer}: ${cause}`,
+      );
     const since = before?.since ?? this.#options.clock.wall();
     return {
       instance: name,

@@ -52,7 +52,7 @@ export class PeerMonitor {
         this.#journal.log(
           'notice',
           'config.outdated_hold_released',
-          'released the hold for an outdated configuration',
+          'an outdated configuration no longer keeps this director from becoming MASTER',
           { generation },
         );
       }
@@ -60,12 +60,12 @@ export class PeerMonitor {
       return;
     }
     const { director, generation: peerGeneration } = newest;
-    const reason = `configuration generation ${peerGeneration} (${director} has it, this director has ${generation})`;
+    const reason = `configuration generation ${peerGeneration} (${director} already runs that generation, but this director runs generation ${generation})`;
     if (this.#outdatedConfig === null) {
       this.#journal.log(
         'warning',
         'config.outdated',
-        `the configuration is outdated, so this director avoids becoming MASTER until it has ${reason}; run \`lvsctl apply\``,
+        `the configuration is outdated, so this director avoids becoming MASTER until it receives ${reason}; run \`lvsctl apply\``,
         { director },
       );
     }

@@ -43,7 +43,7 @@ export const CATALOGUE: readonly CatalogueEntry[] = [
   },
   {
     name: 'plan',
-    summary: 'show what apply would change on each host',
+    summary: 'show what `lvsctl apply` would change on each host',
     load: async () => (await import('./plan/command.ts')).planCommand(),
   },
   {
@@ -53,7 +53,7 @@ export const CATALOGUE: readonly CatalogueEntry[] = [
   },
   {
     name: 'destroy',
-    summary: 'remove everything that apply installed',
+    summary: 'remove everything that `lvsctl apply` installed',
     load: async () => (await import('./destroy.ts')).destroyCommand(),
   },
   {
@@ -63,7 +63,7 @@ export const CATALOGUE: readonly CatalogueEntry[] = [
   },
   {
     name: 'migrate',
-    summary: 'replace keepalived with lvs-agent on one director, or revert that',
+    summary: 'replace keepalived with lvs-agent on one director, or switch back',
     load: async () => (await import('./migrate/command.ts')).migrateCommand(),
   },
   {

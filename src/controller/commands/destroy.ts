@@ -38,7 +38,7 @@ Examples:
 
 export function destroyCommand(): Command {
   const command = new Command('destroy')
-    .description('Removes everything that apply installed on the hosts of the topology, and nothing else.')
+    .description('Removes everything that `lvsctl apply` installed on the hosts of the topology, and nothing else.')
     .argument('[topology]', 'topology file (same as -t)')
     .option('--yes', 'do not ask for confirmation (required without a terminal)')
     .option('--check', 'only show what would be removed')

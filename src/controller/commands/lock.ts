@@ -10,7 +10,7 @@ import { type ClusterOptions, openCluster } from './context/cluster.ts';
 
 const HELP_TEXT = `
 A run that changes hosts holds a lock on every director until it ends. The next run takes the lock over automatically
-if the holder was killed, lost power, or has been silent for 30 s. You need to release the lock only if the holder
+if the holder was killed, lost power, or has not responded for 30 s. You need to release the lock only if the holder
 is still running but stuck.
 
 Examples:

@@ -12,7 +12,8 @@ export const EVENT_CODES = {
   'agent.peer_lost': 'Peer sync messages from another director have stopped arriving.',
   'agent.peer_recovered': 'Peer sync messages from another director are arriving again.',
   'agent.peer_rejected': 'A peer sync message was rejected, for example because of its key or its timestamp.',
-  'agent.reconcile_failed': 'A reconciliation of IPVS failed with an unexpected error.',
+  'agent.reconcile_failed':
+    'An unexpected error occurred while the agent was updating IPVS to match the configuration.',
   'agent.request_failed': 'An API request failed with an internal error.',
   'agent.state_read_failed': 'A state file is unreadable or invalid and was ignored.',
   'agent.state_write_failed': 'A state file could not be written.',
@@ -27,12 +28,15 @@ export const EVENT_CODES = {
   'alert.spool_read_failed': 'The folder of the alert queue could not be read.',
   'alert.spool_write_failed': 'The alert queue could not be updated on disk.',
 
-  'check.leases_read_failed': 'The file of marks and ports for `via: vip` checks could not be read.',
-  'check.leases_write_failed': 'The file of marks and ports for `via: vip` checks could not be written.',
+  'check.leases_read_failed':
+    'The agent could not read the file that stores the firewall marks and source ports of `via: vip` checks.',
+  'check.leases_write_failed':
+    'The agent could not write the file that stores the firewall marks and source ports of `via: vip` checks.',
   'check.realserver_down': 'A health check of a realserver changed to down.',
   'check.realserver_up': 'A health check of a realserver changed to up.',
   'check.fail_open_started': 'Most checks of a service failed together, so its realservers keep receiving traffic.',
-  'check.fail_open_ended': 'A service left fail-open, and its weights follow the checks again.',
+  'check.fail_open_ended':
+    'Fail-open ended for a service. Health checks decide again which of its realservers get traffic.',
   'check.quorum_lost': "The weight of a service's healthy realservers fell below its quorum.",
   'check.quorum_regained': 'A service reached its quorum again.',
   'check.sorry_started': "A service's traffic now goes to its sorry server.",
@@ -43,17 +47,18 @@ export const EVENT_CODES = {
 
   'config.activated': 'A new configuration is active.',
   'config.load_failed': 'A stored configuration is unreadable or invalid.',
-  'config.outdated': 'Another director has a newer configuration, so this director is held as BACKUP.',
-  'config.outdated_hold_released': 'This director is no longer held for an outdated configuration.',
+  'config.outdated': 'Another director has a newer configuration, so this director avoids becoming MASTER.',
+  'config.outdated_hold_released': 'An outdated configuration no longer keeps this director from becoming MASTER.',
   'config.rolled_back': 'A new configuration could not be applied and was rolled back.',
   'config.write_failed': 'The last good configuration could not be saved or restored.',
 
   'ipvs.drained_removed': 'Entries were removed from the IPVS table after their drain finished or timed out.',
   'ipvs.expire_failed': 'Closed connections could not be expired before a hand-over.',
   'ipvs.external_change': 'The IPVS table differed from the desired table for no known reason and was corrected.',
-  'ipvs.flush_failed': 'The IPVS table could not be cleared for `on_start: flush`.',
-  'ipvs.flushed': 'The IPVS table was cleared for `on_start: flush`.',
-  'ipvs.relay_marks_failed': 'The firewall marks that relay connections during a hand-over could not be installed.',
+  'ipvs.flush_failed': '`on_start: flush` is set, but the agent could not clear the IPVS table.',
+  'ipvs.flushed': 'The agent cleared the IPVS table because `on_start: flush` is set.',
+  'ipvs.relay_marks_failed':
+    'The agent could not install the firewall marks that forward connections to the previous MASTER during a hand-over.',
   'ipvs.settings_failed': 'Firewall marks, timeouts or connection sync daemons could not be set up.',
   'ipvs.table_failed': 'The IPVS table could not be read or changed.',
   'ipvs.table_recovered': 'The IPVS table matches the configuration again after an error.',
@@ -67,10 +72,11 @@ export const EVENT_CODES = {
   'notify.states_skipped': 'Queued state changes were dropped without running their notify commands.',
 
   'override.expired': 'A drain or weight override expired.',
-  'override.read_failed': 'The saved overrides or their removal records could not be read.',
+  'override.read_failed':
+    'The agent could not read the saved drains and weight overrides, or the list of those that were removed.',
   'override.removed': 'A drain or weight override was removed, here or on another director.',
   'override.set': 'A drain or weight override was set, here or on another director.',
-  'override.sync_failed': 'Overrides received from another director could not be saved.',
+  'override.sync_failed': 'Drains or weight overrides received from another director could not be saved.',
 
   'tracker.file_check_failed': 'The agent cannot determine whether a tracked file exists.',
   'tracker.file_down': 'A tracked file exists, so its tracker is down.',
@@ -79,29 +85,35 @@ export const EVENT_CODES = {
   'tracker.script_down': 'A tracked script is down.',
   'tracker.script_up': 'A tracked script is up.',
 
-  'vrrp.auto_failover_started': 'This director steps down because its checks fail and those of another director pass.',
-  'vrrp.deferral_ended': 'This director no longer defers to a healthier director.',
-  'vrrp.deferral_started': 'This director avoids the MASTER role because another director is healthier.',
+  'vrrp.auto_failover_started':
+    'This director gives up the MASTER role because health checks fail here but pass on another director.',
+  'vrrp.deferral_ended':
+    'This director no longer leaves the MASTER role to a director with better health check results.',
+  'vrrp.deferral_started':
+    'This director avoids the MASTER role because another director has better health check results.',
   'vrrp.hand_over_failed': 'A hand-over failed, and this director is still MASTER.',
   'vrrp.hand_over_requested': 'An operator requested a hand-over of the MASTER role.',
   'vrrp.hand_over_started': 'This director started to hand over the MASTER role.',
-  'vrrp.hmac_change_pending': 'New HMAC settings wait until all directors have the new configuration.',
+  'vrrp.hmac_change_pending': 'New HMAC settings will not be used until all directors have the new configuration.',
   'vrrp.hmac_changed': 'Advertisements now use the new HMAC settings.',
   'vrrp.hmac_old_retired': 'Advertisements with the old HMAC settings are no longer accepted.',
   'vrrp.hmac_read_failed': 'The previous HMAC settings could not be read.',
   'vrrp.hmac_write_failed': 'The HMAC rotation state could not be saved.',
-  'vrrp.hold_expired': 'A hold that kept this director from becoming MASTER expired.',
-  'vrrp.hold_placed': 'A hold keeps this director from becoming MASTER.',
-  'vrrp.hold_released': 'A hold that kept this director from becoming MASTER was released.',
-  'vrrp.holds_read_failed': 'The saved holds could not be read.',
+  'vrrp.hold_expired': 'A hold expired. The hold had kept this director from becoming MASTER.',
+  'vrrp.hold_placed': 'A hold was set. It keeps this director from becoming MASTER.',
+  'vrrp.hold_released': 'A hold was released. The hold had kept this director from becoming MASTER.',
+  'vrrp.holds_read_failed': 'The agent could not read the saved holds, which keep this director from becoming MASTER.',
   'vrrp.process_down': 'The VRRP process is not responding.',
   'vrrp.process_up': 'The VRRP process is responding.',
-  'vrrp.relay_ended': 'This director stopped relaying connections to the previous MASTER.',
-  'vrrp.relay_started': 'This director started relaying unknown connections to the previous MASTER.',
-  'vrrp.state_reported': 'The state of an instance when the agent connected to the VRRP process.',
+  'vrrp.relay_ended': 'This director stopped forwarding connections to the previous MASTER.',
+  'vrrp.relay_started':
+    'This director started forwarding connections that are not in its IPVS table to the previous MASTER.',
+  'vrrp.state_reported': 'The agent connected to the VRRP process and found an instance in this state.',
   'vrrp.transition': 'An instance changed its VRRP state.',
-  'vrrp.unknown_router_detected': 'An unknown or mismatched VRRP router advertises the VRID of an instance.',
-  'vrrp.unknown_router_gone': 'An unknown or mismatched VRRP router has stopped advertising.',
+  'vrrp.unknown_router_detected':
+    'Another VRRP router uses the VRID of an instance. That router is not in the topology, or its settings differ.',
+  'vrrp.unknown_router_gone':
+    'A VRRP router that is not in the topology, or whose settings differ, has stopped advertising.',
 } as const satisfies Record<`${EventKind}.${string}`, string>;
 
 export type EventCode = keyof typeof EVENT_CODES;

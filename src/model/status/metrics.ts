@@ -100,7 +100,7 @@ type PeerState = NonNullable<AgentState['exchange']>['peers'][number];
 // biome-ignore format: a table
 const PEER: readonly Row<PeerState>[] = [
   ['gauge', 'lvs_peer_last_heard_seconds', 'Unix time of the last valid message from the peer director, or 0 if there was none.', ({ heardAt }) => (heardAt ?? 0) / 1000],
-  ['gauge', 'lvs_peer_agrees', '1 if the peer director is reachable and has the same configuration and overrides, otherwise 0.', ({ agrees }) => Number(agrees)],
+  ['gauge', 'lvs_peer_agrees', '1 if the peer director is reachable and has the same configuration, drains and weight overrides, otherwise 0.', ({ agrees }) => Number(agrees)],
 ];
 
 // biome-ignore format: a table
@@ -110,7 +110,7 @@ const AGENT: readonly Row<AgentState>[] = [
   ['gauge', 'lvs_config_refused', '1 if the last configuration sent to the agent was rejected or rolled back, otherwise 0.', ({ config }) => Number(config.error !== null)],
   ['gauge', 'lvs_alarms', 'Number of active alarms on the agent. Run lvsctl status to see them.', ({ alarms }) => alarms.length],
   ['gauge', 'lvs_vrrp_process_up', '1 if the VRRP process responds, otherwise 0.', ({ vrrp }) => Number(vrrp.alive)],
-  ['gauge', 'lvs_vrrp_lateness_last_seconds', 'How late the most recent timer of the VRRP process fired.', ({ vrrp }) => vrrp.latenessMs.last / 1000],
+  ['gauge', 'lvs_vrrp_lateness_last_seconds', 'Delay between the scheduled time and the actual time of the most recent timer in the VRRP process.', ({ vrrp }) => vrrp.latenessMs.last / 1000],
   ['gauge', 'lvs_vrrp_lateness_worst_seconds', 'Largest timer delay of the VRRP process since it started.', ({ vrrp }) => vrrp.latenessMs.worst / 1000],
   ['gauge', 'lvs_holds', 'Number of holds that keep VRRP instances on this director from becoming MASTER.', ({ holds = [] }) => holds.length],
   ['gauge', 'lvs_relayed_connections', 'Number of connections being relayed to the previous MASTER after a planned failover.', ({ relays = [] }) => relays.reduce((sum, item) => sum + item.connections, 0)],
@@ -124,7 +124,7 @@ const INSTANCE: readonly Row<InstanceState>[] = [
   ['gauge', 'lvs_vrrp_base_priority', 'Configured VRRP priority.', ({ basePriority }) => basePriority],
   ['counter', 'lvs_vrrp_transitions_total', 'Number of state changes of the VRRP instance since the VRRP process started.', ({ transitions }) => transitions],
   ['gauge', 'lvs_vrrp_foreign_owners', 'Number of address conflicts: VIPs of the instance that another host was found to be using.', ({ owners = [] }) => owners.length],
-  ['gauge', 'lvs_vrrp_strangers', 'Number of unknown or mismatched VRRP routers that advertised the same VRID in the last minute.', ({ strangers = [] }) => strangers.length],
+  ['gauge', 'lvs_vrrp_strangers', 'Number of VRRP routers that advertised the same VRID in the last minute and are not in the topology or have different settings.', ({ strangers = [] }) => strangers.length],
   ['counter', 'lvs_vrrp_adverts_sent_total', 'Number of VRRP advertisements sent.', ({ advertsSent }) => advertsSent],
   ['counter', 'lvs_vrrp_adverts_received_total', 'Number of VRRP advertisements received and accepted.', ({ advertsReceived }) => advertsReceived],
 ];
@@ -190,7 +190,7 @@ function buildAgentFamilies({ cluster, director, release, version, overrides }: 
     ]),
     gauge(
       'lvs_override_weight',
-      'Weight override set by an operator, 0 for a drain. An empty service label means all services.',
+      'Weight that an operator has set for the realserver, or 0 if it is drained. An empty service label means all services.',
       weights,
     ),
   ];
@@ -263,7 +263,7 @@ function buildCheckFamilies(checks: readonly CheckState[]): MetricFamily[] {
   return [
     gauge(
       'lvs_realserver_verdict',
-      '1 for the current health status of the realserver in the service, 0 for the others. Combines all its checks.',
+      '1 for the current health status of the realserver in the service, 0 for the other statuses. The status combines all checks of the realserver.',
       verdicts,
     ),
     gauge('lvs_check_falls', 'Number of recent failures of a check that is flapping.', flapping),

@@ -114,7 +114,7 @@ describe('a director whose checks fail', () => {
       [],
     ]);
     expect(lb1.lines.join()).toContain(
-      'public: deferring to lb2: most checks of service http fail here but pass on lb2',
+      'public: leaving the MASTER role to lb2: most checks of service http fail here but pass on lb2',
     );
     pair.handOver();
     pair.seconds(60);

@@ -12,7 +12,8 @@ beforeEach(() => {
 afterEach(() => directors.end());
 
 const [LB1, LB2] = [parseAddress(ADDRESSES['lb1'] ?? '')!, parseAddress(ADDRESSES['lb2'] ?? '')!];
-const OUTDATED_REASON = 'configuration generation 8 (lb1 has it, this director has 7)';
+const OUTDATED_REASON =
+  'configuration generation 8 (lb1 already runs that generation, but this director runs generation 7)';
 const [WAITS_1, WAITS_2] = ['a peer sync message from lb2', 'a peer sync message from lb1'];
 
 function pair(first: object = {}, second: object = {}): [Director, Director] {
@@ -120,7 +121,9 @@ describe('a director with an older configuration', () => {
     directors.clock.advance(10_000);
     expect([lb2.held, lb2.peerSync.releaseOutdatedHold()]).toEqual([[], false]);
     lb1.configure({ self: 'lb1', generation: 9 });
-    expect(lb2.held).toEqual(['configuration generation 9 (lb1 has it, this director has 7)']);
+    expect(lb2.held).toEqual([
+      'configuration generation 9 (lb1 already runs that generation, but this director runs generation 7)',
+    ]);
   });
 
   it('raises an alarm if the generation is equal but the content differs', () => {

@@ -49,7 +49,7 @@ async function holdInstances(run: Run, host: HostRun, pins: readonly InstanceHol
       host,
       createHostFailure(
         wanted.host,
-        `cannot hold this director as BACKUP because its agent is not responding: ${silence}.`,
+        `cannot force this director to stay BACKUP because its agent is not responding: ${silence}.`,
       ),
     );
   }
@@ -57,7 +57,7 @@ async function holdInstances(run: Run, host: HostRun, pins: readonly InstanceHol
     return failHost(
       run,
       host,
-      createHostFailure(wanted.host, 'cannot hold this director as BACKUP because its agent is too old.', [
+      createHostFailure(wanted.host, 'cannot force this director to stay BACKUP because its agent is too old.', [
         'Apply the previous topology first to upgrade the agents, then apply this change.',
       ]),
     );
@@ -121,12 +121,12 @@ async function waitForAdverts(run: Run, host: HostRun, withMaster: readonly stri
       ({ name, state, master }) => withMaster.includes(name) && state === 'BACKUP' && master === null,
     );
     if (waiting === undefined) return true;
-    const why = `no advertisements from the MASTER of ${waiting.name} since it was updated`;
+    const why = `no advertisements from the MASTER of ${waiting.name} since the update`;
     if (Date.now() > deadline || run.signal?.aborted) {
       return failHost(
         run,
         host,
-        createHostFailure(host.target.wanted.host, `${why}; this director stays held as BACKUP.`, [
+        createHostFailure(host.target.wanted.host, `${why}; this director is still forced to stay BACKUP.`, [
           'check the firewalls and the VRRP interface on both directors, then apply again',
         ]),
       );

@@ -44,7 +44,7 @@ function checkDirectorInUse({ director, vrrp }: AgentState): InUseReason[] {
     if (lameDuckUntil === undefined) return [];
     return {
       why: `${director} still serves connections of ${name}`,
-      hint: 'wait until lvsctl status no longer shows it as a lame duck',
+      hint: 'wait until lvsctl status no longer shows "lame duck" for this director',
     };
   });
 }

@@ -156,7 +156,7 @@ export function findDrainWarnings({ services, ipvs }: Config, targets: readonly 
   if (reusing.length === 0 || ipvs.sysctl['conn_reuse_mode'] !== '0') return [];
   const names = reusing.map(({ name }) => name).join(' and ');
   return [
-    `the topology sets net.ipv4.vs.conn_reuse_mode to 0: before Linux 5.16, clients of ${names} that reuse a source port within two minutes may still reach a drained realserver`,
+    `the topology sets net.ipv4.vs.conn_reuse_mode to 0: on kernels older than Linux 5.16, clients of ${names} that reuse a source port within two minutes may still reach a drained realserver`,
   ];
 }
 

@@ -86,7 +86,7 @@ export function listPinChanges(
       {
         sign: '!',
         what: `VRRP ${instance.name}: ${why.join(', ')}`,
-        why: 'incompatible change: BACKUPs are held until all directors are updated',
+        why: 'incompatible change: BACKUPs cannot take over until all directors are updated',
       },
     ];
   });

@@ -61,7 +61,10 @@ export function applyCommand(): Command {
     .option('--check', 'only show what would change')
     .option('--diff', 'also show the changes inside files (implied by -v)')
     .option('--service <name>', 'apply only the changes to this service')
-    .option('--partial', 'skip unreachable directors; when they return, they stay BACKUP until the next apply')
+    .option(
+      '--partial',
+      'skip unreachable directors; when they return, they stay BACKUP until you run `lvsctl apply` again',
+    )
     .option('--allow-removals <count>', 'allow this many services to be removed or to lose their last realserver');
   return addLockWaitOption(addLimitOptions(command))
     .addHelpText('after', EXAMPLES)

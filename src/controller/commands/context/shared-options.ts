@@ -18,7 +18,7 @@ export function addLimitOptions(command: Command): Command {
   return command
     .option(
       '--limit <hosts>',
-      'select hosts by name, group, glob or @failed; a,b (union)  a,&b (intersection)  a,!b (exclusion)',
+      'select hosts by name, group, glob or @failed; combine them as a,b (in a or b), a,&b (in both) or a,!b (in a but not in b)',
     )
     .option('--list-hosts', 'only list the selected hosts');
 }

@@ -68,7 +68,9 @@ Exit codes:
 
 export function drainCommand(): Command {
   return new Command('drain')
-    .description('Stops new connections to realservers by setting their weight to 0 on every director, until undrain.')
+    .description(
+      'Stops new connections to realservers by setting their weight to 0 on every director, until you undrain them.',
+    )
     .argument('<rs...>', 'realservers, groups, or patterns')
     .option('--service <name>', 'drain only in this service (may be repeated)', collectRepeated)
     .option('--wait', 'wait until no connections remain')

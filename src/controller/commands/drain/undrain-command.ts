@@ -17,7 +17,7 @@ interface UndrainCommandOptions extends ClusterOptions {
 
 const EXAMPLES = `
 Removes the drain on every director, no matter who created it. The realserver gets traffic again if its health checks
-pass. A director that is down receives the undrain from its peers when it returns, even for a drain that only it had.
+pass. A director that is down receives the undrain from its peers when it returns, even if they never had the drain.
 You can also name a realserver that is no longer in the topology. undrain takes no lock.
 
 Examples:

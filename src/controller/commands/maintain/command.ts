@@ -92,10 +92,10 @@ export function maintainCommand(): Command {
     .option('--max-fail <hosts>', 'how many hosts may fail before no new batch is started', '0')
     .option(
       '--timeout <duration>',
-      'timeout of each step (default: drain.timeout to drain, 30m for the command, 5m to become healthy)',
+      'timeout of each step (default: drain.timeout for the drain, 30m for the command, 5m for the health checks)',
     )
     .option('--service <name>', 'drain only in this service (may be repeated)', collectRepeated)
-    .option('--again', 'also run on hosts that an interrupted run has already finished')
+    .option('--again', 'repeat the work on hosts that were already finished before an interruption')
     .option('--check', 'only show what would be done')
     .addHelpText('after', EXAMPLES)
     .action(async (names: string[], _options, command: Command) => {

@@ -38,7 +38,7 @@ Exit codes: 0 no changes; 2 changes found; 4 hosts unreachable; 7 host key or au
 
 export function planCommand(): Command {
   const command = new Command('plan')
-    .description('Shows what apply would change on each host.')
+    .description('Shows what `lvsctl apply` would change on each host.')
     .argument('[topology]', 'topology file (same as -t)')
     .option('-o, --out <file>', 'save the plan; `lvsctl apply FILE` applies exactly this plan, or fails')
     .option('--diff', 'also show the changes inside files (implied by -v)')

@@ -71,7 +71,9 @@ export function buildAgentRequest(method: 'PUT' | 'POST', path: string, body: st
 function findConfigChangeReason({ agent }: HostFacts, { configHash, generation }: OperationContext): string | null {
   if (!agent?.state) return `cannot read the agent's state: ${agent?.silence ?? 'unknown reason'}`;
   if (agent.state.config.hash !== configHash) return 'the topology has changed';
-  return agent.state.config.generation === generation ? null : 'same content, but the agent has an older generation';
+  return agent.state.config.generation === generation
+    ? null
+    : 'the content is the same, but the agent has an older generation number';
 }
 
 function findAgentStartReason(

@@ -14,6 +14,6 @@ export function listConnectionTableWarnings({ director }: DesiredHost, { connect
     ? `ip_vs is built into this kernel, so add ip_vs.conn_tab_bits=${desiredBits} to the kernel command line`
     : 'The size cannot change while ip_vs is loaded';
   return [
-    `the IPVS connection table has 2^${bits} buckets, but the topology sets 2^${desiredBits}. ${remedy}. To use the new size, make another director MASTER (lvsctl failover) and reboot this one. It keeps working until then.`,
+    `the IPVS connection table has 2^${bits} buckets, but the topology sets 2^${desiredBits}. ${remedy}. To use the new size, make another director MASTER (lvsctl failover) and reboot this one. This director keeps working until then.`,
   ];
 }

@@ -8,7 +8,7 @@ export const scriptUserOperation: Operation = {
   decide({ director }, { system }) {
     if (director === null || system.scriptUser) return { nothing: director === null ? 'not a director' : 'exists' };
     return toOperationResult(
-      [{ sign: '+', what: `user ${SCRIPT_USER}`, why: 'runs check and notify scripts' }],
+      [{ sign: '+', what: `user ${SCRIPT_USER}`, why: 'this user runs check and notify scripts' }],
       [
         runCommand(
           'useradd',

@@ -5,12 +5,12 @@
 
 /** The first matching entry is used. A null value matches any value, and `*` matches an interface name. */
 const REASONS: readonly (readonly [key: string, value: string | null, reason: string])[] = [
-  ['net.ipv4.ip_forward', '1', 'NAT requires forwarding the replies of realservers'],
-  ['net.ipv6.conf.all.forwarding', '1', 'NAT requires forwarding the replies of realservers'],
+  ['net.ipv4.ip_forward', '1', 'with NAT, the director must forward the replies of realservers'],
+  ['net.ipv6.conf.all.forwarding', '1', 'with NAT, the director must forward the replies of realservers'],
   ['net.ipv4.conf.*.send_redirects', '0', 'ICMP redirects would let traffic bypass the director'],
-  ['net.ipv4.conf.*.arp_ignore', '1', 'do not answer ARP for a VIP on lo'],
-  ['net.ipv4.conf.*.arp_announce', '2', 'do not use a VIP as the source of ARP requests'],
-  ['net.ipv4.conf.*.arp_filter', '0', 'lets the virtual MAC interface answer ARP'],
+  ['net.ipv4.conf.*.arp_ignore', '1', 'the host must not answer ARP for a VIP on lo'],
+  ['net.ipv4.conf.*.arp_announce', '2', 'the host must not use a VIP as the source of ARP requests'],
+  ['net.ipv4.conf.*.arp_filter', '0', 'the virtual MAC interface must be able to answer ARP'],
   ['net.ipv4.conf.*.promote_secondaries', '1', 'removing one address must not remove others in its subnet'],
   ['net.ipv4.conf.*.rp_filter', '2', 'replies may leave through a different interface'],
   [
@@ -18,9 +18,9 @@ const REASONS: readonly (readonly [key: string, value: string | null, reason: st
     '1',
     'replies to checks with via: vip come from the VIP, so * must accept packets with a local source address',
   ],
-  ['net.ipv6.conf.*.accept_ra', '0', 'do not derive IPv6 addresses from the virtual MAC'],
-  ['net.ipv6.conf.*.autoconf', '0', 'do not derive IPv6 addresses from the virtual MAC'],
-  ['net.ipv4.vs.conn_reuse_mode', '3', 'a reused client port must not lead to a drained realserver'],
+  ['net.ipv6.conf.*.accept_ra', '0', 'the kernel must not derive IPv6 addresses from the virtual MAC'],
+  ['net.ipv6.conf.*.autoconf', '0', 'the kernel must not derive IPv6 addresses from the virtual MAC'],
+  ['net.ipv4.vs.conn_reuse_mode', '3', 'a client that reuses a source port must not reach a drained realserver'],
   [
     'net.ipv4.vs.expire_quiescent_template',
     '1',
@@ -36,11 +36,15 @@ const REASONS: readonly (readonly [key: string, value: string | null, reason: st
   [
     'net.ipv4.vs.backup_only',
     '0',
-    'IPVS must keep forwarding on a BACKUP, which runs checks through it and may be MASTER for another VIP',
+    'a BACKUP must keep forwarding, because it sends checks through IPVS and may be MASTER for another VIP',
   ],
   ['net.ipv4.vs.sloppy_tcp', '0', 'only a SYN opens a connection, except during a handover'],
-  ['net.ipv4.vs.sync_sock_size', null, 'a larger buffer loses fewer connection sync messages under load'],
-  ['net.ipv4.vs.sync_threshold', null, 'sets after how many packets a connection is synced, and how often'],
+  ['net.ipv4.vs.sync_sock_size', null, 'with a larger buffer, fewer connection sync messages are lost under load'],
+  [
+    'net.ipv4.vs.sync_threshold',
+    null,
+    'this value sets when a connection is first synced, and how often it is synced again',
+  ],
 ];
 
 /** Returns `; ` followed by the reason, or an empty string if there is none. */

@@ -22,7 +22,7 @@ export const checkDefaults = record('default timing for health checks', {
     interval,
     '5s',
     descriptions.interval,
-    'A failed realserver is taken out of service within about 14s, and even thousands of probes cause little load.',
+    'With the default timing, a failed realserver is taken out of service within 13s. At this interval, even thousands of probes cause little load.',
     '10s',
   ),
   timeout: defaulted(
@@ -39,7 +39,13 @@ export const checkDefaults = record('default timing for health checks', {
     'A single lost packet should not count as an outage.',
     '1',
   ),
-  retry_delay: defaulted(pause, '1s', descriptions.retry_delay, 'Gives a restarting process time to come back.', '2s'),
+  retry_delay: defaulted(
+    pause,
+    '1s',
+    descriptions.retry_delay,
+    'The delay gives a restarting application time to come back.',
+    '2s',
+  ),
   rise: defaulted(
     integer(1, 100),
     '2',
@@ -52,7 +58,7 @@ export const checkDefaults = record('default timing for health checks', {
     'the value of `interval`',
     descriptions.warmup,
     '5s',
-    'Spreads the probes over time, so that thousands of them are not sent at once.',
+    'The random delay spreads the probes over time, so that thousands of them are not sent at once.',
   ),
 });
 
@@ -75,7 +81,7 @@ const from = record('{ address, port }', {
     integer(0, 65535),
     '0',
     'The source port of the probe. 0 lets the kernel choose one.',
-    'A fixed port allows only one probe at a time.',
+    'With a fixed source port, only one probe can run at a time.',
     '0',
   ),
 });
@@ -106,7 +112,7 @@ const target = {
   via: defaulted(
     oneOf('rip', 'vip'),
     'rip',
-    "The path that the probe takes. `rip` probes the realserver's own address. `vip` takes the same path as a client: it connects to each listener of the service (only those on `port`, if set), and IPVS on this director forwards it to the realserver, on MASTER and BACKUP alike. This detects a VIP that is missing on the realserver, an application that does not listen on the VIP, and a broken tunnel. `vip` works for tcp, http, https, smtp, dns and udp checks, and the agent chooses the address, source and mark. With DR and TUN, it enables the accept_local sysctl on the interface that receives the replies.",
+    "The path that the probe takes. `rip` probes the realserver's own address. `vip` takes the same path as a client: the probe connects to each listener of the service, and IPVS on this director forwards the probe to the realserver. If `port` is set, only the listeners on that port are probed. This works on both MASTER and BACKUP. It detects a VIP that is missing on the realserver, an application that does not listen on the VIP, and a broken tunnel. `vip` works for tcp, http, https, smtp, dns and udp checks. The agent chooses the destination address, the source and the firewall mark. With DR and TUN, lvsctl enables the accept_local sysctl on the interface that receives the replies.",
     '`rip` needs no firewall marks, and the director does not have to accept packets that have a local source address. Use `vip` to detect faults that only clients would see.',
     'vip',
   ),

@@ -35,7 +35,7 @@ export const sync = record('connection sync settings', {
   interface: optional(
     interfaceName,
     "the interface of each director's last `dip`",
-    'The interface for connection sync messages. They are not authenticated, so do not use the client network.',
+    'The interface for connection sync messages. These messages are not authenticated, so do not use an interface on the client network.',
     'eth1',
   ),
   id: optional(
@@ -47,8 +47,8 @@ export const sync = record('connection sync settings', {
   threshold: defaulted(
     threshold,
     '[2, 50]',
-    'When a connection is synced, as [N, PERIOD]: at packet number N, then every PERIOD packets (net.ipv4.vs.sync_threshold).',
-    'Syncing at packet 2 also covers idle connections. Packet 1 is the SYN, which the kernel does not sync.',
+    'When a connection is synced to the other directors, written as [N, PERIOD]. The connection is first synced at its packet number N, and then again every PERIOD packets (net.ipv4.vs.sync_threshold).',
+    'With N = 2, a connection is synced even if it becomes idle right after the handshake. Packet 1 is the SYN, which the kernel does not sync.',
     '[2, 50]',
   ),
   maxlen: defaulted(
@@ -111,7 +111,7 @@ export const ipvs = record('IPVS settings', {
     "the kernel's default, 12",
     'The number of hash buckets in the IPVS connection table, as a power of two. It takes effect when the ip_vs module is loaded. If the module is already loaded with another size, `lvsctl plan` warns until the director is rebooted.',
     '20',
-    'Raise it for far more than a million concurrent connections, which make the hash chains long. Each bucket takes 8 bytes.',
+    'A larger table is needed only for far more than a million concurrent connections, because the hash chains then become long. Each bucket takes 8 bytes.',
   ),
   on_start: defaulted(
     oneOf('adopt', 'flush'),
@@ -124,21 +124,21 @@ export const ipvs = record('IPVS settings', {
     oneOf('keep', 'flush'),
     'keep',
     'What the agent does with the IPVS table when it stops: `keep` leaves it in place, `flush` clears it. The VIPs are always removed.',
-    'Connections through this director keep working.',
+    'With `keep`, open connections through this director continue to work after the agent stops.',
     'flush',
   ),
   probe_marks: defaulted(
     markRange,
     '0x4c560000/16',
-    'The range of firewall marks reserved for the agent. It uses one mark for each realserver that has a `via: vip` check, and the last marks of the range for planned failovers. Services and checks must not use these marks, and `lvsctl status` does not show them.',
+    'The range of firewall marks reserved for the agent. The agent uses one mark for each realserver that has a `via: vip` check. It uses the last marks of the range during planned failovers. Services and checks must not use these marks, and `lvsctl status` does not show them.',
     'Other software is unlikely to use this range (0x4c56 is "LV" in ASCII).',
     '0x4c570000/16',
   ),
   sysctl: defaulted(
     named(vsSysctl, textOrNumber),
     '{}',
-    'Sysctls under net.ipv4.vs, written without that prefix. They override the values that lvsctl sets by default: conn_reuse_mode 3 (with DR or TUN), expire_quiescent_template 1, expire_nodest_conn 0 (except while a realserver with weight 0 is being emptied), backup_only 0, sloppy_tcp 0 (except during a planned failover) and sync_sock_size 4194304.',
-    'With conn_reuse_mode 3, a client that reuses a source port is not sent back to a drained realserver. With expire_nodest_conn 1, a single failed check would drop connections.',
+    'Sysctls under net.ipv4.vs, written without that prefix. They override the values that lvsctl sets by default: conn_reuse_mode 3 (with DR or TUN), expire_quiescent_template 1, expire_nodest_conn 0 (the agent may set it to 1 while a realserver with weight 0 still has connections), backup_only 0, sloppy_tcp 0 (except during a planned failover) and sync_sock_size 4194304.',
+    'lvsctl sets conn_reuse_mode to 3 so that IPVS chooses a realserver again when a client reuses a source port. Otherwise the new connection could go to a drained realserver. lvsctl sets expire_nodest_conn to 0 because, with 1, a single failed check could drop open connections.',
     '{ expire_nodest_conn: 1 }',
   ),
 });

@@ -47,7 +47,7 @@ const datagram = required(
   '{ hex: "3031" }',
 );
 const UDP_EXPECT_DEFAULT =
-  'any reply passes, and so does no reply; only an ICMP error fails the check. Without a reply, the check passes after the timeout but not before 4s, because the kernel needs that long to report an unreachable host';
+  'none, so only an ICMP error fails the check. The check passes if any reply arrives. It also passes if nothing arrives before the timeout. In that case it waits at least 4s, because the kernel needs that long to report an unreachable host';
 
 const kinds = {
   tcp: record('a tcp check', {
@@ -111,7 +111,7 @@ const kinds = {
     ),
     expect: optional(
       line,
-      'any response without an error passes, even an empty one',
+      'none, so any response without an error code passes the check, even if it has no records',
       'For a DNS check: the address, name or text that one record of the queried type must contain. For MX, SOA and SRV records, give one field, or all fields separated by spaces. If a truncated response lacks the value, the query is repeated over TCP within the same timeout.',
       '192.0.2.1',
     ),
@@ -131,7 +131,7 @@ const kinds = {
     sets_weight: defaulted(
       flag,
       'false',
-      "Lets the script's exit code set the realserver's weight, like keepalived's misc_dynamic. 0 means up with the configured weight, 1 means down, and 2 to 255 mean up with a weight of the exit code minus 2. If several checks set a weight, the lowest applies. A weight override or a drain takes precedence.",
+      "Lets the script's exit code set the realserver's weight, like keepalived's misc_dynamic. Exit code 0 means up, with the configured weight. Exit code 1 means down. An exit code N from 2 to 255 means up, with weight N minus 2. If several checks set a weight, the lowest weight applies. A drain, or a weight set by an operator, takes precedence.",
       'Weights normally come from the topology.',
       'true',
     ),

@@ -19,7 +19,7 @@ const sshWord = text('text without spaces', /^[^\s-]\S*$/);
 export const ssh = record('SSH settings', {
   host: optional(
     sshWord,
-    "the host's name in the topology",
+    'the first `dip` of a director, or the first `rip` of a realserver',
     'The address or host name for SSH connections.',
     'lb1.mgmt.example.com',
   ),
@@ -80,7 +80,7 @@ export const sshDefaults = optional(
 export const director = record('a director', {
   dip: required(
     named(interfaceName, oneOrMore(address), 1),
-    "The director's own IP addresses (DIPs): one address or a list for each interface. By default, VRRP runs on the first interface and uses its first address in the family of the VIPs. Connection sync uses the last interface.",
+    "The director's own IP addresses (DIPs): one address or a list for each interface. By default, VRRP runs on the first interface. It uses the first address of that interface that is in the same address family as the VIPs. Connection sync uses the last interface.",
     '{ eth0: [192.0.2.11, "2001:db8::11"], eth1: 198.51.100.11 }',
   ),
   vips: defaulted(
@@ -97,12 +97,16 @@ export const director = record('a director', {
 const gateway = alternatives('the address of a gateway, or { via: address, scope: rip | host }', {
   scalar: mapped(address, (via) => ({ via, scope: 'rip' as 'rip' | 'host' })),
   map: record('{ via: address, scope: rip | host }', {
-    via: required(address, "The directors' inside VIP, through which the realserver sends its replies.", '192.0.2.102'),
+    via: required(
+      address,
+      "The VIP that the directors hold on the realserver's network. The realserver sends its replies through this gateway.",
+      '192.0.2.102',
+    ),
     scope: defaulted(
       oneOf('rip', 'host'),
       'rip',
       "Which traffic uses the gateway. `rip` adds a policy rule only for packets from the realserver's `rip`; `host` also changes the host's default route.",
-      'The default route carries your SSH session and all other traffic, so lvsctl changes it only on request.',
+      'The default route carries your SSH session and all other traffic, so lvsctl changes it only if you set `scope: host`.',
       'host',
     ),
   }),
@@ -111,7 +115,7 @@ const gateway = alternatives('the address of a gateway, or { via: address, scope
 export const realserver = record('a realserver', {
   rip: required(
     oneOrMore(address),
-    "The realserver's own IP address (RIP), to which the directors forward traffic. You can list one IPv4 and one IPv6 address; each service uses the one in the family of its listeners.",
+    "The realserver's own IP address (RIP), to which the directors forward traffic. You can list one IPv4 and one IPv6 address; each service uses the address that is in the same address family as its listeners.",
     '[192.0.2.21, "2001:db8::21"]',
   ),
   weight: defaulted(
@@ -124,7 +128,7 @@ export const realserver = record('a realserver', {
   gateway: optional(
     gateway,
     'none; required for NAT',
-    "For NAT: the directors' inside VIP. The realserver sends its replies through this gateway.",
+    "For NAT: the VIP that the directors hold on the realserver's network. The realserver sends its replies through this gateway.",
     '{ via: 192.0.2.102, scope: host }',
   ),
   ssh: sshField,

@@ -45,7 +45,7 @@ export const httpFields = {
     named(token, line),
     '{}',
     'Additional headers for the HTTP request.',
-    'Host, User-Agent and Connection are always sent.',
+    'The check always sends the Host, User-Agent and Connection headers, and most servers need no others.',
     '{ x-probe: lvs }',
   ),
   status: defaulted(

@@ -15,7 +15,7 @@ export const metrics = record('{ port, interface, textfile }', {
   interface: optional(
     interfaceName,
     "the interface of each director's last `dip`",
-    'The interface on whose `dip` the agent serves metrics. Avoid the client network.',
+    "The interface on which the agent serves metrics. The agent listens on the director's own address (`dip`) on that interface. Do not use an interface on the client network.",
     'eth1',
   ),
   textfile: optional(

@@ -21,11 +21,11 @@ const notify = record('commands to run on state transitions', {
   backup: command('when the instance or sync group becomes BACKUP', 'down'),
   fault: command('when the instance or sync group goes to FAULT', 'fault'),
   stop: command(
-    'when the instance or sync group stops, because the agent is stopped (not restarted) or it is removed from the configuration',
+    'when the instance or sync group stops. This happens when it is removed from the configuration, or when the agent is stopped (but not when the agent is restarted)',
     'stop',
   ),
   any: command(
-    'on every state transition, after the command for that state. As in keepalived, four arguments are appended: INSTANCE or GROUP; the name; MASTER, BACKUP, FAULT or STOP; and the priority (0 for a group)',
+    'on every state transition, after the command for that state. As in keepalived, four arguments are appended: the type (INSTANCE or GROUP), the name, the new state (MASTER, BACKUP, FAULT or STOP), and the priority (0 for a group)',
     'any',
   ),
   user: notifyUser,
@@ -34,7 +34,7 @@ const notify = record('commands to run on state transitions', {
 export const notifyField = defaulted(
   notify,
   '{}',
-  'Commands to run on VRRP state transitions. They run one at a time, in order, for at most 30s each. Their child processes are killed when they exit. They get the environment variables LVS_CLUSTER, LVS_DIRECTOR, LVS_TYPE, LVS_NAME, LVS_STATE, LVS_FROM, LVS_PRIORITY, LVS_CAUSE, LVS_TIME and LVS_VIPS.',
+  'Commands to run on VRRP state transitions. They run one at a time, in order, for at most 30s each. When a command exits, its child processes are killed. Each command gets the environment variables LVS_CLUSTER, LVS_DIRECTOR, LVS_TYPE, LVS_NAME, LVS_STATE, LVS_FROM, LVS_PRIORITY, LVS_CAUSE, LVS_TIME and LVS_VIPS.',
   'Commands run only if you configure them.',
   '{ master: [/usr/local/bin/announce, up] }',
 );

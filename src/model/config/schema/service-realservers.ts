@@ -45,13 +45,13 @@ export const realserverEntry = alternatives<RawRealserverEntry>(
       upper_threshold: optional(
         threshold,
         'none',
-        'The realserver gets no new connections once it has this many.',
+        'The maximum number of connections. When the realserver reaches this number, it gets no new connections.',
         '5000',
       ),
       lower_threshold: optional(
         threshold,
         "the kernel's default, three quarters of `upper_threshold`",
-        'After reaching `upper_threshold`, the realserver gets new connections again when it has fewer than this many.',
+        'A realserver that has reached `upper_threshold` gets new connections again when its number of connections falls below this value.',
         '4000',
       ),
       checks: defaulted(
@@ -84,15 +84,15 @@ export const sorry = alternatives<'local' | RawSorry>('local, or { address, port
     quiesce: defaulted(
       flag,
       'false',
-      'Whether the realservers stay in the IPVS table with weight 0 while the sorry server is active. If false, each is removed when its connections have ended.',
-      'The IPVS table then shows only the servers that receive traffic.',
+      'Whether the realservers stay in the IPVS table with weight 0 while the sorry server is active. If false, each realserver is removed from the table when its connections have ended.',
+      'With false, the IPVS table shows only the servers that receive traffic.',
       'true',
     ),
     checks: defaulted(
       checks,
       '[]',
-      'Health checks for the sorry server. While they fail, it does not replace the realservers.',
-      'A failed sorry server is no worse than having none.',
+      'Health checks for the sorry server. While these checks fail, no traffic is sent to the sorry server.',
+      'Checks are rarely needed: for clients, a failed sorry server is no worse than no sorry server.',
       '[{ tcp: 8080 }]',
     ),
   }),

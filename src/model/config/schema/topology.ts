@@ -25,7 +25,7 @@ export const topology = record(
       oneOf('manage', 'check', 'ignore'),
       'check',
       "How lvsctl treats the hosts' firewalls: `manage` opens the required ports, `check` reports those that are blocked, and `ignore` skips the firewall.",
-      'Firewall rules are a security decision, so lvsctl changes them only on request.',
+      'Firewall rules are a security decision, so lvsctl changes them only if you set `firewall: manage`.',
       'manage',
     ),
     directors: required(
@@ -52,7 +52,7 @@ export const topology = record(
       named(name, script),
       '{}',
       'Commands that run periodically on the directors. VRRP instances can track their results (`track.scripts`).',
-      "An instance always tracks its interface's link, without any script.",
+      'No script is needed to detect a link failure, because a VRRP instance always tracks its own interface.',
       '{ nginx: { run: [/usr/bin/pgrep, nginx] } }',
     ),
     vrrp: defaulted(
@@ -66,7 +66,7 @@ export const topology = record(
       named(name, syncGroup),
       '{}',
       'Sync groups: sets of VRRP instances that fail over together.',
-      'They are mainly needed for NAT, to keep the outside and inside VIPs on the same director.',
+      'Sync groups are mainly needed for NAT, to keep the client-side VIP and the realserver-side VIP on the same director.',
       '{ both: [public, inside] }',
     ),
     sync: defaulted(
@@ -94,7 +94,7 @@ export const topology = record(
       metrics,
       '{}',
       "Ways to collect the agents' metrics in addition to `lvsctl metrics`.",
-      'The agent opens a metrics port only on request.',
+      'The agent opens a metrics port only if you set `metrics.port`.',
       '{ textfile: /var/lib/prometheus/node-exporter/lvs.prom }',
     ),
     check_defaults: defaulted(

@@ -35,7 +35,7 @@ export const script = record('a script', {
   weight: defaulted(
     trackerWeight,
     '0',
-    'How the script affects the instances that track it. With 0, the instance goes to FAULT while the script is down. A positive weight is added to the priority while the script is up, a negative weight while it is down.',
+    'How the script affects the instances that track it. With 0, the instance goes to FAULT while the script is down. A positive weight raises the priority while the script is up. A negative weight lowers the priority while the script is down.',
     'A director whose service has failed should not hold the VIPs, regardless of priorities.',
     '-20',
   ),
@@ -70,8 +70,8 @@ export const script = record('a script', {
   start: defaulted(
     oneOf('up', 'down', 'unknown'),
     'unknown',
-    'The state of the script until its first results are in. It does not apply when the agent restarts, because the agent keeps the previous state.',
-    '`unknown` briefly keeps the instance from becoming MASTER until the real state is known.',
+    'The state that is assumed until the script has returned its first results. This setting does not apply when the agent restarts, because the agent keeps the previous state.',
+    'With `unknown`, the instance waits briefly for the result of the script before it can become MASTER.',
     'down',
   ),
 });

@@ -12,22 +12,22 @@ const tunnel = record('{ type, port, checksum }', {
   type: defaulted(
     oneOf('ipip', 'gue', 'gre'),
     'ipip',
-    'The tunnel encapsulation; lvsctl configures the realservers for it. `gue` uses UDP, so ECMP routes and firewalls can tell flows apart. It needs Linux 5.2 on the directors, or 5.3 with a checksum. `gre` needs Linux 5.3.',
+    'The type of tunnel encapsulation. lvsctl configures the realservers to receive it. `gue` uses UDP, so ECMP routes and firewalls can distinguish the flows. `gue` needs Linux 5.2 on the directors, or 5.3 with a checksum. `gre` needs Linux 5.3.',
     'Every kernel supports IP-in-IP.',
     'gue',
   ),
   port: defaulted(
     port,
     '6080',
-    'The UDP port for GUE on the realservers. The kernel listens on it, so no application can use it.',
+    'The UDP port for GUE on the realservers. The kernel listens on this port, so no application can use it.',
     'This is the registered port for GUE.',
     '6080',
   ),
   checksum: defaulted(
     flag,
     'true',
-    'Whether GUE and GRE packets carry a checksum. GRE services that share a realserver must use the same value, because its GRE device accepts only one kind of packet.',
-    'The inner checksum does not cover the tunnel header.',
+    'Whether GUE and GRE packets carry a checksum. GRE services that share a realserver must use the same value, because the GRE device of the realserver accepts either packets with a checksum or packets without one.',
+    'The checksum of the encapsulated packet does not protect the tunnel header.',
     'false',
   ),
 });
@@ -43,7 +43,7 @@ const quorum = record('{ weight, hysteresis, up, down, on_stop }', {
   hysteresis: defaulted(
     integer(0, 1_000_000),
     '0',
-    'A margin that prevents flapping. The quorum is lost below `weight` − `hysteresis` and regained at `weight` + `hysteresis`.',
+    'A margin that prevents flapping. The quorum is lost when the total weight of healthy realservers falls below `weight` − `hysteresis`. It is regained when the total reaches `weight` + `hysteresis`.',
     'A margin is needed only if the total weight fluctuates around the quorum.',
     '1',
   ),
@@ -117,14 +117,14 @@ export const service = record('a virtual service', {
   persistence: optional(
     persistence,
     'off',
-    'Sends all connections of a client to the same realserver for this long.',
+    'Sends all connections of a client to the same realserver. The value sets how long the client stays assigned to that realserver.',
     '{ timeout: 6m, netmask: 255.255.255.0 }',
     'Most applications do not need persistence, and it makes the load uneven.',
   ),
   realservers: optional(
     list(realserverEntry, 1),
     'all realservers of the same address family',
-    'The realservers and groups that serve this service. A later entry overrides an earlier one for the same realserver.',
+    'The realservers and groups that serve this service. If several entries include the same realserver, the later entry overrides the earlier one.',
     '[v4, { name: web1, weight: 10 }]',
   ),
   checks: defaulted(
@@ -137,7 +137,7 @@ export const service = record('a virtual service', {
   start: defaulted(
     oneOf('down', 'up'),
     'down',
-    'The state of a new realserver until its first check result. A realserver adopted from an existing IPVS table keeps its state.',
+    'The state of a new realserver until its first check result. A realserver that is already in the IPVS table when the agent starts keeps its state.',
     'A new realserver should pass its checks before it gets traffic.',
     'up',
   ),
@@ -145,10 +145,10 @@ export const service = record('a virtual service', {
     record('{ action, after }', {
       action: optional(
         oneOf('quiesce', 'remove'),
-        'quiesce, or remove with scheduler dh or with `drain.persistent: wait`',
-        'What to do with a failed realserver. `quiesce` sets its weight to 0 and keeps existing connections; `remove` deletes it from the IPVS table. UDP services always delete it, because their flows would keep going to the failed realserver.',
+        '`quiesce`; but `remove` if the scheduler is dh or the service sets `drain.persistent: wait`',
+        'What to do with a failed realserver. `quiesce` sets its weight to 0 and keeps existing connections; `remove` deletes it from the IPVS table. UDP services always delete the failed realserver, because existing flows would otherwise keep going to it.',
         'remove',
-        'A failed check should not drop connections that still work. The exceptions: dh has no fallback and would refuse clients at weight 0, and with `drain.persistent: wait` clients would stay on the failed realserver.',
+        'A failed check should not drop connections that still work. There are two exceptions. The dh scheduler has no fallback, so it would refuse the clients of a realserver with weight 0. With `drain.persistent: wait`, persistent clients would stay on the failed realserver.',
       ),
       after: defaulted(
         duration({ min: '0s', max: '1d' }),
@@ -158,14 +158,14 @@ export const service = record('a virtual service', {
         '30s',
       ),
     }),
-    'quiesce immediately, or remove if weight 0 would not move clients to other realservers',
+    'the realserver gets weight 0 immediately; it is removed instead if weight 0 would not move its clients to other realservers',
     'What happens to a realserver whose health checks fail.',
     '{ action: remove, after: 30s }',
   ),
   slow_start: defaulted(
     duration({ min: '0s', max: '1d' }),
     '0s',
-    "When a realserver starts to serve, raises its weight gradually from 1 to the configured value over this time. An operator's weight override applies immediately.",
+    'The duration of slow start. When a realserver starts to serve, its weight rises gradually from 1 to the configured value during this time. A weight set by an operator applies immediately.',
     'Most applications can handle full load immediately.',
     '30s',
   ),
@@ -175,7 +175,7 @@ export const service = record('a virtual service', {
         duration({ min: '0s', max: '7d' }),
         '10m',
         'How long a drain waits for open connections to end.',
-        'Long downloads can finish, but abandoned connections do not block maintenance.',
+        'This is long enough for most downloads to finish, and it keeps abandoned connections from blocking maintenance.',
         '20m',
       ),
       persistent: defaulted(
@@ -202,13 +202,13 @@ export const service = record('a virtual service', {
     record('{ share }', {
       share: optional(
         share,
-        '80%, or 100% (disabled) with a sorry server',
-        'The fail-open threshold. If this share of the healthy realservers (at least two) fails within one check interval, they keep getting traffic until they recover or the failure is no longer widespread. 100% disables fail-open. A failing `file` check is treated as deliberate and does not count.',
+        '80%, or 100% (disabled) if the service has a sorry server',
+        'The fail-open threshold. Fail-open starts when this percentage of the healthy realservers, and at least two of them, fail within one check interval. The failed realservers then keep getting traffic until they recover or the failure is no longer widespread. 100% disables fail-open. A failing `file` check does not count, because it is treated as a deliberate action of an operator.',
         '60%',
-        'If nearly all realservers fail at once, the check or the network is probably at fault. With a sorry server, clients go there instead.',
+        'If nearly all realservers fail at once, the check or the network is probably at fault. If the service has a sorry server, clients are sent to that server instead.',
       ),
     }),
-    '80%, or disabled with a sorry server',
+    'a threshold of 80%, or disabled if the service has a sorry server',
     "Keeps sending traffic to the realservers when nearly all of them fail their checks at once. If another director's checks still pass, the MASTER role moves to that director.",
     '{ share: 60% }',
     'If nearly all realservers fail at once, the check or the network is probably at fault.',
@@ -229,7 +229,7 @@ export const service = record('a virtual service', {
   only_when_master: defaulted(
     flag,
     'false',
-    'Runs the health checks and creates the IPVS entries only while the director is MASTER for a VIP of the service. The first checks then run at the time of a failover.',
+    'Runs the health checks and creates the IPVS entries only while the director is MASTER for a VIP of the service. With this setting, a BACKUP starts its checks only when it takes over.',
     'A BACKUP that already has check results can take over immediately.',
     'true',
   ),

@@ -17,7 +17,7 @@ const tracked = (what: string, item: typeof interfaceName) =>
       weight: optional(
         trackerWeight,
         "the script's own `weight`; 0 for interfaces and services",
-        'How the tracker affects the instance. With 0, the instance goes to FAULT while the tracker is down. A positive weight is added to the priority while it is up, a negative weight while it is down.',
+        'How the tracker affects the instance. With 0, the instance goes to FAULT while the tracker is down. A positive weight raises the priority while the tracker is up. A negative weight lowers the priority while the tracker is down.',
         '-30',
       ),
     }),
@@ -34,8 +34,8 @@ const trackedFile = alternatives('an absolute path, or { path, weight }', {
     weight: defaulted(
       trackerWeight,
       '0',
-      'How the file affects the instance. With 0, the instance goes to FAULT while the file exists. A negative weight is added to the priority while the file exists, a positive weight while it does not.',
-      'Such a file is usually created to take the director out of service.',
+      'How the file affects the instance. With 0, the instance goes to FAULT while the file exists. A negative weight lowers the priority while the file exists. A positive weight raises the priority while the file does not exist.',
+      'An operator usually creates a tracked file to take the director out of service.',
       '-60',
     ),
   }),
@@ -66,7 +66,7 @@ export const track = record('tracking settings', {
   files: defaulted(
     list(trackedFile),
     '[]',
-    'The files to track. Creating one lowers the priority of the director or puts the instance into FAULT.',
+    'The files to track. Creating a tracked file lowers the priority of the director or puts the instance into FAULT.',
     'Files are tracked only if you list them.',
     '[{ path: /run/lvs-hold, weight: -60 }]',
   ),

@@ -26,7 +26,7 @@ function checkLinkLocalListeners({ config, report }: RuleContext): void {
   for (const { name, listen } of config.services) {
     for (const [index, { address }] of listen.entries()) {
       if (!isLinkLocal(address)) continue;
-      const message = `${address} is a link-local address, which realservers cannot reply from`;
+      const message = `${address} is a link-local address, and realservers cannot reply from such an address`;
       report(['services', name, 'listen', index], message, ROUTABLE_ADDRESS_HINT);
     }
   }
@@ -39,7 +39,7 @@ function checkLinkLocalRealservers({ config, report }: RuleContext): void {
       if (!isLinkLocal(rip)) continue;
       report(
         ['realservers', name, 'rip', index],
-        `${rip} is a link-local address, which IPVS cannot forward to`,
+        `${rip} is a link-local address, and IPVS cannot forward to such an address`,
         ROUTABLE_ADDRESS_HINT,
       );
     }

@@ -32,7 +32,7 @@ export function findTargetProblem({ kind, target }: CheckConfig, realserver: Add
       ? undefined
       : [
           `${ignoredKeys} cannot be used in a script check, because the script opens its own connections`,
-          'these values as arguments of the command',
+          'these values to be passed as arguments of the command',
         ];
   }
   if (kind === 'ping' && (port !== null || (from !== null && from.port !== 0)))

@@ -79,7 +79,7 @@ function findInPathProblem(
   }
   if (check.kind === 'udp' && check.expectHex === null) {
     return [
-      'a UDP check with `via: vip` requires `expect`: otherwise it passes when nothing is listening',
+      'a UDP check with `via: vip` requires `expect`: otherwise it passes even when nothing is listening',
       'expect: REPLY',
     ];
   }
@@ -87,7 +87,7 @@ function findInPathProblem(
   if (given.length > 0) {
     const keys = given.map((key) => `\`${key === 'address' ? 'connect.address' : key}\``).join(', ');
     return [
-      `${keys} cannot be used with \`via: vip\`, because the agent chooses the address, source and mark`,
+      `${keys} cannot be used with \`via: vip\`, because the agent chooses the destination, the source and the firewall mark of the probe`,
       'via: rip',
     ];
   }

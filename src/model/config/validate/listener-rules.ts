@@ -54,7 +54,9 @@ function checkListenerOptions({ config, report }: RuleContext): void {
       const steps = ['services', name, 'listen', index];
       // The kernel accepts port 0 only for a persistent service (ip_vs_ctl.c, do_ip_vs_set_ctl).
       if (port === 0 && persistence === null) {
-        report(steps, 'port 0 (any port) requires `persistence`', { expected: 'a port, or persistence' });
+        report(steps, 'port 0 (any port) requires `persistence`', {
+          expected: 'a port other than 0, or `persistence` in this service',
+        });
       }
       if (onePacket && protocol !== 'udp') {
         report(

@@ -58,7 +58,7 @@ function checkDestinationPort(
     [...findRealserverEntryPath(context, name, realserver), 'port'],
     `mode ${mode} cannot translate port ${mismatch.port} to ${port}`,
     {
-      expected: `no port, or mode: nat`,
+      expected: `no \`port\` for the realserver, or mode: nat`,
     },
   );
 }

@@ -50,7 +50,7 @@ function checkQuiesceWithPersistence({ config, report }: RuleContext): void {
     const message =
       'with `drain.persistent: wait`, persistent clients would stay on a failed realserver that is only quiesced';
     report(['services', service.name, 'on_fail', 'action'], message, {
-      expected: 'remove, or drain: { persistent: move }',
+      expected: 'action: remove, or drain: { persistent: move }',
     });
   }
 }
@@ -67,14 +67,14 @@ function checkRemovalDelay({ config, report }: RuleContext): void {
     if (onFail.afterMs === 0) continue;
     if (onFail.action === 'quiesce') {
       const expected = 'action: remove, or more `retries` in the checks';
-      reportAfter('`after` has no effect with `action: quiesce`, which sets weight 0 immediately', {
+      reportAfter('the delay set in `after` has no effect with `action: quiesce`, which sets weight 0 immediately', {
         severity: 'warning',
         expected,
       });
     } else if (refusesClientsAtWeightZero(service)) {
       const expected = scheduler === 'dh' ? 'no `after`' : 'fallback: true, or no `after`';
       reportAfter(
-        `during the \`after\` delay the realserver has weight 0, and scheduler ${scheduler} without fallback refuses its clients`,
+        `the realserver has weight 0 during the delay set in \`after\`, and scheduler ${scheduler} without fallback refuses its clients`,
         {
           expected,
         },
@@ -82,7 +82,7 @@ function checkRemovalDelay({ config, report }: RuleContext): void {
     } else if (waitsForPersistentClients(service)) {
       const expected = 'no `after`, or drain: { persistent: move }';
       reportAfter(
-        'with `drain.persistent: wait`, persistent clients would stay on the failed realserver during the `after` delay',
+        'with `drain.persistent: wait`, persistent clients would stay on the failed realserver during the delay set in `after`',
         { expected },
       );
     }
@@ -96,7 +96,7 @@ function refusesClientsAtWeightZero({ scheduler, schedulerFallback }: ServiceCon
 function warnAboutHashWithPersistence({ config, report }: RuleContext): void {
   for (const { name, scheduler, persistence } of config.services) {
     if (persistence === null || !HASH_SCHEDULERS.includes(scheduler)) continue;
-    const message = `scheduler ${scheduler} already keeps a client on one realserver; \`persistence\` adds state that, unlike the hash, can differ between directors`;
+    const message = `scheduler ${scheduler} already keeps a client on one realserver; \`persistence\` adds a table of clients that can differ between directors, while the hash is the same on all of them`;
     report(['services', name, 'persistence'], message, { severity: 'warning' });
   }
 }

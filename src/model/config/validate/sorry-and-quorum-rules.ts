@@ -29,7 +29,11 @@ function checkSorryServers(context: RuleContext): void {
     }
     const portMismatch = listen.find(({ port }) => port !== sorry.port);
     if (sorry.mode !== 'nat' && sorry.port !== null && (mark !== null || portMismatch !== undefined)) {
-      report('port', `mode ${sorry.mode} cannot translate the port to ${sorry.port}`, 'no port, or mode: nat');
+      report(
+        'port',
+        `mode ${sorry.mode} cannot translate the port to ${sorry.port}`,
+        'no `port` for the sorry server, or mode: nat',
+      );
     }
     checkSorryCheckPorts(service, sorry, context);
   }

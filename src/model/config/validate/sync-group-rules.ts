@@ -35,11 +35,11 @@ function checkMemberDirectors(
   const [left = [], right = []] = [first, other].map(({ speakers }) => speakers.map(({ director }) => director));
   const order = `${first.name} has ${left.join(', ')}; ${other.name} has ${right.join(', ')}`;
   if ([...left].sort().join() !== [...right].sort().join()) {
-    report(['sync_groups', group], `the members have different directors: ${order}`, {
+    report(['sync_groups', group], `the members of the sync group have different directors: ${order}`, {
       expected: 'the same directors in all members, because they fail over together',
     });
   } else if (left[0] !== right[0]) {
-    report(['sync_groups', group], `the members prefer different directors: ${order}`, {
+    report(['sync_groups', group], `the members of the sync group prefer different directors: ${order}`, {
       expected: 'the same preferred director in all members, because they fail over together',
     });
   }

@@ -128,7 +128,8 @@ function checkTrackedVrrpInterfaces({ config, report }: RuleContext): void {
   for (const instance of config.instances) {
     for (const { kind, name, weight, label, steps } of listTrackers(instance, config)) {
       if (kind !== 'interfaces' || weight === 0) continue;
-      const fault = 'so it is always tracked: if it goes down, the result is FAULT and the weight has no effect';
+      const fault =
+        'so that interface is always tracked: if it goes down, the instance goes to FAULT and the weight has no effect';
       const hint = { expected: 'weight 0, or an interface that the instance does not run on' };
       if (runsOnInterface(instance, name)) {
         report([...steps, 'weight'], `instance ${instance.name} runs on ${label}, ${fault}`, hint);

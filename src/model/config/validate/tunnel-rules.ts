@@ -11,7 +11,7 @@ function checkGreChecksums({ config, report }: RuleContext): void {
     if (mode !== 'tun' || tunnel.type !== 'gre') continue;
     const other = realservers.find(({ name }) => (first.get(name)?.checksum ?? tunnel.checksum) !== tunnel.checksum);
     if (other !== undefined) {
-      const message = `realserver ${other.name} is also in service ${first.get(other.name)?.service}, which uses GRE ${tunnel.checksum ? 'without' : 'with'} a checksum; a realserver can accept only one kind`;
+      const message = `realserver ${other.name} is also in service ${first.get(other.name)?.service}, which uses GRE ${tunnel.checksum ? 'without' : 'with'} a checksum; a realserver cannot accept GRE packets both with and without a checksum`;
       report(['services', service, 'tunnel'], message, {
         expected: 'the same `checksum` in both services, or another tunnel `type`',
       });

@@ -15,7 +15,7 @@ function checkVirtualMacSettings({ config, report }: RuleContext): void {
     }
     if (virtualMac.transmitFrom === 'base' && garp.refreshMs === 0) {
       const message =
-        'with `transmit_from: base` and no gratuitous ARP refresh, the virtual MAC expires from switch tables and its traffic is flooded to all ports';
+        'with `transmit_from: base` and no gratuitous ARP refresh, switches forget the virtual MAC and flood its traffic to all ports';
       report([...at, 'garp', 'refresh'], message, { severity: 'warning', expected: 'refresh: 60s' });
     }
     if (speakers.some((router) => router.interface === 'lo')) {

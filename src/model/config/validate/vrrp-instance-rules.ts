@@ -136,7 +136,7 @@ function warnAboutPreemption({ config, report }: RuleContext): void {
     }
     if (preempt && config.sync.enabled && speakers.length > 1 && config.services.length > 0) {
       const message =
-        'preemption can drop connections: a director that has just come back has synced only some of them when it takes over';
+        'preemption can drop connections: a director that has just come back takes over before all connections are synced to it';
       report(['vrrp', name, 'preempt'], message, { severity: 'warning' });
     }
   }

@@ -147,7 +147,7 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
         }),
       },
     },
-    /^realserver: web2 .* needs sysctl net\.ipv4\.conf\.all\.arp_ignore = 1 \(currently 0; do not answer ARP .*\) → ssh web2 sysctl -q -w net\.ipv4\.conf\.all\.arp_ignore=1$/,
+    /^realserver: web2 .* needs sysctl net\.ipv4\.conf\.all\.arp_ignore = 1 \(currently 0; the host must not answer ARP .*\) → ssh web2 sysctl -q -w net\.ipv4\.conf\.all\.arp_ignore=1$/,
   ],
   [
     'a stopped server',

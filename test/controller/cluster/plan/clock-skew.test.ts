@@ -33,7 +33,7 @@ describe('clock skew between directors that use HMAC', () => {
     expect(problems({ host: 'lb1', ahead: 0 }, { host: 'lb2', ahead: 3_600_000 })).toEqual([
       [
         'lb2',
-        'its clock is at least 3598.9 s ahead of that of lb1, and signed advertisements of public are rejected beyond a difference of 5 s; synchronise both clocks (timedatectl set-ntp true, or chronyc makestep) and apply again.',
+        'its clock is at least 3598.9 s ahead of that of lb1, and signed advertisements of public are rejected if the clocks differ by more than 5 s; synchronise both clocks (timedatectl set-ntp true, or chronyc makestep) and apply again.',
       ],
     ]);
     expect(problems({ host: 'lb1', ahead: 0 }, { host: 'lb2', ahead: -8_000 })[0]?.[1]).toMatch(
@@ -53,7 +53,7 @@ describe('clock skew between directors that use HMAC', () => {
     const both = { public: 30_000, quick: 5_000 };
     expect(
       problems({ host: 'lb1', ahead: 0, windows: both }, { host: 'lb2', ahead: 10_000, windows: both })[0]?.[1],
-    ).toContain('of quick are rejected beyond a difference of 5 s');
+    ).toContain('of quick are rejected if the clocks differ by more than 5 s');
   });
 
   it('is ignored without HMAC, without a shared instance, or if a clock is unknown', () => {

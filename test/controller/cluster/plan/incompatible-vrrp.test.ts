@@ -38,7 +38,7 @@ describe('plan', () => {
       shared,
     );
     expect(formatPlan(plans, createStyle(false), false)).toContain(
-      '  ! VRRP public: transport unicast → multicast  (incompatible change: BACKUPs are held until all directors are updated)\n',
+      '  ! VRRP public: transport unicast → multicast  (incompatible change: BACKUPs cannot take over until all directors are updated)\n',
     );
     expect(plans.flatMap(({ problems }) => problems.filter((problem) => problem.includes('leaves out')))).toEqual([]);
   });
@@ -156,7 +156,7 @@ describe('apply', () => {
     const { ended, hosts } = await old.apply(multicast);
     expect(ended).toBe('failed');
     expect(hosts.flatMap(({ failure }) => failure?.message ?? [])).toEqual([
-      'lb2: cannot hold this director as BACKUP because its agent is too old.',
+      'lb2: cannot force this director to stay BACKUP because its agent is too old.',
     ]);
     expect(old.log.filter((line) => /^lb.: (?!managed)/.test(line) && line.includes('agent'))).toEqual([]);
   });

@@ -11,12 +11,12 @@ services:
 #! 5:48: services.p.checks[0]: a ping check does not support `via: vip` (expected via: rip, or a tcp, http, https, smtp, dns or udp check)
 #! 5:74: services.p.checks[1]: a script check does not support `via: vip` (expected via: rip, or a tcp, http, https, smtp, dns or udp check)
 #! 5:102: services.p.checks[2]: a file check does not support `via: vip` (expected via: rip, or a tcp, http, https, smtp, dns or udp check)
-#! 6:48: services.q.checks[0]: `connect.address`, `from` cannot be used with `via: vip`, because the agent chooses the address, source and mark (expected via: rip)
-#! 6:124: services.q.checks[1]: `mark` cannot be used with `via: vip`, because the agent chooses the address, source and mark (expected via: rip)
+#! 6:48: services.q.checks[0]: `connect.address`, `from` cannot be used with `via: vip`, because the agent chooses the destination, the source and the firewall mark of the probe (expected via: rip)
+#! 6:124: services.q.checks[1]: `mark` cannot be used with `via: vip`, because the agent chooses the destination, the source and the firewall mark of the probe (expected via: rip)
 #! 7:48: services.r.checks[0]: the check has `via: vip`, but the service has no listener for port 83/tcp (expected one of 10.0.0.9:82/tcp)
 #! 7:71: services.r.checks[1]: the check has `via: vip`, but the service has no listener for udp (expected one of 10.0.0.9:82/tcp)
 #! 8:52: services.s.checks[0]: the check has `via: vip`, but the service has no listener for tcp (expected one of 10.0.0.9:53/udp)
-#! 8:100: services.s.checks[2]: a UDP check with `via: vip` requires `expect`: otherwise it passes when nothing is listening (expected expect: REPLY)
+#! 8:100: services.s.checks[2]: a UDP check with `via: vip` requires `expect`: otherwise it passes even when nothing is listening (expected expect: REPLY)
 #! 9:76: services.t.sorry.checks[0]: `via: vip` cannot be used: director lb1 is a realserver of this service, so its probe would never leave the host (expected via: rip)
 --- # check marks that IPVS would treat as client traffic
 cluster: a

@@ -35,8 +35,8 @@ services:
   x: { listen: 10.0.0.9:80, mode: dr, realservers: [{ name: web1, port: 8080 }] }
   y: { listen: [10.0.0.9:81, 10.0.0.9:82], mode: tun, realservers: [{ name: web1, port: 81 }] }
   z: { listen: 10.0.0.9:83, mode: dr, realservers: [{ name: web1, port: 83 }] }
-#! 5:73: services.x.realservers[0].port: mode dr cannot translate port 80 to 8080 (expected no port, or mode: nat)
-#! 6:89: services.y.realservers[0].port: mode tun cannot translate port 82 to 81 (expected no port, or mode: nat)
+#! 5:73: services.x.realservers[0].port: mode dr cannot translate port 80 to 8080 (expected no `port` for the realserver, or mode: nat)
+#! 6:89: services.y.realservers[0].port: mode tun cannot translate port 82 to 81 (expected no `port` for the realserver, or mode: nat)
 --- # no realservers, none in the address family, or all with weight 0
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
@@ -59,7 +59,7 @@ services:
   y: { listen: 10.0.0.9:81, mode: tun, tunnel: { type: gre, checksum: false }, realservers: [web2] }
   z: { listen: 10.0.0.9:82, mode: tun, tunnel: { type: gue, checksum: false }, realservers: [web1] }
   w: { listen: 10.0.0.9:83, mode: tun, tunnel: { type: gre }, realservers: [web1, web2] }
-#! 8:48: services.w.tunnel: realserver web2 is also in service y, which uses GRE without a checksum; a realserver can accept only one kind (expected the same `checksum` in both services, or another tunnel `type`)
+#! 8:48: services.w.tunnel: realserver web2 is also in service y, which uses GRE without a checksum; a realserver cannot accept GRE packets both with and without a checksum (expected the same `checksum` in both services, or another tunnel `type`)
 --- # invalid thresholds, port 0, one_packet and netmask
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
@@ -71,7 +71,7 @@ services:
   w: { listen: 10.0.0.9:82, mode: dr, one_packet: true, persistence: { netmask: 64 } }
 #! 5:105: services.x.realservers[0].lower_threshold: `lower_threshold` (10) must be less than `upper_threshold` (10)
 #! 6:84: services.y.realservers[0].lower_threshold: `lower_threshold` requires `upper_threshold`
-#! 7:16: services.z.listen: port 0 (any port) requires `persistence` (expected a port, or persistence)
+#! 7:16: services.z.listen: port 0 (any port) requires `persistence` (expected a port other than 0, or `persistence` in this service)
 #! 8:51: services.w.one_packet: `one_packet` works only with UDP, but this service listens on tcp
 #! 8:81: services.w.persistence.netmask: the prefix length /64 is too long for IPv4 (expected at most 32)
 --- # invalid scheduler options
@@ -97,9 +97,9 @@ services:
   y: { listen: 10.0.0.9:81, mode: dr, on_fail: { after: 30s } }
   z: { listen: 10.0.0.9:82, mode: dr, scheduler: dh, on_fail: { after: 30s } }
   w: { listen: 10.0.0.9:83, mode: dr, scheduler: { name: mh, fallback: false }, on_fail: { action: remove, after: 30s } }
-#! 6:57: warning: services.y.on_fail.after: `after` has no effect with `action: quiesce`, which sets weight 0 immediately (expected action: remove, or more `retries` in the checks)
-#! 7:72: services.z.on_fail.after: during the `after` delay the realserver has weight 0, and scheduler dh without fallback refuses its clients (expected no `after`)
-#! 8:115: services.w.on_fail.after: during the `after` delay the realserver has weight 0, and scheduler mh without fallback refuses its clients (expected fallback: true, or no `after`)
+#! 6:57: warning: services.y.on_fail.after: the delay set in `after` has no effect with `action: quiesce`, which sets weight 0 immediately (expected action: remove, or more `retries` in the checks)
+#! 7:72: services.z.on_fail.after: the realserver has weight 0 during the delay set in `after`, and scheduler dh without fallback refuses its clients (expected no `after`)
+#! 8:115: services.w.on_fail.after: the realserver has weight 0 during the delay set in `after`, and scheduler mh without fallback refuses its clients (expected fallback: true, or no `after`)
 --- # persistent clients would stay on a failed realserver
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
@@ -108,8 +108,8 @@ services:
   x: { listen: 10.0.0.9:80, mode: dr, persistence: 5m, drain: { persistent: wait } }
   y: { listen: 10.0.0.9:81, mode: dr, persistence: 5m, drain: { persistent: wait }, on_fail: { action: quiesce } }
   z: { listen: 10.0.0.9:82, mode: dr, persistence: 5m, drain: { persistent: wait }, on_fail: { after: 30s } }
-#! 6:104: services.y.on_fail.action: with `drain.persistent: wait`, persistent clients would stay on a failed realserver that is only quiesced (expected remove, or drain: { persistent: move })
-#! 7:103: services.z.on_fail.after: with `drain.persistent: wait`, persistent clients would stay on the failed realserver during the `after` delay (expected no `after`, or drain: { persistent: move })
+#! 6:104: services.y.on_fail.action: with `drain.persistent: wait`, persistent clients would stay on a failed realserver that is only quiesced (expected action: remove, or drain: { persistent: move })
+#! 7:103: services.z.on_fail.after: with `drain.persistent: wait`, persistent clients would stay on the failed realserver during the delay set in `after` (expected no `after`, or drain: { persistent: move })
 --- # persistent services with different drain modes
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
@@ -146,7 +146,7 @@ services:
 #! 6:52: services.e.checks[0]: a DNS record of type A cannot contain 'a.de' (expected an IPv4 address)
 #! 7:48: services.p.checks[0]: a ping check cannot have a port (expected no port)
 #! 7:73: services.p.checks[1]: a ping check cannot have a port (expected no port)
-#! 8:48: services.s.checks[0]: `port`, `from` cannot be used in a script check, because the script opens its own connections (expected these values as arguments of the command)
+#! 8:48: services.s.checks[0]: `port`, `from` cannot be used in a script check, because the script opens its own connections (expected these values to be passed as arguments of the command)
 #! 9:48: services.f.checks[0]: `connect`, `port` cannot be used in a file check, which only looks for a file on the director (expected only the path and timing keys)
 #! 10:48: services.x.checks[0]: cannot probe 10.0.0.2 from 2001:db8::1: the address families differ (expected addresses of the same family)
 --- # invalid DNS names and record types
@@ -212,7 +212,7 @@ services:
   v: { listen: 10.0.0.9:0, mode: dr, persistence: { timeout: 1m }, sorry: { address: 10.0.0.3, checks: [{ tcp: true }, { tcp: 80 }] } }
 #! 5:57: services.x.sorry.address: the sorry server 10.0.0.2 is also realserver web1 of this service (expected a host that is not a realserver of the service)
 #! 5:77: warning: services.x.quorum: a lost quorum can never be regained: that needs a total weight of 2 + 1, but all realservers together have only 2
-#! 6:73: services.y.sorry.port: mode dr cannot translate the port to 8080 (expected no port, or mode: nat)
+#! 6:73: services.y.sorry.port: mode dr cannot translate the port to 8080 (expected no `port` for the sorry server, or mode: nat)
 #! 6:89: warning: services.y.quorum: a lost quorum can never be regained: that needs a total weight of 3, but all realservers together have only 2
 #! 8:57: services.w.sorry.address: the sorry server 2001:db8::3 is not in the same address family as 10.0.0.9 (expected addresses of the same family)
 #! 9:105: services.v.sorry.checks[0]: the tcp check needs a port, because the service listens on port 0 (any port) (expected port: NUMBER)
@@ -246,9 +246,9 @@ directors: { lb1: { dip: { eth1: "2001:db8::1" }, vips: ["fe80::9", "2001:db8::9
 realservers: { web1: { rip: "fe80::2" }, web2: { rip: "2001:db8::3", gateway: "fe80::1" } }
 services:
   x: { listen: "[fe80::9]:80", mode: dr, realservers: [web2] }
-#! 3:29: realservers.web1.rip: fe80::2 is a link-local address, which IPVS cannot forward to (expected a global or unique local address)
+#! 3:29: realservers.web1.rip: fe80::2 is a link-local address, and IPVS cannot forward to such an address (expected a global or unique local address)
 #! 3:79: realservers.web2.gateway: the gateway fe80::1 is a link-local address, so its interface is ambiguous (expected a global or unique local address)
-#! 5:16: services.x.listen: fe80::9 is a link-local address, which realservers cannot reply from (expected a global or unique local address)
+#! 5:16: services.x.listen: fe80::9 is a link-local address, and realservers cannot reply from such an address (expected a global or unique local address)
 --- # SCTP requires DR or TUN
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
@@ -271,7 +271,7 @@ services:
   nat6: { listen: "[2001:db8::9]:81", mode: nat, realservers: [web1] }
 #! 5:27: realservers.web2.rip[1]: 2001:db8::2 is already the address of web1
 #! 6:27: realservers.web3.rip[1]: web3 already has an IPv4 address (expected at most one address per family)
-#! 6:37: realservers.web3.rip[2]: fe80::4 is a link-local address, which IPVS cannot forward to (expected a global or unique local address)
+#! 6:37: realservers.web3.rip[2]: fe80::4 is a link-local address, and IPVS cannot forward to such an address (expected a global or unique local address)
 #! 11:64: services.nat6.realservers[0]: the gateway 10.0.0.9 of realserver web1 is not in the same address family as 2001:db8::9 (expected mode: dr or tun, or a gateway in the same address family)
 --- # tunnel types with IPv6
 cluster: a

@@ -65,7 +65,7 @@ scripts:
 vrrp:
   one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], preempt: true, track: { scripts: [t, f, p], services: [{ name: http, weight: -30 }] } }
 services: { http: { listen: 10.0.0.9:80, mode: dr, checks: [{ tcp: 80 }] } }
-#! 9:66: warning: vrrp.one.preempt: preemption can drop connections: a director that has just come back has synced only some of them when it takes over
+#! 9:66: warning: vrrp.one.preempt: preemption can drop connections: a director that has just come back takes over before all connections are synced to it
 #! 9:91: vrrp.one.track.scripts[0]: script t is always down: /bin/true always succeeds, and `reverse` turns that into a failure; lb1 is permanently in FAULT
 #! 9:94: vrrp.one.track.scripts[1]: script f is always down: /usr/bin/false always fails; lb1 is always at priority 110 − 20 = 90
 #! 9:97: vrrp.one.track.scripts[2]: script p is always down: /usr/bin/false always fails; lb1 is always at priority 110 and never reaches 110 + 20
@@ -90,7 +90,7 @@ vrrp:
   one: { vrid: 1, interface: eth1, vips: [10.0.0.9], prefer: [lb1, lb2], preempt: true, track: { interfaces: [{ name: eth1, weight: -20 }, eth0] } }
   two: { vrid: 2, vips: [10.0.0.8], prefer: [lb1, lb2], preempt: true, track: { interfaces: [eth1, { name: eth0, weight: -20 }] } }
   three: { vrid: 3, interface: eth1, vips: [10.0.0.7], prefer: [lb1, lb2], track: { interfaces: [eth1] } }
-#! 4:133: vrrp.one.track.interfaces[0].weight: instance one runs on interface eth1, so it is always tracked: if it goes down, the result is FAULT and the weight has no effect (expected weight 0, or an interface that the instance does not run on)
+#! 4:133: vrrp.one.track.interfaces[0].weight: instance one runs on interface eth1, so that interface is always tracked: if it goes down, the instance goes to FAULT and the weight has no effect (expected weight 0, or an interface that the instance does not run on)
 --- # duplicate tracker
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
@@ -119,7 +119,7 @@ vrrp:
   out: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], preempt: true, track: { scripts: [x], interfaces: [{ name: eth2, weight: -20 }] } }
   in: { vrid: 2, interface: eth2, vips: [10.1.0.9], prefer: [lb1, lb2], track: { scripts: [{ name: x, weight: -30 }] } }
 sync_groups: { g: [out, in] }
-#! 5:130: warning: vrrp.out.track.interfaces[0].weight: instance in of the same sync group runs on interface eth2, so it is always tracked: if it goes down, the result is FAULT and the weight has no effect
+#! 5:130: warning: vrrp.out.track.interfaces[0].weight: instance in of the same sync group runs on interface eth2, so that interface is always tracked: if it goes down, the instance goes to FAULT and the weight has no effect
 #! 6:111: vrrp.in.track.scripts[0].weight: script x has weight -30 here but -20 in instance out of the same sync group (expected the same weight, because it applies to the whole group)
 #! 7:19: warning: sync_groups.g: out preempts but in does not; members fail over together, so the whole group will preempt (expected the same `preempt` value in all members)
 --- # a tracked service that only the MASTER checks
@@ -130,5 +130,5 @@ vrrp:
   x: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], preempt: true, track: { services: [{ name: http, weight: -20 }] } }
 services:
   http: { listen: 10.0.0.9:80, mode: dr, checks: [{ tcp: 80 }], only_when_master: true }
-#! 5:64: warning: vrrp.x.preempt: preemption can drop connections: a director that has just come back has synced only some of them when it takes over
+#! 5:64: warning: vrrp.x.preempt: preemption can drop connections: a director that has just come back takes over before all connections are synced to it
 #! 5:90: warning: vrrp.x.track.services[0]: service http is checked only on the MASTER (only_when_master), so on a BACKUP the tracker keeps its last known state

@@ -13,7 +13,7 @@ vrrp:
   two: { vrid: 2, vips: [10.0.0.8], prefer: [lb1, lb2], virtual_mac: { enabled: true }, garp: { refresh: 0s } }
   three: { vrid: 3, vips: [10.0.0.7], prefer: [lb1, lb2], virtual_mac: { transmit_from: virtual }, garp: { refresh: 0s } }
 #! 4:102: vrrp.one.virtual_mac.transmit_from: unicast advertisements cannot be sent from the virtual MAC (expected transmit_from: base, or transport: multicast)
-#! 5:106: warning: vrrp.two.garp.refresh: with `transmit_from: base` and no gratuitous ARP refresh, the virtual MAC expires from switch tables and its traffic is flooded to all ports (expected refresh: 60s)
+#! 5:106: warning: vrrp.two.garp.refresh: with `transmit_from: base` and no gratuitous ARP refresh, switches forget the virtual MAC and flood its traffic to all ports (expected refresh: 60s)
 --- # virtual MAC interfaces that cannot be created or tracked
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1, eth2: 10.1.0.1, lo: 10.2.0.1 } }, lb2: { dip: { eth1: 10.0.0.2, eth2: 10.1.0.2, lo: 10.2.0.2 } } }

@@ -119,9 +119,9 @@ vrrp:
   two: { vrid: 2, vips: [10.0.0.8], prefer: [lb2, lb1] }
   three: { vrid: 3, vips: [10.0.0.7], prefer: [lb1] }
 sync_groups: { g: [one, two], h: [one, three] }
-#! 7:19: sync_groups.g: the members prefer different directors: one has lb1, lb2; two has lb2, lb1 (expected the same preferred director in all members, because they fail over together)
+#! 7:19: sync_groups.g: the members of the sync group prefer different directors: one has lb1, lb2; two has lb2, lb1 (expected the same preferred director in all members, because they fail over together)
 #! 7:34: sync_groups.h: instance one is already in sync group g
-#! 7:34: sync_groups.h: the members have different directors: one has lb1, lb2; three has lb1 (expected the same directors in all members, because they fail over together)
+#! 7:34: sync_groups.h: the members of the sync group have different directors: one has lb1, lb2; three has lb1 (expected the same directors in all members, because they fail over together)
 --- # warnings
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
@@ -130,9 +130,9 @@ vrrp:
   one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], preempt: true }
   two: { vrid: 2, vips: [10.0.0.8], prefer: [lb1, lb2], preempt_delay: 5s }
 services: { http: { listen: 10.0.0.9:80, mode: dr, scheduler: sh, persistence: 5m } }
-#! 5:66: warning: vrrp.one.preempt: preemption can drop connections: a director that has just come back has synced only some of them when it takes over
+#! 5:66: warning: vrrp.one.preempt: preemption can drop connections: a director that has just come back takes over before all connections are synced to it
 #! 6:72: warning: vrrp.two.preempt_delay: `preempt_delay` has no effect without `preempt: true`
-#! 7:80: warning: services.http.persistence: scheduler sh already keeps a client on one realserver; `persistence` adds state that, unlike the hash, can differ between directors
+#! 7:80: warning: services.http.persistence: scheduler sh already keeps a client on one realserver; `persistence` adds a table of clients that can differ between directors, while the hash is the same on all of them
 --- # IPv6 instances: missing source addresses and IPv4-only settings
 cluster: a
 directors:

@@ -138,11 +138,17 @@ export const SKIPPED_IN_GLOBAL_DEFS: SkippedKeywords = {
 };
 
 export const SKIPPED_IN_SYNC_GROUP: SkippedKeywords = {
-  global_tracking: ['harmless', 'the trackers of one member always apply to the whole sync group'],
-  sync_group_tracking_weight: ['harmless', 'the trackers of one member always apply to the whole sync group'],
+  global_tracking: ['harmless', 'the trackers of one instance always apply to the whole sync group'],
+  sync_group_tracking_weight: ['harmless', 'the trackers of one instance always apply to the whole sync group'],
   smtp_alert: ['harmless', 'alerts are sent if `alerts` is configured'],
-  track_interface: ['lost', 'track it in one of the members instead; it then applies to the whole sync group'],
-  track_script: ['lost', 'track it in one of the members instead; it then applies to the whole sync group'],
+  track_interface: [
+    'lost',
+    'add the tracker to one instance of the group instead; the tracker then applies to the whole sync group',
+  ],
+  track_script: [
+    'lost',
+    'add the tracker to one instance of the group instead; the tracker then applies to the whole sync group',
+  ],
   track_process: ['lost', 'track a script that runs pgrep instead (`scripts`)'],
   track_file: ['lost', 'lvsctl tracks only whether a file exists, not the number in it (`track.files`)'],
 };

@@ -195,7 +195,7 @@ function buildPreemptEntries(state: InstanceState, at: Origin): Entry[] {
 }
 
 const PREEMPT_COMMENT =
-  'DECIDE: true matches keepalived without nopreempt. The default, false, avoids dropping connections when a director returns.';
+  'DECIDE: true behaves like keepalived without the nopreempt option. The default, false, avoids dropping connections when a director returns.';
 
 function createHandlers(state: InstanceState, notes: ImportNotes) {
   const set = <Key extends keyof InstanceState>(key: Key, value: InstanceState[Key] | undefined): void => {

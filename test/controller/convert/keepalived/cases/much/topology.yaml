@@ -27,7 +27,7 @@ vrrp:
     version: 2
     vips: [198.51.100.100, 198.51.100.101, { address: 198.51.100.102, interface: eth0 }]
     advert_interval: 1s
-    # DECIDE: true matches keepalived without nopreempt. The default, false, avoids dropping connections when a director returns.
+    # DECIDE: true behaves like keepalived without the nopreempt option. The default, false, avoids dropping connections when a director returns.
     preempt: true
     priority: { lb1: 100, lb2: 90 }
     # DECIDE: these VRRP peers are not directors in this topology. To manage them, import their keepalived.conf too.

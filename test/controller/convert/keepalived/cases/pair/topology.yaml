@@ -22,7 +22,7 @@ vrrp:
     version: 2
     vips: [{ address: 10.77.1.100, interface: eth1 }]
     advert_interval: 1s
-    # DECIDE: true matches keepalived without nopreempt. The default, false, avoids dropping connections when a director returns.
+    # DECIDE: true behaves like keepalived without the nopreempt option. The default, false, avoids dropping connections when a director returns.
     preempt: true
     priority: { lb1: 110, lb2: 100 }
     # The auth_pass from lb1.conf:18. keepalived uses only its first 8 bytes.

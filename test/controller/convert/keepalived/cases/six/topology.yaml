@@ -27,7 +27,7 @@ vrrp:
     vips: ["2001:db8:1::100"]
     advert_interval: 1s
     transport: multicast
-    # DECIDE: true matches keepalived without nopreempt. The default, false, avoids dropping connections when a director returns.
+    # DECIDE: true behaves like keepalived without the nopreempt option. The default, false, avoids dropping connections when a director returns.
     preempt: true
     priority: { lb1: 110, lb2: 100 }
   inside:
@@ -36,7 +36,7 @@ vrrp:
     vips: ["2001:db8:2::1"]
     advert_interval: 1s
     transport: multicast
-    # DECIDE: true matches keepalived without nopreempt. The default, false, avoids dropping connections when a director returns.
+    # DECIDE: true behaves like keepalived without the nopreempt option. The default, false, avoids dropping connections when a director returns.
     preempt: true
     priority: { lb1: 110, lb2: 100 }
 
