@@ -1,6 +1,6 @@
 /**
- * One short case of each everyday operation, in the order of a cluster's life: upgrade from release 0.1.0, NAT, hand-over and
- * maintenance. Each step also checks that its JSON output still has the fields of 0.1.0. The soak has the long versions.
+ * One short case of each everyday operation, in the order of a cluster's life: upgrade from release 0.1.0, maintenance,
+ * hand-over and NAT. Each step also checks that its JSON output still has the fields of 0.1.0. The soak has the long versions.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -79,22 +79,6 @@ it('upgrades a cluster of release 0.1.0 under load, and keeps its roles and its 
   expect((await lvsctl(lab(), ['plan', topologyFile])).exitCode).toBe(0);
 });
 
-it('hands the MASTER role over without losing a request or a connection in DR', async () => {
-  const held = startHeldConnections(lab(), DR_URL, { connections: 20, freshSource: true });
-  try {
-    await held.until(({ held: open }) => open.length === 20, 30_000);
-    await withoutFailedRequests(() => runJson(['failover', '--to', 'lb2', '--yes'], 'failover.json'));
-  } finally {
-    expect.soft((await held.stop()).cutConnections).toBe(0);
-  }
-  expect(await findVipOwners(lab(), DR_VIP)).toEqual(['lb2']);
-});
-
-it("serves through NAT, with the realserver's gateway on the new MASTER", async () => {
-  expect(await findVipOwners(lab(), '10.77.2.1')).toEqual(['lb2']);
-  expect(await sendRequests(lab(), NAT_URL, 10, REQUEST_TIMEOUT_MS)).toEqual({ web3: 10 });
-});
-
 it('maintains a realserver under load and returns it to service', async () => {
   const args = ['maintain', 'web2', '--run', 'systemctl restart nginx && touch /run/maintained'];
   await withoutFailedRequests(() => runJson(args, 'maintain.json'));
@@ -104,6 +88,23 @@ it('maintains a realserver under load and returns it to service', async () => {
     (counts) => counts['web1'] === 2 && counts['web2'] === 4,
     30_000,
   );
+});
+
+it('hands the MASTER role over without losing a request or a connection in DR', async () => {
+  const held = startHeldConnections(lab(), DR_URL, { connections: 20, freshSource: true });
+  try {
+    await held.until(({ held: open }) => open.length === 20, 30_000);
+    // --no-wait: one stale entry can keep the command waiting for minutes (docs/failover.md), without affecting clients
+    await withoutFailedRequests(() => runJson(['failover', '--to', 'lb2', '--yes', '--no-wait'], 'failover.json'));
+  } finally {
+    expect.soft((await held.stop()).cutConnections).toBe(0);
+  }
+  expect(await findVipOwners(lab(), DR_VIP)).toEqual(['lb2']);
+});
+
+it("serves through NAT, with the realserver's gateway on the new MASTER", async () => {
+  expect(await findVipOwners(lab(), '10.77.2.1')).toEqual(['lb2']);
+  expect(await sendRequests(lab(), NAT_URL, 10, REQUEST_TIMEOUT_MS)).toEqual({ web3: 10 });
 });
 
 it('keeps the JSON fields of the remaining commands', async () => {
