@@ -6,8 +6,8 @@
 import { parseArgs } from 'node:util';
 import { runCtl } from './agent/api/ctl-command.ts';
 import { systemClosedConnections } from './agent/kernel/closed-connections.ts';
-import { systemDatagrams } from './agent/kernel/datagrams.ts';
 import { openIpvs } from './agent/kernel/netlink-ipvs.ts';
+import { systemDatagrams } from './agent/kernel/peer-udp-sockets.ts';
 import { openProbeSockets } from './agent/kernel/probe-sockets.ts';
 import { loadRawio } from './agent/kernel/rawio.ts';
 import { systemSysctls } from './agent/kernel/sysctls.ts';

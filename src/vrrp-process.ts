@@ -14,7 +14,7 @@ import { Socket } from 'node:net';
 import { parseArgs } from 'node:util';
 import { systemClock as clock } from './agent/kernel/clock.ts';
 import { openFrameSender } from './agent/kernel/packet-frame-sender.ts';
-import { openClaimListener } from './agent/kernel/raw-claim-listener.ts';
+import { openClaimListener } from './agent/kernel/raw-arp-ndp-listener.ts';
 import { openVrrpNetwork } from './agent/kernel/raw-vrrp-socket.ts';
 import { loadRawio } from './agent/kernel/rawio.ts';
 import { openAddresses } from './agent/kernel/rtnetlink-addresses.ts';

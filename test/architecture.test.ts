@@ -19,7 +19,7 @@ const CONFIG = 'model/config';
 const STATUS = 'model/status';
 
 /** Small definitions that every layer of a program may use. */
-const SHARED_FILES = [ADDRESS, 'model/semaphore.ts', 'model/single-line.ts'];
+const SHARED_FILES = [ADDRESS, 'model/semaphore.ts', 'model/single-line-text.ts'];
 const STATE_FOLDER = 'controller/state-folder.ts';
 
 const WIRE = 'agent/wire';
@@ -48,7 +48,7 @@ const LAYERS: Readonly<Record<string, Layer>> = {
 
   [ADDRESS]: { imports: [], packages: ['ipaddr.js'] },
   'model/semaphore.ts': { imports: [] },
-  'model/single-line.ts': { imports: [] },
+  'model/single-line-text.ts': { imports: [] },
   [CONFIG]: { imports: [], packages: ['yaml', 'zod/mini'] },
   [STATUS]: { imports: [], packages: ['zod'] },
 
@@ -175,7 +175,7 @@ describe('architecture', () => {
     ['src/controller/commands/plan/command.ts', 'ink', false],
     ['src/agent/api/routes.ts', 'zod', false],
     ['src/agent/checks/probes/tcp.ts', 'src/agent/kernel/ipvs.ts', false],
-    ['src/controller/cluster/hosts.ts', 'src/controller/playbook/local-files.ts', true],
+    ['src/controller/cluster/read-hosts.ts', 'src/controller/playbook/local-files.ts', true],
   ])('rejects an import by %s of %s', (from, to, isType) => {
     expect(findViolation({ from, to, isType })).toBe(`${from} may not import ${to}`);
   });

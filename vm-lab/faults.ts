@@ -1,13 +1,13 @@
 /** Fault injection: power failure, reboot, disconnected link, packet delay and loss, and a frozen machine. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { dropConnection, tryRun } from './exec.ts';
-import { applyImpairment, forgetImpairments, removeImpairments } from './impairment.ts';
+import { HOSTS, type Host, isMachine, type Machine, NETWORKS, type Network } from './hosts-and-addresses.ts';
 import type { Lab } from './lab.ts';
 import { LabError } from './lab-error.ts';
-import { HOSTS, type Host, isMachine, type Machine, NETWORKS, type Network } from './layout.ts';
 import * as machines from './machine.ts';
 import { runInLab } from './namespace.ts';
 import { getBridgePort } from './network.ts';
+import { applyImpairment, forgetImpairments, removeImpairments } from './packet-delay-and-loss.ts';
 
 /**
  * Simulates a power failure: the machine stops immediately, without flushing or notifying its peers. Its disk is

@@ -3,7 +3,7 @@
  * nginx configuration. The image contains no part of lvsctl. The image is cached under a hash of these values, so
  * changing any of them causes a rebuild.
  */
-import { DISK_HEARTBEAT_FILES } from './disk-heartbeat.ts';
+import { DISK_HEARTBEAT_FILES } from './lost-disk-interrupt-workaround.ts';
 
 export const IMAGE_PACKAGES = [
   'systemd-sysv',

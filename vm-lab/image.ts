@@ -11,9 +11,9 @@ import { SEARCH_PATH } from './host-packages.ts';
 import { CUSTOMIZE_SCRIPT, IMAGE_FILES, IMAGE_PACKAGES } from './image-files.ts';
 import { LabError } from './lab-error.ts';
 import { getCacheDir, getLabPaths, getLabsDir } from './lab-paths.ts';
-import { readRecord } from './lab-record.ts';
 import { checkIdRanges } from './prerequisites.ts';
 import type { ProgressReporter } from './progress.ts';
+import { readRecord } from './running-lab-state-file.ts';
 
 const SUITE = 'bookworm';
 /** The disk size. It leaves room for several agent releases on a director. The image file is sparse. */

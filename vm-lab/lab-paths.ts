@@ -4,8 +4,8 @@
  */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import type { Machine } from './hosts-and-addresses.ts';
 import { LabError } from './lab-error.ts';
-import type { Machine } from './layout.ts';
 
 export interface LabPaths {
   readonly name: string;

@@ -1,9 +1,10 @@
 /** The handle for a running lab, which the other lab functions take as an argument. */
+
+import type { Profile } from './hosts-and-addresses.ts';
 import { LabError } from './lab-error.ts';
 import { getLabPaths, type LabPaths } from './lab-paths.ts';
-import { readRecord } from './lab-record.ts';
-import type { Profile } from './layout.ts';
 import { findNamespace, type Namespace } from './namespace.ts';
+import { readRecord } from './running-lab-state-file.ts';
 
 export interface Lab {
   readonly paths: LabPaths;

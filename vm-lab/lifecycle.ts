@@ -2,16 +2,16 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { ensureHostPackages } from './host-packages.ts';
+import { MACHINES, type Machine, type Profile } from './hosts-and-addresses.ts';
 import { ensureImage } from './image.ts';
 import { LabError } from './lab-error.ts';
 import { getMachineDir, type LabPaths } from './lab-paths.ts';
-import { readRecord, writeRecord } from './lab-record.ts';
-import { MACHINES, type Machine, type Profile } from './layout.ts';
 import { isPoweredOn, powerOn, waitUntilBooted } from './machine.ts';
 import { closeNamespace, findNamespace, type Namespace, openNamespace, runInLab } from './namespace.ts';
 import { buildNetworkScript } from './network.ts';
 import { checkPrerequisites } from './prerequisites.ts';
 import { type ProgressReporter, SILENT_PROGRESS } from './progress.ts';
+import { readRecord, writeRecord } from './running-lab-state-file.ts';
 import { writeSeed } from './seed-disk.ts';
 import { generateKeys, writeSshFiles } from './ssh.ts';
 

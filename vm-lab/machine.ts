@@ -6,13 +6,13 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { getMacAddress, getMemoryMib, getMtu, type Machine, NETWORKS } from './hosts-and-addresses.ts';
 import { READY_MARKER } from './image-files.ts';
 import { LabError } from './lab-error.ts';
 import { getMachineDir, type LabPaths } from './lab-paths.ts';
-import { getMacAddress, getMemoryMib, getMtu, type Machine, NETWORKS } from './layout.ts';
 import { findLabProcesses, type Namespace, runInLab, sendSignal } from './namespace.ts';
 import { getMachineVeth } from './network.ts';
-import { enlargeReceiveQueues } from './receive-queues.ts';
+import { enlargeReceiveQueues } from './socket-receive-buffers.ts';
 
 /**
  * The time limit for a boot. A boot takes about 30 s on an idle system, and up to ten times as long when other labs are

@@ -16,7 +16,7 @@ import {
   MACHINES,
   NETWORKS,
   type Network,
-} from './layout.ts';
+} from './hosts-and-addresses.ts';
 
 /** Returns the bridge's end of a host's veth pair. Detaching it from the bridge disconnects the host. */
 export function getBridgePort(host: Host, network: Network): string {

@@ -14,7 +14,7 @@ import {
   type Machine,
   NETWORKS,
   type Profile,
-} from './layout.ts';
+} from './hosts-and-addresses.ts';
 
 export interface MachineIdentity {
   readonly machine: Machine;

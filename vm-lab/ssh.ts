@@ -6,8 +6,8 @@
 import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
+import { getAddress, isDirector, MACHINES, type Machine } from './hosts-and-addresses.ts';
 import { getMachineDir, type LabPaths } from './lab-paths.ts';
-import { getAddress, isDirector, MACHINES, type Machine } from './layout.ts';
 import { buildClientPrefix, type Namespace } from './namespace.ts';
 
 export const LOGIN_USER = 'ops';

@@ -1,8 +1,6 @@
 /** Queries the current state of a lab for `lvsctl lab status`. */
 import { execa } from 'execa';
 import { listCutLinks } from './faults.ts';
-import { type Impairment, readImpairments } from './impairment.ts';
-import type { Lab } from './lab.ts';
 import {
   getAddress,
   HOSTS,
@@ -12,8 +10,10 @@ import {
   NETWORKS,
   type Network,
   type Profile,
-} from './layout.ts';
+} from './hosts-and-addresses.ts';
+import type { Lab } from './lab.ts';
 import { getPowerState } from './machine.ts';
+import { type Impairment, readImpairments } from './packet-delay-and-loss.ts';
 
 export interface HostStatus {
   readonly host: Host;

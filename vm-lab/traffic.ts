@@ -3,12 +3,12 @@ import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { CLIENT_SOURCES, CLIENT_SOURCES6 } from './hosts-and-addresses.ts';
 import type { Lab } from './lab.ts';
 import { LabError } from './lab-error.ts';
-import { CLIENT_SOURCES, CLIENT_SOURCES6 } from './layout.ts';
-import type { HeldPlan, HeldReport } from './load/held-connections.ts';
+import type { HeldPlan, HeldReport } from './load/long-lived-connections.ts';
 import type { RequestsPlan, RequestsReport } from './load/requests.ts';
-import type { VisitGroup, VisitsReport } from './load/visits.ts';
+import type { VisitGroup, VisitsReport } from './load/sequential-requests.ts';
 import { buildClientPrefix } from './namespace.ts';
 
 const PROGRAM = fileURLToPath(new URL('./load/main.ts', import.meta.url));

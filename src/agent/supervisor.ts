@@ -11,7 +11,7 @@ import type { VrrpRequests } from './api/vrrp-requests.ts';
 import { Components, type ComponentsOptions } from './components.ts';
 import type { StoredConfig } from './config/config-schema.ts';
 import type { HandOverManager } from './failover/hand-over-manager.ts';
-import type { HoldManager } from './failover/hold-manager.ts';
+import type { HoldManager } from './failover/takeover-hold-manager.ts';
 import type { OverrideManager } from './overrides/override-manager.ts';
 import type { RunningRelease } from './runtime/running-release.ts';
 import type { ToVrrp } from './vrrp/protocol/supervisor-messages.ts';

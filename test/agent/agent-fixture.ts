@@ -8,7 +8,7 @@ import { createServer as createHttpServer, type Server as HttpServer, request as
 import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { systemDatagrams } from '../../src/agent/kernel/datagrams.ts';
+import { systemDatagrams } from '../../src/agent/kernel/peer-udp-sockets.ts';
 import { runAgent } from '../../src/agent/main.ts';
 import type { FromVrrp, ToVrrp } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import { destinationKey, serviceKey } from '../../src/agent/wire/ipvs.ts';

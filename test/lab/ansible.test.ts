@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ensureHostPackages } from '../../vm-lab/host-packages.ts';
-import { getAddress } from '../../vm-lab/layout.ts';
+import { getAddress } from '../../vm-lab/hosts-and-addresses.ts';
 import { LOGIN_USER } from '../../vm-lab/ssh.ts';
 import { startBuiltLvsctl } from '../scenarios/lvsctl-process.ts';
 import { sh } from './cluster-commands.ts';

@@ -3,8 +3,8 @@ import { resolve } from 'node:path';
 import { execa } from 'execa';
 import { run, tryRun } from '../../vm-lab/exec.ts';
 import { reboot } from '../../vm-lab/faults.ts';
+import { type Host, MACHINES, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import type { Lab } from '../../vm-lab/lab.ts';
-import { type Host, MACHINES, type Machine } from '../../vm-lab/layout.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');

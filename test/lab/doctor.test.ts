@@ -4,7 +4,7 @@
  */
 import { expect, it } from 'vitest';
 import { buildDocumentSchema } from '../../src/model/status/json-schema.ts';
-import type { Machine } from '../../vm-lab/layout.ts';
+import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { findSchemaErrors } from '../model/config/json-schema-validator.ts';
 import { parseExposition } from '../model/status/prometheus-parser.ts';
 import { apply, lvsctl, sh, topologyPath } from './cluster-commands.ts';

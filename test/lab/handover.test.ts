@@ -5,7 +5,7 @@
 import { afterEach, beforeAll, describe, expect, inject, it } from 'vitest';
 import { tryRun } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
-import type { Machine } from '../../vm-lab/layout.ts';
+import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { apply, findArpResponders, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { runScript } from '../../vm-lab/exec.ts';
 import { reboot } from '../../vm-lab/faults.ts';
-import { isMachine } from '../../vm-lab/layout.ts';
+import { isMachine } from '../../vm-lab/hosts-and-addresses.ts';
 import {
   apply,
   type CommandResult,

@@ -1,7 +1,7 @@
 /** Tests the lab's `hostile` profile, which imitates hosts that were hardened by someone else. */
 import { expect, it } from 'vitest';
 import { run, runScript, tryRun } from '../../vm-lab/exec.ts';
-import { MACHINES } from '../../vm-lab/layout.ts';
+import { MACHINES } from '../../vm-lab/hosts-and-addresses.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ profile: 'hostile' });

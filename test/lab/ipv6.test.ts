@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { run, tryRun } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn, reboot } from '../../vm-lab/faults.ts';
-import { getAddress6, getMacAddress, type Machine } from '../../vm-lab/layout.ts';
+import { getAddress6, getMacAddress, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { apply, findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';

@@ -1,11 +1,11 @@
 /** The lab that test files share. The first file boots it, and injected faults are cleared after each test. */
 import { afterEach, beforeAll } from 'vitest';
 import { heal, powerOn } from '../../vm-lab/faults.ts';
+import { MACHINES, type Profile } from '../../vm-lab/hosts-and-addresses.ts';
 import { type Lab, openLab } from '../../vm-lab/lab.ts';
 import { getLabPaths } from '../../vm-lab/lab-paths.ts';
-import { readRecord } from '../../vm-lab/lab-record.ts';
-import { MACHINES, type Profile } from '../../vm-lab/layout.ts';
 import { startLab, stopLab } from '../../vm-lab/lifecycle.ts';
+import { readRecord } from '../../vm-lab/running-lab-state-file.ts';
 
 /** Concurrent test runs need one lab each. Set LVSCTL_TEST_LAB to choose another name. */
 export const TEST_LAB = process.env['LVSCTL_TEST_LAB'] ?? 'test';

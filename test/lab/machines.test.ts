@@ -2,7 +2,7 @@
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { run, runScript, tryRun } from '../../vm-lab/exec.ts';
-import { getAddress, HOSTS, isDirector, MACHINES, NETWORKS } from '../../vm-lab/layout.ts';
+import { getAddress, HOSTS, isDirector, MACHINES, NETWORKS } from '../../vm-lab/hosts-and-addresses.ts';
 import { readLabStatus } from '../../vm-lab/status.ts';
 import { labForTests } from './lab-for-tests.ts';
 

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { type AgentState, agentState, type InstanceState } from '../../src/model/status/agent-state.ts';
 import { cutLink, heal } from '../../vm-lab/faults.ts';
-import { getMacAddress, type Machine } from '../../vm-lab/layout.ts';
+import { getMacAddress, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 import { apply, type CommandResult, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';

@@ -2,8 +2,9 @@
  * Setup for the scheduler tests: many client addresses in one namespace, extra ports on the realservers, and a parser
  * for the IPVS table.
  */
+
+import { getAddress, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import type { Lab } from '../../vm-lab/lab.ts';
-import { getAddress, type Machine } from '../../vm-lab/layout.ts';
 import type { Packet, Server } from '../reference-schedulers/scheduler.ts';
 import { sh } from './cluster-commands.ts';
 

@@ -5,8 +5,8 @@
  */
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import type { Machine } from '../../vm-lab/layout.ts';
-import type { Visit, VisitGroup } from '../../vm-lab/load/visits.ts';
+import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
+import type { Visit, VisitGroup } from '../../vm-lab/load/sequential-requests.ts';
 import { startHeldConnections, startVisits } from '../../vm-lab/traffic.ts';
 import { dh, sh as sourceHash } from '../reference-schedulers/hashing.ts';
 import { lc, nq, sed, wlc } from '../reference-schedulers/least-connection.ts';

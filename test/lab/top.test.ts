@@ -7,7 +7,7 @@ import { afterEach, beforeAll, beforeEach, expect, it, onTestFailed } from 'vite
 import type { AgentState } from '../../src/model/status/agent-state.ts';
 import type { StatusDocument } from '../../src/model/status/status-document.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
-import type { Machine } from '../../vm-lab/layout.ts';
+import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 import { Terminal } from '../scenarios/terminal.ts';
 import { IDLE_RUN, TOUR, writeIdlePlaybook } from '../scenarios/top-tour.ts';

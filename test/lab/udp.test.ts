@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
-import { getAddress } from '../../vm-lab/layout.ts';
+import { getAddress } from '../../vm-lab/hosts-and-addresses.ts';
 import { startVisits } from '../../vm-lab/traffic.ts';
 import { lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';

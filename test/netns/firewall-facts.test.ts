@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { buildDesiredHosts } from '../../src/controller/host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../src/controller/host/desired/compute-desired-state.ts';
 import type { InboundTraffic } from '../../src/controller/host/desired/desired-host.ts';
 import { renderFirewallScript } from '../../src/controller/host/desired/firewall-script.ts';
 import { firewallFact } from '../../src/controller/host/facts/firewall.ts';

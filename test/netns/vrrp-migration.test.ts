@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, inject, it } from 'vitest';
 import { withRaisedPriority } from '../../src/controller/cluster/migration/raise-priority.ts';
 import { importKeepalived } from '../../src/controller/convert/keepalived/import/import-keepalived.ts';
-import { buildMixedConfig } from '../../src/controller/host/desired/mixed-cluster.ts';
+import { buildMixedConfig } from '../../src/controller/host/desired/keepalived-peer-config.ts';
 import type { Config } from '../../src/model/config/config.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';

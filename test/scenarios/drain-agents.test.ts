@@ -12,7 +12,7 @@ import {
   resolveDrainTargets,
 } from '../../src/controller/cluster/drain/drain-plan.ts';
 import { undrain } from '../../src/controller/cluster/drain/undrain.ts';
-import { HostError } from '../../src/controller/cluster/failure.ts';
+import { HostError } from '../../src/controller/cluster/host-failure.ts';
 import { AgentFixture } from '../agent/agent-fixture.ts';
 import { KEY, keyText } from '../agent/peer-sync/directors-fixture.ts';
 import { storedConfig, webTopology } from '../agent/stored-config-fixture.ts';

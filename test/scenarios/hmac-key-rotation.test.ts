@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { rotationStatesSchema } from '../../src/agent/config/hmac-schema.ts';
-import { validate } from '../../src/agent/runtime/validator.ts';
+import { validate } from '../../src/agent/runtime/json-validator.ts';
 import { getSigningKey } from '../../src/agent/vrrp/protocol/key-rotation.ts';
 import type { AgentFixture } from '../agent/agent-fixture.ts';
 import { storedConfig } from '../agent/stored-config-fixture.ts';

@@ -1,5 +1,11 @@
 import { expect, it } from 'vitest';
-import { addLateOutcome, addOutcome, closeTally, createTally, type Outcome } from '../../vm-lab/load/tally.ts';
+import {
+  addLateOutcome,
+  addOutcome,
+  closeTally,
+  createTally,
+  type Outcome,
+} from '../../vm-lab/load/request-statistics.ts';
 
 const success = (endedMs: number, server = 'web1'): Outcome => ({ startedMs: endedMs - 2, endedMs, server });
 const failure = (endedMs: number, cause: string): Outcome => ({ startedMs: endedMs - 250, endedMs, cause });

@@ -1,5 +1,5 @@
 /** The common interface of long-lived connections: keep-alive connections and downloads. */
-import type { FailureCause } from './target.ts';
+import type { FailureCause } from './connect-to-target.ts';
 
 export interface HeldConnection {
   readonly kind: 'connection' | 'download';

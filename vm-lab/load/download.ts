@@ -1,9 +1,9 @@
 /** A long-running download. The content is discarded and only its bytes are counted. */
 import type { Socket } from 'node:net';
 import { nowMs } from './clock.ts';
+import { dial, type FailureCause, getFailureCause, type Target } from './connect-to-target.ts';
 import type { ConnectionHandle, HeldConnection } from './connection-handle.ts';
 import { formatRequest } from './http.ts';
-import { dial, type FailureCause, getFailureCause, type Target } from './target.ts';
 
 export interface DownloadPlan {
   readonly target: Target;

@@ -1,9 +1,9 @@
 /** A keep-alive connection that sends a request at intervals. */
 import type { Socket } from 'node:net';
 import { nowMs } from './clock.ts';
+import { dial, type FailureCause, getFailureCause, type Target } from './connect-to-target.ts';
 import type { ConnectionHandle, HeldConnection } from './connection-handle.ts';
 import { formatRequest, parseResponse } from './http.ts';
-import { dial, type FailureCause, getFailureCause, type Target } from './target.ts';
 
 export interface KeepAlivePlan {
   readonly target: Target;

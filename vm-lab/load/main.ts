@@ -3,9 +3,9 @@
  * process so that other work cannot delay it. It prints JSON lines, and the last line is the report. It stops when all
  * planned traffic is sent, stdin closes or SIGTERM arrives. If it hangs, it exits with code 3.
  */
-import { type HeldPlan, runHeldConnections } from './held-connections.ts';
+import { type HeldPlan, runHeldConnections } from './long-lived-connections.ts';
 import { type RequestsPlan, runRequests } from './requests.ts';
-import { runVisits, type VisitsPlan } from './visits.ts';
+import { runVisits, type VisitsPlan } from './sequential-requests.ts';
 
 export type Plan =
   | ({ readonly kind: 'requests' } & RequestsPlan)

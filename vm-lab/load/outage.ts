@@ -1,5 +1,5 @@
 /** Computes the duration of a service outage from the failed requests. */
-import type { Gap } from './tally.ts';
+import type { Gap } from './request-statistics.ts';
 
 /**
  * Returns the longest period in which all started requests failed, or 0 ms if none failed. The period is measured

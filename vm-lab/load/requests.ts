@@ -3,12 +3,20 @@
  * outage is therefore detected by the next scheduled request, and a slow response does not delay other requests.
  */
 import type { Socket } from 'node:net';
+import { pause } from './abortable-sleep.ts';
 import { nowMs } from './clock.ts';
+import { dial, getFailureCause, type Target } from './connect-to-target.ts';
 import { formatRequest, parseResponse } from './http.ts';
 import { findLongestOutage } from './outage.ts';
-import { pause } from './pause.ts';
-import { addLateOutcome, addOutcome, closeTally, createTally, type Gap, type Outcome, type Tally } from './tally.ts';
-import { dial, getFailureCause, type Target } from './target.ts';
+import {
+  addLateOutcome,
+  addOutcome,
+  closeTally,
+  createTally,
+  type Gap,
+  type Outcome,
+  type Tally,
+} from './request-statistics.ts';
 
 export interface RequestsPlan {
   readonly target: Target;

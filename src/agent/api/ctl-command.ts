@@ -9,7 +9,7 @@ import { parseArgs } from 'node:util';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { NEW_HAND_OVER, updateHandOverProgress } from '../../model/status/hand-over-progress.ts';
 import { buildDrainRequest, type DrainArguments } from './ctl-drain.ts';
-import type { CtlResponse, StateWatch } from './ctl-watch.ts';
+import type { CtlResponse, StateWatch } from './ctl-wait-for-outcome.ts';
 
 const USAGE = `usage: lvs-agent ctl status
        lvs-agent ctl metrics

@@ -1,7 +1,7 @@
 /** `lvs-agent ctl drain`: builds the request and waits until the realserver has no connections on this director. */
 import { parseDuration } from '../../model/config/duration.ts';
 import { countConnections, findActiveDrain } from '../../model/status/drain.ts';
-import type { StateWatch } from './ctl-watch.ts';
+import type { StateWatch } from './ctl-wait-for-outcome.ts';
 
 export interface DrainArguments {
   readonly service?: string[];

@@ -5,11 +5,11 @@ import { decimal, integer, nameSchema, nonEmptyList, timeSchema } from '../../mo
 import { formatMetrics } from '../../model/status/metrics.ts';
 import { EXPOSITION_TYPE } from '../../model/status/prometheus-format.ts';
 import { storedConfigSchema } from '../config/config-schema.ts';
-import { DEFAULT_HOLD_MS, holdRequestSchema, releaseRequestSchema } from '../failover/hold-schema.ts';
-import type { Override } from '../ipvs/table/override.ts';
+import { DEFAULT_HOLD_MS, holdRequestSchema, releaseRequestSchema } from '../failover/takeover-hold-schema.ts';
+import type { Override } from '../ipvs/table/weight-override.ts';
 import { HttpError } from '../runtime/http-error.ts';
 import type { Journal } from '../runtime/journal.ts';
-import { validate } from '../runtime/validator.ts';
+import { validate } from '../runtime/json-validator.ts';
 import type { Supervisor } from '../supervisor.ts';
 import { CONNECTION_TABLE, reportConnections } from './connection-report.ts';
 import { readProcessUsage } from './process-usage.ts';

@@ -5,7 +5,7 @@
 import { rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { HttpError } from '../runtime/http-error.ts';
-import { ValidationError } from '../runtime/validator.ts';
+import { ValidationError } from '../runtime/json-validator.ts';
 import { type ApiContext, MAX_BODY_BYTES, routeRequest } from './routes.ts';
 
 /** Limits memory use. Operators and exporters need only a few connections. */

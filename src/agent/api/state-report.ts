@@ -11,14 +11,14 @@ import type {
 } from '../../model/status/agent-state.ts';
 import { formatCertificateAlarm } from '../../model/status/certificate-expiry.ts';
 import { formatDegradedServiceAlarms } from '../../model/status/degraded-services.ts';
-import { formatFlappingAlarm } from '../../model/status/flapping.ts';
-import { formatHmacAlarms } from '../../model/status/hmac.ts';
-import { formatPolicyAlarms } from '../../model/status/service-policy.ts';
-import { formatTrackerAlarm } from '../../model/status/tracker.ts';
+import { formatFlappingAlarm } from '../../model/status/flapping-check-alarm.ts';
+import { formatPolicyAlarms } from '../../model/status/service-policy-alarms.ts';
 import { formatConflictAlarms } from '../../model/status/vrrp-conflicts.ts';
+import { formatHmacAlarms } from '../../model/status/vrrp-hmac-status.ts';
+import { formatTrackerAlarm } from '../../model/status/vrrp-tracker-status.ts';
 import { SORRY_SERVER_NAME } from '../checks/health/probe-plan.ts';
 import type { Report } from '../failover/vrrp-client.ts';
-import type { Override } from '../ipvs/table/override.ts';
+import type { Override } from '../ipvs/table/weight-override.ts';
 import type { TableView } from '../ipvs/table-reconciler.ts';
 import type { InstanceReport, TrackerKind } from '../vrrp/protocol/supervisor-messages.ts';
 

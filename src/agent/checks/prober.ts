@@ -14,7 +14,7 @@ import { COALESCING, canCoalesce } from './health/probe-coalescing.ts';
 import { NO_PROBES, type ProbePlan, type ProbeSpec } from './health/probe-plan.ts';
 import { ProbeSchedule } from './health/probe-schedule.ts';
 import { createCachedClock } from './probes/cached-clock.ts';
-import type { InPathProbe } from './probes/in-path.ts';
+import type { InPathProbe } from './probes/via-vip-probe.ts';
 
 /**
  * Limits concurrent probes to stay below the file descriptor limit. UDP probes that expect no reply always wait for

@@ -6,12 +6,12 @@
 import type { Config } from '../../model/config/config.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { PolicyState } from '../../model/status/agent-state.ts';
-import { buildPolicyState } from '../api/policy-report.ts';
+import { buildPolicyState } from '../api/service-policy-report.ts';
 import type { ServicePolicy } from '../ipvs/table/desired-table.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 import { computeFailOpenRules } from './health/fail-open.ts';
 import type { Quorum } from './health/quorum.ts';
-import { evaluateReachability, type Reachability } from './health/reachability.ts';
+import { evaluateReachability, type Reachability } from './health/realserver-reachability.ts';
 import { listServiceChanges, type ServiceChange } from './health/service-events.ts';
 import {
   createServiceHealth,
@@ -27,7 +27,7 @@ import {
   inferServiceHealth,
   resumeSlowStarts,
 } from './initial-service-state.ts';
-import { type MemberSnapshot, ServiceMembers, type ServiceMembersOptions } from './service-members.ts';
+import { type MemberSnapshot, ServiceMembers, type ServiceMembersOptions } from './realserver-state-cache.ts';
 
 export interface ServicePoliciesOptions extends ServiceMembersOptions {
   /** Returns the quorum state that was last passed to the notify commands, by this agent process or a previous one. */

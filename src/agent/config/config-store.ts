@@ -6,7 +6,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
-import { validate } from '../runtime/validator.ts';
+import { validate } from '../runtime/json-validator.ts';
 import type { StoredConfig } from './config-schema.ts';
 import { storedConfigSchema } from './config-schema.ts';
 

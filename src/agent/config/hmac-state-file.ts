@@ -4,7 +4,7 @@
  */
 
 import { readJson } from '../runtime/json-file.ts';
-import { validate } from '../runtime/validator.ts';
+import { validate } from '../runtime/json-validator.ts';
 import { type KeyRotations, startRotation } from '../vrrp/protocol/key-rotation.ts';
 import { hmacConfigSchema, rotationStatesSchema } from './hmac-schema.ts';
 

@@ -10,7 +10,7 @@
 import { findOtherGroupMembers } from '../../model/config/sync-group.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import type { EventCode } from '../../model/status/event-code.ts';
-import type { Reachability } from '../checks/health/reachability.ts';
+import type { Reachability } from '../checks/health/realserver-reachability.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Clock } from '../kernel/clock.ts';
 import {

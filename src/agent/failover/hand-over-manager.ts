@@ -12,9 +12,6 @@ import type { Config } from '../../model/config/config.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { withConnectionExpiry } from '../ipvs/expire-connections.ts';
 import { getSyncInterface } from '../ipvs/ipvs-settings.ts';
-import type { DesiredService } from '../ipvs/table/desired-table.ts';
-import type { FwmarkRule } from '../ipvs/table/fwmark-rules.ts';
-import { countInstanceConnections } from '../ipvs/table/instance-connections.ts';
 import {
   buildRelayServices,
   countRelayedConnections,
@@ -22,22 +19,25 @@ import {
   isRelayed,
   listRelayMarkRules,
   type RelayRequest,
-} from '../ipvs/table/relay.ts';
+} from '../ipvs/table/connection-relay.ts';
 import {
   createRelayProgress,
   findRelayEndReason,
   type RelayObservation,
   type RelayProgress,
   updateRelayProgress,
-} from '../ipvs/table/relay-lifetime.ts';
+} from '../ipvs/table/connection-relay-lifetime.ts';
+import type { DesiredService } from '../ipvs/table/desired-table.ts';
+import type { FwmarkRule } from '../ipvs/table/fwmark-rules.ts';
+import { countInstanceConnections } from '../ipvs/table/instance-connections.ts';
 import type { TemporarySysctls } from '../ipvs/temporary-sysctls.ts';
 import type { ClosedConnections } from '../kernel/closed-connections.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
-import { validate } from '../runtime/validator.ts';
+import { validate } from '../runtime/json-validator.ts';
 import type { FromVrrp, InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
-import { relaysSchema } from './relay-schema.ts';
+import { relaysSchema } from './connection-relay-schema.ts';
 
 export interface HandOverManagerOptions {
   readonly journal: Journal;

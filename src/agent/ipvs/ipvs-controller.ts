@@ -6,11 +6,11 @@
 import { CheckEvents } from '../checks/check-events.ts';
 import { buildProbePlan, NO_PROBES, type ProbeSpec } from '../checks/health/probe-plan.ts';
 import { buildInitialStates, snapshotHealth } from '../checks/initial-probe-state.ts';
-import { ProbePaths } from '../checks/probe-paths.ts';
 import { Prober } from '../checks/prober.ts';
-import { createInPathProbe } from '../checks/probes/in-path.ts';
 import type { Probe } from '../checks/probes/probe-factory.ts';
+import { createInPathProbe } from '../checks/probes/via-vip-probe.ts';
 import { ServicePolicies, type ServicePoliciesOptions } from '../checks/service-policies.ts';
+import { ProbePaths } from '../checks/via-vip-probe-routing.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { Firewall } from '../kernel/firewall.ts';
@@ -20,12 +20,12 @@ import type { Journal } from '../runtime/journal.ts';
 import { MasterOnlyServices } from './master-only-services.ts';
 import { RECONCILE_INTERVAL_MS, ReconcileLoop } from './reconcile-loop.ts';
 import { SettingsReconciler } from './settings-reconciler.ts';
+import { isReservedMark } from './table/connection-relay.ts';
 import type { DesiredService, TableInputs } from './table/desired-table.ts';
 import { DesiredTableCache } from './table/desired-table-cache.ts';
 import type { FwmarkRule } from './table/fwmark-rules.ts';
-import { findOverride } from './table/override.ts';
-import { isReservedMark } from './table/relay.ts';
 import type { InstanceRole } from './table/standby-services.ts';
+import { findOverride } from './table/weight-override.ts';
 import { TableReconciler, type TableReconcilerOptions, type TableView } from './table-reconciler.ts';
 
 export interface IpvsControllerOptions {

@@ -5,12 +5,12 @@ import type { Ipvs } from '../kernel/ipvs.ts';
 import { IpvsNotLoadedError } from '../kernel/kernel-error.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
-import { validate } from '../runtime/validator.ts';
+import { validate } from '../runtime/json-validator.ts';
 import { destinationKey, type IpvsChange, type ServiceEntry, type ServiceId, serviceKey } from '../wire/ipvs.ts';
-import { ownershipSchema } from './ownership-schema.ts';
+import { ownershipSchema } from './managed-services-schema.ts';
 import type { DesiredService } from './table/desired-table.ts';
-import type { TableOwnership } from './table/ownership.ts';
-import { hasEntriesAtZeroWeight } from './table/reused-ports.ts';
+import type { TableOwnership } from './table/managed-services.ts';
+import { hasEntriesAtZeroWeight } from './table/reused-source-ports.ts';
 import { leavesStaleUdpFlows } from './table/stale-udp-flows.ts';
 import { planTableChanges } from './table/table-diff.ts';
 

@@ -7,7 +7,7 @@ import { dictionary } from '../../model/config/field-schemas.ts';
 import type { Sysctls } from '../kernel/sysctls.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
-import { validate } from '../runtime/validator.ts';
+import { validate } from '../runtime/json-validator.ts';
 
 interface SysctlChange {
   readonly before: string;

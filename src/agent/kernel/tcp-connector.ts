@@ -17,10 +17,10 @@ import {
   SOCK_STREAM,
   SOL_SOCKET,
 } from './linux-abi.ts';
-import { EPOLLERR, EPOLLET, EPOLLHUP, EPOLLONESHOT, EPOLLOUT, Poller } from './poller.ts';
-import { CONNECTION_EVENTS, type ProbeConnection, RawConnection } from './raw-connection.ts';
+import { CONNECTION_EVENTS, type ProbeConnection, RawConnection } from './raw-tcp-connection.ts';
 import type { Rawio } from './rawio.ts';
 import { encodeInetSockaddr } from './socket-address.ts';
+import { EPOLLERR, EPOLLET, EPOLLHUP, EPOLLONESHOT, EPOLLOUT, Poller } from './socket-poller.ts';
 
 export interface TcpTarget {
   readonly address: Address;

@@ -6,7 +6,7 @@ import * as z from 'zod/mini';
 import { dictionary } from '../../model/config/field-schemas.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
-import { validate } from '../runtime/validator.ts';
+import { validate } from '../runtime/json-validator.ts';
 import type { NotifiedState } from './vrrp-subject.ts';
 
 export interface LastNotified {

@@ -1,8 +1,8 @@
 /** Schemas of overrides.json and removals.json. */
 import * as z from 'zod/mini';
 import { timeSchema, weightSchema } from '../../model/config/field-schemas.ts';
-import type { Override } from '../ipvs/table/override.ts';
-import type { Tombstone } from '../ipvs/table/override-set.ts';
+import type { Override } from '../ipvs/table/weight-override.ts';
+import type { Tombstone } from '../ipvs/table/weight-override-set.ts';
 
 export const overridesSchema: z.ZodMiniType<readonly Override[]> = z.array(
   z.object({

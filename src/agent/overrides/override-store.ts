@@ -10,11 +10,16 @@ import {
   type OverrideTarget,
   withOverrides,
   withoutOverrides,
-} from '../ipvs/table/override.ts';
-import { createTombstones, mergeOverrides, type OverrideSet, stampOverrides } from '../ipvs/table/override-set.ts';
+} from '../ipvs/table/weight-override.ts';
+import {
+  createTombstones,
+  mergeOverrides,
+  type OverrideSet,
+  stampOverrides,
+} from '../ipvs/table/weight-override-set.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
-import { validate } from '../runtime/validator.ts';
+import { validate } from '../runtime/json-validator.ts';
 import { overridesSchema, removalsSchema } from './override-schema.ts';
 
 export interface OverrideStoreOptions {

@@ -5,10 +5,10 @@ import type { PeerSyncEndpoint } from '../../model/config/peer-sync.ts';
 import type { Clock } from '../kernel/clock.ts';
 import { overridesSchema } from '../overrides/override-schema.ts';
 import type { Journal } from '../runtime/journal.ts';
-import { findProblem } from '../runtime/validator.ts';
+import { findProblem } from '../runtime/json-validator.ts';
 import { MalformedError } from '../wire/byte-cursor.ts';
 import { decodePeerMessage, type PeerSyncMessage } from '../wire/peer-message.ts';
-import { toOverrideSet } from './override-entries.ts';
+import { toOverrideSet } from './override-encoding.ts';
 import { findMessageProblem, isNewMessage, isSilent, type LocalState, type Peer } from './peer-state.ts';
 
 /** A peer message that passed all checks. */

@@ -1,7 +1,7 @@
 /** The state of each peer, and the rules for accepting its messages and raising alarms. Does no I/O. */
 
 import { PEER_SYNC_PORT, type PeerSyncEndpoint } from '../../model/config/peer-sync.ts';
-import { formatSilentPeer } from '../../model/status/silent-peer.ts';
+import { formatSilentPeer } from '../../model/status/unresponsive-peer-alarm.ts';
 import type { PeerSyncMessage } from '../wire/peer-message.ts';
 
 export interface Peer extends PeerSyncEndpoint {

@@ -3,7 +3,7 @@
  * format of sd-daemon(3): `<4>message kind=… code=… key=value …`.
  */
 
-import { toSingleLine } from '../../model/single-line.ts';
+import { toSingleLine } from '../../model/single-line-text.ts';
 import type { AgentEvent } from '../../model/status/event.ts';
 import { type EventCode, getEventKind } from '../../model/status/event-code.ts';
 

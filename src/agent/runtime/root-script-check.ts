@@ -4,7 +4,7 @@
  */
 import { lstatSync, readlinkSync, type Stats } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { listExecutedFiles } from '../../model/config/executed-files.ts';
+import { listExecutedFiles } from '../../model/config/files-executed-by-command.ts';
 
 /** The kernel's limit for one path lookup (path_resolution(7)). */
 const MAX_SYMLINKS = 40;

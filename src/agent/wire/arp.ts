@@ -9,7 +9,7 @@
  */
 import { type Address, addressFromBytes, addressToBytes } from '../../model/address.ts';
 import { Reader } from './byte-cursor.ts';
-import { formatMac } from './mac.ts';
+import { formatMac } from './mac-address.ts';
 
 const BROADCAST = [0xff, 0xff, 0xff, 0xff, 0xff, 0xff];
 const ETHERTYPE_ARP = [0x08, 0x06];

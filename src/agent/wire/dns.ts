@@ -5,7 +5,7 @@
 import dnsPacket, { type MxData, type SoaData, type SrvData } from 'dns-packet';
 import { parseAddress } from '../../model/address.ts';
 import { MalformedError, Reader } from './byte-cursor.ts';
-import { decodeBuffer } from './library-decoder.ts';
+import { decodeBuffer } from './npm-decoder-adapter.ts';
 
 /** A decoder that reports the number of bytes it last consumed in `decode.bytes`. */
 interface Codec<Value> {

@@ -13,7 +13,7 @@
 import { type Address, addressFromBytes, addressToBytes } from '../../model/address.ts';
 import { Reader, Writer } from './byte-cursor.ts';
 import { internetChecksum } from './checksum.ts';
-import { formatMac } from './mac.ts';
+import { formatMac } from './mac-address.ts';
 
 const ALL_NODES = Uint8Array.from([0xff, 0x02, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1]);
 /**

@@ -21,8 +21,8 @@ import {
 } from 'netlink/dist/structs.js';
 import { MalformedError } from './byte-cursor.ts';
 import { align } from './host-byte-order.ts';
-import { decodeBuffer } from './library-decoder.ts';
-import { formatMac } from './mac.ts';
+import { formatMac } from './mac-address.ts';
+import { decodeBuffer } from './npm-decoder-adapter.ts';
 
 export const RTM_NEWLINK: number = MessageType.NEWLINK;
 export const RTM_DELLINK: number = MessageType.DELLINK;

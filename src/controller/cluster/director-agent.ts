@@ -8,7 +8,7 @@ import { AGENT_QUERY } from '../host/operations/facts-query.ts';
 import type { Step } from '../transport/shell/step.ts';
 import type { Connection } from '../transport/ssh/connection.ts';
 import { parseAgentError } from './agent-error.ts';
-import { HostError } from './failure.ts';
+import { HostError } from './host-failure.ts';
 
 /** Every method can throw HostError or a transport error. */
 export interface DirectorAgent {

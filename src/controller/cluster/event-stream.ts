@@ -6,8 +6,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type AgentEvent, agentEvent } from '../../model/status/event.ts';
 import { createAgentClient, createDialer } from '../transport/agent-client/client.ts';
 import type { Connect, Connection } from '../transport/ssh/connection.ts';
-import { type HostFailure, toHostFailure } from './failure.ts';
-import type { Target } from './hosts.ts';
+import { type HostFailure, toHostFailure } from './host-failure.ts';
+import type { Target } from './read-hosts.ts';
 
 const MIN_RETRY_DELAY_MS = 1_000;
 const MAX_RETRY_DELAY_MS = 15_000;

@@ -8,8 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { LOCK_FOLDER as FOLDER } from '../host/facts/lock-paths.ts';
 import { extractErrorCause, suggestRemedy } from '../transport/shell/error-cause.ts';
 import type { Connection } from '../transport/ssh/connection.ts';
-import { HostError } from './failure.ts';
-import type { HostSnapshot } from './hosts.ts';
+import { HostError } from './host-failure.ts';
 import {
   buildAcquireScript,
   buildBreakScript,
@@ -18,6 +17,7 @@ import {
   buildSweepScript,
   HOLDER_STATES,
 } from './lock-script.ts';
+import type { HostSnapshot } from './read-hosts.ts';
 
 const DEFAULT_WAIT_MS = 20_000;
 const POLL_MS = 1_000;

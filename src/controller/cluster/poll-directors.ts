@@ -6,8 +6,8 @@ import { unitsFact } from '../host/facts/systemd-units.ts';
 import { AGENT_QUERY } from '../host/operations/facts-query.ts';
 import { KEEPALIVED_UNIT } from '../host/operations/keepalived-service.ts';
 import type { Connect, Connection } from '../transport/ssh/connection.ts';
-import { type HostFailure, toHostFailure } from './failure.ts';
-import type { Target } from './hosts.ts';
+import { type HostFailure, toHostFailure } from './host-failure.ts';
+import type { Target } from './read-hosts.ts';
 
 export interface PolledDirector {
   readonly target: Target;

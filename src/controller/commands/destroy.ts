@@ -2,17 +2,17 @@
 
 import { Command } from 'commander';
 import { destroyHosts, listRemainingModules, planDestroy } from '../cluster/destroy/destroy.ts';
-import { findInUseReasons, type InUseReason } from '../cluster/destroy/in-use.ts';
-import type { HostFailure } from '../cluster/failure.ts';
-import { closeHostConnections, type HostSnapshot } from '../cluster/hosts.ts';
+import { findInUseReasons, type InUseReason } from '../cluster/destroy/hosts-in-use.ts';
+import type { HostFailure } from '../cluster/host-failure.ts';
+import { type ClusterSnapshot, collectAgentStates } from '../cluster/plan/cluster-snapshot.ts';
 import type { HostPlan } from '../cluster/plan/plan.ts';
-import { type ClusterSnapshot, collectAgentStates } from '../cluster/plan/snapshot.ts';
+import { closeHostConnections, type HostSnapshot } from '../cluster/read-hosts.ts';
 import { getRunOutcome, type Outcome, toExitCode } from '../output/exit-code.ts';
 import { createOutput, type Output } from '../output/output.ts';
 import { type LoadedCluster, openCluster, type RefreshableSnapshot, readCluster } from './context/cluster.ts';
-import { runUnderLock } from './context/locked-run.ts';
-import { requireConfirmation } from './context/operator.ts';
+import { requireConfirmation } from './context/operator-identity-and-prompt.ts';
 import { requireHostsUnused } from './context/removal-guards.ts';
+import { runUnderLock } from './context/run-under-lock.ts';
 import { addLockWaitOption, parseLockWait, type SelectionOptions } from './context/shared-options.ts';
 import { formatPlan } from './plan/render.ts';
 

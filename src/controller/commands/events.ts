@@ -12,9 +12,9 @@ import {
 } from '../../model/status/event-order.ts';
 import { withConnectDeadline } from '../cluster/connect-deadline.ts';
 import { fetchStoredEvents, followEvents } from '../cluster/event-stream.ts';
-import { toHostFailure } from '../cluster/failure.ts';
-import type { Target } from '../cluster/hosts.ts';
-import { escapeControlChars } from '../output/escape-control.ts';
+import { toHostFailure } from '../cluster/host-failure.ts';
+import type { Target } from '../cluster/read-hosts.ts';
+import { escapeControlChars } from '../output/escape-control-characters.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput, type Output } from '../output/output.ts';

@@ -12,7 +12,7 @@ import type { DirectorAddress } from '../convert/keepalived/import/directors-sec
 import { type ImportResult, importKeepalived } from '../convert/keepalived/import/import-keepalived.ts';
 import { formatImportNote, type ImportNote } from '../convert/keepalived/import/import-notes.ts';
 import type { IncludeResolver } from '../convert/keepalived/import/statement-parser.ts';
-import { escapeControlChars } from '../output/escape-control.ts';
+import { escapeControlChars } from '../output/escape-control-characters.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';
 import { createOutput, type GlobalOptions, type Output } from '../output/output.ts';

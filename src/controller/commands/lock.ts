@@ -1,6 +1,6 @@
 /** `lvsctl lock`: shows who holds the cluster lock, and releases the lock of a stuck run. */
 import { Command } from 'commander';
-import { type HostFailure, toHostFailure } from '../cluster/failure.ts';
+import { type HostFailure, toHostFailure } from '../cluster/host-failure.ts';
 import { breakLock, inspectLock, type LockStatus } from '../cluster/lock.ts';
 import { EXIT, type Outcome, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/failure.ts';

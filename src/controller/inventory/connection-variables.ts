@@ -1,8 +1,8 @@
 /** Ansible's connection variables (`ansible_host`, `ansible_port`, …): their aliases and their validation. */
 
 import type { ValueParser } from '../../model/config/parser/combinators.ts';
-import { createNodeError, type Raw } from '../../model/config/parser/raw-tree.ts';
 import { oneOf, scalar } from '../../model/config/parser/scalars.ts';
+import { createNodeError, type Raw } from '../../model/config/parser/yaml-node-tree.ts';
 import type { Finding } from '../../model/config/problem.ts';
 import type { InventoryHost } from './host.ts';
 import { parseSshArguments } from './ssh-arguments.ts';

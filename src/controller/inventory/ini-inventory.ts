@@ -1,6 +1,6 @@
 /** Parses Ansible's INI inventory format: `[group]` with one host per line, `[group:vars]` and `[group:children]`. */
 
-import type { Raw } from '../../model/config/parser/raw-tree.ts';
+import type { Raw } from '../../model/config/parser/yaml-node-tree.ts';
 import type { Finding } from '../../model/config/problem.ts';
 import { suggestName } from '../../model/config/suggest-name.ts';
 import { checkConnectionVariable } from './connection-variables.ts';

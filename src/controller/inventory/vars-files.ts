@@ -1,7 +1,7 @@
 /** Reads variables from the group_vars/ and host_vars/ directories next to an inventory or a playbook. */
 
-import { createNodeError, describeNode } from '../../model/config/parser/raw-tree.ts';
 import { parseYamlDocument } from '../../model/config/parser/yaml-document.ts';
+import { createNodeError, describeNode } from '../../model/config/parser/yaml-node-tree.ts';
 import { type Problem, sortFindings } from '../../model/config/problem.ts';
 import { parseVars } from './yaml-inventory.ts';
 

@@ -1,7 +1,7 @@
 /** Parses Ansible's YAML inventory format: a mapping of groups, each with `hosts`, `vars` and `children`. */
 
-import { createNodeError, describeNode, type Raw, type RawMap } from '../../model/config/parser/raw-tree.ts';
 import { parseYamlDocument } from '../../model/config/parser/yaml-document.ts';
+import { createNodeError, describeNode, type Raw, type RawMap } from '../../model/config/parser/yaml-node-tree.ts';
 import type { Finding } from '../../model/config/problem.ts';
 import { suggestName } from '../../model/config/suggest-name.ts';
 import { checkConnectionVariable } from './connection-variables.ts';

@@ -3,7 +3,7 @@
  * streams. All messages go to stderr, so they never mix with piped data. If the reader closes the pipe (`| head`),
  * printing stops but the command continues.
  */
-import { escapeControlChars } from './escape-control.ts';
+import { escapeControlChars } from './escape-control-characters.ts';
 import { createStyle, isUtf8Locale, type Style, shouldUseColor } from './style.ts';
 
 /** The options of the root command, as parsed by commander. */

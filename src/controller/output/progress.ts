@@ -3,9 +3,9 @@
  * steps are printed above the live lines. Without a terminal, each event is printed as a plain line with a timestamp.
  */
 
-import { escapeControlChars } from './escape-control.ts';
-import { LiveLines } from './live-lines.ts';
+import { escapeControlChars } from './escape-control-characters.ts';
 import type { Output } from './output.ts';
+import { LiveLines } from './redrawable-terminal-lines.ts';
 import { logRun } from './run-log.ts';
 
 export type FinishStatus = 'good' | 'changed' | 'bad' | 'attention';

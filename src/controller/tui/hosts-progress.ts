@@ -3,13 +3,13 @@
  * Full error messages and messages about the whole run are printed above it. The table stays on the screen at the end.
  */
 
-import { escapeControlChars } from '../output/escape-control.ts';
-import { LiveLines } from '../output/live-lines.ts';
+import { escapeControlChars } from '../output/escape-control-characters.ts';
 import type { Output } from '../output/output.ts';
 import type { FinishStatus, Progress } from '../output/progress.ts';
+import { LiveLines } from '../output/redrawable-terminal-lines.ts';
 import { getHostStateCell, type HostActivity } from './data/run-progress.ts';
-import { renderGrid } from './layout/grid.ts';
-import { createListing, DEFAULT_LIST_SETTINGS, type TableDefinition } from './layout/listing.ts';
+import { createListing, DEFAULT_LIST_SETTINGS, type TableDefinition } from './layout/filtered-sorted-table.ts';
+import { renderGrid } from './layout/table-renderer.ts';
 import { createTheme, type Theme } from './layout/theme.ts';
 import { formatAge } from './layout/value-format.ts';
 

@@ -3,7 +3,7 @@
  * key in that path that exists.
  */
 
-import { findClosestNode, type PathStep, type Raw } from './parser/raw-tree.ts';
+import { findClosestNode, type PathStep, type Raw } from './parser/yaml-node-tree.ts';
 import type { Finding } from './problem.ts';
 
 export interface ProblemHint {

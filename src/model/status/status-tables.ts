@@ -3,12 +3,12 @@
 import { formatEndpoint } from '../address.ts';
 import type { AgentState, DestinationState, InstanceState, ServiceState } from './agent-state.ts';
 import { formatStaleDrainAlarm } from './drain.ts';
-import { describeHmacState } from './hmac.ts';
 import { formatHoldAlarm } from './hold.ts';
-import { formatSilentPeer } from './silent-peer.ts';
 import { findMasterInstance, formatSplitBrainAlarm } from './split-brain.ts';
-import { describePriorityAdjustments } from './tracker.ts';
 import { buildUnmanagedRow, findAdvertReceiver, type UnmanagedDirector } from './unmanaged-director.ts';
+import { formatSilentPeer } from './unresponsive-peer-alarm.ts';
+import { describeHmacState } from './vrrp-hmac-status.ts';
+import { describePriorityAdjustments } from './vrrp-tracker-status.ts';
 
 export const FORWARD_LABELS = { dr: 'Route', nat: 'Masq', tun: 'Tunnel', local: 'Local' } as const;
 

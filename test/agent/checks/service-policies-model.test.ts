@@ -10,9 +10,9 @@ import { buildInitialStates } from '../../../src/agent/checks/initial-probe-stat
 import { ServicePolicies } from '../../../src/agent/checks/service-policies.ts';
 import { buildDesiredTable, type TableInputs } from '../../../src/agent/ipvs/table/desired-table.ts';
 import { DesiredTableCache } from '../../../src/agent/ipvs/table/desired-table-cache.ts';
-import type { Override } from '../../../src/agent/ipvs/table/override.ts';
-import type { TableOwnership } from '../../../src/agent/ipvs/table/ownership.ts';
+import type { TableOwnership } from '../../../src/agent/ipvs/table/managed-services.ts';
 import { planTableChanges } from '../../../src/agent/ipvs/table/table-diff.ts';
+import type { Override } from '../../../src/agent/ipvs/table/weight-override.ts';
 import { destinationKey, type IpvsChange } from '../../../src/agent/wire/ipvs.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';

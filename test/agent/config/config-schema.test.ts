@@ -2,7 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { storedConfigSchema } from '../../../src/agent/config/config-schema.ts';
-import { findProblem } from '../../../src/agent/runtime/validator.ts';
+import { findProblem } from '../../../src/agent/runtime/json-validator.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
 
 const files = globSync('inventory/topologies/*.yaml', { cwd: resolve(import.meta.dirname, '../../..') });

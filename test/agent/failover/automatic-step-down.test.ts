@@ -1,7 +1,7 @@
 /** Tests automatic step-down with two directors, for any combination of reachability and any message timing. */
 import fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
-import type { Reachability } from '../../../src/agent/checks/health/reachability.ts';
+import type { Reachability } from '../../../src/agent/checks/health/realserver-reachability.ts';
 import { AutomaticStepDown } from '../../../src/agent/failover/automatic-step-down.ts';
 import { findHealthierPeer } from '../../../src/agent/peer-sync/healthier-peer.ts';
 import type { Peer, PeerMessage } from '../../../src/agent/peer-sync/peer-state.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { StoredConfig } from '../../../src/agent/config/config-schema.ts';
-import type { Override } from '../../../src/agent/ipvs/table/override.ts';
+import type { Override } from '../../../src/agent/ipvs/table/weight-override.ts';
 import { OverrideStore } from '../../../src/agent/overrides/override-store.ts';
 import { sha256 } from '../../../src/agent/peer-sync/datagram-signature.ts';
 import { PeerSync } from '../../../src/agent/peer-sync/peer-sync.ts';

@@ -6,9 +6,9 @@ import { resolve } from 'node:path';
 import { execa } from 'execa';
 import { run, runScript } from '../../../vm-lab/exec.ts';
 import { ensureHostPackages } from '../../../vm-lab/host-packages.ts';
+import { MACHINES } from '../../../vm-lab/hosts-and-addresses.ts';
 import { type Lab, openLab } from '../../../vm-lab/lab.ts';
 import { getLabPaths } from '../../../vm-lab/lab-paths.ts';
-import { MACHINES } from '../../../vm-lab/layout.ts';
 import { startLab, stopLab } from '../../../vm-lab/lifecycle.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');

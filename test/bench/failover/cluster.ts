@@ -3,7 +3,7 @@
  * realservers and one service. NAT adds a second VRRP instance for the realservers' gateway, in a sync group with the
  * first. Both use the same timers, priorities, checks, gratuitous ARP and connection sync, and no preemption.
  */
-import { getAddress, getInterfaceName } from '../../../vm-lab/layout.ts';
+import { getAddress, getInterfaceName } from '../../../vm-lab/hosts-and-addresses.ts';
 import { computeMasterDownMs, type Director, PRIORITIES, type Setting } from './plan.ts';
 
 export const VIP = '10.77.1.100';

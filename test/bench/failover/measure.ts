@@ -5,9 +5,9 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runScript } from '../../../vm-lab/exec.ts';
+import { MACHINES } from '../../../vm-lab/hosts-and-addresses.ts';
 import { type Lab, openLab } from '../../../vm-lab/lab.ts';
 import { getLabPaths } from '../../../vm-lab/lab-paths.ts';
-import { MACHINES } from '../../../vm-lab/layout.ts';
 import { startLab, stopLab } from '../../../vm-lab/lifecycle.ts';
 import { REALSERVERS, renderTopology } from './cluster.ts';
 import { BUSY_ADVERT_MS, type CpuStressResult, runCpuStress } from './cpu-stress.ts';

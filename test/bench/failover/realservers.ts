@@ -2,8 +2,9 @@
  * Replaces the lab's realserver machines with nginx processes in network namespaces. A response from a virtual machine
  * costs 2.5 ms of CPU time, so 500 requests per second would leave no CPU for the directors being measured.
  */
+
+import { getAddress, getInterfaceName, getMacAddress, type Machine } from '../../../vm-lab/hosts-and-addresses.ts';
 import type { Lab } from '../../../vm-lab/lab.ts';
-import { getAddress, getInterfaceName, getMacAddress, type Machine } from '../../../vm-lab/layout.ts';
 import { runInLab } from '../../../vm-lab/namespace.ts';
 import { getMachineVeth } from '../../../vm-lab/network.ts';
 import { GATEWAY, REALSERVERS, VIP } from './cluster.ts';

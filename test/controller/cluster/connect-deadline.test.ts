@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { withConnectDeadline } from '../../../src/controller/cluster/connect-deadline.ts';
-import { toHostFailure } from '../../../src/controller/cluster/failure.ts';
+import { toHostFailure } from '../../../src/controller/cluster/host-failure.ts';
 import type { Connect, Connection, HostConnection } from '../../../src/controller/transport/ssh/connection.ts';
 
 const host = (name: string) => ({ name }) as HostConnection;

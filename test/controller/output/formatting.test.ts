@@ -5,7 +5,7 @@ import {
   type Outcome,
   toExitCode,
 } from '../../../src/controller/output/exit-code.ts';
-import { formatRecap, getRecapOutcome, type HostRecap } from '../../../src/controller/output/recap.ts';
+import { formatRecap, getRecapOutcome, type HostRecap } from '../../../src/controller/output/play-recap.ts';
 import { createStyle } from '../../../src/controller/output/style.ts';
 import { formatTable } from '../../../src/controller/output/table.ts';
 

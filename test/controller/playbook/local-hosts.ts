@@ -11,7 +11,7 @@ import { type PlaybookOutcome, runPlaybook } from '../../../src/controller/playb
 import { PRELUDE } from '../../../src/controller/transport/shell/prelude.ts';
 import { renderScript } from '../../../src/controller/transport/shell/render-script.ts';
 import type { Step } from '../../../src/controller/transport/shell/step.ts';
-import { Transcript } from '../../../src/controller/transport/shell/transcript.ts';
+import { Transcript } from '../../../src/controller/transport/shell/step-output-collector.ts';
 import type { Connection, HostConnection } from '../../../src/controller/transport/ssh/connection.ts';
 import { formatProblem } from '../../../src/model/config/problem.ts';
 

@@ -7,7 +7,7 @@ import { createLocalFileFinder } from '../../../src/controller/playbook/local-fi
 import { MODULES_BY_NAME } from '../../../src/controller/playbook/modules/module-registry.ts';
 import { PRELUDE } from '../../../src/controller/transport/shell/prelude.ts';
 import { renderScript } from '../../../src/controller/transport/shell/render-script.ts';
-import { Transcript } from '../../../src/controller/transport/shell/transcript.ts';
+import { Transcript } from '../../../src/controller/transport/shell/step-output-collector.ts';
 
 const NONCE = '0'.repeat(32);
 

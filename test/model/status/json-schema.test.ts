@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { buildStatusDocument } from '../../../src/controller/commands/status/render.ts';
 import { toEventDocument } from '../../../src/model/status/event.ts';
 import { buildDocumentSchema } from '../../../src/model/status/json-schema.ts';
-import { collectRates } from '../../../src/model/status/rates.ts';
+import { collectRates } from '../../../src/model/status/traffic-rates.ts';
 import { agentState } from '../../controller/host/facts/agent-state-fixture.ts';
 import { findSchemaErrors } from '../config/json-schema-validator.ts';
 

@@ -7,8 +7,8 @@ import type { Address } from '../../../model/address.ts';
 import type { ProbePeer, ProbeSockets } from '../../kernel/probe-sockets.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
-import { type Attempt, describeTarget, runAttempt } from './attempt.ts';
 import { withEndpointLock } from './endpoint-mutex.ts';
+import { type Attempt, describeTarget, runAttempt } from './probe-attempt.ts';
 
 export interface DatagramExchange {
   readonly kind: ProbePeer['kind'];

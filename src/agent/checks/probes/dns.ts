@@ -9,9 +9,9 @@ import { MalformedError } from '../../wire/byte-cursor.ts';
 import { type DnsAnswer, decodeAnswer, encodeQuery } from '../../wire/dns.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
-import { type Attempt, describeTarget } from './attempt.ts';
 import { exchangeDatagrams } from './datagram-exchange.ts';
 import { type DnsCheck, findAnswerProblem, isAnswerTo } from './dns-answer.ts';
+import { type Attempt, describeTarget } from './probe-attempt.ts';
 import { type RawAttempt, withRawConnection } from './tcp-connection.ts';
 
 export async function runDnsProbe(

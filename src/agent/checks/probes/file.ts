@@ -2,7 +2,7 @@
 import { stat } from 'node:fs/promises';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
-import { runAttempt } from './attempt.ts';
+import { runAttempt } from './probe-attempt.ts';
 
 /** Only one stat call runs per path at a time, so that a hung file system does not block more and more threads. */
 const pendingStats = new Map<string, Promise<string | undefined>>();

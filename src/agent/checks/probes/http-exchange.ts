@@ -1,10 +1,10 @@
 /** Sends one HTTP/1.1 request on a connected stream and checks the response. Used for both TCP and TLS. */
 import { createHash, type Hash } from 'node:crypto';
 import type { HttpExpectation } from '../../../model/config/health-check.ts';
-import type { ProbeConnection } from '../../kernel/raw-connection.ts';
+import type { ProbeConnection } from '../../kernel/raw-tcp-connection.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
-import { type Attempt, describeTarget, formatProbeEndpoint } from './attempt.ts';
 import { type ResponseHead, ResponseReader } from './http-response.ts';
+import { type Attempt, describeTarget, formatProbeEndpoint } from './probe-attempt.ts';
 import { formatSocketError } from './tcp-connection.ts';
 
 /** If the check does not inspect the body, the probe reads only this many bytes, to confirm that the body arrives. */

@@ -4,11 +4,11 @@
  */
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';
 import type { Address } from '../../../model/address.ts';
-import type { ProbeConnection } from '../../kernel/raw-connection.ts';
+import type { ProbeConnection } from '../../kernel/raw-tcp-connection.ts';
 import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
-import { type Attempt, describeTarget, runAttempt } from './attempt.ts';
+import { type Attempt, describeTarget, runAttempt } from './probe-attempt.ts';
 
 /** An attempt with a Node socket. */
 export interface SocketAttempt extends Attempt {

@@ -9,9 +9,9 @@ import { waitsForPersistentClients } from '../../../model/config/drain-policy.ts
 import type { Listener } from '../../../model/config/listener.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { IpvsDestination, IpvsService, ServiceId, Tunnel } from '../../wire/ipvs.ts';
-import { findOverride, type Override } from './override.ts';
 import { computeRampedWeight } from './slow-start.ts';
 import { buildSorryDestinations, quiescesRealservers } from './sorry-server.ts';
+import { findOverride, type Override } from './weight-override.ts';
 
 export interface DesiredService {
   /** The name of the service in the topology. */

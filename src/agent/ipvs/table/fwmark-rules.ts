@@ -1,4 +1,4 @@
-/** Lists the firewall rules that mark packets for fwmark services. The rules for hand-overs are in relay.ts. */
+/** Lists the firewall rules that mark packets for fwmark services. The rules for hand-overs are in connection-relay.ts. */
 
 import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';

@@ -16,7 +16,7 @@ import {
 } from '../../wire/ipvs.ts';
 import type { DesiredService } from './desired-table.ts';
 import { planDestinationRemoval, type RemovalPlan } from './destination-removal.ts';
-import type { OwnedService, TableOwnership } from './ownership.ts';
+import type { OwnedService, TableOwnership } from './managed-services.ts';
 
 export interface TablePlan {
   readonly changes: readonly IpvsChange[];

@@ -10,7 +10,7 @@ import type { NotificationOrigin } from '../scripts/notify-command.ts';
 import type { StateChange } from '../state-changes.ts';
 import { type NotifiedState, toSubjectKey } from '../vrrp-subject.ts';
 import { type AlertEvent, buildAlert, healthChangeToEvent, stateChangeToEvent } from './alert-builder.ts';
-import { type Channel, Delivery, type DeliveryOptions } from './delivery.ts';
+import { type Channel, Delivery, type DeliveryOptions } from './alert-delivery.ts';
 import type { HealthChange } from './health-changes.ts';
 import { createMailChannel } from './mail-channel.ts';
 import { createWebhookChannel } from './webhook-channel.ts';

@@ -12,7 +12,7 @@ import { createSemaphore } from '../../../model/semaphore.ts';
 import type { Alert } from '../../../model/status/alert.ts';
 import type { Journal } from '../../runtime/journal.ts';
 import { readJson, writeJsonAsync } from '../../runtime/json-file.ts';
-import { validate } from '../../runtime/validator.ts';
+import { validate } from '../../runtime/json-validator.ts';
 import { formatAlertCount } from './alert-builder.ts';
 
 export type ChannelName = 'mail' | 'webhook';

@@ -5,7 +5,7 @@ import type { SecureContext } from 'node:tls';
 import type { AlertsConfig } from '../../../model/config/config.ts';
 import type { Alert } from '../../../model/status/alert.ts';
 import { getSystemTrustStore } from '../../checks/probes/tls-trust-store.ts';
-import type { Channel } from './delivery.ts';
+import type { Channel } from './alert-delivery.ts';
 import { redactSecrets } from './redact-secrets.ts';
 
 /** The timeout for the whole request, including connecting. */

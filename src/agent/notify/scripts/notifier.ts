@@ -8,7 +8,6 @@ import type { Journal } from '../../runtime/journal.ts';
 import type { ProgramResult, RunProgram } from '../../runtime/script-runner.ts';
 import type { LastNotified, LastNotifiedStore } from '../last-notified-store.ts';
 import { type NotifiedState, toSubjectKey, type VrrpSubject } from '../vrrp-subject.ts';
-import { type AnyStateChange, collapseQueue, enqueueChange } from './change-queue.ts';
 import {
   buildNotifyCommands,
   isServiceSubject,
@@ -16,6 +15,7 @@ import {
   type NotifyCommand,
 } from './notify-command.ts';
 import type { ServiceSubject } from './service-subject.ts';
+import { type AnyStateChange, collapseQueue, enqueueChange } from './state-change-queue.ts';
 
 /** How long a running command may continue when the agent stops. The unit allows 20 s in total (TimeoutStopSec). */
 const RUNNING_COMMAND_TIMEOUT_MS = 5_000;

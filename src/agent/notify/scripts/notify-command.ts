@@ -4,11 +4,11 @@
  */
 
 import type { Argv, NotifyConfig } from '../../../model/config/vrrp-instance.ts';
-import { toSingleLine } from '../../../model/single-line.ts';
+import { toSingleLine } from '../../../model/single-line-text.ts';
 import type { Program } from '../../runtime/script-runner.ts';
 import type { NotifiedState, VrrpSubject } from '../vrrp-subject.ts';
-import type { AnyStateChange } from './change-queue.ts';
 import type { ServiceSubject } from './service-subject.ts';
+import type { AnyStateChange } from './state-change-queue.ts';
 
 /** A command is assumed to hang after this time. Typical commands announce an address to a router or a cloud API. */
 const COMMAND_TIMEOUT_MS = 30_000;

@@ -4,8 +4,8 @@
  */
 
 import { type Address, type Family, getFamily } from '../../../model/address.ts';
-import type { AddressClaim, ClaimListener } from '../../kernel/address-claims.ts';
 import type { Addresses } from '../../kernel/addresses.ts';
+import type { AddressClaim, ClaimListener } from '../../kernel/arp-ndp-listener.ts';
 import type { FrameSender } from '../../kernel/frame-sender.ts';
 import { KernelError } from '../../kernel/kernel-error.ts';
 import { encodeArpProbe } from '../../wire/arp.ts';

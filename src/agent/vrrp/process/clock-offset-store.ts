@@ -8,7 +8,7 @@ import { renameSync, writeFileSync } from 'node:fs';
 import * as z from 'zod/mini';
 import { decimal, dictionary } from '../../../model/config/field-schemas.ts';
 import { readJson } from '../../runtime/json-file.ts';
-import { validate } from '../../runtime/validator.ts';
+import { validate } from '../../runtime/json-validator.ts';
 
 export interface ClockOffsets {
   /** CLOCK_MONOTONIC ms. */

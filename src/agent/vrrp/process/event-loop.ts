@@ -3,14 +3,14 @@
  * effects in order, one event at a time. A single timer is set to the next deadline.
  */
 import type { Config } from '../../../model/config/config.ts';
-import type { AddressClaim, ClaimListener } from '../../kernel/address-claims.ts';
 import type { Addresses } from '../../kernel/addresses.ts';
+import type { AddressClaim, ClaimListener } from '../../kernel/arp-ndp-listener.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import type { FrameSender } from '../../kernel/frame-sender.ts';
 import type { Macvlans } from '../../kernel/macvlans.ts';
 import type { VrrpNetwork, VrrpPacket } from '../../kernel/vrrp-socket.ts';
-import { findInheritedAddresses } from '../protocol/address-adoption.ts';
 import { listProbedLinks } from '../protocol/duplicate-address-detection.ts';
+import { findInheritedAddresses } from '../protocol/inherited-vips.ts';
 import type { InstanceSetup } from '../protocol/instance-setup.ts';
 import type { Effect } from '../protocol/instance-state.ts';
 import type { KeyRotations } from '../protocol/key-rotation.ts';

@@ -1,9 +1,9 @@
 /** Builds the per-instance status that the VRRP process reports to the supervisor. Does no I/O. */
 import type { Clock } from '../../kernel/clock.ts';
+import { listTrackerStatuses } from '../protocol/evaluate-trackers.ts';
 import type { Instance } from '../protocol/instance-state.ts';
 import type { Router } from '../protocol/router-state.ts';
 import type { InstanceReport, TrackerReport, UnknownRouterReport } from '../protocol/supervisor-messages.ts';
-import { listTrackerStatuses } from '../protocol/tracking.ts';
 import type { HmacAuthenticator } from './hmac-authenticator.ts';
 import type { InstanceLastPackets } from './last-packets.ts';
 import type { PacketReceiver } from './packet-receiver.ts';

@@ -1,5 +1,5 @@
 /** Formats log lines for the systemd journal: `<priority>message key=value …` on stdout (sd-daemon(3)). */
-import { toSingleLine } from '../../../model/single-line.ts';
+import { toSingleLine } from '../../../model/single-line-text.ts';
 
 export type Level = 'error' | 'warning' | 'notice' | 'info' | 'debug';
 

@@ -8,7 +8,7 @@ import type { ServiceManager } from '../../kernel/systemd-notify.ts';
 import { readJson } from '../../runtime/json-file.ts';
 import type { FromVrrp, ToVrrp } from '../protocol/supervisor-messages.ts';
 import { type LoopDependencies, VrrpLoop } from './event-loop.ts';
-import { RecordingControl } from './recording-control.ts';
+import { RecordingControl } from './event-recording-control.ts';
 import { LinkServer } from './supervisor-socket.ts';
 
 export interface VrrpProcessPaths {

@@ -116,7 +116,7 @@ function memoizeTrailer(sign: ReturnType<Sign>): ReturnType<Sign> {
 
 type SetupWithSource = InstanceSetup & { readonly source: Address };
 
-/** An instance without a source address cannot send. It is in FAULT (see tracking.ts). */
+/** An instance without a source address cannot send. It is in FAULT (see evaluate-trackers.ts). */
 function hasSource(setup: InstanceSetup): setup is SetupWithSource {
   return setup.source !== null;
 }

@@ -2,6 +2,7 @@
 import type { Address } from '../../../model/address.ts';
 import { applyTracking } from './apply-tracking.ts';
 import { newProbing } from './duplicate-address-detection.ts';
+import { assumeScriptsHealthy } from './evaluate-trackers.ts';
 import type { InstanceSetup } from './instance-setup.ts';
 import type { FoundAddressState } from './instance-state.ts';
 import { newInstance } from './instance-state.ts';
@@ -9,7 +10,6 @@ import { canKeepAddresses, changesMac, isSameRouter } from './reconfigure-instan
 import type { RouterDraft } from './router-draft.ts';
 import type { Probing, RouterEvent } from './router-state.ts';
 import { getFoundStateInGroup } from './sync-group.ts';
-import { assumeScriptsHealthy } from './tracking.ts';
 
 /** `found`, `silentMs` and `probes` apply to new instances only. See the `config` event in router.ts. */
 export function reconfigureRouter(

@@ -4,12 +4,12 @@
  */
 
 import { formatConflictFaults } from './address-conflicts.ts';
+import { evaluateTrackers } from './evaluate-trackers.ts';
 import type { Effect, Instance, InstanceEvent } from './instance-state.ts';
 import type { Probing, Router, RouterStep } from './router-state.ts';
 import { step } from './state-machine.ts';
 import { applyHolds, type Hold } from './takeover-hold.ts';
 import type { Eligibility, TrackedState } from './tracked-state.ts';
-import { evaluateTrackers } from './tracking.ts';
 
 /**
  * Adds the results of duplicate address detection to an instance's eligibility. A conflict is a fault. While probing is

@@ -6,13 +6,13 @@
 import type { Address } from '../../../model/address.ts';
 import { applyTracking } from './apply-tracking.ts';
 import { advanceProbes, getProbingDeadlineMs, recordClaim, stopProbing } from './duplicate-address-detection.ts';
+import { getAddressLossDeadlineMs, mergeTrackerStates, updateInterfaceFacts } from './evaluate-trackers.ts';
 import type { Instance } from './instance-state.ts';
 import { reconfigureRouter } from './reconfigure-router.ts';
 import { computeEligibility, RouterDraft } from './router-draft.ts';
 import type { Router, RouterEvent, RouterStep } from './router-state.ts';
 import { nextDeadlineMs as instanceDeadlineMs } from './state-machine.ts';
 import { alignSyncGroups, handOverGroup } from './sync-group.ts';
-import { getAddressLossDeadlineMs, mergeTrackerStates, updateInterfaceFacts } from './tracking.ts';
 
 export function newRouter(startedAtMs: number): Router {
   const around = { interfaces: {}, scripts: {}, services: {}, files: {}, ready: false, startedAtMs };

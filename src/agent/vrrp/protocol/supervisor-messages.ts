@@ -42,7 +42,7 @@ export type ToVrrp =
    * on this director, or all of them have been synced to the new MASTER.
    */
   | { readonly type: 'end-lame-duck'; readonly instance: string }
-  /** Starts or stops writing all VRRP events and their effects to a file for later replay (recording-format.ts). */
+  /** Starts or stops writing all VRRP events and their effects to a file for later replay (event-recording-format.ts). */
   | { readonly type: 'record'; readonly on: boolean };
 
 type DeepReadonly<Value> = { readonly [Key in keyof Value]: DeepReadonly<Value[Key]> };

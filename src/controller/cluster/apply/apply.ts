@@ -16,12 +16,12 @@ import {
 } from '../../host/operations/rollout-phases.ts';
 import { removesTunnel } from '../../host/operations/tunnels.ts';
 import { switchDefaultRoute } from './default-route.ts';
-import { applyDirector, refreshAgent, sortDirectorsForApply } from './directors.ts';
-import { withExchangeKey } from './distribute-exchange-key.ts';
+import { withExchangeKey } from './distribute-peer-sync-key.ts';
 import { findNewInstances, moveToPreferredDirectors } from './initial-master.ts';
 import { pinBackups, unpinBackups } from './pinning.ts';
-import { convergeHost, type HostRun, type Run, reportActivity } from './run.ts';
-import { stageReleases } from './stage-releases.ts';
+import { convergeHost, type HostRun, type Run, reportActivity } from './run-host-steps.ts';
+import { applyDirector, refreshAgent, sortDirectorsForApply } from './update-directors.ts';
+import { stageReleases } from './upload-agent-release.ts';
 
 /** How long to wait for removed realservers to drain before leaving the clean-up to the next run. */
 const REMOVAL_DRAIN_TIMEOUT_MS = 630_000;

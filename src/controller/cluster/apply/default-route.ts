@@ -10,8 +10,8 @@ import { runCommand as command } from '../../host/operations/operation.ts';
 import type { Command } from '../../transport/shell/command.ts';
 import { extractErrorCause } from '../../transport/shell/error-cause.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
-import { createHostFailure, type HostFailure, toHostFailure } from '../failure.ts';
-import { failHost, type HostRun, type Run, reportActivity, runSteps } from './run.ts';
+import { createHostFailure, type HostFailure, toHostFailure } from '../host-failure.ts';
+import { failHost, type HostRun, type Run, reportActivity, runSteps } from './run-host-steps.ts';
 
 const UNIT = 'lvs-default-route';
 /**

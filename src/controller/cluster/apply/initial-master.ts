@@ -7,9 +7,9 @@ import type { AgentState, InstanceState } from '../../../model/status/agent-stat
 import type { DesiredInstance } from '../../host/desired/desired-host.ts';
 import { createDirectorAgent } from '../director-agent.ts';
 import { handOver } from '../failover/failover.ts';
-import { createHostFailure, toHostFailure } from '../failure.ts';
-import { refreshAgent } from './directors.ts';
-import { failHost, type HostRun, type Run, reportActivity } from './run.ts';
+import { createHostFailure, toHostFailure } from '../host-failure.ts';
+import { failHost, type HostRun, type Run, reportActivity } from './run-host-steps.ts';
+import { refreshAgent } from './update-directors.ts';
 
 /**
  * Lists the instances that no director ran before. An instance that shares only its name with a running one counts as

@@ -6,10 +6,10 @@ import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
 import type { Change } from '../../host/operations/operation.ts';
 import { buildAddOnlyState } from '../../host/operations/rollout-phases.ts';
-import type { Target } from '../hosts.ts';
 import { buildHostContext, type ClusterContext } from '../plan/plan.ts';
+import type { Target } from '../read-hosts.ts';
 import { type ApplyStage, applyHosts, type RunOutcome } from './apply.ts';
-import type { Run } from './run.ts';
+import type { Run } from './run-host-steps.ts';
 
 /** The phases of an apply, in order. */
 export type ApplyPhase = 'realservers' | 'agents' | 'directors' | 'rest';

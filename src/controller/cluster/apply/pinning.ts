@@ -16,10 +16,10 @@ import {
   type InstanceHold,
   listHeldInstances,
 } from '../../host/operations/vrrp-holds.ts';
-import { createHostFailure } from '../failure.ts';
+import { createHostFailure } from '../host-failure.ts';
 import { findInstancesSharingVips, type Pin } from '../plan/incompatible-vrrp.ts';
-import { refreshAgent } from './directors.ts';
-import { failHost, type HostRun, type Run, reportActivity, runSteps } from './run.ts';
+import { failHost, type HostRun, type Run, reportActivity, runSteps } from './run-host-steps.ts';
+import { refreshAgent } from './update-directors.ts';
 
 /** The MASTER advertises immediately after its update. The 30 s allow for a busy network. */
 const ADVERT_TIMEOUT_MS = 30_000;

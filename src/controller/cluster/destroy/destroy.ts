@@ -15,13 +15,13 @@ import type { Change } from '../../host/operations/operation.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import type { Step } from '../../transport/shell/step.ts';
 import type { RunOutcome } from '../apply/apply.ts';
-import { refreshAgent, sortDirectorsForApply } from '../apply/directors.ts';
-import { convergeHost, type HostRun, type Run, reportActivity, runSteps } from '../apply/run.ts';
-import { HOST_LOG } from '../host-log.ts';
-import type { HostSnapshot } from '../hosts.ts';
+import { convergeHost, type HostRun, type Run, reportActivity, runSteps } from '../apply/run-host-steps.ts';
+import { refreshAgent, sortDirectorsForApply } from '../apply/update-directors.ts';
+import { HOST_LOG } from '../host-change-log.ts';
 import { advanceGeneration, buildConfigStep } from '../migration/context.ts';
 import { buildShutdownConfig } from '../migration/shutdown-config.ts';
 import { buildHostContext, type ClusterContext } from '../plan/plan.ts';
+import type { HostSnapshot } from '../read-hosts.ts';
 
 type HostWithFacts = Pick<Extract<HostSnapshot, { readonly facts: unknown }>, 'target' | 'facts'>;
 

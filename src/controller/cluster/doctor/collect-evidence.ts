@@ -10,9 +10,9 @@ import { type AgentEvent, agentEvent } from '../../../model/status/event.ts';
 import { diagnosticsFact } from '../../host/facts/diagnostics.ts';
 import { listOperationDiffs } from '../../host/operations/host-changes.ts';
 import { createAgentClient, createDialer } from '../../transport/agent-client/client.ts';
-import type { HostSnapshot } from '../hosts.ts';
+import type { ClusterSnapshot } from '../plan/cluster-snapshot.ts';
 import { buildHostContext, type HostPlan, planHosts } from '../plan/plan.ts';
-import type { ClusterSnapshot } from '../plan/snapshot.ts';
+import type { HostSnapshot } from '../read-hosts.ts';
 import type { ClusterEvidence, HostEvidence, ListenerProbe } from './evidence.ts';
 
 const TIMEOUT_MS = 20_000;

@@ -2,9 +2,9 @@
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { countConnections } from '../../../model/status/drain.ts';
-import { DirectorBroadcast, type DirectorFailure } from '../broadcast.ts';
 import type { DirectorAgent } from '../director-agent.ts';
-import { HostError } from '../failure.ts';
+import { DirectorBroadcast, type DirectorFailure } from '../director-broadcast.ts';
+import { HostError } from '../host-failure.ts';
 import { type PollClock, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import type { DrainBody, DrainTarget } from './drain-plan.ts';
 import {

@@ -1,7 +1,7 @@
 /** Restores the weights of drained realservers on all directors in parallel. */
 import { countConnections } from '../../../model/status/drain.ts';
-import { DirectorBroadcast, type DirectorFailure } from '../broadcast.ts';
 import type { DirectorAgent } from '../director-agent.ts';
+import { DirectorBroadcast, type DirectorFailure } from '../director-broadcast.ts';
 import { type PollClock, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import type { DrainTarget } from './drain-plan.ts';
 

@@ -17,7 +17,7 @@ import {
   findUnsyncedConnections,
 } from '../../host/facts/established-connections.ts';
 import type { DirectorAgent } from '../director-agent.ts';
-import { HostError } from '../failure.ts';
+import { HostError } from '../host-failure.ts';
 import { type PollClock, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import type { FailoverMove } from './failover-plan.ts';
 

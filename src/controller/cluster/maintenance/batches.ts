@@ -4,7 +4,7 @@ import type { AgentState } from '../../../model/status/agent-state.ts';
 import { indexHostsByGroup, matchHosts, type PatternProblem } from '../../inventory/host-pattern.ts';
 import { type BatchSize, getBatchSize } from '../batch-size.ts';
 import { type DrainTarget, findDrainObjections, resolveDrainTargets, UnknownNamesError } from '../drain/drain-plan.ts';
-import { findMaintenanceDrains } from '../drain/ownership.ts';
+import { findMaintenanceDrains } from '../drain/maintenance-drains.ts';
 
 export interface MaintainedHost {
   readonly name: string;

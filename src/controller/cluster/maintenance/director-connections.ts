@@ -8,11 +8,11 @@ import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { Connect } from '../../transport/ssh/connection.ts';
 import { createDirectorAgent, type DirectorAgent } from '../director-agent.ts';
-import { FatalHostError, HostError } from '../failure.ts';
-import type { Target } from '../hosts.ts';
+import { FatalHostError, HostError } from '../host-failure.ts';
 import { acquireLock, type Lock, type LockHolder, type LockOptions } from '../lock.ts';
 import type { PollClock } from '../poll-clock.ts';
 import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../poll-directors.ts';
+import type { Target } from '../read-hosts.ts';
 
 export interface DirectorConnections {
   /** Polls all directors once. */

@@ -2,10 +2,10 @@
 import type { Config } from '../../../model/config/config.ts';
 import { drain, type RealserverDrainResult } from '../drain/drain.ts';
 import { buildDrainBodies, type DrainTarget, findPersistentServices, getDrainTimeout } from '../drain/drain-plan.ts';
-import { formatMaintenanceReason, getDrainOwnership } from '../drain/ownership.ts';
+import { formatMaintenanceReason, getDrainOwnership } from '../drain/maintenance-drains.ts';
 import { formatRemaining } from '../drain/progress.ts';
 import { undrain } from '../drain/undrain.ts';
-import { FatalHostError } from '../failure.ts';
+import { FatalHostError } from '../host-failure.ts';
 import type { PollClock } from '../poll-clock.ts';
 import { type DirectorConnections, fetchAllStates } from './director-connections.ts';
 

@@ -3,9 +3,9 @@
  * work as done, so that an interrupted run can resume.
  */
 import type { Connect, Connection, HostConnection } from '../../transport/ssh/connection.ts';
-import { HostError } from '../failure.ts';
+import { HostError } from '../host-failure.ts';
 import { CLEAN_UP_SCRIPT, IS_FINISHED_SCRIPT, MARK_DONE_SCRIPT, WORK_FOLDER } from './detached-command.ts';
-import type { MaintenanceWork } from './work.ts';
+import type { MaintenanceWork } from './maintenance-task.ts';
 
 const CONNECT_TIMEOUT_MS = 5_000;
 

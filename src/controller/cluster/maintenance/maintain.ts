@@ -7,15 +7,15 @@
  */
 import type { Config } from '../../../model/config/config.ts';
 import { type BatchSize, getBatchSize } from '../batch-size.ts';
-import { findMaintenanceDrains } from '../drain/ownership.ts';
-import { createHostFailure, type HostFailure, toHostFailure } from '../failure.ts';
+import { findMaintenanceDrains } from '../drain/maintenance-drains.ts';
+import { createHostFailure, type HostFailure, toHostFailure } from '../host-failure.ts';
 import type { PollClock } from '../poll-clock.ts';
 import { chooseNextBatch, listDrainTargets, type MaintainedHost, sortForMaintenance } from './batches.ts';
 import { type DirectorConnections, fetchAllStates } from './director-connections.ts';
 import { drainForMaintenance, undrainAfterMaintenance } from './drain-realservers.ts';
 import { evacuateDirector, findDirectorProblem } from './evacuate-director.ts';
+import type { MaintenanceWork, WorkResult } from './maintenance-task.ts';
 import { findHealthProblem } from './realserver-health.ts';
-import type { MaintenanceWork, WorkResult } from './work.ts';
 
 export interface MaintenanceOptions {
   readonly config: Config;

@@ -3,12 +3,12 @@
  * happens before the agent on the first director is stopped.
  */
 import type { DirectorView } from '../../../model/status/status-tables.ts';
-import { refreshAgent } from '../apply/directors.ts';
-import { failHost, type HostRun, reportActivity } from '../apply/run.ts';
+import { failHost, type HostRun, reportActivity } from '../apply/run-host-steps.ts';
+import { refreshAgent } from '../apply/update-directors.ts';
 import { createDirectorAgent } from '../director-agent.ts';
 import { handOver } from '../failover/failover.ts';
 import { FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
-import { createHostFailure, toHostFailure } from '../failure.ts';
+import { createHostFailure, toHostFailure } from '../host-failure.ts';
 import { getHostName, type MigrationContext } from './context.ts';
 
 /** How long to wait for connections to be synced to the successor. This normally takes at most about 10 s. */

@@ -10,8 +10,8 @@ import { RETURN_TABLE } from '../../host/desired/desired-host.ts';
 import { networkFact } from '../../host/facts/network.ts';
 import { AGENT_STEP, buildAgentRequest } from '../../host/operations/agent-service.ts';
 import type { Step } from '../../transport/shell/step.ts';
-import { failHost, type HostRun, type Run } from '../apply/run.ts';
-import { toHostFailure } from '../failure.ts';
+import { failHost, type HostRun, type Run } from '../apply/run-host-steps.ts';
+import { toHostFailure } from '../host-failure.ts';
 import { findHeldInstances } from './director-state.ts';
 import type { MigrationPlan } from './plan.ts';
 

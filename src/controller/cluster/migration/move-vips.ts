@@ -3,11 +3,11 @@
  * MASTER.
  */
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
-import { buildMixedConfig } from '../../host/desired/mixed-cluster.ts';
+import { buildMixedConfig } from '../../host/desired/keepalived-peer-config.ts';
 import { AGENT_STEP, buildAgentRequest } from '../../host/operations/agent-service.ts';
-import { applyDirector } from '../apply/directors.ts';
-import { failHost, type HostRun, type Run, reportActivity, runSteps } from '../apply/run.ts';
-import { createHostFailure } from '../failure.ts';
+import { failHost, type HostRun, type Run, reportActivity, runSteps } from '../apply/run-host-steps.ts';
+import { applyDirector } from '../apply/update-directors.ts';
+import { createHostFailure } from '../host-failure.ts';
 import { handOverToAgent } from './agent-hand-over.ts';
 import {
   buildConfigStep,

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Config } from '../../../model/config/config.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
-import { buildDesiredHosts } from '../../host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../host/desired/compute-desired-state.ts';
 import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../host/desired/desired-host.ts';
 import { AGENT_STEP } from '../../host/operations/agent-service.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
@@ -12,9 +12,9 @@ import {
   isKeepalivedRunning,
   KEEPALIVED_UNIT,
 } from '../../host/operations/keepalived-service.ts';
-import { applyDirector, refreshAgent, waitUntilReady } from '../apply/directors.ts';
-import { failHost, reportActivity, runSteps } from '../apply/run.ts';
-import { createHostFailure } from '../failure.ts';
+import { failHost, reportActivity, runSteps } from '../apply/run-host-steps.ts';
+import { applyDirector, refreshAgent, waitUntilReady } from '../apply/update-directors.ts';
+import { createHostFailure } from '../host-failure.ts';
 import { buildHostContext } from '../plan/plan.ts';
 import {
   advanceGeneration,

@@ -3,7 +3,7 @@
  * time window. Skew is reported once it exceeds half of that window. Does no I/O.
  */
 import { CLOCK_RESOLUTION_MS } from '../../host/facts/clock.ts';
-import type { HostSnapshot } from '../hosts.ts';
+import type { HostSnapshot } from '../read-hosts.ts';
 
 interface ClockSample {
   readonly host: string;

@@ -4,7 +4,7 @@
  */
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { FileChange } from '../../host/operations/managed-files.ts';
-import { isSecret } from '../redact.ts';
+import { isSecret } from '../redact-secrets.ts';
 
 /**
  * @param before - the agent's current configuration file, or an empty string

@@ -8,7 +8,7 @@ import type { InstanceState } from '../../../model/status/agent-state.ts';
 import type { DesiredInstance } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import type { Change } from '../../host/operations/operation.ts';
-import type { HostSnapshot } from '../hosts.ts';
+import type { HostSnapshot } from '../read-hosts.ts';
 
 export interface Pin {
   readonly instance: string;

@@ -14,8 +14,8 @@ import type { OperationContext } from '../../host/operations/operation.ts';
 import { checkPreconditions } from '../../host/operations/preconditions.ts';
 import { listUnpreparedServices } from '../../host/operations/unprepared-realservers.ts';
 import { listVrrpFaultWarnings } from '../../host/operations/vrrp-fault-warnings.ts';
-import type { HostFailure } from '../failure.ts';
-import type { HostSnapshot } from '../hosts.ts';
+import type { HostFailure } from '../host-failure.ts';
+import type { HostSnapshot } from '../read-hosts.ts';
 import { findClockSkewProblems } from './clock-skew.ts';
 import { listPinChanges, listPinProblems, type Pin } from './incompatible-vrrp.ts';
 

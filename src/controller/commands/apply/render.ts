@@ -4,11 +4,11 @@
  */
 
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
-import { findAbsentDirectors } from '../../cluster/apply/partial.ts';
-import type { HostRun } from '../../cluster/apply/run.ts';
+import type { HostRun } from '../../cluster/apply/run-host-steps.ts';
+import { findAbsentDirectors } from '../../cluster/apply/unavailable-directors.ts';
 import type { HostPlan } from '../../cluster/plan/plan.ts';
 import { listHeldInstances } from '../../host/operations/vrrp-holds.ts';
-import type { HostRecap } from '../../output/recap.ts';
+import type { HostRecap } from '../../output/play-recap.ts';
 
 /** Formats the hint for an apply that is blocked only by unavailable directors and could run with `--partial`. */
 export function formatPartialHint(plans: readonly HostPlan[]): string {

@@ -5,11 +5,15 @@
 
 import { createHash } from 'node:crypto';
 import type { Config } from '../../../model/config/config.ts';
-import { closeHostConnections, type HostSnapshot, readHosts, type Target } from '../../cluster/hosts.ts';
-import { buildClusterSnapshot, type ClusterSnapshot, findKeepalivedDirectors } from '../../cluster/plan/snapshot.ts';
+import {
+  buildClusterSnapshot,
+  type ClusterSnapshot,
+  findKeepalivedDirectors,
+} from '../../cluster/plan/cluster-snapshot.ts';
+import { closeHostConnections, type HostSnapshot, readHosts, type Target } from '../../cluster/read-hosts.ts';
 import { buildRelease, ReleaseMissingError } from '../../cluster/release/release.ts';
 import { findLastFailedHosts } from '../../cluster/run-history.ts';
-import { buildDesiredHosts } from '../../host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../host/desired/compute-desired-state.ts';
 import type { ReleaseHashes } from '../../host/operations/agent-release.ts';
 import type { Host } from '../../inventory/host.ts';
 import { indexHostsByGroup, matchHosts } from '../../inventory/host-pattern.ts';

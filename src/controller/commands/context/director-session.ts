@@ -5,12 +5,12 @@
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
-import type { DirectorFailure } from '../../cluster/broadcast.ts';
 import { withConnectDeadline } from '../../cluster/connect-deadline.ts';
 import { createDirectorAgent, type DirectorAgent } from '../../cluster/director-agent.ts';
+import type { DirectorFailure } from '../../cluster/director-broadcast.ts';
 import { type DrainTarget, resolveDrainTargets, UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
-import { findFormerRealservers } from '../../cluster/drain/former-realservers.ts';
-import { createHostFailure } from '../../cluster/failure.ts';
+import { findFormerRealservers } from '../../cluster/drain/removed-realservers.ts';
+import { createHostFailure } from '../../cluster/host-failure.ts';
 import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../../cluster/poll-directors.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';

@@ -1,5 +1,5 @@
 /** Extends the cluster lock to the directors that `--limit` excludes: the lock always covers the whole cluster. */
-import { toHostFailure } from '../../cluster/failure.ts';
+import { toHostFailure } from '../../cluster/host-failure.ts';
 import type { Lock } from '../../cluster/lock.ts';
 import type { Connect, Connection, HostConnection } from '../../transport/ssh/connection.ts';
 

@@ -1,8 +1,8 @@
 /** Safety checks that stop a run from removing services or hosts that clients still use (see `--allow-removals`). */
 
-import { findInUseReasons } from '../../cluster/destroy/in-use.ts';
-import { findRemovals } from '../../cluster/plan/blast-radius.ts';
-import { type ClusterSnapshot, collectAgentStates } from '../../cluster/plan/snapshot.ts';
+import { findInUseReasons } from '../../cluster/destroy/hosts-in-use.ts';
+import { type ClusterSnapshot, collectAgentStates } from '../../cluster/plan/cluster-snapshot.ts';
+import { findRemovals } from '../../cluster/plan/service-removals.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 

@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import type { Config } from '../../../model/config/config.ts';
 import { HMAC_KEY_FORMAT, parseHmacKey } from '../../../model/config/hmac-key.ts';
 import type { SecretSource } from '../../../model/config/secret-source.ts';
-import { isSecret } from '../../cluster/redact.ts';
+import { isSecret } from '../../cluster/redact-secrets.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { describeFileError } from './topology.ts';

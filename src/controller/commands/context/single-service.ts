@@ -4,17 +4,17 @@
  */
 
 import type { Config } from '../../../model/config/config.ts';
-import { type HostSnapshot, rereadHosts } from '../../cluster/hosts.ts';
-import { mergeSingleService, parseRunningConfig, preserveSysctls } from '../../cluster/plan/single-service.ts';
 import {
   buildClusterSnapshot,
   type ClusterSnapshot,
   collectAgentStates,
   findKeepalivedDirectors,
   type SnapshotInputs,
-} from '../../cluster/plan/snapshot.ts';
+} from '../../cluster/plan/cluster-snapshot.ts';
+import { mergeSingleService, parseRunningConfig, preserveSysctls } from '../../cluster/plan/single-service.ts';
+import { type HostSnapshot, rereadHosts } from '../../cluster/read-hosts.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
-import { buildDesiredHosts } from '../../host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../host/desired/compute-desired-state.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { quote } from '../../transport/shell/quote.ts';

@@ -6,7 +6,7 @@ import { dirname, resolve } from 'node:path';
 import type { Config } from '../../../model/config/config.ts';
 import { type LoadedTopology, loadTopology } from '../../../model/config/load-topology.ts';
 import { formatProblem, type Problem } from '../../../model/config/problem.ts';
-import { escapeControlChars } from '../../output/escape-control.ts';
+import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type GlobalOptions, type Output } from '../../output/output.ts';

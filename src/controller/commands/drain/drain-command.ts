@@ -21,7 +21,7 @@ import { throttleProgress } from '../../output/progress-throttle.ts';
 import type { ClusterOptions } from '../context/cluster.ts';
 import { type DirectorSession, withDirectors } from '../context/director-session.ts';
 import { handleInterrupts } from '../context/interrupt.ts';
-import { getOperatorId } from '../context/operator.ts';
+import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 import { buildDrainDocument, printDirectorFailures, printDrainResult } from './render.ts';
 

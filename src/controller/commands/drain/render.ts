@@ -1,7 +1,7 @@
 /** Text and JSON output of `lvsctl drain` and `lvsctl undrain`. */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import type { DirectorFailure } from '../../cluster/broadcast.ts';
+import type { DirectorFailure } from '../../cluster/director-broadcast.ts';
 import type { DrainResult, RealserverDrainResult } from '../../cluster/drain/drain.ts';
 import type { DrainTarget } from '../../cluster/drain/drain-plan.ts';
 import { formatRemaining } from '../../cluster/drain/progress.ts';

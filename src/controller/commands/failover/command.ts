@@ -25,7 +25,7 @@ import { canPrompt, confirm } from '../../output/prompt.ts';
 import { type ClusterOptions, openCluster } from '../context/cluster.ts';
 import { handleInterrupts } from '../context/interrupt.ts';
 import { toLockFailure } from '../context/lock-failure.ts';
-import { createLockHolder } from '../context/operator.ts';
+import { createLockHolder } from '../context/operator-identity-and-prompt.ts';
 import { buildFailoverDocument, printHandOverResult } from './render.ts';
 
 interface FailoverOptions extends ClusterOptions {

@@ -4,7 +4,7 @@ import { Command } from 'commander';
 import { parseDuration } from '../../../model/config/duration.ts';
 import { type BatchSize, parseSerial } from '../../cluster/batch-size.ts';
 import { UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
-import { findMaintenanceDrains } from '../../cluster/drain/ownership.ts';
+import { findMaintenanceDrains } from '../../cluster/drain/maintenance-drains.ts';
 import {
   type MaintainedHost,
   previewBatches,
@@ -23,7 +23,7 @@ import { createHostsProgress } from '../../tui/hosts-progress.ts';
 import { type LoadedCluster, openCluster } from '../context/cluster.ts';
 import { handleInterrupts } from '../context/interrupt.ts';
 import { toLockFailure } from '../context/lock-failure.ts';
-import { createLockHolder, getOperatorId } from '../context/operator.ts';
+import { createLockHolder, getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 import {
   buildMaintenanceDocument,
@@ -32,7 +32,7 @@ import {
   printLeftoverDrains,
   printMaintenanceResult,
 } from './render.ts';
-import { createWork, type WorkOptions } from './work-options.ts';
+import { createWork, type WorkOptions } from './task-from-options.ts';
 
 interface MaintainOptions extends WorkOptions {
   readonly serial: string;

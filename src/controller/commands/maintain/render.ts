@@ -5,7 +5,7 @@ import type { BatchPreview, MaintainedHost } from '../../cluster/maintenance/bat
 import type { HostMaintenanceResult, MaintenanceResult } from '../../cluster/maintenance/maintain.ts';
 import type { Outcome } from '../../output/exit-code.ts';
 import type { Output } from '../../output/output.ts';
-import { formatRecap } from '../../output/recap.ts';
+import { formatRecap } from '../../output/play-recap.ts';
 
 export function formatDryRun({ batches, objections }: BatchPreview, command: string): string {
   const lines = batches.map((hosts, index) => `batch ${index + 1}: ${hosts.join(', ')}`);

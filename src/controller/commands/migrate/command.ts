@@ -5,25 +5,29 @@
 import { posix } from 'node:path';
 import { Command } from 'commander';
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
-import { closeHostConnections, type HostSnapshot } from '../../cluster/hosts.ts';
 import { type DirectorMigrationState, getMigrationState } from '../../cluster/migration/director-state.ts';
 import { migrate as runMigration } from '../../cluster/migration/migrate.ts';
 import { type MigrationPlan, planMigration } from '../../cluster/migration/plan.ts';
 import { withRaisedPriority } from '../../cluster/migration/raise-priority.ts';
+import {
+  buildClusterSnapshot,
+  type ClusterSnapshot,
+  findKeepalivedDirectors,
+} from '../../cluster/plan/cluster-snapshot.ts';
 import { planHosts } from '../../cluster/plan/plan.ts';
-import { buildClusterSnapshot, type ClusterSnapshot, findKeepalivedDirectors } from '../../cluster/plan/snapshot.ts';
+import { closeHostConnections, type HostSnapshot } from '../../cluster/read-hosts.ts';
 import { checkKeepalivedCompatibility, type KeepalivedCompatibility } from '../../convert/keepalived/compatibility.ts';
 import type { IncludeResolver } from '../../convert/keepalived/import/statement-parser.ts';
 import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
-import { listMixedConfigs } from '../../host/desired/mixed-cluster.ts';
+import { listMixedConfigs } from '../../host/desired/keepalived-peer-config.ts';
 import { type KeepalivedFacts, keepalivedFact } from '../../host/facts/keepalived.ts';
 import { isKeepalivedRunning, KEEPALIVED_UNIT } from '../../host/operations/keepalived-service.ts';
 import { EXIT, getRunOutcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { type ClusterOptions, type LoadedCluster, openCluster, readCluster, sha256Hex } from '../context/cluster.ts';
-import { runUnderLock } from '../context/locked-run.ts';
-import { requireConfirmation } from '../context/operator.ts';
+import { requireConfirmation } from '../context/operator-identity-and-prompt.ts';
+import { runUnderLock } from '../context/run-under-lock.ts';
 import { type CheckedMigration, printMigrationPlan, printMigrationResult } from './render.ts';
 
 interface MigrateOptions extends ClusterOptions {

@@ -1,7 +1,7 @@
 /** `lvsctl plan`: shows what `lvsctl apply` would change on each host. Never changes or locks a host. */
 import { Command } from 'commander';
-import { closeHostConnections } from '../../cluster/hosts.ts';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
+import { closeHostConnections } from '../../cluster/read-hosts.ts';
 import { type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { openCluster, readCluster } from '../context/cluster.ts';

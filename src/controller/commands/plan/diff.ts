@@ -1,11 +1,11 @@
 /** Implements `--diff`: shows changes inside managed files and in the agents' configuration. */
 import { structuredPatch } from 'diff';
-import type { HostSnapshot } from '../../cluster/hosts.ts';
 import { diffAgentConfig } from '../../cluster/plan/config-diff.ts';
 import type { HostPlan } from '../../cluster/plan/plan.ts';
+import type { HostSnapshot } from '../../cluster/read-hosts.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { FileChange } from '../../host/operations/managed-files.ts';
-import { escapeControlChars } from '../../output/escape-control.ts';
+import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import type { Style } from '../../output/style.ts';
 import { quote } from '../../transport/shell/quote.ts';
 

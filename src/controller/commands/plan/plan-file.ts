@@ -14,7 +14,7 @@ import {
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { type LoadedCluster, sha256Hex } from '../context/cluster.ts';
-import { getOperatorId } from '../context/operator.ts';
+import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import type { SelectionOptions } from '../context/shared-options.ts';
 import { describeFileError, getTopologyPath } from '../context/topology.ts';
 

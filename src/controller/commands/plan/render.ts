@@ -1,7 +1,7 @@
 /** Text and JSON output of a plan. */
 
 import type { HostPlan } from '../../cluster/plan/plan.ts';
-import { escapeControlChars } from '../../output/escape-control.ts';
+import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import type { Style } from '../../output/style.ts';
 import { type FileChangesByHost, formatDiff } from './diff.ts';
 

@@ -1,15 +1,15 @@
 /** Implements the playbook modules that act on the cluster. Each behaves like the matching lvsctl command. */
 
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
-import { findAbsentDirectors, isApplyBlocked } from '../../cluster/apply/partial.ts';
 import type { ApplyPhase } from '../../cluster/apply/phases.ts';
 import { applyPhase, findPhaseBlocker, listPhaseChanges } from '../../cluster/apply/phases.ts';
-import type { HostRun, Run } from '../../cluster/apply/run.ts';
+import type { HostRun, Run } from '../../cluster/apply/run-host-steps.ts';
+import { findAbsentDirectors, isApplyBlocked } from '../../cluster/apply/unavailable-directors.ts';
 import { destroyHosts, planDestroy } from '../../cluster/destroy/destroy.ts';
-import { findInUseReasons } from '../../cluster/destroy/in-use.ts';
-import { closeHostConnections, type HostSnapshot } from '../../cluster/hosts.ts';
+import { findInUseReasons } from '../../cluster/destroy/hosts-in-use.ts';
+import { type ClusterSnapshot, collectAgentStates } from '../../cluster/plan/cluster-snapshot.ts';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
-import { type ClusterSnapshot, collectAgentStates } from '../../cluster/plan/snapshot.ts';
+import { closeHostConnections, type HostSnapshot } from '../../cluster/read-hosts.ts';
 import type { Change } from '../../host/operations/operation.ts';
 import type { Output } from '../../output/output.ts';
 import type {
@@ -19,8 +19,8 @@ import type {
 import type { ModuleResult } from '../../playbook/definition/module-result.ts';
 import { type ClusterOptions, openCluster, type RefreshableSnapshot, readCluster } from '../context/cluster.ts';
 import type { Interrupt } from '../context/interrupt.ts';
-import { type LockedRunOptions, runUnderLock } from '../context/locked-run.ts';
 import { requireHostsUnused, requireRemovalsAllowed } from '../context/removal-guards.ts';
+import { type LockedRunOptions, runUnderLock } from '../context/run-under-lock.ts';
 import {
   createFailedResult,
   drainHosts,
@@ -28,7 +28,7 @@ import {
   type TrafficContext,
   undrainHosts,
   waitUntilHealthy,
-} from './traffic-modules.ts';
+} from './drain-and-failover-modules.ts';
 
 export interface ClusterModulesContext extends Pick<TrafficContext, 'config' | 'doing' | 'drainedHosts'> {
   readonly interrupt: Interrupt;

@@ -1,6 +1,6 @@
 /** Output of a playbook run: Ansible-style text with timestamps, or NDJSON events with --json. */
 
-import { escapeControlChars } from '../../output/escape-control.ts';
+import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import type { Output } from '../../output/output.ts';
 import { createProgress, isLive } from '../../output/progress.ts';
 import { logRun } from '../../output/run-log.ts';

@@ -8,7 +8,7 @@ import { findLastFailedHosts, openRunHistory } from '../../cluster/run-history.t
 import type { Playbook } from '../../playbook/definition/playbook.ts';
 import type { PlayEvent } from '../../playbook/run/play-events.ts';
 import type { PlaybookOutcome } from '../../playbook/run/run-playbook.ts';
-import { getOperatorId } from '../context/operator.ts';
+import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 
 /** Playbook runs are recorded under this key instead of a cluster name. */
 function getHistoryKey({ file }: Playbook): string {

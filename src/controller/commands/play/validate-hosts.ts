@@ -9,7 +9,7 @@ import type { Play, Playbook, PlayItem, Task, Variables } from '../../playbook/d
 import { TemplateError } from '../../playbook/jinja/template-error.ts';
 import { isTemplated } from '../../playbook/parse/keyword-reader.ts';
 import { getPatternGroups, resolveHostPattern } from '../../playbook/run/run-playbook.ts';
-import { resolveBatchSizes } from '../../playbook/run/serial.ts';
+import { resolveBatchSizes } from '../../playbook/run/serial-host-batches.ts';
 import { reportInvalidFile } from '../context/topology.ts';
 import type { PlaybookHosts } from './load-hosts.ts';
 import { findHandlerProblems } from './validate-handlers.ts';

@@ -3,8 +3,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { Command } from 'commander';
 import { formatUtcTime } from '../../../model/status/drain.ts';
-import { collectRates } from '../../../model/status/rates.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
+import { collectRates } from '../../../model/status/traffic-rates.ts';
 import {
   closeDirectors,
   openDirectors,

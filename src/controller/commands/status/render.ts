@@ -3,8 +3,7 @@
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { buildDrainRows } from '../../../model/status/drain.ts';
 import { buildFailingCheckRows } from '../../../model/status/failing-checks.ts';
-import { formatRates, type RatedService } from '../../../model/status/rates.ts';
-import { formatPolicyNotes } from '../../../model/status/service-policy.ts';
+import { formatPolicyNotes } from '../../../model/status/service-policy-alarms.ts';
 import type { StatusDocument } from '../../../model/status/status-document.ts';
 import {
   buildVrrpRows,
@@ -12,7 +11,8 @@ import {
   type DirectorView,
   formatIpvsTable,
 } from '../../../model/status/status-tables.ts';
-import { escapeControlChars } from '../../output/escape-control.ts';
+import { formatRates, type RatedService } from '../../../model/status/traffic-rates.ts';
+import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import type { Output } from '../../output/output.ts';
 import { formatTable } from '../../output/table.ts';
 import { getTextWidth } from '../../tui/layout/text-width.ts';

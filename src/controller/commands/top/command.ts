@@ -3,7 +3,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { Command } from 'commander';
-import { LiveDirector } from '../../cluster/live-director.ts';
+import { LiveDirector } from '../../cluster/director-state-stream.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 import { readRuns } from '../../output/run-log.ts';

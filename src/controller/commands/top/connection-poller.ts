@@ -1,7 +1,7 @@
 /** Polls the directors' connection tables, but only while the connections view is open. */
 
 import { type ConnectionReport, connectionReport } from '../../../model/status/connection-report.ts';
-import type { LiveDirector } from '../../cluster/live-director.ts';
+import type { LiveDirector } from '../../cluster/director-state-stream.ts';
 import { createAgentClient, createDialer } from '../../transport/agent-client/client.ts';
 import type { Store } from '../../tui/state/store.ts';
 

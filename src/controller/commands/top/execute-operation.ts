@@ -5,10 +5,10 @@
 
 import { execFile } from 'node:child_process';
 import { createDirectorAgent } from '../../cluster/director-agent.ts';
-import type { LiveDirector } from '../../cluster/live-director.ts';
+import type { LiveDirector } from '../../cluster/director-state-stream.ts';
 import type { ClusterOperation } from '../../tui/state/operation-dialogs.ts';
 import type { ClusterOptions } from '../context/cluster.ts';
-import { getOperatorId } from '../context/operator.ts';
+import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import { getTopologyPath } from '../context/topology.ts';
 
 /** Returns the lvsctl arguments that perform the operation. */

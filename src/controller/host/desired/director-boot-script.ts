@@ -7,8 +7,8 @@
  * values must survive a restart.
  */
 import { AGENT_PATHS } from './agent-units.ts';
+import { OPTIONAL_MODULE_PREFIX } from './kernel-modules-file.ts';
 import { MANAGED_PATHS } from './managed-file.ts';
-import { OPTIONAL_MODULE_PREFIX } from './modules-file.ts';
 
 export function renderDirectorScript(): string {
   return `#!/bin/sh

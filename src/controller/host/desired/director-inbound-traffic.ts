@@ -5,7 +5,7 @@ import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import { getMetricsEndpoint } from '../../../model/config/metrics-endpoint.ts';
 import { listPeerSyncEndpoints, PEER_SYNC_PORT } from '../../../model/config/peer-sync.ts';
 import type { InboundTraffic } from './desired-host.ts';
-import { listInPathReplyTraffic } from './in-path-probes.ts';
+import { listInPathReplyTraffic } from './vip-health-check-settings.ts';
 import { findVirtualInterfaceForVip, type InstanceMembership, listVirtualInterfaces } from './virtual-mac.ts';
 
 /** ICMPv6 types for neighbour discovery (RFC 4861 section 4). An IPv6 VIP is unreachable without them. */

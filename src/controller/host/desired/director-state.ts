@@ -2,20 +2,20 @@
 
 import { type Family, formatEndpoint, getFamily } from '../../../model/address.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
-import { listExecutedFiles } from '../../../model/config/executed-files.ts';
+import { listExecutedFiles } from '../../../model/config/files-executed-by-command.ts';
 import { getHmacWindowMs } from '../../../model/config/hmac-time-window.ts';
-import { getReservedMarks, listInPathProbes } from '../../../model/config/in-path-probes.ts';
 import type { Listener } from '../../../model/config/listener.ts';
 import { listPeerSyncEndpoints } from '../../../model/config/peer-sync.ts';
 import { listTrackedObjects } from '../../../model/config/tracked-objects.ts';
+import { getReservedMarks, listInPathProbes } from '../../../model/config/via-vip-probes.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { getVrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
 import type { Argv, InstanceConfig, VipConfig } from '../../../model/config/vrrp-instance.ts';
 import { serializeAgentConfig } from './agent-config.ts';
 import type { DesiredDirector, DesiredModule, InboundTraffic } from './desired-host.ts';
 import { listDirectorInboundTraffic } from './director-inbound-traffic.ts';
-import { buildInPathSysctls } from './in-path-probes.ts';
 import { listKernelRequirements } from './kernel-requirements.ts';
+import { buildInPathSysctls } from './vip-health-check-settings.ts';
 import { buildBaseInterfaceSysctls, buildVirtualInterfaceSysctls, listVirtualInterfaces } from './virtual-mac.ts';
 
 export interface DirectorRequirements {

@@ -3,6 +3,13 @@
 import type { Address } from '../../../model/address.ts';
 import type { Step, StepResult } from '../../transport/shell/step.ts';
 import { type AgentFacts, agentFact } from './agent-status.ts';
+import {
+  parseFirewallRecords,
+  parseNetworkRecords,
+  parseOriginalSysctls,
+  type RecordedAcceptRule,
+  type RecordedNetwork,
+} from './applied-state-records.ts';
 import { type ClockFact, clockFact } from './clock.ts';
 import { type ConflictFacts, conflictsFact } from './conflicting-services.ts';
 import { CONNECTION_TABLE_PATHS, type ConnectionTableFacts, parseConnectionTable } from './connection-table.ts';
@@ -13,13 +20,6 @@ import { type ModuleState, modulesFact } from './kernel-modules.ts';
 import { LOCK_SHELL_FILE } from './lock-paths.ts';
 import { extractRecords, type FileFacts, type FileMarkers, parseManagedFiles } from './managed-files.ts';
 import { type NetworkFacts, type NetworkQuery, networkFact } from './network.ts';
-import {
-  parseFirewallRecords,
-  parseNetworkRecords,
-  parseOriginalSysctls,
-  type RecordedAcceptRule,
-  type RecordedNetwork,
-} from './records.ts';
 import { rootProgramsFact, type UnsafePathComponents } from './root-program-permissions.ts';
 import { type RouteFact, routesFact } from './routes.ts';
 import { parseSysctls, toSysctlPath } from './sysctls.ts';

@@ -10,7 +10,7 @@ import { listAcceptRules, removeManagedRules } from './firewall-accept-rules.ts'
 import { buildAcceptCommands, describeBlockedTraffic, findBlockedTraffic } from './firewall-analysis.ts';
 import { findIpv6Problems } from './ipv6-preconditions.ts';
 import { KEEPALIVED_UNIT } from './keepalived-service.ts';
-import { suggestModulePackage } from './module-package.ts';
+import { suggestModulePackage } from './kernel-module-packages.ts';
 
 /** Returns the problems found, without the host name. A message may be followed by lines of commands that fix it. */
 export function checkPreconditions(

@@ -6,7 +6,7 @@
 import type { Call, Expression } from './expression-parser.ts';
 import type { CallArguments } from './filter-arguments.ts';
 import { FILTERS } from './filter-registry.ts';
-import { TESTS } from './is-tests.ts';
+import { TESTS } from './jinja-test-functions.ts';
 import { findMethod } from './python-methods.ts';
 import {
   compare,

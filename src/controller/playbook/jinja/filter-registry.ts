@@ -2,7 +2,7 @@
 
 import { DATA_FILTERS } from './data-filters.ts';
 import { type CallArguments, type Filter, type Filters, getArgument } from './filter-arguments.ts';
-import { TESTS } from './is-tests.ts';
+import { TESTS } from './jinja-test-functions.ts';
 import { getAttribute, LIST_FILTERS } from './list-filters.ts';
 import { isTruthy, toItems, toText, Undefined } from './python-values.ts';
 import { REGEX_FILTERS } from './regex-filters.ts';

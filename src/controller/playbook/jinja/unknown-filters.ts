@@ -2,7 +2,7 @@
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import type { Expression } from './expression-parser.ts';
 import { FILTERS } from './filter-registry.ts';
-import { TESTS } from './is-tests.ts';
+import { TESTS } from './jinja-test-functions.ts';
 import { TemplateError } from './template-error.ts';
 import type { TemplateNode } from './template-parser.ts';
 

@@ -1,6 +1,6 @@
 /** Checks templates and expressions for syntax errors and unsupported filters before the playbook runs. */
 import { dirname, isAbsolute, join } from 'node:path';
-import type { Raw } from '../../../model/config/parser/raw-tree.ts';
+import type { Raw } from '../../../model/config/parser/yaml-node-tree.ts';
 import { TemplateError, toLineColumn } from '../jinja/template-error.ts';
 import { parseExpression, parseTemplate } from '../jinja/template-parser.ts';
 import { collectExpressions, findUnknownFilter } from '../jinja/unknown-filters.ts';

@@ -3,7 +3,7 @@
  * validated before the playbook runs.
  */
 import { dirname, join, resolve } from 'node:path';
-import type { Raw } from '../../../model/config/parser/raw-tree.ts';
+import type { Raw } from '../../../model/config/parser/yaml-node-tree.ts';
 import type { Loop, PlayItem, Task, TaskSettings } from '../definition/playbook.ts';
 import { isTemplated, type KeywordReader } from './keyword-reader.ts';
 import { openSource, reportError, type SourceFile } from './source-file.ts';

@@ -1,5 +1,5 @@
 /** Reads typed keyword values from a YAML mapping and reports values of the wrong type. */
-import { describeNode, type Raw, type RawMap } from '../../../model/config/parser/raw-tree.ts';
+import { describeNode, type Raw, type RawMap } from '../../../model/config/parser/yaml-node-tree.ts';
 import type { Condition, Templated, Variables } from '../definition/playbook.ts';
 import { checkExpression, checkTemplates } from './check-templates.ts';
 import { getPosition, reportError, type SourceFile, toPlainValue } from './source-file.ts';

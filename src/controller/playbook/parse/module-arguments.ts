@@ -1,5 +1,5 @@
 /** Parses a task's module arguments and validates them against the module's argument table before the playbook runs. */
-import { describeNode, type Raw } from '../../../model/config/parser/raw-tree.ts';
+import { describeNode, type Raw } from '../../../model/config/parser/yaml-node-tree.ts';
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import { coerceArgument, isDecimalMode } from '../definition/coerce-argument.ts';
 import type { Module } from '../definition/module.ts';

@@ -1,11 +1,11 @@
 /** Parses and validates a playbook and its plays. */
 
 import { dirname, join, resolve } from 'node:path';
-import { describeNode, type Raw, type RawMap } from '../../../model/config/parser/raw-tree.ts';
+import { describeNode, type Raw, type RawMap } from '../../../model/config/parser/yaml-node-tree.ts';
 import type { Problem } from '../../../model/config/problem.ts';
 import { parseBatchSize } from '../../cluster/batch-size.ts';
 import type { Play, Playbook, Prompt, Variables, VarsFile } from '../definition/playbook.ts';
-import { BATCH_SIZE_SYNTAX } from '../run/serial.ts';
+import { BATCH_SIZE_SYNTAX } from '../run/serial-host-batches.ts';
 import { checkTemplates } from './check-templates.ts';
 import { findMatchingFiles } from './includes.ts';
 import { isTemplated, KeywordReader, parseVariables } from './keyword-reader.ts';

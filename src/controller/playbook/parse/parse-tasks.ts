@@ -1,5 +1,5 @@
 /** Parses tasks, blocks and includes. The settings of a block or an import are copied to its tasks here. */
-import { describeNode, type Raw, type RawMap } from '../../../model/config/parser/raw-tree.ts';
+import { describeNode, type Raw, type RawMap } from '../../../model/config/parser/yaml-node-tree.ts';
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import type { Loop, PlayItem, Task, TaskSettings } from '../definition/playbook.ts';
 import { MODULES_BY_NAME } from '../modules/module-registry.ts';

@@ -1,7 +1,7 @@
 /** Opens the source files of a playbook and collects the errors in each file, with their positions. */
 
-import { createNodeError, type Raw } from '../../../model/config/parser/raw-tree.ts';
 import { parseYamlDocument } from '../../../model/config/parser/yaml-document.ts';
+import { createNodeError, type Raw } from '../../../model/config/parser/yaml-node-tree.ts';
 import { type Finding, type Position, type Problem, sortFindings } from '../../../model/config/problem.ts';
 import type { SourcePosition } from '../definition/playbook.ts';
 

@@ -3,7 +3,7 @@
  * a time.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { toHostFailure } from '../../cluster/failure.ts';
+import { toHostFailure } from '../../cluster/host-failure.ts';
 import type { StepResult } from '../../transport/shell/step.ts';
 import type { ControllerModule, HostModule } from '../definition/module.ts';
 import type { ModuleResult } from '../definition/module-result.ts';

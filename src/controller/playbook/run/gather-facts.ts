@@ -3,7 +3,7 @@
  * inventory refers to facts.
  */
 
-import { toHostFailure } from '../../cluster/failure.ts';
+import { toHostFailure } from '../../cluster/host-failure.ts';
 import { sh } from '../../transport/shell/sh-template.ts';
 import type { Playbook, Variables } from '../definition/playbook.ts';
 import type { HostState, PlayHost } from './host-state.ts';

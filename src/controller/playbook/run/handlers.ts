@@ -9,8 +9,8 @@ import { buildClearHandlersStep } from './pending-handlers.ts';
 import type { PlayBatch } from './run-context.ts';
 import { sendSteps } from './send-steps.ts';
 import { runStandaloneTask } from './standalone-tasks.ts';
+import { isStandalone, runSegment } from './task-batches.ts';
 import { resolveTaskName } from './task-names.ts';
-import { isStandalone, runSegment } from './task-segments.ts';
 
 export async function flushHandlers(playBatch: PlayBatch, hosts: readonly HostState[]): Promise<void> {
   const { play, run } = playBatch;

@@ -21,11 +21,11 @@ import {
   renderTemplate,
 } from '../jinja/template.ts';
 import { TemplateError } from '../jinja/template-error.ts';
-import { resolveDelegate, resolveTaskUser } from './execution-target.ts';
 import type { HostState } from './host-state.ts';
 import { recordPendingHandlers } from './pending-handlers.ts';
 import type { PlayBatch } from './run-context.ts';
 import { TaskError, withPosition } from './task-error.ts';
+import { resolveDelegate, resolveTaskUser } from './task-host-and-user.ts';
 import { OMIT } from './template-functions.ts';
 import { createScope } from './variable-scope.ts';
 

@@ -9,9 +9,9 @@ import { flushHandlers } from './handlers.ts';
 import { createHostState, type HostState, hasFailed, isActive, type PlayHost } from './host-state.ts';
 import type { RecapCounts } from './play-events.ts';
 import type { PlayBatch, PlaybookRun, PlayOptions } from './run-context.ts';
-import { runItems } from './run-items.ts';
+import { runItems } from './run-task-list.ts';
 import { disconnect } from './send-steps.ts';
-import { resolveBatchSizes, splitIntoBatches } from './serial.ts';
+import { resolveBatchSizes, splitIntoBatches } from './serial-host-batches.ts';
 import { createScope } from './variable-scope.ts';
 
 export interface HostOutcome {

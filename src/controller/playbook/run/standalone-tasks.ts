@@ -1,12 +1,12 @@
 /** Runs the tasks that cannot be batched with other tasks: run_once, delegate_to and cluster modules. */
-import { toHostFailure } from '../../cluster/failure.ts';
+import { toHostFailure } from '../../cluster/host-failure.ts';
 import type { ClusterModule } from '../definition/module.ts';
 import { MODULE_EXIT_CODES, type ModuleResult } from '../definition/module-result.ts';
 import type { Task } from '../definition/playbook.ts';
 import { evaluateFlag } from '../jinja/template.ts';
 import { executeTasks, type PreparedTask, type ReportResult } from './execute-tasks.ts';
 import type { HostState } from './host-state.ts';
-import { OrderedReporter } from './ordered-reporter.ts';
+import { OrderedReporter } from './ordered-result-reporter.ts';
 import { failedResult, type Invocation, prepareInvocations } from './prepare-task.ts';
 import type { PlayBatch } from './run-context.ts';
 import { getDisplayName } from './task-names.ts';

@@ -11,7 +11,7 @@ import { createProgramStream } from './program-stream.ts';
 import { createRootShell } from './root-shell.ts';
 import type { Session } from './session.ts';
 import { upload } from './upload.ts';
-import { type WaitLimits, waitFor } from './wait-for.ts';
+import { type WaitLimits, waitFor } from './wait-for-event.ts';
 
 export interface TransportOptions {
   /**

@@ -7,7 +7,7 @@ import { formatEndpoint } from '../../../model/address.ts';
 import type { HostConnection } from './connection.ts';
 import { ConnectionFailure } from './connection-failure.ts';
 import type { ConnectionPhase, FailureReason } from './failure-details.ts';
-import { type WaitLimits, waitFor } from './wait-for.ts';
+import { type WaitLimits, waitFor } from './wait-for-event.ts';
 
 export function createConnectionFailure(
   host: HostConnection,

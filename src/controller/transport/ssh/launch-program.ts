@@ -11,7 +11,7 @@ import {
 import type { ConnectionFailure } from './connection-failure.ts';
 import { createConnectionFailure } from './dial.ts';
 import type { Channel, Session } from './session.ts';
-import { type WaitLimits, waitFor } from './wait-for.ts';
+import { type WaitLimits, waitFor } from './wait-for-event.ts';
 
 export interface ProgramExit {
   /** null if the program was killed or the connection was lost. */

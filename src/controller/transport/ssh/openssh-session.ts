@@ -13,7 +13,7 @@ import type { ConnectionFailure } from './connection-failure.ts';
 import { createConnectionFailure } from './dial.ts';
 import type { ConnectionPhase, FailureReason } from './failure-details.ts';
 import type { Session } from './session.ts';
-import { type WaitLimits, waitFor } from './wait-for.ts';
+import { type WaitLimits, waitFor } from './wait-for-event.ts';
 
 /** ssh exits with this code if the connection itself fails (ssh(1), EXIT STATUS). */
 const SSH_ERROR_EXIT_CODE = 255;

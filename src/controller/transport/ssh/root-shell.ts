@@ -3,12 +3,12 @@ import { randomBytes } from 'node:crypto';
 import { PRELUDE } from '../shell/prelude.ts';
 import { renderScript } from '../shell/render-script.ts';
 import type { ScriptResult, Step } from '../shell/step.ts';
-import { Transcript } from '../shell/transcript.ts';
+import { Transcript } from '../shell/step-output-collector.ts';
 import type { RunOptions } from './connection.ts';
 import { createConnectionFailure } from './dial.ts';
 import { type LaunchedProgram, launchShell } from './launch-program.ts';
 import type { Session } from './session.ts';
-import { waitFor } from './wait-for.ts';
+import { waitFor } from './wait-for-event.ts';
 
 export interface RootShell {
   run(steps: readonly Step[], options: RunOptions): Promise<ScriptResult>;

@@ -7,7 +7,7 @@ import { createConnectionFailure } from './dial.ts';
 import { HOST_KEY_PHASE, type HostKeyCheck } from './host-keys.ts';
 import { KEEPALIVE_INTERVAL_MS, watchForDeadConnection } from './keepalive.ts';
 import type { Login } from './login.ts';
-import { type WaitLimits, waitFor } from './wait-for.ts';
+import { type WaitLimits, waitFor } from './wait-for-event.ts';
 
 /** A program's stdin and stdout. The `close` event carries its exit status. */
 export type Channel = Duplex & { readonly stderr: Readable };

@@ -4,7 +4,7 @@ import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { ConnectionCounts } from '../../../model/status/drain.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
 import { collectClusterAlarms, type DirectorView } from '../../../model/status/status-tables.ts';
-import { escapeControlChars } from '../../output/escape-control.ts';
+import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import { advanceHistory, cloneHistory, type RateHistory } from './rate-history.ts';
 
 export interface LiveDirector {

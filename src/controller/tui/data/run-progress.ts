@@ -1,6 +1,6 @@
 /** Derives each host's progress from the run log. Does no I/O. */
 import type { RunEvent, RunRecord } from '../../output/run-log.ts';
-import type { Cell } from '../layout/listing.ts';
+import type { Cell } from '../layout/filtered-sorted-table.ts';
 import type { Symbols } from '../layout/theme.ts';
 
 export type KnownRun = RunRecord;

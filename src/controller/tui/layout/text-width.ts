@@ -3,7 +3,7 @@
  * wide, and the terminal wraps a line that is even one cell too long.
  */
 import stringWidth from 'string-width';
-import { escapeControlChars } from '../../output/escape-control.ts';
+import { escapeControlChars } from '../../output/escape-control-characters.ts';
 
 const PRINTABLE_ASCII = /^[ -~]*$/;
 const graphemes = new Intl.Segmenter(undefined, { granularity: 'grapheme' });

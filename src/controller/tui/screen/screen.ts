@@ -2,7 +2,7 @@
  * Renders the whole screen as lines of text, region by region. The React components only display these lines. Does no
  * I/O.
  */
-import { renderGrid } from '../layout/grid.ts';
+import { renderGrid } from '../layout/table-renderer.ts';
 import { getTextWidth, toSafeLine, truncate, wrapText } from '../layout/text-width.ts';
 import { getListing, getSelectedIndex, getViewContext, type Model } from '../state/model.ts';
 import type { Dialog } from '../state/operation-dialogs.ts';

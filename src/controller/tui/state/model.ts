@@ -3,7 +3,7 @@
 import type { ConnectionReports } from '../data/connection-reports.ts';
 import type { LiveCluster } from '../data/live-cluster.ts';
 import type { KnownRun } from '../data/run-progress.ts';
-import type { Listing } from '../layout/listing.ts';
+import type { Listing } from '../layout/filtered-sorted-table.ts';
 import type { Theme } from '../layout/theme.ts';
 import { getView } from '../views/registry.ts';
 import type { RowDetails, ViewContext } from '../views/view.ts';

@@ -2,7 +2,7 @@
 
 import { nextPerspective, type Perspective, SERVING_DIRECTOR } from '../data/ipvs-rows.ts';
 import type { LiveCluster } from '../data/live-cluster.ts';
-import { DEFAULT_LIST_SETTINGS, type ListSettings } from '../layout/listing.ts';
+import { DEFAULT_LIST_SETTINGS, type ListSettings } from '../layout/filtered-sorted-table.ts';
 import type { Dialog } from './operation-dialogs.ts';
 
 /** A view, and the object to which the view is restricted. Esc returns to the previous location. */

@@ -4,7 +4,7 @@
  */
 import { formatEndpoint } from '../../../model/address.ts';
 import type { ConnectionGroup } from '../../../model/status/connection-report.ts';
-import { createListing, type TableDefinition } from '../layout/listing.ts';
+import { createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
 import { formatCount } from '../layout/value-format.ts';
 import { NO_TARGET, type TopView, type ViewContext } from './view.ts';
 

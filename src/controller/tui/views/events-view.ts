@@ -1,6 +1,6 @@
 /** View 6: the directors' events, newest first. */
 import type { AgentEvent } from '../../../model/status/event.ts';
-import { createListing, type TableDefinition } from '../layout/listing.ts';
+import { createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
 import type { Symbols } from '../layout/theme.ts';
 import { formatDateTime, formatEventTime } from '../layout/value-format.ts';
 import { getEmptyMessage, NO_TARGET, type TopView, type ViewContext } from './view.ts';

@@ -1,6 +1,6 @@
 /** Builds the details of a row in the services and rates views. */
 import { FORWARD_LABELS, formatServiceLine } from '../../../model/status/status-tables.ts';
-import { findChecks, findDrain } from '../data/health.ts';
+import { findChecks, findDrain } from '../data/health-labels.ts';
 import { buildTableRows, type DirectorService, getRowKey, type TableRow } from '../data/ipvs-rows.ts';
 import { formatAge, formatDateTime } from '../layout/value-format.ts';
 import { NO_TARGET, type RowDetails, type ViewContext } from './view.ts';

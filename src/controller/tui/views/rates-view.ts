@@ -11,7 +11,7 @@ import {
   type TableRow,
 } from '../data/ipvs-rows.ts';
 import { renderSparkline } from '../data/rate-history.ts';
-import { type Column, createListing, type TableDefinition } from '../layout/listing.ts';
+import { type Column, createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
 import { formatRate } from '../layout/value-format.ts';
 import { getIpvsRowDetails } from './ipvs-row-details.ts';
 import { formatServiceTitle } from './services-view.ts';

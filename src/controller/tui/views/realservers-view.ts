@@ -1,9 +1,9 @@
 /** View 3: every health check of every realserver, on each director that runs it. */
 import type { CheckState } from '../../../model/status/agent-state.ts';
-import { findChecks, findDrain, getRealserverHealth, markStale } from '../data/health.ts';
+import { findChecks, findDrain, getRealserverHealth, markStale } from '../data/health-labels.ts';
 import { SERVING_DIRECTOR } from '../data/ipvs-rows.ts';
 import { getStaleAge, type LiveDirector } from '../data/live-cluster.ts';
-import { createListing, type TableDefinition } from '../layout/listing.ts';
+import { createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
 import { formatAge, formatCount, formatDateTime } from '../layout/value-format.ts';
 import { getEmptyMessage, NO_TARGET, type TopView, type ViewContext } from './view.ts';
 

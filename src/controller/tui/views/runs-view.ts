@@ -1,7 +1,7 @@
 /** View 7: the per-host progress of `apply`, `maintain`, `play` and similar commands on this machine. */
 
 import { getHostStateCell, getLatestHostActivity, type HostActivity, type KnownRun } from '../data/run-progress.ts';
-import { createListing, type TableDefinition } from '../layout/listing.ts';
+import { createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
 import { formatDateTime, formatTime } from '../layout/value-format.ts';
 import { NO_TARGET, type TopView, type ViewContext } from './view.ts';
 

@@ -2,7 +2,7 @@
 import { formatEndpoint } from '../../../model/address.ts';
 import type { DestinationState } from '../../../model/status/agent-state.ts';
 import { FORWARD_LABELS, formatServiceLine } from '../../../model/status/status-tables.ts';
-import { getRealserverHealth, getServiceHealth, markStale } from '../data/health.ts';
+import { getRealserverHealth, getServiceHealth, markStale } from '../data/health-labels.ts';
 import {
   buildTableRows,
   type DestinationRow,
@@ -11,7 +11,7 @@ import {
   getRowKey,
   type TableRow,
 } from '../data/ipvs-rows.ts';
-import { type Column, createListing, type TableDefinition } from '../layout/listing.ts';
+import { type Column, createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
 import { formatCount } from '../layout/value-format.ts';
 import { getIpvsRowDetails } from './ipvs-row-details.ts';
 import { getEmptyMessage, type TopView, type ViewContext } from './view.ts';

@@ -4,7 +4,7 @@ import type { ConnectionReports } from '../data/connection-reports.ts';
 import type { Perspective } from '../data/ipvs-rows.ts';
 import type { LiveCluster } from '../data/live-cluster.ts';
 import type { KnownRun } from '../data/run-progress.ts';
-import type { Listing, ListSettings } from '../layout/listing.ts';
+import type { Listing, ListSettings } from '../layout/filtered-sorted-table.ts';
 import type { Symbols } from '../layout/theme.ts';
 
 export interface ViewContext {

@@ -1,8 +1,8 @@
 /** View 4: every VRRP instance on every director, with its state, the cause, and advertisement counters. */
 import type { InstanceState } from '../../../model/status/agent-state.ts';
-import { describePriorityAdjustments } from '../../../model/status/tracker.ts';
+import { describePriorityAdjustments } from '../../../model/status/vrrp-tracker-status.ts';
 import { getStaleAge, type LiveDirector } from '../data/live-cluster.ts';
-import { type Cell, createListing, type TableDefinition } from '../layout/listing.ts';
+import { type Cell, createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
 import type { Symbols } from '../layout/theme.ts';
 import { formatAge, formatDateTime } from '../layout/value-format.ts';
 import { getEmptyMessage, NO_TARGET, type TopView, type ViewContext } from './view.ts';

@@ -10,8 +10,8 @@
 
 import type { Finding } from '../problem.ts';
 import { suggestName } from '../suggest-name.ts';
-import { createNodeError, describeNode, type Raw, type RawMap } from './raw-tree.ts';
 import { parseYamlDocument } from './yaml-document.ts';
+import { createNodeError, describeNode, type Raw, type RawMap } from './yaml-node-tree.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
 

@@ -3,7 +3,7 @@ import { DURATION_PATTERN, parseDuration } from '../duration.ts';
 import type { Finding } from '../problem.ts';
 import { suggestName } from '../suggest-name.ts';
 import { type Json, reportMismatch, type ValueParser } from './combinators.ts';
-import { createNodeError, describeNode, type Raw, type RawScalar } from './raw-tree.ts';
+import { createNodeError, describeNode, type Raw, type RawScalar } from './yaml-node-tree.ts';
 
 /**
  * Creates a parser for a scalar. `read` returns the parsed value on success. On failure it returns undefined to get a

@@ -1,6 +1,6 @@
 /** Resolves VRRP instances and sync groups: the directors, their interfaces and source addresses, and the trackers. */
 import { type Address, type Family, getFamily, parseAddress } from '../../address.ts';
-import type { PathStep } from '../parser/raw-tree.ts';
+import type { PathStep } from '../parser/yaml-node-tree.ts';
 import type { RawTopology } from '../schema/topology.ts';
 import { suggestName } from '../suggest-name.ts';
 import type { GarpConfig, InstanceConfig, NotifyConfig, SyncGroupConfig, VrrpRouterConfig } from '../vrrp-instance.ts';

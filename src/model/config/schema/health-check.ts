@@ -15,9 +15,9 @@ import {
   type ValueParser,
 } from '../parser/combinators.ts';
 import { port } from '../parser/network-values.ts';
-import { createNodeError, type Raw } from '../parser/raw-tree.ts';
 import { absolutePath, duration, flag, oneOf, scalar, text } from '../parser/scalars.ts';
 import { argv } from '../parser/secrets-and-commands.ts';
+import { createNodeError, type Raw } from '../parser/yaml-node-tree.ts';
 import type { Finding } from '../problem.ts';
 import { suggestName } from '../suggest-name.ts';
 import { commonCheckFields } from './check-timing-and-target.ts';

@@ -1,7 +1,7 @@
 /** Validation rules for addresses. Each VIP and each host address must be assigned only once. */
 import { type Address, getFamily } from '../../address.ts';
 import type { Config } from '../config.ts';
-import type { PathStep } from '../parser/raw-tree.ts';
+import type { PathStep } from '../parser/yaml-node-tree.ts';
 import { formatKeyPath } from '../problem-reporter.ts';
 import { suggestName } from '../suggest-name.ts';
 import type { VipConfig } from '../vrrp-instance.ts';

@@ -3,7 +3,7 @@
  * and an unknown name in the same entry are both reported.
  */
 
-import { createNodeError, findClosestNode, listSectionNames, type Raw } from '../parser/raw-tree.ts';
+import { createNodeError, findClosestNode, listSectionNames, type Raw } from '../parser/yaml-node-tree.ts';
 import { type Finding, sortFindings } from '../problem.ts';
 import { suggestName } from '../suggest-name.ts';
 

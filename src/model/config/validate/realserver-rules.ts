@@ -3,9 +3,9 @@
 import { getFamily } from '../../address.ts';
 import { usesPort } from '../check-kinds.ts';
 import type { CheckConfig } from '../health-check.ts';
-import type { PathStep } from '../parser/raw-tree.ts';
+import type { PathStep } from '../parser/yaml-node-tree.ts';
 import type { DestinationConfig, ServiceConfig } from '../virtual-service.ts';
-import { findDnsExpectProblem, findTargetProblem } from './check-options.ts';
+import { findDnsExpectProblem, findTargetProblem } from './health-check-option-rules.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
 /**

@@ -1,5 +1,5 @@
 import type { Config } from '../config.ts';
-import type { Raw } from '../parser/raw-tree.ts';
+import type { Raw } from '../parser/yaml-node-tree.ts';
 import type { ProblemReporter } from '../problem-reporter.ts';
 import type { RawTopology } from '../schema/topology.ts';
 

@@ -4,7 +4,6 @@ import type { ProblemReporter } from '../problem-reporter.ts';
 import { FAMILY_RULES } from './address-family-rules.ts';
 import { ADDRESS_RULES } from './address-rules.ts';
 import { ALERT_RULES } from './alert-rules.ts';
-import { IN_PATH_RULES } from './in-path-probe-rules.ts';
 import { LISTENER_RULES } from './listener-rules.ts';
 import { NAT_RULES } from './nat-rules.ts';
 import { REALSERVER_RULES } from './realserver-rules.ts';
@@ -15,6 +14,7 @@ import { SYNC_GROUP_RULES } from './sync-group-rules.ts';
 import { TRACKER_RULES } from './tracker-rules.ts';
 import { TRACKER_WEIGHT_RULES } from './tracker-weight-rules.ts';
 import { TUNNEL_RULES } from './tunnel-rules.ts';
+import { IN_PATH_RULES } from './via-vip-probe-rules.ts';
 import { VIRTUAL_MAC_RULES } from './virtual-mac-rules.ts';
 import { INSTANCE_RULES } from './vrrp-instance-rules.ts';
 

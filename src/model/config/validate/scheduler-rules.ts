@@ -1,6 +1,6 @@
 /** Validation rules for schedulers, their flags, and how they treat a realserver with weight 0. */
 import { waitsForPersistentClients } from '../drain-policy.ts';
-import { findClosestNode } from '../parser/raw-tree.ts';
+import { findClosestNode } from '../parser/yaml-node-tree.ts';
 import type { ProblemHint } from '../problem-reporter.ts';
 import { hasFallbackFlag } from '../resolve/virtual-service.ts';
 import type { ServiceConfig } from '../virtual-service.ts';

@@ -3,7 +3,7 @@
  * state.
  */
 import type { Config } from '../config.ts';
-import type { PathStep } from '../parser/raw-tree.ts';
+import type { PathStep } from '../parser/yaml-node-tree.ts';
 import { findOtherGroupMembers } from '../sync-group.ts';
 import type { InstanceConfig } from '../vrrp-instance.ts';
 import type { Rule, RuleContext } from './rule.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { DesiredService } from '../../../../src/agent/ipvs/table/desired-table.ts';
-import type { TableOwnership } from '../../../../src/agent/ipvs/table/ownership.ts';
+import type { TableOwnership } from '../../../../src/agent/ipvs/table/managed-services.ts';
 import {
   isSameDestination,
   isSameService,

@@ -1,6 +1,6 @@
 /** A fake {@link ClaimListener}. Tests inject address claims with `emit`. */
 
-import type { AddressClaim, ClaimListener } from '../../../../src/agent/kernel/address-claims.ts';
+import type { AddressClaim, ClaimListener } from '../../../../src/agent/kernel/arp-ndp-listener.ts';
 import type { KernelError } from '../../../../src/agent/kernel/kernel-error.ts';
 import type { Family } from '../../../../src/model/address.ts';
 

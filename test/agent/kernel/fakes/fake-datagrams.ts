@@ -1,6 +1,6 @@
 /** In-memory UDP. A datagram is delivered to the socket that is open at its destination address. */
 
-import type { DatagramHandlers, Datagrams } from '../../../../src/agent/kernel/datagrams.ts';
+import type { DatagramHandlers, Datagrams } from '../../../../src/agent/kernel/peer-udp-sockets.ts';
 import type { Address } from '../../../../src/model/address.ts';
 
 export interface SentDatagram {

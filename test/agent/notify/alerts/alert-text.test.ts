@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { healthChangeToEvent, stateChangeToEvent } from '../../../../src/agent/notify/alerts/alert-builder.ts';
-import { getRetryDelayMs } from '../../../../src/agent/notify/alerts/delivery.ts';
+import { getRetryDelayMs } from '../../../../src/agent/notify/alerts/alert-delivery.ts';
 import { formatMail } from '../../../../src/agent/notify/alerts/mail-channel.ts';
 import { redactSecrets } from '../../../../src/agent/notify/alerts/redact-secrets.ts';
 import { listVrrpSubjects } from '../../../../src/agent/notify/vrrp-subject.ts';

@@ -4,7 +4,10 @@
  */
 import { createHmac } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { createRecordingSerializer, type RecordingLine } from '../../../../src/agent/vrrp/protocol/recording-format.ts';
+import {
+  createRecordingSerializer,
+  type RecordingLine,
+} from '../../../../src/agent/vrrp/protocol/event-recording-format.ts';
 import { type Advertisement, encodeAdvertisement } from '../../../../src/agent/wire/vrrp.ts';
 import { buildTrailer } from '../../../../src/agent/wire/vrrp-hmac.ts';
 import type { Address } from '../../../../src/model/address.ts';

@@ -4,7 +4,7 @@ import type {
   RecordingEnd,
   RecordingLine,
   RecordingStart,
-} from '../../../../src/agent/vrrp/protocol/recording-format.ts';
+} from '../../../../src/agent/vrrp/protocol/event-recording-format.ts';
 import { stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
 import { updateWording } from './legacy-wording.ts';
 

@@ -4,8 +4,8 @@
  */
 import { expect, it } from 'vitest';
 import { switchDefaultRoute } from '../../../../src/controller/cluster/apply/default-route.ts';
-import type { HostRun, Run } from '../../../../src/controller/cluster/apply/run.ts';
-import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import type { HostRun, Run } from '../../../../src/controller/cluster/apply/run-host-steps.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import type { ScriptResult, Step } from '../../../../src/controller/transport/shell/step.ts';
 import type { Connection } from '../../../../src/controller/transport/ssh/connection.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';

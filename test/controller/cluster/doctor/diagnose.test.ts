@@ -8,7 +8,7 @@ import { expect, it } from 'vitest';
 import { diagnose } from '../../../../src/controller/cluster/doctor/diagnose.ts';
 import type { ClusterEvidence, HostEvidence } from '../../../../src/controller/cluster/doctor/evidence.ts';
 import { formatSupportBundle, redactSecrets } from '../../../../src/controller/cluster/doctor/support-bundle.ts';
-import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import { diagnosticsFact, type HostDiagnostics } from '../../../../src/controller/host/facts/diagnostics.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import { type FilterRule, MATCH_ALL, type PacketFilter } from '../../../../src/controller/host/facts/packet-filter.ts';

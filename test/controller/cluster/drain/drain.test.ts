@@ -5,7 +5,7 @@ import { type DrainOptions, drain } from '../../../../src/controller/cluster/dra
 import type { DrainBody, DrainTarget } from '../../../../src/controller/cluster/drain/drain-plan.ts';
 import { formatRemaining } from '../../../../src/controller/cluster/drain/progress.ts';
 import { undrain } from '../../../../src/controller/cluster/drain/undrain.ts';
-import { HostError } from '../../../../src/controller/cluster/failure.ts';
+import { HostError } from '../../../../src/controller/cluster/host-failure.ts';
 import type { AgentState, DestinationState, OverrideState } from '../../../../src/model/status/agent-state.ts';
 import { buildDrainState } from './drain-state.ts';
 

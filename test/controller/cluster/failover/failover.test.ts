@@ -7,7 +7,7 @@ import {
   handOver,
 } from '../../../../src/controller/cluster/failover/failover.ts';
 import type { FailoverMove } from '../../../../src/controller/cluster/failover/failover-plan.ts';
-import { HostError } from '../../../../src/controller/cluster/failure.ts';
+import { HostError } from '../../../../src/controller/cluster/host-failure.ts';
 import type { EstablishedConnections } from '../../../../src/controller/host/facts/established-connections.ts';
 import type { Address } from '../../../../src/model/address.ts';
 import type { InstanceState } from '../../../../src/model/status/agent-state.ts';

@@ -4,7 +4,7 @@ import {
   findMaintenanceDrains,
   formatMaintenanceReason,
   getDrainOwnership,
-} from '../../../../src/controller/cluster/drain/ownership.ts';
+} from '../../../../src/controller/cluster/drain/maintenance-drains.ts';
 import { previewBatches, selectMaintenanceHosts } from '../../../../src/controller/cluster/maintenance/batches.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { buildDrainState } from '../drain/drain-state.ts';

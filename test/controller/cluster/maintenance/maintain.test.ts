@@ -1,7 +1,7 @@
 /** Tests rolling maintenance: when each host is drained, what stops the run, and what state remains. */
 import { describe, expect, it } from 'vitest';
-import { createHostFailure, HostError } from '../../../../src/controller/cluster/failure.ts';
-import type { WorkResult } from '../../../../src/controller/cluster/maintenance/work.ts';
+import { createHostFailure, HostError } from '../../../../src/controller/cluster/host-failure.ts';
+import type { WorkResult } from '../../../../src/controller/cluster/maintenance/maintenance-task.ts';
 import { FakeMaintenanceCluster } from './fake-cluster.ts';
 
 const broken = (host: string): WorkResult => ({

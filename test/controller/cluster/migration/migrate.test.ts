@@ -3,8 +3,11 @@
  * point.
  */
 import { describe, expect, it, vi } from 'vitest';
+import {
+  buildClusterSnapshot,
+  findKeepalivedDirectors,
+} from '../../../../src/controller/cluster/plan/cluster-snapshot.ts';
 import { planHosts } from '../../../../src/controller/cluster/plan/plan.ts';
-import { buildClusterSnapshot, findKeepalivedDirectors } from '../../../../src/controller/cluster/plan/snapshot.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { MigrationPair, type Name } from './migration-pair.ts';
 

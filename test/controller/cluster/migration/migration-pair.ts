@@ -4,14 +4,17 @@
  */
 
 import type { RunOutcome } from '../../../../src/controller/cluster/apply/apply.ts';
-import type { HostRun } from '../../../../src/controller/cluster/apply/run.ts';
+import type { HostRun } from '../../../../src/controller/cluster/apply/run-host-steps.ts';
 import { getMigrationState } from '../../../../src/controller/cluster/migration/director-state.ts';
 import { migrate } from '../../../../src/controller/cluster/migration/migrate.ts';
 import { type MigrationPlan, planMigration } from '../../../../src/controller/cluster/migration/plan.ts';
 import { withRaisedPriority } from '../../../../src/controller/cluster/migration/raise-priority.ts';
-import { buildClusterSnapshot, findKeepalivedDirectors } from '../../../../src/controller/cluster/plan/snapshot.ts';
+import {
+  buildClusterSnapshot,
+  findKeepalivedDirectors,
+} from '../../../../src/controller/cluster/plan/cluster-snapshot.ts';
 import { serializeConfigForHash } from '../../../../src/controller/host/desired/agent-config.ts';
-import { listMixedConfigs } from '../../../../src/controller/host/desired/mixed-cluster.ts';
+import { listMixedConfigs } from '../../../../src/controller/host/desired/keepalived-peer-config.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { digest } from '../../host/operations/host-facts-fixture.ts';

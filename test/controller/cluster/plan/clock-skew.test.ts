@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { HostSnapshot } from '../../../../src/controller/cluster/hosts.ts';
 import { findClockSkewProblems } from '../../../../src/controller/cluster/plan/clock-skew.ts';
+import type { HostSnapshot } from '../../../../src/controller/cluster/read-hosts.ts';
 import type { DesiredHost } from '../../../../src/controller/host/desired/desired-host.ts';
 import { freshFacts } from '../../host/operations/host-facts-fixture.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { HostSnapshot } from '../../../../src/controller/cluster/hosts.ts';
 import { type ClusterContext, chooseGeneration, planHosts } from '../../../../src/controller/cluster/plan/plan.ts';
-import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import type { HostSnapshot } from '../../../../src/controller/cluster/read-hosts.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { agentState, instanceState } from '../../host/facts/agent-state-fixture.ts';

@@ -9,7 +9,7 @@ import {
   serializeAgentConfig,
   serializeConfigForHash,
 } from '../../../../src/controller/host/desired/agent-config.ts';
-import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { convergedFacts, digest } from '../../host/operations/host-facts-fixture.ts';

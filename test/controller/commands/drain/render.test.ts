@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { DirectorFailure } from '../../../../src/controller/cluster/broadcast.ts';
+import type { DirectorFailure } from '../../../../src/controller/cluster/director-broadcast.ts';
 import type { RealserverDrainResult } from '../../../../src/controller/cluster/drain/drain.ts';
-import { createHostFailure } from '../../../../src/controller/cluster/failure.ts';
+import { createHostFailure } from '../../../../src/controller/cluster/host-failure.ts';
 import {
   buildDrainDocument,
   buildUndrainDocument,

@@ -1,9 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { agentFact } from '../../../../src/controller/host/facts/agent-status.ts';
+import {
+  parseNetworkRecords,
+  parseOriginalSysctls,
+} from '../../../../src/controller/host/facts/applied-state-records.ts';
 import { parseRawHttpResponse } from '../../../../src/controller/host/facts/http-response.ts';
 import { modulesFact } from '../../../../src/controller/host/facts/kernel-modules.ts';
 import { extractRecords, parseManagedFiles } from '../../../../src/controller/host/facts/managed-files.ts';
-import { parseNetworkRecords, parseOriginalSysctls } from '../../../../src/controller/host/facts/records.ts';
 import { rootProgramsFact } from '../../../../src/controller/host/facts/root-program-permissions.ts';
 import { parseSysctls, toSysctlPath } from '../../../../src/controller/host/facts/sysctls.ts';
 import { systemFact } from '../../../../src/controller/host/facts/system.ts';

@@ -1,6 +1,6 @@
 /** Tests the warnings about other software that manages addresses or has created IPVS services. */
 import { describe, expect, it } from 'vitest';
-import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import type { ConflictFacts } from '../../../../src/controller/host/facts/conflicting-services.ts';
 import { listConflictWarnings } from '../../../../src/controller/host/operations/conflict-warnings.ts';
 import { buildHostQuery } from '../../../../src/controller/host/operations/facts-query.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import { buildManagedFiles } from '../../../../src/controller/host/desired/managed-file-set.ts';
 import { parseConnectionTable } from '../../../../src/controller/host/facts/connection-table.ts';
 import { listConnectionTableWarnings } from '../../../../src/controller/host/operations/connection-table-warnings.ts';

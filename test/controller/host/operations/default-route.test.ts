@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import type { DesiredHost } from '../../../../src/controller/host/desired/desired-host.ts';
 import { MANAGED_PATHS } from '../../../../src/controller/host/desired/managed-file.ts';
 import { hostRouteOperation } from '../../../../src/controller/host/operations/default-route.ts';

@@ -1,12 +1,12 @@
 /** Tests which rules `firewall: manage` adds, keeps and removes, and which commands it runs. */
 import { describe, expect, it } from 'vitest';
-import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import type { DesiredHost } from '../../../../src/controller/host/desired/desired-host.ts';
 import { renderFirewallScript } from '../../../../src/controller/host/desired/firewall-script.ts';
 import { MANAGED_PATHS, RECORD_MARK } from '../../../../src/controller/host/desired/managed-file.ts';
+import { parseFirewallRecords } from '../../../../src/controller/host/facts/applied-state-records.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import { parseIptablesFilter } from '../../../../src/controller/host/facts/iptables-rules.ts';
-import { parseFirewallRecords } from '../../../../src/controller/host/facts/records.ts';
 import { firewallOperation, listFirewallWarnings } from '../../../../src/controller/host/operations/firewall.ts';
 import { listAcceptRules } from '../../../../src/controller/host/operations/firewall-accept-rules.ts';
 import { managedFilesOperation } from '../../../../src/controller/host/operations/managed-files.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import { FORWARDING_SYSCTLS } from '../../../../src/controller/host/desired/director-state.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import { buildHostQuery } from '../../../../src/controller/host/operations/facts-query.ts';

@@ -1,6 +1,6 @@
 /** Table-driven tests of the operations: desired state and facts in, commands or the reason for no change out. */
 import { describe, expect, it } from 'vitest';
-import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../../../src/controller/host/desired/desired-host.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import {
@@ -12,10 +12,10 @@ import { agentOperation, buildAgentRequest } from '../../../../src/controller/ho
 import { planHostChanges } from '../../../../src/controller/host/operations/host-changes.ts';
 import { kernelModulesOperation } from '../../../../src/controller/host/operations/kernel-modules.ts';
 import { managedFilesOperation } from '../../../../src/controller/host/operations/managed-files.ts';
+import { addReturnRoute, removeReturnRoute } from '../../../../src/controller/host/operations/nat-return-route.ts';
 import type { Operation } from '../../../../src/controller/host/operations/operation.ts';
 import { realserverUnitOperation } from '../../../../src/controller/host/operations/realserver-unit.ts';
 import { addVips, removeVips } from '../../../../src/controller/host/operations/realserver-vips.ts';
-import { addReturnRoute, removeReturnRoute } from '../../../../src/controller/host/operations/return-route.ts';
 import { scriptUserOperation } from '../../../../src/controller/host/operations/script-user.ts';
 import { restoreSysctls, setSysctls } from '../../../../src/controller/host/operations/sysctls.ts';
 import { addTunnels, removeTunnels } from '../../../../src/controller/host/operations/tunnels.ts';

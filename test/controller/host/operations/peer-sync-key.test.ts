@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import type { OperationContext } from '../../../../src/controller/host/operations/operation.ts';
 import { peerSyncKeyOperation } from '../../../../src/controller/host/operations/peer-sync-key.ts';
 import { renderForDisplay, renderForShell } from '../../../../src/controller/transport/shell/render-command.ts';

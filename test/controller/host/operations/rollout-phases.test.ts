@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import { buildAddOnlyState, buildReturnRouteState } from '../../../../src/controller/host/operations/rollout-phases.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { address, convergedFacts, freshFacts } from './host-facts-fixture.ts';

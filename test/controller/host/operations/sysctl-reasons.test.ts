@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import { explainSysctl } from '../../../../src/controller/host/operations/sysctl-reasons.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import {
   EMPTY_REALSERVER_NETWORK,
   type RealserverNetwork,

@@ -1,6 +1,6 @@
 /** Tests the commands that add and remove realserver tunnels. */
 import { describe, expect, it } from 'vitest';
-import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../../../src/controller/host/desired/desired-host.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import { planHostChanges } from '../../../../src/controller/host/operations/host-changes.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { buildDesiredHosts } from '../../../../src/controller/host/desired/build-hosts.ts';
+import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import { listUnpreparedServices } from '../../../../src/controller/host/operations/unprepared-realservers.ts';
 import type { AgentState, ServiceState } from '../../../../src/model/status/agent-state.ts';

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { splitIntoBatches } from '../../../../src/controller/playbook/run/serial.ts';
+import { splitIntoBatches } from '../../../../src/controller/playbook/run/serial-host-batches.ts';
 import type { HostConnection } from '../../../../src/controller/transport/ssh/connection.ts';
 import { host, play } from '../local-hosts.ts';
 

@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { PRELUDE } from '../../../../src/controller/transport/shell/prelude.ts';
 import { renderScript } from '../../../../src/controller/transport/shell/render-script.ts';
 import type { ScriptResult, Step } from '../../../../src/controller/transport/shell/step.ts';
-import { Transcript } from '../../../../src/controller/transport/shell/transcript.ts';
+import { Transcript } from '../../../../src/controller/transport/shell/step-output-collector.ts';
 
 const NONCE = 'a'.repeat(32);
 

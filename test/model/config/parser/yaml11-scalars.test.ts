@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { Raw } from '../../../../src/model/config/parser/raw-tree.ts';
 import { parseYamlDocument } from '../../../../src/model/config/parser/yaml-document.ts';
+import type { Raw } from '../../../../src/model/config/parser/yaml-node-tree.ts';
 import { parseYaml11Scalar } from '../../../../src/model/config/parser/yaml11-scalars.ts';
 
 describe('plain scalars have the value that PyYAML 6 gives them', () => {

@@ -1,0 +1,151 @@
+/**
+ * Provides the realserver states that the service policies (quorum, fail-open, sorry server, slow start) evaluate. With
+ * 10,000 realservers, almost none change between two evaluations. The result is therefore cached per service, and
+ * rebuilt only when a check, an override or the configuration changes.
+ */
+
+import type { ServiceConfig } from '../../model/config/virtual-service.ts';
+import { findOverride, type Override } from '../ipvs/table/weight-override.ts';
+import type { Clock } from '../kernel/clock.ts';
+import type { CheckState, HealthStatus } from './health/check-state.ts';
+import { type ProbePlan, SORRY_SERVER_NAME } from './health/probe-plan.ts';
+import type { ServiceMember } from './health/service-health.ts';
+import type { Prober } from './prober.ts';
+
+export interface ServiceMembersOptions {
+  readonly clock: Clock;
+  readonly prober: Pick<Prober, 'plan' | 'getCombinedHealth' | 'getState'>;
+  readonly overrides: () => readonly Override[];
+}
+
+/** The states of one service's realservers at one moment. The object is reused while nothing changes. */
+export interface MemberSnapshot {
+  readonly members: readonly ServiceMember[];
+  /** Number of realservers with a weight above 0. */
+  readonly enabledCount: number;
+  /** Health status of the sorry server. */
+  readonly sorry: HealthStatus;
+}
+
+type ProbeSummary = Pick<CheckState, 'verdict' | 'sinceMs' | 'weight' | 'lastError'> | undefined;
+
+interface CachedSnapshot {
+  readonly snapshot: MemberSnapshot;
+  /** Keys of the service's probes. `summaries` holds their states in the same order. */
+  readonly keys: readonly string[];
+  readonly summaries: readonly ProbeSummary[];
+}
+
+interface OverrideIndex {
+  readonly list: readonly Override[];
+  readonly byRealserver: ReadonlyMap<string, readonly Override[]>;
+  /**
+   * Start of the period in which this index is valid, in epoch ms. The period ends at `untilMs`, and no override
+   * expires within it.
+   */
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+export class ServiceMembers {
+  readonly #options: ServiceMembersOptions;
+  #plan: ProbePlan | undefined;
+  #probes: ReadonlyMap<string, readonly string[]> = new Map();
+  #overrideIndex: OverrideIndex = { list: [], byRealserver: new Map(), fromMs: 0, untilMs: 0 };
+  /** Epoch ms of the last {@link refreshOverrides}. */
+  #wallMs = 0;
+  #cache = new Map<ServiceConfig, CachedSnapshot>();
+
+  constructor(options: ServiceMembersOptions) {
+    this.#options = options;
+  }
+
+  /** Returns the keys of the probes that check a realserver, or the sorry server, in a service. */
+  getProbeKeys(service: string, realserver: string): readonly string[] {
+    const { plan } = this.#options.prober;
+    if (plan !== this.#plan) {
+      this.#plan = plan;
+      this.#probes = new Map(
+        plan.destinations.map((destination) => [
+          `${destination.service}\n${destination.realserver}`,
+          destination.probes,
+        ]),
+      );
+      this.#cache = new Map();
+    }
+    return this.#probes.get(`${service}\n${realserver}`) ?? [];
+  }
+
+  getSorryHealth({ name, sorry }: ServiceConfig): HealthStatus {
+    return sorry === null
+      ? 'unknown'
+      : this.#options.prober.getCombinedHealth(this.getProbeKeys(name, SORRY_SERVER_NAME)).verdict;
+  }
+
+  /** Returns the current states of the service's realservers. Call {@link refreshOverrides} first. */
+  getSnapshot(service: ServiceConfig): MemberSnapshot {
+    const { prober } = this.#options;
+    const isSamePlan = prober.plan === this.#plan;
+    const cached = isSamePlan ? this.#cache.get(service) : undefined;
+    if (cached?.keys.every((key, index) => isSameSummary(cached.summaries[index], prober.getState(key))))
+      return cached.snapshot;
+    const members = service.realservers.map((realserver) => this.#buildMember(service, realserver));
+    const snapshot = {
+      members,
+      enabledCount: members.filter(({ weight }) => weight > 0).length,
+      sorry: this.getSorryHealth(service),
+    };
+    const names = [...service.realservers.map(({ name }) => name), SORRY_SERVER_NAME];
+    const keys = [...new Set(names.flatMap((name) => this.getProbeKeys(service.name, name)))];
+    this.#cache.set(service, { snapshot, keys, summaries: keys.map((key) => prober.getState(key)) });
+    return snapshot;
+  }
+
+  #buildMember(service: ServiceConfig, { name, weight }: ServiceConfig['realservers'][number]): ServiceMember {
+    const { prober } = this.#options;
+    const probes = this.getProbeKeys(service.name, name);
+    const { verdict, sinceMs, weight: checkWeight } = prober.getCombinedHealth(probes);
+    const down = verdict === 'down' ? probes.filter((key) => prober.getState(key)?.verdict === 'down') : [];
+    const error = down.map((key) => prober.getState(key)?.lastError ?? null).find((text) => text !== null) ?? null;
+    const isDeliberate = down.some((key) => prober.plan.probes.get(key)?.check.kind === 'file');
+    const override = findOverride(this.#overrideIndex.byRealserver.get(name) ?? [], name, service.name, this.#wallMs);
+    const isPresumed = verdict === 'down' && error === null;
+    return {
+      name,
+      verdict,
+      sinceMs,
+      isPresumed,
+      isDeliberate,
+      weight: override?.weight ?? checkWeight ?? weight,
+      error,
+    };
+  }
+
+  /** Reads the current overrides. Clears the cache if they have changed or one has expired. */
+  refreshOverrides(): void {
+    const { overrides, clock } = this.#options;
+    const [list, wallMs] = [overrides(), clock.wall()];
+    this.#wallMs = wallMs;
+    const { fromMs, untilMs } = this.#overrideIndex;
+    if (list === this.#overrideIndex.list && wallMs >= fromMs && wallMs < untilMs) return;
+    const ends = list.flatMap(({ until }) => (until === null || until <= wallMs ? [] : [until]));
+    const starts = list.flatMap(({ until }) => (until === null || until > wallMs ? [] : [until]));
+    this.#overrideIndex = {
+      list,
+      byRealserver: Map.groupBy(list, ({ realserver }) => realserver),
+      fromMs: Math.max(Number.NEGATIVE_INFINITY, ...starts),
+      untilMs: Math.min(Number.POSITIVE_INFINITY, ...ends),
+    };
+    this.#cache = new Map();
+  }
+}
+
+function isSameSummary(left: ProbeSummary, right: ProbeSummary): boolean {
+  if (left === right) return true;
+  return (
+    left?.verdict === right?.verdict &&
+    left?.sinceMs === right?.sinceMs &&
+    left?.weight === right?.weight &&
+    left?.lastError === right?.lastError
+  );
+}

@@ -1,0 +1,290 @@
+/**
+ * Routes `via: vip` probes through this director's IPVS. The route to one realserver is called a probe path. Each
+ * realserver gets its own firewall mark and, for each listener, its own range of source ports.
+ *
+ * The ports must be separate because the kernel looks up connections by address and port, never by mark
+ * (ip_vs_conn_in_get in net/netfilter/ipvs/ip_vs_conn.c). A connection entry stays for one minute after an unanswered
+ * SYN, and for five minutes for UDP. A probe that matched another realserver's entry would reach that realserver and
+ * report the wrong result. Ports and marks therefore stay assigned until reboot. The assignments (leases) are stored on
+ * disk, so that they survive agent restarts.
+ */
+
+import { formatEndpoint } from '../../model/address.ts';
+import {
+  countProbeMarks,
+  formatPathKey,
+  MAX_PATHS_PER_LISTENER,
+  PORTS_PER_PATH,
+  PROBE_PORTS,
+  type ProbePath,
+  selectProbeSource,
+} from '../../model/config/via-vip-probes.ts';
+import type { EventCode } from '../../model/status/event-code.ts';
+import type { StoredConfig } from '../config/config-schema.ts';
+import type { DesiredService } from '../ipvs/table/desired-table.ts';
+import { assignLeases, type Leases } from '../ipvs/table/stable-number-allocation.ts';
+import {
+  buildInPathService,
+  getInPathServiceId,
+  getProbeMark,
+  isPathIntact,
+} from '../ipvs/table/via-vip-probe-services.ts';
+import type { Ipvs } from '../kernel/ipvs.ts';
+import type { Journal } from '../runtime/journal.ts';
+import { readJson, writeJson } from '../runtime/json-file.ts';
+import { validate } from '../runtime/json-validator.ts';
+import type { SkippedProbe } from './health/check-state.ts';
+import type { ProbePlan, ProbeSpec } from './health/probe-plan.ts';
+import { leasesSchema, type StoredLeases } from './probe-marks-and-ports-schema.ts';
+import type { PathReservation, PathReservations } from './probes/via-vip-probe.ts';
+
+export interface ProbePathsOptions {
+  readonly ipvs: Pick<Ipvs, 'destinations'>;
+  readonly journal: Journal;
+  readonly wall: () => number;
+  /** The file that stores the assigned marks and source ports. It is valid until reboot. */
+  readonly leasesPath: string;
+  /**
+   * Returns the instances whose MASTER role this director has handed over, but whose old connections it still serves.
+   * Their VIPs are on the loopback interface. A strict reverse-path filter therefore drops probe replies that arrive
+   * from those VIPs on another interface.
+   */
+  readonly lameDucks: () => readonly string[];
+  /**
+   * A counter that increases whenever the agent changes one of the IPVS services that it uses for itself, on reserved
+   * firewall marks.
+   */
+  readonly changes: () => number;
+}
+
+interface MarkedPath {
+  readonly path: ProbePath;
+  readonly mark: number;
+}
+
+/** Number of consecutive failures after which the problem is reported. */
+const FAILURE_REPORT_THRESHOLD = 3;
+
+export class ProbePaths implements PathReservations {
+  readonly #options: ProbePathsOptions;
+  /** Keyed by probe path. */
+  readonly #markedPaths = new Map<string, MarkedPath>();
+  /** Source ports in use, keyed by listener and port. */
+  readonly #busyPorts = new Set<string>();
+  /** The source port that each probe path used last, keyed by its assigned port range. */
+  readonly #lastPortIndex = new Map<string, number>();
+  readonly #failures = new Map<string, { readonly count: number; readonly reason: string }>();
+  #leases: StoredLeases;
+  #stored: StoredConfig | null = null;
+  #services: readonly DesiredService[] = [];
+
+  constructor(options: ProbePathsOptions) {
+    this.#options = options;
+    this.#leases = readLeases(options);
+  }
+
+  /** Assigns firewall marks and source ports to the probes of a new plan, which replaces the previous plan. */
+  configure(plan: ProbePlan, stored: StoredConfig | null): void {
+    this.#stored = stored;
+    const specs = [...plan.probes.values()];
+    const paths = new Map(
+      specs.flatMap(({ path }) => (path === undefined ? [] : [[formatPathKey(path), path] as const])),
+    );
+    const marks = this.#leaseMarks([...paths.keys()]);
+    this.#markedPaths.clear();
+    for (const [key, path] of paths) {
+      const lease = marks[key];
+      const mark = stored === null || lease === undefined ? undefined : getProbeMark(stored.config, lease.number);
+      if (mark !== undefined) this.#markedPaths.set(key, { path, mark });
+    }
+    this.#services = [...this.#markedPaths.values()].map(({ path, mark }) => buildInPathService(path, mark));
+    this.#saveLeases({ marks, ports: this.#leasePorts(specs) });
+    for (const key of this.#failures.keys()) if (!plan.probes.has(key)) this.#failures.delete(key);
+  }
+
+  /** The IPVS services that the probes need. */
+  get services(): readonly DesiredService[] {
+    return this.#services;
+  }
+
+  /** Problems on this director that have repeatedly prevented probes from running, one message each. */
+  get problems(): readonly string[] {
+    const reportable = [...this.#failures.values()].filter(({ count }) => count >= FAILURE_REPORT_THRESHOLD);
+    return [...new Set(reportable.map(({ reason }) => `cannot run a \`via: vip\` check: ${reason}`))];
+  }
+
+  async reserve(spec: ProbeSpec): Promise<PathReservation | SkippedProbe> {
+    if (this.#isHandedOver(spec)) return { skipReason: 'this director has handed over the VIP' };
+    const { path } = spec;
+    const markedPath = path === undefined ? undefined : this.#markedPaths.get(formatPathKey(path));
+    const director = this.#stored?.config.directors.find(({ name }) => name === this.#stored?.self);
+    const source =
+      markedPath === undefined || director === undefined ? undefined : selectProbeSource(director, markedPath.path);
+    if (markedPath === undefined || source === undefined) {
+      const missing =
+        markedPath === undefined
+          ? 'no free firewall mark in ipvs.probe_marks'
+          : 'no local address to send the check from';
+      return this.#recordFailure(spec, `${describePath(spec)}: this director has ${missing}`);
+    }
+    const changes = this.#options.changes();
+    const problem = await this.#verifyPath(spec, markedPath, changes, false);
+    if (problem !== null) return this.#recordFailure(spec, problem);
+    const port = this.#takePort(spec);
+    if (port === undefined)
+      return this.#recordFailure(spec, `${describePath(spec)}: all source ports for this check are in use`);
+    return {
+      mark: markedPath.mark,
+      from: { address: source.address, port },
+      release: async (sendError) => {
+        this.#busyPorts.delete(toPortKey(spec, port));
+        const problem = sendError ?? (await this.#verifyPath(spec, markedPath, changes, true));
+        if (problem === null) this.#recordSuccess(spec);
+        else this.#recordFailure(spec, problem);
+        return problem;
+      },
+    };
+  }
+
+  #isHandedOver({ address }: ProbeSpec): boolean {
+    const lameDucks = this.#options.lameDucks();
+    if (lameDucks.length === 0) return false;
+    const instances = this.#stored?.config.instances.filter(({ name }) => lameDucks.includes(name)) ?? [];
+    return instances.some(({ vips, extraVips }) => [...vips, ...extraVips].some((vip) => vip.address === address));
+  }
+
+  /**
+   * Returns why the probe's result cannot be trusted, or null.
+   * @param isAfterProbe - true if the probe has run, in which case the kernel keeps its connection entry for at least
+   * ten seconds
+   */
+  async #verifyPath(
+    spec: ProbeSpec,
+    { path, mark }: MarkedPath,
+    changes: number,
+    isAfterProbe: boolean,
+  ): Promise<string | null> {
+    try {
+      const found = await this.#options.ipvs.destinations(getInPathServiceId(path, mark));
+      if (!isPathIntact(path, found))
+        return `${describePath(spec)}: the IPVS service for firewall mark ${mark} is missing or does not point to this realserver`;
+      if (this.#options.changes() !== changes) return `${describePath(spec)}: the IPVS table changed during the check`;
+      if (isAfterProbe && found.every(({ active, inactive }) => active + inactive === 0)) {
+        return `${describePath(spec)}: the check's packets did not reach IPVS with mark ${mark}; look for a firewall rule that changes the mark of outgoing packets`;
+      }
+      return null;
+    } catch (error) {
+      return (error as Error).message;
+    }
+  }
+
+  /**
+   * Uses the ports round-robin, so that the previous connection on a port has expired everywhere before the port is
+   * reused.
+   */
+  #takePort(spec: ProbeSpec): number | undefined {
+    const name = this.#getPortLeaseKey(spec);
+    const lease = this.#leases.ports[toListenerKey(spec)]?.[name];
+    if (lease === undefined) return undefined;
+    const last = this.#lastPortIndex.get(name) ?? 0;
+    for (let step = 1; step <= PORTS_PER_PATH; step++) {
+      const index = (last + step) % PORTS_PER_PATH;
+      const port = PROBE_PORTS.first + lease.number * PORTS_PER_PATH + index;
+      if (this.#busyPorts.has(toPortKey(spec, port))) continue;
+      this.#lastPortIndex.set(name, index);
+      this.#busyPorts.add(toPortKey(spec, port));
+      return port;
+    }
+    return undefined;
+  }
+
+  #leaseMarks(paths: readonly string[]): Leases {
+    const count = this.#stored === null ? 0 : countProbeMarks(this.#stored.config);
+    return count === 0 ? this.#leases.marks : assignLeases(this.#leases.marks, paths, count, this.#options.wall());
+  }
+
+  #leasePorts(specs: readonly ProbeSpec[]): StoredLeases['ports'] {
+    const wanted = Map.groupBy(
+      specs.filter(({ path }) => path !== undefined),
+      toListenerKey,
+    );
+    const listeners = new Set([...Object.keys(this.#leases.ports), ...wanted.keys()]);
+    return Object.fromEntries(
+      [...listeners].map((listener): [string, Leases] => {
+        const names = (wanted.get(listener) ?? []).map((spec) => this.#getPortLeaseKey(spec));
+        return [
+          listener,
+          assignLeases(this.#leases.ports[listener] ?? {}, names, MAX_PATHS_PER_LISTENER, this.#options.wall()),
+        ];
+      }),
+    );
+  }
+
+  /**
+   * Returns the key under which a probe's source ports are assigned. The key includes the firewall mark, so a new mark
+   * gets new ports. Connection entries created under the old mark point to a deleted destination, and the kernel drops
+   * their packets.
+   */
+  #getPortLeaseKey(spec: ProbeSpec): string {
+    const key = spec.path === undefined ? '' : formatPathKey(spec.path);
+    return `${this.#markedPaths.get(key)?.mark} ${key} by ${toListenerKey(spec)}`;
+  }
+
+  #saveLeases(leases: StoredLeases): void {
+    if (JSON.stringify(leases) === JSON.stringify(this.#leases)) return;
+    this.#leases = leases;
+    try {
+      writeJson(this.#options.leasesPath, leases);
+    } catch (error) {
+      this.#log(
+        'error',
+        'check.leases_write_failed',
+        `cannot write ${this.#options.leasesPath}: ${(error as Error).message}`,
+      );
+    }
+  }
+
+  #recordFailure({ key }: ProbeSpec, reason: string): SkippedProbe {
+    const count = (this.#failures.get(key)?.count ?? 0) + 1;
+    this.#failures.set(key, { count, reason });
+    if (count === FAILURE_REPORT_THRESHOLD)
+      this.#log('error', 'check.vip_path_failed', `cannot run a \`via: vip\` check: ${reason}`);
+    return { skipReason: reason };
+  }
+
+  #recordSuccess(spec: ProbeSpec): void {
+    const { count = 0 } = this.#failures.get(spec.key) ?? {};
+    this.#failures.delete(spec.key);
+    if (count >= FAILURE_REPORT_THRESHOLD)
+      this.#log('notice', 'check.vip_path_recovered', `${describePath(spec)}: \`via: vip\` checks are running again`);
+  }
+
+  #log(level: 'error' | 'notice', code: EventCode, message: string): void {
+    this.#options.journal.log(level, code, message);
+  }
+}
+
+function describePath({ address, port, path }: ProbeSpec): string {
+  return `realserver ${path?.address} via ${formatEndpoint(address, port)}`;
+}
+
+function toListenerKey({ address, port }: ProbeSpec): string {
+  return `${address} ${port}`;
+}
+
+function toPortKey(spec: ProbeSpec, port: number): string {
+  return `${toListenerKey(spec)} ${port}`;
+}
+
+function readLeases({ leasesPath, journal }: ProbePathsOptions): StoredLeases {
+  try {
+    return validate(leasesSchema, readJson(leasesPath) ?? { marks: {}, ports: {} }, 'leases');
+  } catch (error) {
+    journal.log(
+      'error',
+      'check.leases_read_failed',
+      `cannot read ${leasesPath}, ignoring it: ${(error as Error).message}`,
+    );
+    return { marks: {}, ports: {} };
+  }
+}

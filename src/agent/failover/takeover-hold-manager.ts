@@ -1,0 +1,160 @@
+/**
+ * Collects all holds. A hold keeps this director from becoming MASTER. Operators place some holds, and the agent places
+ * others automatically, based on messages from its peers. The full list is sent to the VRRP process on every change and
+ * on every new connection.
+ */
+
+import type { AgentState } from '../../model/status/agent-state.ts';
+import { AGENT_HOLD_OWNER } from '../../model/status/hold.ts';
+import type { StoredConfig } from '../config/config-schema.ts';
+import { PEER_MASTER_HOLD_MS } from '../peer-sync/outdated-config-hold.ts';
+import type { PeerMasterStatus } from '../peer-sync/peer-masters.ts';
+import { PeerSync, type PeerSyncOptions } from '../peer-sync/peer-sync.ts';
+import { HttpError } from '../runtime/http-error.ts';
+import type { ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
+import type { Deferral } from './automatic-step-down.ts';
+import type { HoldRecord } from './takeover-hold-schema.ts';
+import { HoldStore, toVrrpHold } from './takeover-hold-store.ts';
+
+export interface HoldManagerOptions extends Omit<PeerSyncOptions, 'keyPath'> {
+  /** Folder of holds.json and exchange.key. */
+  readonly stateFolder: string;
+  /** Returns the instances for which this director leaves the MASTER role to a healthier peer. */
+  readonly getDeferrals: () => readonly Deferral[];
+  /** @returns true if the VRRP process was connected */
+  readonly send: (message: ToVrrp) => boolean;
+}
+
+export class HoldManager {
+  readonly peerSync: PeerSync;
+  readonly #options: HoldManagerOptions;
+  readonly #store: HoldStore;
+  readonly #startedMs: number;
+  #stored: StoredConfig | null = null;
+  /** The holds last sent to the VRRP process, as JSON. */
+  #lastSent = '';
+
+  constructor(options: HoldManagerOptions) {
+    const { clock, journal, stateFolder } = options;
+    this.#options = options;
+    this.#startedMs = clock.now();
+    this.#store = new HoldStore({
+      path: `${stateFolder}/holds.json`,
+      journal,
+      wall: () => clock.wall(),
+      isExtended: (hold) => this.#isExtended(hold),
+    });
+    this.peerSync = new PeerSync({
+      ...options,
+      keyPath: `${stateFolder}/exchange.key`,
+      onChange: () => {
+        this.#sendIfChanged();
+        options.onChange();
+      },
+    });
+  }
+
+  configure(stored: StoredConfig | null): void {
+    this.#stored = stored;
+    this.peerSync.configure(stored);
+  }
+
+  /** All holds, including the agent's automatic ones. */
+  get holds(): NonNullable<AgentState['holds']> {
+    const { outdatedConfig } = this.peerSync;
+    const outdatedHolds = outdatedConfig === null ? [] : [{ instance: null, ...outdatedConfig }];
+    const automatic = [...outdatedHolds, ...this.#options.getDeferrals()].map((hold) => ({
+      ...hold,
+      owner: AGENT_HOLD_OWNER,
+      until: null,
+    }));
+    const requested = this.#getActiveHolds().map(({ whileServed, until, ...hold }) => ({
+      ...hold,
+      ...(whileServed === undefined ? {} : { whileServed: [...whileServed] }),
+      until: until <= this.#options.clock.wall() ? null : until,
+    }));
+    return [...requested, ...automatic];
+  }
+
+  /**
+   * Keeps one instance, or all instances, from becoming MASTER on this director.
+   * @param allowsUnknown - allows an instance that is not in the configuration yet
+   * @throws HttpError if the instance is unknown; Error if the hold cannot be saved
+   */
+  hold(hold: HoldRecord, allowsUnknown = false): void {
+    const { instance } = hold;
+    const { config, self } = this.#stored ?? {};
+    const localInstances = config?.instances.filter(({ speakers }) =>
+      speakers.some(({ director }) => director === self),
+    );
+    if (!allowsUnknown && instance !== null && !localInstances?.some(({ name }) => name === instance)) {
+      throw new HttpError('unknown_instance', `this director has no VRRP instance named ${instance}`);
+    }
+    this.#store.add(hold);
+    this.#sendIfChanged();
+  }
+
+  /**
+   * Releases matching holds. With neither an instance nor an owner, it also releases the automatic hold for an outdated
+   * configuration.
+   * @returns the number of holds released
+   * @throws if the holds cannot be saved
+   */
+  release(instance: string | null, owner: string | null): number {
+    const released = this.#store.release(instance, owner).length;
+    const wasOutdated = instance === null && owner === null && this.peerSync.releaseOutdatedHold();
+    this.#sendIfChanged();
+    return released + (wasOutdated ? 1 : 0);
+  }
+
+  /** Removes expired holds. */
+  expire(): void {
+    if (this.#store.expire()) this.#sendIfChanged();
+  }
+
+  /** Returns the message to send to the VRRP process on a new connection. */
+  getInitialMessage(): ToVrrp {
+    const message = this.#buildMessage();
+    this.#lastSent = JSON.stringify(message.holds);
+    return message;
+  }
+
+  #getActiveHolds(): readonly HoldRecord[] {
+    return this.#store.all.filter((hold) => this.#getPeerMasterStatus(hold) !== 'not served');
+  }
+
+  /** Just after start-up the peers have not reported yet, so assume that one of them is still MASTER. */
+  #isExtended(hold: HoldRecord): boolean {
+    const status = this.#getPeerMasterStatus(hold);
+    const isStarting = this.#options.clock.now() - this.#startedMs < PEER_MASTER_HOLD_MS;
+    return status === 'served' || (status === 'unknown' && isStarting);
+  }
+
+  #getPeerMasterStatus({ whileServed }: HoldRecord): PeerMasterStatus | null {
+    return whileServed === undefined ? null : this.peerSync.getPeerMasterStatus(whileServed);
+  }
+
+  #buildMessage(): Extract<ToVrrp, { type: 'holds' }> {
+    const { clock } = this.#options;
+    const offsetMs = clock.wall() - clock.now();
+    const requested = this.#getActiveHolds().map((hold) => {
+      const until = Math.max(
+        hold.until,
+        this.#getPeerMasterStatus(hold) === 'served' ? clock.wall() + PEER_MASTER_HOLD_MS : 0,
+      );
+      return toVrrpHold({ ...hold, until }, (epochMs) => Math.round(epochMs - offsetMs));
+    });
+    // These holds end if no other director advertises as MASTER (`endsAlone`), because a degraded MASTER is better than
+    // no MASTER.
+    const deferrals = this.#options
+      .getDeferrals()
+      .map(({ instance, reason }) => ({ instance, reason, untilMs: null, endsAlone: true }));
+    return { type: 'holds', holds: [...requested, ...this.peerSync.holds(), ...deferrals] };
+  }
+
+  #sendIfChanged(): void {
+    const message = this.#buildMessage();
+    const text = JSON.stringify(message.holds);
+    if (text !== this.#lastSent && this.#options.send(message)) this.#lastSent = text;
+  }
+}

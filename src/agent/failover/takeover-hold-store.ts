@@ -1,0 +1,128 @@
+/** Stores the holds that keep this director from becoming MASTER. Holds survive restarts, are logged, and expire. */
+
+import type { EventCode } from '../../model/status/event-code.ts';
+import type { Journal } from '../runtime/journal.ts';
+import { readJson, writeJson } from '../runtime/json-file.ts';
+import { validate } from '../runtime/json-validator.ts';
+import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
+import { type HoldRecord, holdsSchema } from './takeover-hold-schema.ts';
+
+export interface HoldStoreOptions {
+  readonly path: string;
+  readonly journal: Journal;
+  /** Epoch ms. */
+  readonly wall: () => number;
+  /** True if the hold must stay active past its expiry time (see `whileServed`). */
+  readonly isExtended: (hold: HoldRecord) => boolean;
+}
+
+export class HoldStore {
+  readonly #options: HoldStoreOptions;
+  #all: readonly HoldRecord[];
+
+  constructor(options: HoldStoreOptions) {
+    this.#options = options;
+    this.#all = readHolds(options);
+  }
+
+  /** The holds that have not expired. */
+  get all(): readonly HoldRecord[] {
+    return this.#all.filter((held) => !this.#isExpired(held));
+  }
+
+  /**
+   * Adds a hold, replacing any hold by the same owner on the same instance.
+   * @throws if the file cannot be written; nothing changes in that case
+   */
+  add(hold: HoldRecord): void {
+    const { instance, owner, reason, until } = hold;
+    this.#save([...this.#all.filter((held) => held.instance !== instance || held.owner !== owner), hold]);
+    const origin = `${owner}${reason === null ? '' : `: ${reason}`}`;
+    this.#log(
+      'vrrp.hold_placed',
+      instance,
+      `${formatHoldSubject(instance)} held as BACKUP until ${new Date(until).toISOString()} (${origin})`,
+    );
+  }
+
+  /**
+   * @param instance - null matches all instances
+   * @param owner - null matches all owners
+   * @returns the released holds
+   * @throws if the file cannot be written
+   */
+  release(instance: string | null, owner: string | null): readonly HoldRecord[] {
+    const matches = (held: HoldRecord): boolean =>
+      (instance === null || held.instance === instance) && (owner === null || held.owner === owner);
+    return this.#remove(matches, 'vrrp.hold_released');
+  }
+
+  /**
+   * Removes expired holds.
+   * @returns true if any were removed
+   */
+  expire(): boolean {
+    try {
+      return this.#remove((held) => this.#isExpired(held), 'vrrp.hold_expired').length > 0;
+    } catch {
+      return false; // The disk is probably full. Expired holds have no effect, and the next call tries again.
+    }
+  }
+
+  #isExpired(hold: HoldRecord): boolean {
+    return hold.until <= this.#options.wall() && !this.#options.isExtended(hold);
+  }
+
+  #remove(
+    shouldRemove: (held: HoldRecord) => boolean,
+    code: 'vrrp.hold_released' | 'vrrp.hold_expired',
+  ): readonly HoldRecord[] {
+    const removed = this.#all.filter(shouldRemove);
+    if (removed.length === 0) return [];
+    this.#save(this.#all.filter((held) => !removed.includes(held)));
+    const outcome = code === 'vrrp.hold_released' ? 'was released' : 'has expired';
+    for (const { instance, owner } of removed) {
+      this.#log(code, instance, `the hold on ${instance ?? 'all instances'} placed by ${owner} ${outcome}`);
+    }
+    return removed;
+  }
+
+  #log(code: EventCode, instance: string | null, message: string): void {
+    this.#options.journal.log('notice', code, message, instance === null ? {} : { instance });
+  }
+
+  #save(holds: readonly HoldRecord[]): void {
+    writeJson(this.#options.path, holds);
+    this.#all = holds;
+  }
+}
+
+/** Converts a stored hold to the format of the VRRP process. */
+export function toVrrpHold(
+  { instance, owner, reason, until }: Omit<HoldRecord, 'since'>,
+  toMonotonicMs: (epochMs: number) => number,
+): Hold {
+  return {
+    instance,
+    reason: `${owner} to release the hold${reason === null ? '' : ` (${reason})`}`,
+    untilMs: toMonotonicMs(until),
+    endsAlone: false,
+  };
+}
+
+function formatHoldSubject(instance: string | null): string {
+  return instance === null ? 'all instances are' : `${instance} is`;
+}
+
+function readHolds({ path, journal }: HoldStoreOptions): readonly HoldRecord[] {
+  try {
+    return validate(holdsSchema, readJson(path) ?? [], 'holds');
+  } catch (error) {
+    journal.log(
+      'error',
+      'vrrp.holds_read_failed',
+      `cannot read ${path}, so the saved holds are lost: ${(error as Error).message}`,
+    );
+    return [];
+  }
+}

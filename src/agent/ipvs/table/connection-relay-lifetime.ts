@@ -1,0 +1,70 @@
+/**
+ * Decides when to stop forwarding existing connections to the previous MASTER after a hand-over (the relay, see
+ * connection-relay.ts). Times are epoch ms. Does no I/O.
+ */
+import type { RelayRequest } from './connection-relay.ts';
+
+export interface RelayProgress {
+  readonly order: RelayRequest;
+  /** Whether this director has been MASTER at any time since the relay started. */
+  readonly wasMaster: boolean;
+  /** When the last relayed connection ended, or null while relayed connections exist. */
+  readonly quietSince: number | null;
+}
+
+export interface RelayObservation {
+  readonly wall: number;
+  /** Whether this director is MASTER, or undefined if the VRRP process has not reported the role. */
+  readonly isMaster: boolean | undefined;
+  readonly connections: number;
+  /**
+   * Whether connection sync is on. The new MASTER then learns about each connection that passes through the old MASTER.
+   */
+  readonly syncs: boolean;
+  readonly advertIntervalMs: number;
+}
+
+/**
+ * End the relay after this long without connections. It is longer than the keep-alive timeout of web servers (75 s in
+ * nginx).
+ */
+const IDLE_TIMEOUT_MS = 80_000;
+/**
+ * The maximum lifetime of a relay. It equals the default time for which the old MASTER keeps serving relayed
+ * connections.
+ */
+const MAX_RELAY_MS = 600_000;
+/** If the clock is set back by more than this, the recorded times are meaningless. */
+const MAX_CLOCK_STEP_MS = 60_000;
+
+export function createRelayProgress(order: RelayRequest): RelayProgress {
+  return { order, wasMaster: false, quietSince: null };
+}
+
+export function updateRelayProgress(
+  before: RelayProgress,
+  { wall, isMaster, connections }: RelayObservation,
+): RelayProgress {
+  return {
+    order: before.order,
+    wasMaster: before.wasMaster || isMaster === true,
+    quietSince: connections > 0 ? null : (before.quietSince ?? wall),
+  };
+}
+
+/** Returns the reason to end the relay, or null to keep it. */
+export function findRelayEndReason(
+  { order, wasMaster, quietSince }: RelayProgress,
+  now: RelayObservation,
+): string | null {
+  const ageMs = now.wall - order.since;
+  if (ageMs >= MAX_RELAY_MS || ageMs < -MAX_CLOCK_STEP_MS) return 'the time limit was reached';
+  if (wasMaster && now.isMaster === false) return `this director is no longer MASTER of ${order.instance}`;
+  // Preemption waits for Master_Down_Interval, which is less than five advertisement intervals.
+  const takeoverTimeoutMs = 10_000 + 5 * now.advertIntervalMs;
+  if (!wasMaster && now.isMaster === false && ageMs >= takeoverTimeoutMs)
+    return `this director did not become MASTER of ${order.instance}`;
+  if (now.syncs && quietSince !== null && now.wall - quietSince >= IDLE_TIMEOUT_MS)
+    return 'no relayed connections remain';
+  return null;
+}

@@ -1,0 +1,60 @@
+/**
+ * Builds the IPVS services that carry `via: vip` probes. Each probe path (the route to one realserver) gets a fwmark
+ * service with only that realserver and with the forwarding method of the real service. The kernel looks up marks
+ * before addresses (net/netfilter/ipvs/ip_vs_ctl.c, ip_vs_service_find). A marked probe to a VIP therefore reaches that
+ * realserver, regardless of the scheduler and weights of the VIP's own service. Does no I/O.
+ */
+
+import type { Config } from '../../../model/config/config.ts';
+import { countProbeMarks, getReservedMarks, type ProbePath } from '../../../model/config/via-vip-probes.ts';
+import { type DestinationEntry, destinationKey, type IpvsDestination, type ServiceId } from '../../wire/ipvs.ts';
+import { type DesiredService, toIpvsTunnel } from './desired-table.ts';
+import { isSameDestination } from './table-diff.ts';
+
+export function getInPathServiceId({ family }: ProbePath, mark: number): ServiceId {
+  return { kind: 'mark', mark, family };
+}
+
+export function buildInPathService(path: ProbePath, mark: number): DesiredService {
+  return {
+    name: `probes of ${path.address}`,
+    service: {
+      id: getInPathServiceId(path, mark),
+      scheduler: 'rr',
+      onePacket: false,
+      schedulerFallback: false,
+      schedulerPort: false,
+      persistence: null,
+    },
+    destinations: [buildInPathDestination(path)],
+    removed: [],
+    // No drain is needed: the remaining entries belong to probes, not to clients.
+    drain: { timeoutMs: 0, waitForPersistent: false },
+  };
+}
+
+function buildInPathDestination({ address, port, mode, tunnel }: ProbePath): IpvsDestination {
+  return {
+    address,
+    port,
+    forward: mode,
+    weight: 1,
+    upperThreshold: 0,
+    lowerThreshold: 0,
+    tunnel: tunnel === null ? null : toIpvsTunnel({ tunnel }),
+  };
+}
+
+/** Whether the kernel forwards the probes of this path to the right realserver and to no other. */
+export function isPathIntact(path: ProbePath, found: readonly DestinationEntry[]): boolean {
+  const wanted = buildInPathDestination(path);
+  const serving = found.map(({ destination }) => destination).filter(({ weight }) => weight > 0);
+  const [only, ...others] = serving;
+  if (only === undefined || others.length > 0) return false;
+  return destinationKey(only) === destinationKey(wanted) && isSameDestination(only, wanted);
+}
+
+/** Returns the probe mark with this index, or undefined if the index is out of range. */
+export function getProbeMark(config: Pick<Config, 'ipvs' | 'instances'>, number: number): number | undefined {
+  return number < countProbeMarks(config) ? getReservedMarks(config.ipvs).first + number : undefined;
+}

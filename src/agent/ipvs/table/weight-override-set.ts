@@ -1,0 +1,88 @@
+/**
+ * The set of weight overrides and tombstones (markers for removed overrides) that directors replicate to each other.
+ * For each realserver and service, the newest entry wins. Directors that received different commands, or were offline,
+ * reach the same state by exchanging their full sets. The order and number of exchanges do not matter. Does no I/O.
+ */
+import { toCanonicalJson } from '../../../model/config/canonical-json.ts';
+import { hasExpired, type Override } from './weight-override.ts';
+
+/** Records that an override was removed, so that a director that was offline does not restore it. */
+export interface Tombstone {
+  readonly realserver: string;
+  /** The service of the removed override, or null if the override applied to all services. */
+  readonly service: string | null;
+  /** Epoch ms. */
+  readonly since: number;
+}
+
+export interface OverrideSet {
+  readonly overrides: readonly Override[];
+  readonly removals: readonly Tombstone[];
+}
+
+/**
+ * Tombstones are kept for 30 days. A director that was offline for longer has probably been reinstalled. There is at
+ * most one tombstone per realserver and service.
+ */
+export const TOMBSTONE_TTL_MS = 2_592_000_000;
+
+type Entry = Override | Tombstone;
+
+/** Keeps the newest entry for each realserver and service. Ties are broken the same way on every director. */
+export function mergeOverrides(local: OverrideSet, remote: OverrideSet, wallMs: number): OverrideSet {
+  const newest = new Map<string, Entry>();
+  for (const entry of [...local.overrides, ...local.removals, ...remote.overrides, ...remote.removals]) {
+    const before = newest.get(getTargetKey(entry));
+    if (before === undefined || isNewer(entry, before)) newest.set(getTargetKey(entry), entry);
+  }
+  return dropExpired([...newest.values()], wallMs);
+}
+
+/** Serializes the unexpired entries in canonical form. Directors that are in sync produce the same text. */
+export function serializeOverrideSet(set: OverrideSet, wallMs: number): string {
+  const { overrides, removals } = dropExpired([...set.overrides, ...set.removals], wallMs);
+  return [...overrides, ...removals].map(toCanonicalJson).sort().join('\n');
+}
+
+/**
+ * Gives each override a timestamp later than that of any known entry for the same realserver and service. The director
+ * that wrote the known entry may have had a clock that was ahead.
+ */
+export function stampOverrides(overrides: readonly Override[], known: OverrideSet): Override[] {
+  return overrides.map((override) => ({ ...override, since: findNextTimestamp(override, override.since, known) }));
+}
+
+/** Creates tombstones that are newer than the overrides they remove. */
+export function createTombstones(removed: readonly Tombstone[], wallMs: number): Tombstone[] {
+  return removed.map(({ realserver, service, since }) => ({ realserver, service, since: Math.max(wallMs, since + 1) }));
+}
+
+function findNextTimestamp(target: Entry, since: number, { overrides, removals }: OverrideSet): number {
+  const known = [...overrides, ...removals].filter((removal) => getTargetKey(removal) === getTargetKey(target));
+  return Math.max(since, ...known.map((removal) => removal.since + 1));
+}
+
+/**
+ * Turns expired overrides into tombstones, so that an older entry cannot reappear, and drops tombstones that are too
+ * old.
+ */
+function dropExpired(entries: readonly Entry[], wallMs: number): OverrideSet {
+  const overrides = entries.filter(isOverride).filter((entry) => !hasExpired(entry, wallMs));
+  const ended = entries.filter((entry) => !isOverride(entry) || hasExpired(entry, wallMs));
+  const removals = ended.map(({ realserver, service, since }) => ({ realserver, service, since }));
+  return { overrides, removals: removals.filter(({ since }) => since > wallMs - TOMBSTONE_TTL_MS) };
+}
+
+function isOverride(entry: Entry): entry is Override {
+  return 'weight' in entry;
+}
+
+function isNewer(entry: Entry, before: Entry): boolean {
+  if (entry.since !== before.since) return entry.since > before.since;
+  if (isOverride(entry) !== isOverride(before)) return !isOverride(entry);
+  return toCanonicalJson(entry) > toCanonicalJson(before);
+}
+
+function getTargetKey({ realserver, service }: Entry): string {
+  return JSON.stringify([realserver, service]);
+}

@@ -1,0 +1,51 @@
+/** Converts overrides and tombstones to and from the entries of peer sync datagrams. Does no I/O. */
+import type { Override } from '../ipvs/table/weight-override.ts';
+import type { OverrideSet } from '../ipvs/table/weight-override-set.ts';
+import { encodeEntry, type PeerOverrideEntry } from '../wire/peer-message.ts';
+
+/**
+ * The size limit for the entries in one datagram. It keeps the datagram within one packet on any network. An entry
+ * above the limit is sent alone and gets fragmented.
+ */
+const MAX_ENTRIES_BYTES = 1_000;
+
+/** Longer owners and reasons are truncated to fit the datagram. */
+const [MAX_NAME_LENGTH, MAX_REASON_LENGTH] = [255, 1_000] as const;
+
+export function toEntries({ overrides, removals }: OverrideSet): PeerOverrideEntry[] {
+  const tombstoneFields = { weight: null, owner: '', reason: null, until: null };
+  return [
+    ...overrides.map((override) => ({
+      ...override,
+      owner: override.owner.slice(0, MAX_NAME_LENGTH),
+      reason: override.reason?.slice(0, MAX_REASON_LENGTH) ?? null,
+    })),
+    ...removals.map((tombstone) => ({ ...tombstone, ...tombstoneFields })),
+  ];
+}
+
+export function toOverrideSet(entries: readonly PeerOverrideEntry[]): OverrideSet {
+  const isOverride = (entry: PeerOverrideEntry): entry is PeerOverrideEntry & Override => entry.weight !== null;
+  return {
+    overrides: entries.filter(isOverride),
+    removals: entries
+      .filter((entry) => !isOverride(entry))
+      .map(({ realserver, service, since }) => ({ realserver, service, since })),
+  };
+}
+
+/** Splits the entries into batches that each fit in one datagram, preserving their order. */
+export function batchEntries(entries: readonly PeerOverrideEntry[]): PeerOverrideEntry[][] {
+  const batches: PeerOverrideEntry[][] = [];
+  let freeBytes = 0;
+  for (const entry of entries) {
+    const bytes = encodeEntry(entry).length;
+    if (bytes > freeBytes) {
+      batches.push([]);
+      freeBytes = MAX_ENTRIES_BYTES;
+    }
+    batches.at(-1)?.push(entry);
+    freeBytes -= bytes;
+  }
+  return batches;
+}

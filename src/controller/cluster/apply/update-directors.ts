@@ -1,0 +1,76 @@
+/**
+ * Updates directors one at a time: modules, sysctls, units, release and configuration. Each director must be ready
+ * before the update of the next one starts.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import { agentFact } from '../../host/facts/agent-status.ts';
+import { AGENT_QUERY } from '../../host/operations/facts-query.ts';
+import { planHostChanges } from '../../host/operations/host-changes.ts';
+import { keepForwardingEnabled } from '../../host/operations/rollout-phases.ts';
+import { createHostFailure, toHostFailure } from '../host-failure.ts';
+import { buildHostContext } from '../plan/plan.ts';
+import { checkReadiness } from './director-readiness.ts';
+import { convergeHost, failHost, type HostRun, type Run, reportActivity } from './run-host-steps.ts';
+
+/**
+ * How long an agent may take to become ready after it starts. It waits at most 10 s for its first check results, and
+ * then for Master_Down_Interval.
+ */
+const READY_TIMEOUT_MS = 60_000;
+const POLL_MS = 300;
+const JOURNAL_HINT = 'for details, run on the director: journalctl -u lvs-agent -u lvs-vrrp';
+
+/** Sorts BACKUPs first, so that the MASTER is updated last. On a new cluster the preferred director comes first. */
+export function sortDirectorsForApply(hosts: readonly HostRun[]): HostRun[] {
+  const masters = (host: HostRun) =>
+    host.facts.agent?.state?.vrrp.instances.filter(({ state }) => state === 'MASTER').length ?? 0;
+  const priority = (host: HostRun) =>
+    (host.target.wanted.director?.instances ?? []).reduce((sum, instance) => sum + instance.priority, 0);
+  return [...hosts].sort((a, b) => masters(a) - masters(b) || priority(b) - priority(a));
+}
+
+export async function applyDirector(run: Run, host: HostRun): Promise<boolean> {
+  const wanted = keepForwardingEnabled(host.target.wanted, host.facts);
+  const before = planHostChanges(wanted, host.facts, buildHostContext(host.facts, run.shared));
+  if (before.steps.length === 0 && before.changes.length === 0) return true;
+  if (!(await convergeHost(run, host, wanted, 'director'))) return false;
+  return await waitUntilReady(run, host);
+}
+
+/** Waits until the agent runs the new release and configuration and is ready. */
+export async function waitUntilReady(run: Run, host: HostRun): Promise<boolean> {
+  const { wanted } = host.target;
+  const deadline = Date.now() + READY_TIMEOUT_MS;
+  for (;;) {
+    const pinned = run.shared.pins.map(({ instance }) => instance);
+    const state = checkReadiness(wanted, host.facts.agent, buildHostContext(host.facts, run.shared), pinned);
+    if (state.ready) return true;
+    if (run.signal?.aborted)
+      return failHost(run, host, {
+        ...createHostFailure(wanted.host, `interrupted before the director was ready: ${state.why}`),
+        kind: 'interrupted',
+      });
+    if (state.final || Date.now() > deadline) {
+      return failHost(
+        run,
+        host,
+        createHostFailure(wanted.host, `${state.why}.`, [...(state.hints ?? []), JOURNAL_HINT]),
+      );
+    }
+    reportActivity(run, host, state.why);
+    await pause(POLL_MS);
+    if (!(await refreshAgent(run, host))) return false;
+  }
+}
+
+/** Reads only the agent's facts again. Returns false if the connection is lost. */
+export async function refreshAgent(run: Run, host: HostRun): Promise<boolean> {
+  try {
+    const step = { name: agentFact.name, text: agentFact.script(AGENT_QUERY) };
+    const { steps } = await host.connection.runScript([step], run.signal ? { signal: run.signal } : {});
+    host.facts = { ...host.facts, agent: agentFact.parse(steps[0]?.stdout ?? '') };
+    return true;
+  } catch (error) {
+    return failHost(run, host, toHostFailure(host.target.wanted.host, error));
+  }
+}

@@ -1,0 +1,121 @@
+/**
+ * Uploads the agent release to all directors in parallel. The release is activated later, when each director is
+ * updated.
+ */
+import { createReadStream } from 'node:fs';
+import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
+import { agentFact } from '../../host/facts/agent-status.ts';
+import {
+  buildUnpackCommands,
+  CLEAR_UPLOAD_COMMANDS,
+  findMissingReleaseParts,
+  UPLOAD_PATH,
+} from '../../host/operations/agent-release.ts';
+import { AGENT_QUERY } from '../../host/operations/facts-query.ts';
+import { runCommand as command } from '../../host/operations/operation.ts';
+import { extractErrorCause, suggestRemedy } from '../../transport/shell/error-cause.ts';
+import { HostError, toHostFailure } from '../host-failure.ts';
+import { type Archive, buildRelease, packRelease, type Release, type ReleaseBuilder } from '../release/release.ts';
+import { failHost, type HostRun, type Run, reportActivity } from './run-host-steps.ts';
+
+/** Disk space for the unpacked release plus its archive. */
+const REQUIRED_SPACE_KIB = { all: 220_000, 'all but node': 20_000 };
+
+/**
+ * Uploads the release to the directors that need it. A failure on one director does not cancel the other uploads.
+ * Returns false if any upload failed. The failure is recorded for that director.
+ */
+export async function stageReleases(run: Run, directors: readonly HostRun[]): Promise<boolean> {
+  const builder = run.releaseBuilder ?? { build: buildRelease, pack: packRelease };
+  const packing = new Map<string, Promise<Archive>>();
+  const pack = (release: Release, withNode: boolean) => {
+    const key = `${release.hash} ${withNode}`;
+    const archive = packing.get(key) ?? builder.pack(release, withNode);
+    packing.set(key, archive);
+    return archive;
+  };
+  const results = await Promise.all(directors.map((host) => stageRelease(run, host, { ...builder, pack })));
+  return results.every((done) => done);
+}
+
+async function stageRelease(run: Run, host: HostRun, { build, pack }: ReleaseBuilder): Promise<boolean> {
+  const { agent, system } = host.facts;
+  const { wanted } = host.target;
+  if (agent === null || system.architecture === null) return true;
+  try {
+    const release = await build(system.architecture);
+    const parts = findMissingReleaseParts(agent, release.hash, release.node);
+    if (parts === 'nothing') return true;
+    reportActivity(run, host, 'uploading the agent');
+    const archive = await pack(release, parts === 'all');
+    await prepareUploadFolder(host, REQUIRED_SPACE_KIB[parts], run.signal);
+    await host.connection.upload(UPLOAD_PATH, createReadStream(archive.path), {
+      size: archive.size,
+      ...(run.signal ? { signal: run.signal } : {}),
+    });
+    const result = await host.connection.runScript(
+      [
+        { name: 'agent release', commands: buildUnpackCommands(agent, release) },
+        { name: agentFact.name, text: agentFact.script(AGENT_QUERY) },
+      ],
+      run.signal ? { signal: run.signal } : {},
+    );
+    if (result.failed) throw createUnpackError(wanted.host, result.failed.stderr);
+    host.facts = { ...host.facts, agent: agentFact.parse(result.steps.at(-1)?.stdout ?? '') };
+    host.ok += 1;
+    host.changed += 1;
+    return true;
+  } catch (error) {
+    await host.connection.runScript([{ name: 'clean up', commands: CLEAR_UPLOAD_COMMANDS }]).catch(() => undefined);
+    return failHost(run, host, toHostFailure(wanted.host, error));
+  }
+}
+
+function createUnpackError(host: string, stderr: string): HostError {
+  const cause = extractErrorCause(stderr);
+  return new HostError(host, `unpacking the agent failed: ${cause}`, [
+    suggestRemedy(cause) ?? 'Run the command again.',
+  ]);
+}
+
+/**
+ * Checks the free disk space and removes the files of an interrupted upload, because an upload does not overwrite
+ * files.
+ * @throws HostError if there is not enough space, so that 40 MB are not uploaded needlessly
+ */
+async function prepareUploadFolder(
+  { connection, target }: HostRun,
+  neededKib: number,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const { steps, failed } = await connection.runScript(
+    [
+      {
+        name: 'folders',
+        commands: [
+          ...CLEAR_UPLOAD_COMMANDS,
+          command('mkdir', '-p', AGENT_PATHS.releases),
+          command('chmod', '0755', AGENT_PATHS.root, AGENT_PATHS.releases),
+        ],
+      },
+      { name: 'disk space', text: `df -Pk ${AGENT_PATHS.root}` },
+    ],
+    signal ? { signal } : {},
+  );
+  const host = target.wanted.host;
+  if (failed) {
+    const cause = extractErrorCause(failed.stderr);
+    throw new HostError(host, `cannot create ${AGENT_PATHS.root}: ${cause}`, [
+      suggestRemedy(cause) ?? 'Fix this on the host, then try again.',
+    ]);
+  }
+  const free = Number(steps.at(-1)?.stdout.trim().split('\n').at(-1)?.split(/\s+/)[3]);
+  if (Number.isFinite(free) && free < neededKib) {
+    const [freeMib, neededMib] = [Math.floor(free / 1024), Math.ceil(neededKib / 1024)];
+    throw new HostError(
+      host,
+      `not enough disk space for the agent: ${AGENT_PATHS.root} has ${freeMib} MiB free, but ${neededMib} MiB are needed`,
+      ['Free disk space on the host, then apply again.'],
+    );
+  }
+}

@@ -1,0 +1,118 @@
+/**
+ * Sends the same request to all directors and polls their states. If a director fails, the failure is recorded and that
+ * director is no longer contacted.
+ */
+import type { AgentState } from '../../model/status/agent-state.ts';
+import type { DirectorAgent } from './director-agent.ts';
+import { HostError, type HostFailure, toHostFailure } from './host-failure.ts';
+import type { PollClock } from './poll-clock.ts';
+
+/**
+ * How long an agent may be unresponsive before its director counts as failed. An agent restart takes much less time.
+ */
+const AGENT_TIMEOUT_MS = 30_000;
+
+/** A director that rejected the request or stopped responding later. */
+export interface DirectorFailure extends HostFailure {
+  /** Whether the director acknowledged the request, so that it stays in effect there. */
+  readonly knows: boolean;
+}
+
+/** Tracks the directors that have not failed, and the latest state of each. */
+export class DirectorBroadcast {
+  readonly failures: DirectorFailure[] = [];
+  readonly #agents: Map<string, DirectorAgent>;
+  readonly #time: PollClock;
+  readonly #states = new Map<string, AgentState>();
+  readonly #unresponsiveSince = new Map<string, number>();
+
+  constructor(directors: ReadonlyMap<string, DirectorAgent>, time: PollClock) {
+    this.#agents = new Map(directors);
+    this.#time = time;
+  }
+
+  /** Returns the states from the last poll, in topology order. */
+  states(): AgentState[] {
+    return [...this.#agents.keys()].flatMap((director) => this.#states.get(director) ?? []);
+  }
+
+  get unresponsive(): string[] {
+    return [...this.#unresponsiveSince.keys()];
+  }
+
+  /** Whether every remaining director responded to the last poll. */
+  get isComplete(): boolean {
+    return this.#unresponsiveSince.size === 0;
+  }
+
+  /** Whether all directors have failed. */
+  get isEmpty(): boolean {
+    return this.#agents.size === 0;
+  }
+
+  /**
+   * Sends the requests to all directors in parallel, then polls their states. A director whose request fails is no
+   * longer contacted.
+   */
+  async send(path: string, bodies: readonly object[]): Promise<void> {
+    await Promise.all(
+      [...this.#agents].map(async ([director, agent]) => {
+        try {
+          for (const body of bodies) await agent.post(path, body);
+        } catch (error) {
+          this.#drop(director, error, false);
+        }
+      }),
+    );
+    await this.poll();
+  }
+
+  async poll(): Promise<void> {
+    await Promise.all(
+      [...this.#agents].map(async ([director, agent]) => {
+        try {
+          this.#states.set(director, await agent.state());
+          this.#unresponsiveSince.delete(director);
+        } catch (error) {
+          this.#states.delete(director);
+          this.#handlePollError(director, error);
+        }
+      }),
+    );
+  }
+
+  /** Records a failure. Several failures of one director are merged into one entry. */
+  fail(director: string, error: unknown, knows = true): void {
+    const failure = toHostFailure(director, error);
+    const index = this.failures.findIndex(({ host }) => host === director);
+    const before = this.failures[index];
+    if (before === undefined) this.failures.push({ ...failure, knows });
+    else {
+      const hints = [...new Set([...before.hints, ...failure.hints])];
+      this.failures[index] = {
+        ...failure,
+        message: `${before.message}; ${failure.message}`,
+        hints,
+        knows: before.knows,
+      };
+    }
+  }
+
+  #drop(director: string, error: unknown, knows: boolean): void {
+    this.#agents.delete(director);
+    this.#states.delete(director);
+    this.#unresponsiveSince.delete(director);
+    this.fail(director, error, knows);
+  }
+
+  /**
+   * Tolerates an agent error for a while, because the agent may be restarting. If the connection is broken, the
+   * director counts as failed immediately.
+   */
+  #handlePollError(director: string, error: unknown): void {
+    const nowMs = this.#time.now();
+    const since = this.#unresponsiveSince.get(director) ?? nowMs;
+    this.#unresponsiveSince.set(director, since);
+    if (!(error instanceof HostError) || nowMs - since >= AGENT_TIMEOUT_MS) this.#drop(director, error, true);
+  }
+}

@@ -1,0 +1,149 @@
+/**
+ * Monitors a director for long periods. The agent streams its state over one connection. If the connection breaks or
+ * times out, it is reopened, with no limit on retries.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import type { AgentState } from '../../model/status/agent-state.ts';
+import { type AgentEvent, agentEvent } from '../../model/status/event.ts';
+import type { DirectorView } from '../../model/status/status-tables.ts';
+import { createAgentClient, createDialer } from '../transport/agent-client/client.ts';
+import { watchState } from '../transport/agent-client/state-stream.ts';
+import type { Connect, Connection } from '../transport/ssh/connection.ts';
+import { pollDirectors } from './poll-directors.ts';
+import type { Target } from './read-hosts.ts';
+
+export type LiveUpdate =
+  | { readonly type: 'state'; readonly director: string; readonly state: AgentState }
+  /** No state is available. `view.silence` gives the reason, unless the director runs keepalived. */
+  | { readonly type: 'silent'; readonly view: DirectorView }
+  | { readonly type: 'event'; readonly event: AgentEvent };
+
+export interface LiveOptions {
+  readonly everyMs: number;
+  readonly onUpdate: (update: LiveUpdate) => void;
+}
+
+/** An agent is considered unreachable if it sends nothing for the update interval plus this time. */
+const STREAM_TIMEOUT_MS = 5_000;
+const CONNECT_TIMEOUT_MS = 8_000;
+const MIN_RETRY_MS = 500;
+const MAX_RETRY_MS = 5_000;
+
+export class LiveDirector {
+  readonly name: string;
+  readonly #target: Target;
+  readonly #connect: Connect;
+  readonly #options: LiveOptions;
+  readonly #ended = new AbortController();
+  #everyMs: number;
+  #connection: Connection | null = null;
+  #streaming = new AbortController();
+  /** Sequence number of the last delivered event. */
+  #seq = 0;
+  #retryMs = MIN_RETRY_MS;
+
+  constructor(target: Target, connect: Connect, options: LiveOptions) {
+    this.name = target.wanted.host;
+    this.#target = target;
+    this.#connect = connect;
+    this.#options = options;
+    this.#everyMs = options.everyMs;
+  }
+
+  /** The connection for other requests, or null while the director is unreachable. */
+  get connection(): Connection | null {
+    return this.#connection;
+  }
+
+  /** Changes the update interval, which restarts the stream. */
+  setUpdateInterval(everyMs: number): void {
+    if (everyMs === this.#everyMs) return;
+    this.#everyMs = everyMs;
+    this.#streaming.abort();
+  }
+
+  /** Follows the director until {@link end} is called. Never rejects. */
+  async follow(): Promise<void> {
+    const { signal } = this.#ended;
+    while (!signal.aborted) {
+      try {
+        this.#connection ??= await this.#connect(this.#target.connection, {
+          signal,
+          connectTimeoutMs: CONNECT_TIMEOUT_MS,
+        });
+        await this.#streamState(this.#connection);
+      } catch (error) {
+        if (!signal.aborted) await this.#reportStreamFailure(error);
+      }
+      await pause(this.#retryMs, undefined, { signal }).catch(() => undefined);
+      this.#retryMs = Math.min(MAX_RETRY_MS, this.#retryMs * 2);
+    }
+  }
+
+  async end(): Promise<void> {
+    this.#ended.abort();
+    this.#streaming.abort();
+    await this.#disconnect();
+  }
+
+  async #disconnect(): Promise<void> {
+    const connection = this.#connection;
+    this.#connection = null;
+    await connection?.close().catch(() => undefined);
+  }
+
+  /** Streams the state until the agent stops sending. A change of interval restarts the stream. */
+  async #streamState(connection: Connection): Promise<void> {
+    const client = createAgentClient(this.name, createDialer(connection));
+    while (!this.#ended.signal.aborted) {
+      this.#streaming = new AbortController();
+      const { signal } = this.#streaming;
+      const everyMs = this.#everyMs;
+      const watchdog = setTimeout(
+        () => this.#streaming.abort(new Error('the state stream timed out')),
+        everyMs + STREAM_TIMEOUT_MS + CONNECT_TIMEOUT_MS,
+      );
+      void this.#streamEvents(client, signal);
+      try {
+        for await (const state of watchState(client, { everyMs, signal })) {
+          watchdog.refresh();
+          this.#retryMs = MIN_RETRY_MS;
+          this.#options.onUpdate({ type: 'state', director: this.name, state });
+        }
+      } finally {
+        clearTimeout(watchdog);
+        this.#streaming.abort();
+      }
+      if (everyMs === this.#everyMs) throw new Error(`${this.name}: the agent stopped sending state updates`);
+    }
+  }
+
+  /** Streams events in parallel with the state. */
+  async #streamEvents(client: ReturnType<typeof createAgentClient>, signal: AbortSignal): Promise<void> {
+    try {
+      for await (const line of client.stream(`/v1/events?follow&since=${this.#seq}`, { signal })) {
+        const event = agentEvent.safeParse(line);
+        if (!event.success) continue;
+        this.#seq = event.data.seq;
+        this.#options.onUpdate({ type: 'event', event: event.data });
+      }
+    } catch {
+      // Ignore the error, because the state stream reports the same failure.
+    }
+  }
+
+  /**
+   * Reports a failure of the state stream. If the connection still works, the director is polled once instead. Polling
+   * detects keepalived, and also works with older agents that cannot stream their state.
+   */
+  async #reportStreamFailure(error: unknown): Promise<void> {
+    const failure = { director: this.name, state: null, silence: (error as Error).message };
+    const connection = this.#connection;
+    if (connection === null) return this.#options.onUpdate({ type: 'silent', view: failure });
+    const polled = { target: this.#target, connection, failure: null };
+    const [view = failure] = await pollDirectors([polled]);
+    if (polled.connection === null) await this.#disconnect();
+    if (view.state === null) this.#options.onUpdate({ type: 'silent', view });
+    else this.#options.onUpdate({ type: 'state', director: this.name, state: view.state });
+  }
+}

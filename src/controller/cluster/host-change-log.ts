@@ -1,0 +1,28 @@
+/**
+ * Logs each change on the host itself, for administrators who do not use lvsctl. Lines are written before the changes
+ * are made, so the log shows what was in progress after a power failure. A failure to write the log does not stop the
+ * changes. Does no I/O.
+ */
+import { toSingleLine } from '../../model/single-line-text.ts';
+import type { Change } from '../host/operations/operation.ts';
+import { quote } from '../transport/shell/quote.ts';
+import type { Step } from '../transport/shell/step.ts';
+
+export const HOST_LOG = '/var/log/lvsctl.log';
+
+/** The log is rotated when it exceeds this size. One old file is kept. */
+const MAX_LOG_BYTES = 1_048_576;
+
+/** @param signature - the user and the operation, such as `ops@desk: apply of shop` */
+export function buildLogSteps(signature: string, changes: readonly Change[], now = new Date()): Step[] {
+  if (changes.length === 0) return [];
+  const at = `${now.toISOString().slice(0, 19)}Z`;
+  const lines = changes.map(({ sign, what, why }) => toSingleLine(`${at} ${signature}: ${sign} ${what} (${why})`));
+  return [{ name: 'log', text: buildLogScript(lines) }];
+}
+
+function buildLogScript(lines: readonly string[]): string {
+  return `if [ -s ${HOST_LOG} ] && v=$(wc -c <${HOST_LOG}) && [ "$v" -gt ${MAX_LOG_BYTES} ]; then mv -f ${HOST_LOG} ${HOST_LOG}.1; fi 2>/dev/null
+{ printf '%s\\n' ${lines.map(quote).join(' ')} >>${HOST_LOG}; } 2>/dev/null
+:`;
+}

@@ -1,0 +1,30 @@
+/** The work that rolling maintenance does on a drained host: a command or a playbook. */
+import type { HostFailure } from '../host-failure.ts';
+import type { PollClock } from '../poll-clock.ts';
+
+export type WorkResult =
+  | { readonly outcome: 'done'; readonly note: string | null }
+  | { readonly outcome: 'failed'; readonly failure: HostFailure }
+  /** lvsctl stopped waiting. The work may still be running on the host. */
+  | { readonly outcome: 'left'; readonly note: string };
+
+export interface MaintenanceWork {
+  /** Describes the work, for progress output and `lvsctl status`. */
+  readonly what: string;
+  /** Returns the hosts on which an interrupted run has already completed the work. */
+  finished(hosts: readonly string[]): Promise<ReadonlySet<string>>;
+  /** Host failures are returned, not thrown. */
+  perform(hosts: readonly string[], context: WorkContext): Promise<ReadonlyMap<string, WorkResult>>;
+  /** Deletes the files that mark the work as done on the hosts. Called after a complete run. */
+  forget(hosts: readonly string[]): Promise<void>;
+}
+
+export interface WorkContext {
+  readonly timeoutMs: number;
+  readonly doing: (host: string, what: string) => void;
+  /** Receives the hosts' output, line by line. */
+  readonly onOutput: (host: string, line: string) => void;
+  /** Aborts waiting for the work. */
+  readonly signal: AbortSignal;
+  readonly time: PollClock;
+}

@@ -1,0 +1,138 @@
+/** Runs a shell command on a drained host as the maintenance work. The command may reboot the host. */
+
+import { HostError, toHostFailure } from '../host-failure.ts';
+import {
+  type CommandState,
+  type CommandStatus,
+  classifyCommandStatus,
+  POLL_SCRIPT,
+  parseCommandStatus,
+  START_SCRIPT,
+  WORK_FOLDER,
+} from './detached-command.ts';
+import { createCompletionRecords, getEpochSeconds, type HostSession, type HostSessions } from './host-sessions.ts';
+import type { MaintenanceWork, WorkContext, WorkResult } from './maintenance-task.ts';
+
+const POLL_MS = 1_000;
+const LAST_LINES = 5;
+
+export function createCommandWork(command: string, sessions: HostSessions): MaintenanceWork {
+  return {
+    what: command,
+    perform: (names, context) =>
+      sessions.each(names, (session) => runOnHost(session, command, context), { signal: context.signal }),
+    ...createCompletionRecords(command, sessions),
+  };
+}
+
+async function runOnHost(session: HostSession, command: string, context: WorkContext): Promise<WorkResult> {
+  const { time, timeoutMs, doing } = context;
+  const deadline = time.now() + timeoutMs;
+  try {
+    for (;;) {
+      const output = await session.run(START_SCRIPT, command, getEpochSeconds());
+      const [status = '', ...other] = output.trimEnd().split('\n');
+      if (status === 'done') return { outcome: 'done', note: 'the command already succeeded in an earlier run' };
+      if (status !== 'busy') break;
+      if (context.signal.aborted || time.now() > deadline)
+        throw new HostError(session.host, `an earlier maintenance command is still running: ${other.join(' ')}`);
+      doing(session.host, `waiting for an earlier command to finish: ${other.join(' ')}`);
+      await time.pause(POLL_MS);
+    }
+    return await waitForCommand(session, context, deadline);
+  } catch (error) {
+    return { outcome: 'failed', failure: toHostFailure(session.host, error) };
+  }
+}
+
+const ABANDONED: WorkResult = {
+  outcome: 'left',
+  note: 'stopped waiting for the command, which may still be running',
+};
+
+/** Waits until the command has exited and the host is up, across any number of reboots. */
+async function waitForCommand(
+  session: HostSession,
+  { time, doing, onOutput, signal, timeoutMs }: WorkContext,
+  deadline: number,
+): Promise<WorkResult> {
+  const { host } = session;
+  const lineBuffer = new LineBuffer((text) => onOutput(host, text));
+  let position = 0;
+  let bootId: string | undefined;
+  for (;;) {
+    const status = await pollCommand(session, position);
+    if (status === null && signal.aborted) return ABANDONED;
+    if (status !== null) {
+      bootId ??= status.bootId;
+      position = status.position;
+      lineBuffer.append(status.output);
+      const state = classifyCommandStatus(status, bootId);
+      const end = toWorkResult(host, state, lineBuffer.last);
+      if (end !== null) return end;
+      doing(host, state.kind === 'rebooting' ? 'shutting down' : 'running the command');
+    } else doing(host, 'not responding: the host is rebooting or unreachable');
+    if (signal.aborted) return ABANDONED;
+    if (time.now() > deadline) throw createTimeoutError(host, status, timeoutMs);
+    await time.pause(POLL_MS);
+  }
+}
+
+function createTimeoutError(host: string, status: CommandStatus | null, timeoutMs: number): HostError {
+  const why = status === null ? 'the host did not come back' : 'the command did not finish';
+  const hint = `the command's output is in ${WORK_FOLDER}/output on the host`;
+  return new HostError(host, `${why} within ${Math.round(timeoutMs / 1000)} s`, [hint]);
+}
+
+/**
+ * Returns null if the host does not respond. Authentication and host key errors (code 7) are thrown, since retrying
+ * will not help.
+ */
+async function pollCommand(session: HostSession, position: number): Promise<CommandStatus | null> {
+  try {
+    return parseCommandStatus(await session.run(POLL_SCRIPT, String(position)));
+  } catch (error) {
+    if ((error as { readonly code?: unknown }).code === 7) throw error;
+    return null;
+  }
+}
+
+function toWorkResult(host: string, state: CommandState, last: readonly string[]): WorkResult | null {
+  if (state.kind === 'running' || state.kind === 'rebooting') return null;
+  const { hasRebooted } = state;
+  if (state.kind === 'ended' && state.status === 0) return { outcome: 'done', note: hasRebooted ? 'rebooted' : null };
+  const why =
+    state.kind === 'ended'
+      ? `the command exited with code ${state.status}`
+      : hasRebooted
+        ? 'the host went down before the command finished'
+        : 'the command was killed';
+  const failure = {
+    host,
+    kind: 'failed' as const,
+    message: `${host}: ${why}${last.length > 0 ? `: ${last.at(-1)}` : ''}`,
+  };
+  return {
+    outcome: 'failed',
+    failure: { ...failure, hints: [`the command's output is in ${WORK_FOLDER}/output on the host`] },
+  };
+}
+
+/** Splits chunks of output into complete lines. */
+class LineBuffer {
+  last: readonly string[] = [];
+  #rest = '';
+  readonly #onLine: (line: string) => void;
+
+  constructor(onLine: (line: string) => void) {
+    this.#onLine = onLine;
+  }
+
+  append(text: string): void {
+    const lines = (this.#rest + text).split('\n');
+    this.#rest = lines.pop() ?? '';
+    const nonEmpty = lines.filter((line) => line.trim() !== '');
+    for (const line of nonEmpty) this.#onLine(line);
+    this.last = [...this.last, ...nonEmpty].slice(-LAST_LINES);
+  }
+}

@@ -1,0 +1,90 @@
+/**
+ * Combines the facts of all hosts with a configuration, giving each host's desired state and the cluster-wide planning
+ * inputs. Does no I/O.
+ */
+import type { Config } from '../../../model/config/config.ts';
+import type { AgentState } from '../../../model/status/agent-state.ts';
+import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
+import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
+import { buildDesiredHosts } from '../../host/desired/compute-desired-state.ts';
+import { buildMixedConfig } from '../../host/desired/keepalived-peer-config.ts';
+import { isKeepalivedRunning } from '../../host/operations/keepalived-service.ts';
+import type { HostSnapshot } from '../read-hosts.ts';
+import { chooseExchangeKey } from './choose-peer-sync-key.ts';
+import { findPins } from './incompatible-vrrp.ts';
+import { type ClusterContext, chooseGeneration } from './plan.ts';
+
+export interface ClusterSnapshot {
+  /** The configuration that the snapshot was built for. */
+  readonly config: Config;
+  readonly hostSnapshots: readonly HostSnapshot[];
+  readonly shared: ClusterContext;
+}
+
+export type SnapshotInputs = Pick<ClusterContext, 'digest' | 'releases'> & { readonly nowSeconds: number };
+
+/** Returns the states of all directors whose agent responded. */
+export function collectAgentStates(readings: readonly HostSnapshot[]): AgentState[] {
+  return readings.flatMap((snapshot) => ('facts' in snapshot ? (snapshot.facts.agent?.state ?? []) : []));
+}
+
+/**
+ * Lists the directors that run keepalived and no agent. For a director that was not read, the answer is inferred from
+ * the agents on the other directors. The director is assumed to run keepalived if it belongs to a VRRP instance but
+ * those agents do not list it as a managed peer.
+ */
+export function findKeepalivedDirectors({ directors, instances }: Config, readings: readonly HostSnapshot[]): string[] {
+  const read = readings.flatMap((snapshot) => ('facts' in snapshot ? [snapshot] : []));
+  const running = read.flatMap(({ facts }) => facts.agent?.state?.vrrp.instances ?? []);
+  return directors.flatMap(({ name }) => {
+    const facts = read.find(({ target }) => target.wanted.host === name)?.facts;
+    if (facts !== undefined) {
+      const isAgent = facts.units[AGENT_UNIT]?.active ?? false;
+      return isKeepalivedRunning(facts) && !isAgent ? [name] : [];
+    }
+    const isLeftOut = running.some(({ name: instance, speech }) => {
+      const own = instances.find((config) => config.name === instance);
+      const isMember = own?.speakers.some(({ director }) => director === name) ?? false;
+      return isMember && speech != null && !Object.hasOwn(speech.speakers, name);
+    });
+    return isLeftOut ? [name] : [];
+  });
+}
+
+/** @param keepalived - directors that run keepalived; the other agents are configured with them as unmanaged peers */
+export function buildClusterSnapshot(
+  topology: Config,
+  keepalived: readonly string[],
+  read: readonly HostSnapshot[],
+  { digest, releases, nowSeconds }: SnapshotInputs,
+): ClusterSnapshot {
+  const config = buildMixedConfig(topology, keepalived);
+  const wanted = new Map(buildDesiredHosts(config).map((item) => [item.host, item]));
+  // A director that runs keepalived is planned against the unmodified topology.
+  const readings = read.map((snapshot) => {
+    const { host } = snapshot.target.wanted;
+    const mixed = keepalived.includes(host) ? undefined : wanted.get(host);
+    return mixed === undefined ? snapshot : { ...snapshot, target: { ...snapshot.target, wanted: mixed } };
+  });
+  const configHash = digest(serializeConfigForHash(config));
+  const { length } = config.directors;
+  const shared: ClusterContext = {
+    digest,
+    configHash,
+    releases,
+    firewall: config.firewall,
+    generation: chooseGeneration(readings, configHash, length, nowSeconds),
+    exchange: chooseExchangeKey(readings, length),
+    pins: findPins(
+      readings.filter(({ target }) => !keepalived.includes(target.wanted.host)),
+      (name) => listInstanceDirectors(topology, name).filter((director) => keepalived.includes(director)),
+    ),
+  };
+  return { config: topology, hostSnapshots: readings, shared };
+}
+
+function listInstanceDirectors({ instances }: Config, name: string): string[] {
+  return instances
+    .filter((instance) => instance.name === name)
+    .flatMap(({ speakers }) => speakers.map(({ director }) => director));
+}

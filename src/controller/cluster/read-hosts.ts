@@ -1,0 +1,91 @@
+/** Connects to the hosts of a run and reads their facts. */
+import type { DesiredHost } from '../host/desired/desired-host.ts';
+import { buildFactSteps, type HostFacts, parseFacts } from '../host/facts/host-facts.ts';
+import { buildHostQuery } from '../host/operations/facts-query.ts';
+import { extractErrorCause } from '../transport/shell/error-cause.ts';
+import type { ScriptResult, Step } from '../transport/shell/step.ts';
+import type { Connect, Connection, HostConnection } from '../transport/ssh/connection.ts';
+import { HostError, type HostFailure, toHostFailure } from './host-failure.ts';
+
+export interface Target {
+  readonly wanted: DesiredHost;
+  readonly connection: HostConnection;
+}
+
+/** The result of reading one host: its facts, or the failure. */
+export type HostSnapshot =
+  | {
+      readonly target: Target;
+      readonly connection: Connection;
+      readonly facts: HostFacts;
+      /** When the query was sent and when the response arrived, in epoch ms by the local clock. */
+      readonly queriedMs?: { readonly from: number; readonly until: number };
+    }
+  | { readonly target: Target; readonly failure: HostFailure };
+
+export interface ReadOptions {
+  readonly connect: Connect;
+  readonly signal?: AbortSignal;
+  /**
+   * The hash of the agent release for this machine's architecture. If a director already has that release, the facts
+   * that only an upload needs are not read.
+   */
+  readonly release: Promise<string | null>;
+}
+
+/**
+ * Connects to all hosts in parallel (the transport limits concurrent handshakes) and reads their facts. Host errors are
+ * returned, not thrown.
+ */
+export async function readHosts(targets: readonly Target[], options: ReadOptions): Promise<HostSnapshot[]> {
+  return Promise.all(targets.map((target) => readHost(target, options)));
+}
+
+async function readHost(target: Target, { connect, signal, release }: ReadOptions): Promise<HostSnapshot> {
+  let connection: Connection | undefined;
+  try {
+    connection = await connect(target.connection, signal ? { signal } : {});
+    const steps = buildReadSteps(target.wanted, await release);
+    const from = Date.now();
+    const facts = parseHostFacts(target, await connection.runScript(steps, signal ? { signal } : {}));
+    return { target, connection, facts, queriedMs: { from, until: Date.now() } };
+  } catch (error) {
+    await connection?.close().catch(() => undefined);
+    return { target, failure: toHostFailure(target.wanted.host, error) };
+  }
+}
+
+/** Reads the facts again, since they may have changed. Hosts that failed the first time are not retried. */
+export async function rereadHosts(snapshots: readonly HostSnapshot[], release: string | null): Promise<HostSnapshot[]> {
+  return Promise.all(
+    snapshots.map(async (snapshot) => {
+      if ('failure' in snapshot) return snapshot;
+      const { target, connection } = snapshot;
+      const from = Date.now();
+      const facts = parseHostFacts(target, await connection.runScript(buildReadSteps(target.wanted, release)));
+      return { target, connection, facts, queriedMs: { from, until: Date.now() } };
+    }),
+  );
+}
+
+export function buildReadSteps(wanted: DesiredHost, release: string | null): Step[] {
+  return buildFactSteps(buildHostQuery(wanted, release));
+}
+
+/** @throws HostError if a fact script failed, which does not happen on a healthy host */
+export function parseHostFacts({ wanted }: Target, { steps, failed }: ScriptResult): HostFacts {
+  if (failed)
+    throw new HostError(
+      wanted.host,
+      `reading ${failed.name} failed: ${extractErrorCause(failed.stderr) || failed.exitCode}`,
+    );
+  return parseFacts(steps, buildHostQuery(wanted, null));
+}
+
+export async function closeHostConnections(snapshots: readonly HostSnapshot[]): Promise<void> {
+  await Promise.all(
+    snapshots.map((snapshot) =>
+      'connection' in snapshot ? snapshot.connection.close().catch(() => undefined) : undefined,
+    ),
+  );
+}

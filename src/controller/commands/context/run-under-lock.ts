@@ -1,0 +1,145 @@
+/** Runs work on hosts while holding the cluster lock, with progress output, run history and Ctrl-C handling. */
+
+import type { Config } from '../../../model/config/config.ts';
+import type { HostRun, Run } from '../../cluster/apply/run-host-steps.ts';
+import { acquireLock } from '../../cluster/lock.ts';
+import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
+import type { ClusterContext } from '../../cluster/plan/plan.ts';
+import { type HostSnapshot, rereadHosts } from '../../cluster/read-hosts.ts';
+import { createRedactor } from '../../cluster/redact-secrets.ts';
+import type { RunEvent } from '../../cluster/run-event.ts';
+import { openRunHistory, type RunHistoryWriter } from '../../cluster/run-history.ts';
+import type { Output } from '../../output/output.ts';
+import { createProgress, type LiveProgressFactory } from '../../output/progress.ts';
+import type { Connect } from '../../transport/ssh/connection.ts';
+import { handleInterrupts, type Interrupt } from './interrupt.ts';
+import { type ExcludedDirectors, lockWithExcludedDirectors } from './lock-excluded-directors.ts';
+import { toLockFailure } from './lock-failure.ts';
+import { createLockHolder } from './operator-identity-and-prompt.ts';
+
+export interface LockedRunOptions extends ExcludedDirectors {
+  /** The purpose of the run, shown to other runs that wait for the lock. */
+  readonly why: string;
+  readonly config: Config;
+  readonly hostSnapshots: readonly HostSnapshot[];
+  readonly shared: ClusterContext;
+  /** Recomputes the desired state from the facts read under the lock. If omitted, the desired state is unchanged. */
+  readonly rebuild?: (hostSnapshots: readonly HostSnapshot[]) => ClusterSnapshot;
+  /** Repeats safety checks on the facts read under the lock. Throws to cancel the work. */
+  readonly recheck?: (now: ClusterSnapshot) => void;
+  /** Directors that the run skips. */
+  readonly absent: readonly string[];
+  /** Opens a new SSH connection, for work that must test whether a host is still reachable. */
+  readonly connect?: Connect;
+  /** Renders the hosts' progress on a terminal. */
+  readonly live?: LiveProgressFactory;
+  /** How long to wait for another run to release the lock. */
+  readonly lockWaitMs?: number | undefined;
+  /** The interrupt handler of the enclosing run, such as a playbook. */
+  readonly interrupt?: Interrupt;
+}
+
+/** Locks all reachable directors, gathers the facts again, and then runs `work`. */
+export async function runUnderLock<Result>(
+  options: LockedRunOptions,
+  output: Output,
+  work: (run: Run) => Promise<Result>,
+): Promise<Result> {
+  const { why, config, hostSnapshots, shared, absent, connect, lockWaitMs } = options;
+  const rebuild = options.rebuild ?? ((now) => ({ config, hostSnapshots: now, shared }));
+  const present = hostSnapshots.flatMap((reading) => ('connection' in reading ? [reading] : []));
+  const directors = present.filter(({ target }) => target.wanted.director !== null).map(({ connection }) => connection);
+  const progress = createProgress(output, { live: options.live });
+  const interrupt =
+    options.interrupt ??
+    handleInterrupts(() => progress.line('stopping after the current host; press Ctrl-C again to stop immediately'));
+  const endInterrupt = (): void => {
+    if (options.interrupt === undefined) interrupt.end();
+  };
+  const holder = createLockHolder(why);
+  const lock = await lockWithExcludedDirectors(
+    options,
+    (line) => progress.line(line),
+    (others) =>
+      acquireLock([...directors, ...others], holder, {
+        signal: interrupt.first,
+        onWait: (host, reason) => progress.doing(host, reason),
+        ...(lockWaitMs === undefined ? {} : { waitMs: lockWaitMs }),
+      }),
+  ).catch((error: unknown) => {
+    endInterrupt();
+    progress.end();
+    throw toLockFailure(error, interrupt.first);
+  });
+  const hosts = hostSnapshots.map(({ target }) => target.wanted.host);
+  const journal = openRunHistory({ cluster: config.cluster, why, who: holder.who, hosts });
+  const mask = createRedactor(config);
+  let ended = 'done';
+  try {
+    recordUnreadableHosts(hostSnapshots, journal);
+    const { x64, arm64 } = shared.releases;
+    const [release] = [x64, arm64].flatMap((item) => ('hash' in item ? [item.hash] : []));
+    const now = rebuild(await rereadHosts(hostSnapshots, release ?? null));
+    options.recheck?.(now);
+    return await work({
+      shared: now.shared,
+      hosts: now.hostSnapshots.flatMap((reading) =>
+        'facts' in reading && !absent.includes(reading.target.wanted.host) ? [createHostRun(reading)] : [],
+      ),
+      absent,
+      ...(connect ? { connect } : {}),
+      signature: `${holder.who}: ${why}`,
+      mask,
+      emit: (event) => {
+        const masked = event.type === 'failed' ? { ...event, message: mask(event.message) } : event;
+        if (event.type === 'failed') ended = 'failed';
+        journal.write(masked);
+        showRunEvent(masked, progress, output);
+      },
+      signal: interrupt.signal,
+      stopping: interrupt.stopping,
+    });
+  } finally {
+    journal.write({ type: 'end', ended: interrupt.stopping() ? 'stopped' : ended });
+    journal.close();
+    progress.end();
+    endInterrupt();
+    await lock.release();
+  }
+}
+
+/** Records hosts that could not be read as failed, so that `--limit @failed` selects them. */
+function recordUnreadableHosts(hostSnapshots: readonly HostSnapshot[], journal: RunHistoryWriter): void {
+  for (const reading of hostSnapshots) {
+    if (!('failure' in reading)) continue;
+    const { host, message, hints } = reading.failure;
+    journal.write({ type: 'failed', host, message, hints });
+  }
+}
+
+function createHostRun({ target, connection, facts }: Extract<HostSnapshot, { facts: unknown }>): HostRun {
+  return { target, connection, facts, ok: 1, changed: 0, failure: null, activity: '' };
+}
+
+function showRunEvent(event: RunEvent, progress: ReturnType<typeof createProgress>, output: Output): void {
+  if (event.type === 'stage' && output.verbosity > 0) progress.line(`stage: ${event.name}`);
+  if (event.type === 'doing') progress.doing(event.host, event.what);
+  if (event.type === 'step')
+    progress.doing(event.host, `${event.what === '' ? '' : `${event.what}: `}${event.step} done`);
+  if (event.type === 'failed')
+    progress.done(event.host, [stripHostPrefix(event.host, event.message), ...event.hints].join('; '), 'bad');
+  if (event.type === 'changed') {
+    const count = event.changes.length;
+    progress.done(
+      event.host,
+      count === 0 ? event.what : `${event.what}: ${count} change${count === 1 ? '' : 's'}`,
+      'changed',
+    );
+  }
+}
+
+/** Removes the host name from a message, because the progress line already starts with it. */
+function stripHostPrefix(host: string, message: string): string {
+  if (message.startsWith(`${host}: `)) return message.slice(host.length + 2);
+  return message.startsWith(`${host} (`) ? message.slice(host.length + 2).replace('):', ':') : message;
+}

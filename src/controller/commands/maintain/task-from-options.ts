@@ -1,0 +1,81 @@
+/** Builds the work that `maintain` runs on each drained host, from `--run COMMAND` or `--playbook FILE`. */
+
+import { HostSessions } from '../../cluster/maintenance/host-sessions.ts';
+import type { MaintenanceWork } from '../../cluster/maintenance/maintenance-task.ts';
+import { createCommandWork } from '../../cluster/maintenance/run-shell-command.ts';
+import { EXIT } from '../../output/exit-code.ts';
+import { Failure } from '../../output/failure.ts';
+import type { Output } from '../../output/output.ts';
+import type { Playbook } from '../../playbook/definition/playbook.ts';
+import { createLocalFileFinder, DISK_FILES } from '../../playbook/local-files.ts';
+import { createPlaybookWork } from '../../playbook/maintenance-playbook-runner.ts';
+import { parsePlaybook } from '../../playbook/parse/parse-playbook.ts';
+import type { ClusterOptions, LoadedCluster } from '../context/cluster.ts';
+import { getTopologyPath, reportInvalidFile } from '../context/topology.ts';
+import { createPromptHandler } from '../play/command.ts';
+import { parseExtraVars } from '../play/extra-vars.ts';
+import { loadPlaybookHosts, usesCluster } from '../play/load-hosts.ts';
+import { checkHosts, matchPlayHosts } from '../play/validate-hosts.ts';
+
+export interface WorkOptions extends ClusterOptions {
+  readonly run?: string;
+  readonly playbook?: string;
+  readonly extraVars?: readonly string[];
+}
+
+/** @throws Failure (bad input) if the playbook is invalid or has no play for one of the hosts */
+export async function createWork(
+  options: WorkOptions,
+  names: readonly string[],
+  { targets, connect }: LoadedCluster,
+  output: Output,
+): Promise<MaintenanceWork> {
+  const connections = new HostSessions(
+    new Map(targets.map(({ wanted, connection }) => [wanted.host, connection])),
+    connect,
+  );
+  const { run = '', playbook: file } = options;
+  if ((run.trim() === '') === (file === undefined))
+    throw new Failure(EXIT.badInput, 'specify exactly one of --run and --playbook', [
+      "example: --run 'apt-get -y upgrade'",
+    ]);
+  if (file === undefined) return createCommandWork(run, connections);
+  const read = parsePlaybook(file, DISK_FILES);
+  if ('problems' in read) throw reportInvalidFile(file, read.problems, output);
+  const { playbook } = read;
+  rejectClusterModules(playbook);
+  const vars = parseExtraVars(options.extraVars ?? []);
+  const playHosts = await loadPlaybookHosts(playbook, { ...options, topology: getTopologyPath(options) });
+  checkHosts(playbook, playHosts, vars, output);
+  const covered = new Set(playbook.plays.flatMap((play) => matchPlayHosts(play, playHosts, vars)));
+  const uncovered = names.filter((name) => !covered.has(name));
+  if (uncovered.length > 0)
+    throw new Failure(EXIT.badInput, `${file} has no play for ${uncovered.join(', ')}`, [
+      'use `hosts: all` to run a play on every host under maintenance',
+    ]);
+  const baseOptions = {
+    connect,
+    localFile: createLocalFileFinder(file),
+    environment: process.env,
+    promptOperator: createPromptHandler(output),
+  };
+  return createPlaybookWork(
+    {
+      playbook,
+      hosts: playHosts.hosts,
+      here: playHosts.here,
+      extraVars: vars,
+      options: { ...baseOptions, verbosity: output.verbosity },
+    },
+    connections,
+  );
+}
+
+function rejectClusterModules(playbook: Playbook): void {
+  if (usesCluster(playbook))
+    throw new Failure(
+      EXIT.badInput,
+      `cannot use ${playbook.file} with maintain: it uses cluster modules, and maintain controls the cluster itself`,
+      ['remove drain, undrain, failover and other cluster tasks, or run the playbook with lvsctl play'],
+    );
+}

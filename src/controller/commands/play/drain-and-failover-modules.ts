@@ -1,0 +1,285 @@
+/**
+ * Implements the playbook modules `drain`, `undrain`, `failover` and `wait_healthy`. The first three behave like the
+ * lvsctl commands of the same name.
+ */
+
+import { setTimeout as pause } from 'node:timers/promises';
+import type { Config } from '../../../model/config/config.ts';
+import type { DirectorView } from '../../../model/status/status-tables.ts';
+import { createDirectorAgent } from '../../cluster/director-agent.ts';
+import type { DirectorFailure } from '../../cluster/director-broadcast.ts';
+import { drain, type RealserverDrainResult } from '../../cluster/drain/drain.ts';
+import {
+  buildDrainBodies,
+  findDrainObjections,
+  findPersistentServices,
+  getDrainTimeout,
+} from '../../cluster/drain/drain-plan.ts';
+import { formatRemaining } from '../../cluster/drain/progress.ts';
+import { undrain } from '../../cluster/drain/undrain.ts';
+import { formatConnectionCount, handOver } from '../../cluster/failover/failover.ts';
+import { type FailoverMove, planFailover } from '../../cluster/failover/failover-plan.ts';
+import { HostError } from '../../cluster/host-failure.ts';
+import { acquireLock } from '../../cluster/lock.ts';
+import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../../cluster/poll-directors.ts';
+import type {
+  DrainTaskOptions,
+  FailoverTaskOptions,
+  ResultsByHost,
+  UndrainTaskOptions,
+} from '../../playbook/definition/cluster-operations.ts';
+import type { ModuleResult } from '../../playbook/definition/module-result.ts';
+import { findHostHealthProblem } from '../../playbook/host-health.ts';
+import { decideUndrain, excludeForeignDrains, type UndrainDecision } from '../../playbook/playbook-drain-selection.ts';
+import { type ClusterOptions, openCluster } from '../context/cluster.ts';
+import { type DirectorSession, requireDrainTargets, withDirectors } from '../context/director-session.ts';
+import { toLockFailure } from '../context/lock-failure.ts';
+import { createLockHolder, getOperatorId } from '../context/operator-identity-and-prompt.ts';
+
+export interface TrafficContext {
+  readonly config: Config;
+  readonly options: ClusterOptions;
+  readonly doing: (host: string, what: string) => void;
+  /** Realservers that this run has drained and not yet undrained. */
+  readonly drainedHosts: Set<string>;
+  readonly stopping: () => boolean;
+  readonly signal: AbortSignal;
+}
+
+export async function drainHosts(
+  context: TrafficContext,
+  hosts: readonly string[],
+  task: DrainTaskOptions,
+): Promise<ResultsByHost> {
+  const names = filterServingHosts(context.config, hosts, task.services);
+  const others = mapAllTo(hosts, { changed: false });
+  if (names.length === 0) return others;
+  const request = { verb: 'drain', names, services: task.services } as const;
+  const work = (session: DirectorSession) => executeDrain(context, session, names, task);
+  return new Map([...others, ...(await withDirectors(context.options, request, work, context.signal))]);
+}
+
+/**
+ * Returns the hosts that are realservers of at least one of the services.
+ * @throws Failure (bad input) if a service is unknown
+ */
+function filterServingHosts(config: Config, hosts: readonly string[], wanted: readonly string[] | null): string[] {
+  requireDrainTargets(config, { names: [], services: wanted });
+  const selected = config.services.filter(({ name }) => wanted === null || wanted.includes(name));
+  return hosts.filter((host) => selected.some(({ realservers }) => realservers.some(({ name }) => name === host)));
+}
+
+async function executeDrain(
+  { doing, stopping, drainedHosts }: TrafficContext,
+  { config, subjects, states, agents, absent }: DirectorSession,
+  names: readonly string[],
+  { check, wait, timeoutMs, reason, force }: DrainTaskOptions,
+): Promise<ResultsByHost> {
+  const why = force ? [] : [...absent.map(({ message }) => message), ...findDrainObjections(config, states, subjects)];
+  if (why.length > 0) return mapAllTo(names, createFailedResult(`nothing was drained: ${why.join('; ')}`));
+  const ownTargets = subjects.flatMap((subject) => excludeForeignDrains(states, subject, reason));
+  const orders = buildDrainBodies(states, ownTargets, { reason: null, forMs: null }).map((order) => ({
+    ...order,
+    reason,
+  }));
+  const isNew = (name: string) => orders.some(({ realservers }) => realservers.includes(name));
+  if (check) return new Map(names.map((name) => [name, { changed: isNew(name) }]));
+  for (const name of names.filter(isNew)) drainedHosts.add(name);
+  const { realservers, failures } = await drain({
+    targets: subjects,
+    requests: orders,
+    directors: agents,
+    owner: getOperatorId(),
+    persistent: findPersistentServices(config),
+    doing,
+    stopping,
+    waitMs: wait ? (timeoutMs ?? getDrainTimeout(config, subjects)) : null,
+  });
+  const [failure] = [...absent, ...failures];
+  if (failure !== undefined) return mapAllTo(names, createFailedResult(failure.message));
+  return new Map(
+    realservers.map((realserver) => [realserver.realserver, toDrainResult(realserver, isNew(realserver.realserver))]),
+  );
+}
+
+function toDrainResult({ outcome, seconds, left }: RealserverDrainResult, changed: boolean): ModuleResult {
+  if (outcome === 'drained' || outcome === 'empty') return { changed, seconds };
+  const why = {
+    timeout: 'timed out waiting for its connections to end; it stays drained',
+    interrupted: 'interrupted; it stays drained',
+    ended: 'the drain was removed or expired while waiting',
+    unknown: 'all directors stopped responding; it stays drained',
+  };
+  return { ...createFailedResult(`${why[outcome]}; remaining connections: ${formatRemaining(left)}`), seconds };
+}
+
+export async function undrainHosts(
+  { options, signal, config, drainedHosts }: TrafficContext,
+  hosts: readonly string[],
+  { services, reason, check }: UndrainTaskOptions,
+): Promise<ResultsByHost> {
+  const names = filterServingHosts(config, hosts, services);
+  const others = mapAllTo(hosts, { changed: false });
+  if (names.length === 0) return others;
+  const work = async ({ subjects, states, agents, absent }: DirectorSession): Promise<ResultsByHost> => {
+    const undrainPlans = subjects.map((subject) => decideUndrain(states, subject, reason));
+    const [failure] = [...absent, ...(check ? [] : await executeUndrain(undrainPlans, agents))];
+    if (failure !== undefined) return mapAllTo(names, createFailedResult(failure.message));
+    for (const { target, isRefused } of undrainPlans) if (!check && !isRefused) drainedHosts.delete(target.realserver);
+    return new Map(undrainPlans.map((plan) => [plan.target.realserver, toUndrainResult(plan)]));
+  };
+  return new Map([...others, ...(await withDirectors(options, { verb: 'undrain', names, services }, work, signal))]);
+}
+
+/** @returns the directors that failed */
+async function executeUndrain(
+  undrainPlans: readonly UndrainDecision[],
+  directors: DirectorSession['agents'],
+): Promise<DirectorFailure[]> {
+  const failures: DirectorFailure[] = [];
+  for (const group of Map.groupBy(undrainPlans, ({ services }) => JSON.stringify(services)).values()) {
+    const services = group[0]?.services ?? null;
+    if (services?.length === 0) continue;
+    failures.push(...(await undrain({ targets: group.map(({ target }) => target), services, directors })).failures);
+  }
+  return failures;
+}
+
+function toUndrainResult({ services, isRefused, stillDrainedMessage }: UndrainDecision): ModuleResult {
+  if (isRefused)
+    return createFailedResult('cannot undrain only some services: the realserver is drained in all services');
+  return { changed: services?.length !== 0, ...(stillDrainedMessage === null ? {} : { shown: stillDrainedMessage }) };
+}
+
+function mapAllTo(names: readonly string[], result: ModuleResult): ResultsByHost {
+  return new Map(names.map((name) => [name, result]));
+}
+
+export function createFailedResult(msg: string): ModuleResult {
+  return { changed: false, failed: true, msg };
+}
+
+async function withDirectorConnections<Result>(
+  { options }: TrafficContext,
+  work: (config: Config, watched: readonly PolledDirector[]) => Promise<Result>,
+): Promise<Result> {
+  const { config, targets, connect } = await openCluster(options);
+  const watched = await openDirectors(
+    targets.filter(({ wanted }) => wanted.director !== null),
+    connect,
+  );
+  try {
+    return await work(config, watched);
+  } finally {
+    await closeDirectors(watched);
+  }
+}
+
+/**
+ * Hands over every instance of which the director is MASTER, or only the named one. With `back`, moves instances to
+ * their preferred directors.
+ */
+export function failoverFrom(
+  context: TrafficContext,
+  director: string,
+  request: FailoverTaskOptions,
+): Promise<ModuleResult> {
+  return withDirectorConnections(context, async (config, watched) => {
+    const missing = watched.find(({ failure }) => failure !== null)?.failure;
+    if (missing) return createFailedResult(`failover requires all directors to be reachable: ${missing.message}`);
+    const agents = watched.flatMap(({ connection }) => connection ?? []);
+    const lock = request.check
+      ? null
+      : await acquireLock(agents, createLockHolder(`failover of ${config.cluster}`), { signal: context.signal }).catch(
+          (error: unknown) => {
+            throw toLockFailure(error, context.signal);
+          },
+        );
+    try {
+      return await handOverAll(context, config, watched, director, request);
+    } finally {
+      await lock?.release();
+    }
+  });
+}
+
+async function handOverAll(
+  context: TrafficContext,
+  config: Config,
+  watched: readonly PolledDirector[],
+  director: string,
+  request: FailoverTaskOptions,
+): Promise<ModuleResult> {
+  const done: string[] = [];
+  for (let views = await pollDirectors(watched); !context.stopping(); views = await pollDirectors(watched)) {
+    const role = request.back ? request.instance : findNextInstance(views, director, request.instance);
+    const { instance, to, back } = { ...request, instance: role ?? null };
+    const [move] = role === undefined ? [] : planFailover(config, views, { instance, to, back }).moves;
+    if (move === undefined) break;
+    done.push(`${move.instances.join(' and ')}: ${move.from} → ${move.to}`);
+    if (request.check) break;
+    const problem = await handOverRole(context, config, watched, move, request.waitMs);
+    if (problem !== null) return createFailedResult(problem);
+  }
+  return { changed: done.length > 0, moved: done };
+}
+
+/** @returns an error message, or null on success */
+async function handOverRole(
+  { doing, stopping }: TrafficContext,
+  config: Config,
+  watched: readonly PolledDirector[],
+  move: FailoverMove,
+  waitMs: number,
+): Promise<string | null> {
+  const agents = watched.flatMap(({ target: { wanted }, connection }) =>
+    connection === null ? [] : [[wanted.host, createDirectorAgent(wanted.host, connection)] as const],
+  );
+  const oldAddresses = config.directors.find(({ name }) => name === move.from)?.dips ?? [];
+  const result = await handOver({
+    move,
+    directors: new Map(agents),
+    waitMs,
+    doing,
+    stopping,
+    mayLose: async () => false,
+    oldAddresses: oldAddresses.map(({ address }) => address),
+  });
+  if (result.outcome === 'failed') return result.message;
+  if (result.outcome === 'refused')
+    return `failover refused: ${formatConnectionCount(result.lost)} would be lost (NAT)`;
+  return (result.left ?? 0) > 0 ? `${formatConnectionCount(result.left ?? 0)} not yet synced to ${move.to}` : null;
+}
+
+/** Returns the next instance that the director must hand over, or undefined if none is left. */
+function findNextInstance(views: readonly DirectorView[], director: string, wanted: string | null): string | undefined {
+  const instances = views.find((view) => view.director === director)?.state?.vrrp.instances ?? [];
+  return instances.find(({ name, state }) => state === 'MASTER' && (wanted === null || name === wanted))?.name;
+}
+
+const HEALTH_POLL_INTERVAL_MS = 2_000;
+
+export async function waitUntilHealthy(
+  context: TrafficContext,
+  hosts: readonly string[],
+  timeoutMs: number,
+): Promise<ReadonlyMap<string, string>> {
+  const deadline = performance.now() + timeoutMs;
+  const fromMs = new Map<string, number>();
+  for (;;) {
+    const unhealthy = await withDirectorConnections(context, async (config, watched) => {
+      const views = await pollDirectors(watched);
+      for (const { director, state } of views)
+        if (state !== null) fromMs.set(director, fromMs.get(director) ?? state.at);
+      return new Map(hosts.flatMap((host) => toEntry(host, findHostHealthProblem(config, views, host, fromMs))));
+    });
+    if (unhealthy.size === 0 || performance.now() > deadline) return unhealthy;
+    if (context.stopping()) throw new HostError(hosts.join(', '), 'interrupted while waiting for health checks');
+    for (const [host, why] of unhealthy) context.doing(host, why);
+    await pause(HEALTH_POLL_INTERVAL_MS, undefined, { signal: context.signal });
+  }
+}
+
+function toEntry(host: string, why: string | null): [string, string][] {
+  return why === null ? [] : [[host, why]];
+}

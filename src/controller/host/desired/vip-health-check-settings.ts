@@ -1,0 +1,77 @@
+/**
+ * Director settings for health checks that are sent through the VIP (`via: vip`), called in-path probes. With DR and
+ * TUN, the realserver replies from the VIP. On the MASTER the VIP is a local address, so the kernel drops the reply as
+ * spoofed unless the interface has `accept_local` (net/ipv4/fib_frontend.c, fib_validate_source).
+ *
+ * If the VIP is on a different interface than the one that receives the reply, strict reverse-path filtering drops the
+ * reply on every director. `rp_filter` is therefore set to 2 (loose). IPv6 has neither check.
+ */
+
+import { type Address, commonPrefixLength, type Family, getFamily } from '../../../model/address.ts';
+import type { Config, DirectorConfig } from '../../../model/config/config.ts';
+import {
+  type InPathProbe,
+  listInPathProbes,
+  PROBE_PORTS,
+  selectProbeSource,
+} from '../../../model/config/via-vip-probes.ts';
+import type { InboundTraffic } from './desired-host.ts';
+
+export function buildInPathSysctls(config: Config, director: DirectorConfig): Record<string, string> {
+  const directReplyProbes = listInPathProbes(config.services).filter(
+    ({ path }) => path.mode !== 'nat' && path.family === 4,
+  );
+  return Object.fromEntries(directReplyProbes.flatMap((inPath) => buildProbeSysctls(inPath, config, director)));
+}
+
+/**
+ * Lists the probe replies that the firewall must accept. Connection tracking classifies them as INVALID, because IPVS
+ * handles the probe requests and connection tracking never sees them.
+ */
+export function listInPathReplyTraffic({ services }: Config): InboundTraffic[] {
+  const protocols = listInPathProbes(services).map(({ path: { family }, endpoint: { protocol } }) => ({
+    family,
+    protocol,
+  }));
+  const { first: port, last: lastPort } = PROBE_PORTS;
+  const distinct = new Map(protocols.map((entry) => [`${entry.family} ${entry.protocol}`, entry]));
+  return [...distinct.values()].map((entry) => ({
+    ...entry,
+    port,
+    lastPort,
+    halfSeen: true as const,
+    purpose: 'replies to checks with via: vip',
+  }));
+}
+
+function buildProbeSysctls(
+  { path, endpoint }: InPathProbe,
+  config: Config,
+  director: DirectorConfig,
+): [string, string][] {
+  const sourceInterface = selectProbeSource(director, path)?.interface;
+  if (sourceInterface === undefined) return [];
+  const key = `net.ipv4.conf.${sourceInterface.replaceAll('.', '/')}`;
+  const isVipOnOtherInterface = findVipInterface(endpoint.address, config, director) !== sourceInterface;
+  return [
+    [`${key}.accept_local`, '1'],
+    ...(isVipOnOtherInterface ? [[`${key}.rp_filter`, '2'] as [string, string]] : []),
+  ];
+}
+
+/**
+ * Returns the interface of a VIP according to the topology. Returns undefined if the VIP's instance uses a virtual MAC,
+ * because the VIP is then on a separate interface.
+ */
+function findVipInterface(vip: Address, { instances }: Config, director: DirectorConfig): string | undefined {
+  const instance = instances.find((config) =>
+    [...config.vips, ...config.extraVips].some(({ address }) => address === vip),
+  );
+  if (instance?.virtualMac.enabled === true) return undefined;
+  const held = [...(instance === undefined ? director.vips : [...instance.vips, ...instance.extraVips])];
+  const named = held.find(({ address }) => address === vip)?.interface;
+  const family: Family = getFamily(vip);
+  const dips = director.dips.filter(({ address }) => getFamily(address) === family);
+  const sharedPrefixLength = (address: Address): number => commonPrefixLength(address, vip);
+  return named ?? dips.toSorted((a, b) => sharedPrefixLength(b.address) - sharedPrefixLength(a.address))[0]?.interface;
+}

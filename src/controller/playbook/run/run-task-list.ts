@@ -1,0 +1,178 @@
+/** Runs a list of tasks, blocks, includes and meta tasks in order, on all hosts of a batch. */
+import { join } from 'node:path';
+import type { Block, Include, Meta, PlayItem, Variables } from '../definition/playbook.ts';
+import { toText } from '../jinja/python-values.ts';
+import { expandTemplates } from '../jinja/template.ts';
+import { TemplateError } from '../jinja/template-error.ts';
+import { flushHandlers } from './handlers.ts';
+import { type HostState, hasFailed, isActive } from './host-state.ts';
+import { areConditionsMet, buildLoopVariables, failedResult, resolveLoopItems } from './prepare-task.ts';
+import type { PlayBatch } from './run-context.ts';
+import { disconnect } from './send-steps.ts';
+import { runStandaloneTask } from './standalone-tasks.ts';
+import { isSelectedByTags } from './tag-filter.ts';
+import { findSegment, runSegment } from './task-batches.ts';
+import { TaskError } from './task-error.ts';
+import { createScope } from './variable-scope.ts';
+
+/** Called between tasks. Returns true if the play must stop, for example because too many hosts have failed. */
+export type ShouldStop = () => boolean;
+
+export async function runItems(
+  playBatch: PlayBatch,
+  hosts: readonly HostState[],
+  all: readonly PlayItem[],
+  shouldStop: ShouldStop,
+): Promise<void> {
+  const { options } = playBatch.run;
+  const items = all.filter((item) => item.kind === 'block' || isSelectedByTags(item.settings.tags, options));
+  for (let at = 0; at < items.length && !options.stopping() && !shouldStop(); ) {
+    const active = hosts.filter(isActive);
+    const item = items[at];
+    if (item === undefined || active.length === 0) return;
+    const segment = findSegment(items, at, active.length);
+    at += Math.max(1, segment.length);
+    if (segment.length > 0) await runSegment(playBatch, active, segment);
+    else await runItem(playBatch, active, item, shouldStop);
+    if (item.settings.anyErrorsFatal === true && active.some(hasFailed)) halt(playBatch.batch);
+  }
+}
+
+async function runItem(
+  playBatch: PlayBatch,
+  hosts: readonly HostState[],
+  item: PlayItem,
+  shouldStop: ShouldStop,
+): Promise<void> {
+  switch (item.kind) {
+    case 'task':
+      return runStandaloneTask(playBatch, hosts, item);
+    case 'block':
+      return runBlock(playBatch, hosts, item, shouldStop);
+    case 'include':
+      return runInclude(playBatch, hosts, item, shouldStop);
+    case 'meta':
+      return runMeta(playBatch, hosts, item);
+  }
+}
+
+/** Stops all active hosts, for any_errors_fatal. */
+function halt(hosts: readonly HostState[]): void {
+  for (const state of hosts.filter(isActive)) Object.assign(state, { status: 'ended', isHalted: true });
+}
+
+async function runBlock(
+  playBatch: PlayBatch,
+  hosts: readonly HostState[],
+  { block, rescue, always }: Block,
+  shouldStop: ShouldStop,
+): Promise<void> {
+  await runItems(playBatch, hosts, block, shouldStop);
+  const failedHosts = hosts.filter(({ status }) => status === 'failed');
+  if (rescue.length > 0 && failedHosts.length > 0) {
+    for (const state of failedHosts) rescueHost(state);
+    await runItems(playBatch, [...failedHosts, ...resume(hosts)], rescue, () => false);
+  }
+  if (always.length === 0) return;
+  // Reactivate failed hosts for the `always` section, then mark them as failed again.
+  const failedStates = hosts.flatMap((state) => (state.status === 'failed' ? [{ state, failure: state.failure }] : []));
+  for (const { state } of failedStates) state.status = 'ok';
+  const halted = resume(hosts);
+  await runItems(playBatch, hosts, always, () => false);
+  for (const { state, failure } of failedStates)
+    if (state.status === 'ok') Object.assign(state, { status: 'failed', failure });
+  halt(halted);
+}
+
+/** @returns the halted hosts that were reactivated */
+function resume(hosts: readonly HostState[]): HostState[] {
+  const halted = hosts.filter(({ isHalted }) => isHalted);
+  for (const state of halted) Object.assign(state, { status: 'ok', isHalted: false });
+  return halted;
+}
+
+/** Reactivates a failed host and exposes its failure as `ansible_failed_task` and `ansible_failed_result`. */
+function rescueHost(state: HostState): void {
+  const { failure, counts, registered } = state;
+  registered.set('ansible_failed_task', { name: failure?.name ?? '' });
+  registered.set('ansible_failed_result', failure?.result ?? null);
+  counts.failed -= 1;
+  counts.rescued += 1;
+  Object.assign(state, { status: 'ok', failure: null });
+}
+
+interface IncludedFile {
+  readonly path: string;
+  readonly vars: Variables;
+}
+
+async function runInclude(
+  playBatch: PlayBatch,
+  hosts: readonly HostState[],
+  include: Include,
+  shouldStop: ShouldStop,
+): Promise<void> {
+  const wanted = new Map(hosts.map((state) => [state, resolveIncludedFiles(playBatch, state, include)]));
+  const rounds = Math.max(0, ...[...wanted.values()].map(({ length }) => length));
+  for (let round = 0; round < rounds; round += 1) {
+    const groups = Map.groupBy(hosts.filter(isActive), (state) => wanted.get(state)?.[round]?.path);
+    for (const [path, members] of groups) {
+      if (path === undefined) continue;
+      for (const state of members) state.includeVars.push(wanted.get(state)?.[round]?.vars ?? {});
+      await runItems(playBatch, members, include.files.get(path) ?? [], shouldStop);
+      for (const state of members) state.includeVars.pop();
+    }
+  }
+}
+
+/** Returns the files to include for this host, one per loop item. */
+function resolveIncludedFiles(playBatch: PlayBatch, state: HostState, include: Include): IncludedFile[] {
+  const { settings, loop, files } = include;
+  const resolveFile = (loopVars: Variables): IncludedFile[] => {
+    const scope = createScope(playBatch, state, { vars: settings.vars, loopVars });
+    if (!areConditionsMet(settings.when, scope)) return [];
+    const name = toText(expandTemplates(include.file, scope));
+    const path = [...files.keys()].find((key) => key === name || key.endsWith(join('/', name)));
+    if (path === undefined) throw new TaskError(`include_tasks: cannot find the file ${name}`);
+    return [{ path, vars: { ...Object.assign({}, ...settings.vars), ...loopVars } }];
+  };
+  try {
+    if (loop === null) return resolveFile({});
+    const items = resolveLoopItems(loop, createScope(playBatch, state, { vars: settings.vars }));
+    return items.flatMap((item, index) => resolveFile(buildLoopVariables(loop, item, index)));
+  } catch (error) {
+    if (!(error instanceof TaskError || error instanceof TemplateError)) throw error;
+    const { file, line, column } = include.place;
+    failHost(playBatch, state, include.name ?? 'include_tasks', `${file}:${line}:${column}: ${error.message}`);
+    return [];
+  }
+}
+
+function failHost(playBatch: PlayBatch, state: HostState, task: string, message: string): void {
+  const result = failedResult(message);
+  state.counts.failed += 1;
+  Object.assign(state, { status: 'failed', failure: { task, result, cause: null } });
+  playBatch.run.options.emit({ type: 'result', host: state.host.name, task, status: 'failed', result });
+}
+
+async function runMeta(playBatch: PlayBatch, hosts: readonly HostState[], { action, settings }: Meta): Promise<void> {
+  const selected = hosts.filter((state) => {
+    try {
+      return areConditionsMet(settings.when, createScope(playBatch, state, { vars: settings.vars }));
+    } catch (error) {
+      if (!(error instanceof TaskError)) throw error;
+      failHost(playBatch, state, 'meta', error.message);
+      return false;
+    }
+  });
+  if (selected.length === 0) return;
+  if (action === 'flush_handlers') await flushHandlers(playBatch, selected);
+  else if (action === 'reset_connection') await Promise.all(selected.map(disconnect));
+  else if (action === 'end_host') changeStatus('ended', 'ok', selected);
+  else if (action === 'end_play') changeStatus('ended', 'ok', playBatch.targets);
+  else if (action === 'clear_host_errors') changeStatus('ok', 'failed', playBatch.targets);
+}
+
+function changeStatus(status: HostState['status'], before: HostState['status'], hosts: readonly HostState[]): void {
+  for (const state of hosts) if (state.status === before) state.status = status;
+}

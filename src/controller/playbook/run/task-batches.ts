@@ -1,0 +1,164 @@
+/**
+ * Runs a segment, which is a sequence of tasks that each host can run without waiting for the other hosts. As in
+ * Ansible, hosts wait for each other before a task whose effect other hosts might see. They do not wait before tasks
+ * that affect only their own host (files, settings, read-only commands). Such tasks share one SSH round trip, unless a
+ * task needs the result of an earlier task.
+ */
+import type { PlayItem, Task } from '../definition/playbook.ts';
+import { executeTasks, type PreparedTask, type ReportResult } from './execute-tasks.ts';
+import type { HostState } from './host-state.ts';
+import { OrderedReporter } from './ordered-result-reporter.ts';
+import { prepareInvocations } from './prepare-task.ts';
+import type { PlayBatch } from './run-context.ts';
+import { getDisplayName, hasTemplatedName } from './task-names.ts';
+import { ResultPendingError } from './variable-scope.ts';
+
+/**
+ * Returns the tasks from index `from` on that each host can run without waiting for the other hosts. Returns an empty
+ * list if the first item must run on its own.
+ */
+export function findSegment(items: readonly PlayItem[], from: number, hosts: number): Task[] {
+  const tasks: Task[] = [];
+  for (const item of items.slice(from)) {
+    if (item.kind !== 'task' || isStandalone(item)) break;
+    if (tasks.length > 0 && !mayFollow(tasks, item, hosts)) break;
+    tasks.push(item);
+    if (item.settings.anyErrorsFatal) break;
+  }
+  return tasks;
+}
+
+/**
+ * Whether `task` can join the segment that consists of the tasks in `before`. Task names are expanded before the
+ * segment runs, so a task with a templated name cannot follow a task that sets variables.
+ */
+function mayFollow(before: readonly Task[], task: Task, hosts: number): boolean {
+  const setsVariables = ({ register, module }: Task): boolean => register !== null || module.kind !== 'host';
+  return (hosts === 1 || needsNoBarrier(task)) && !(hasTemplatedName(task) && before.some(setsVariables));
+}
+
+/**
+ * Returns true for a task that must run on its own, because it runs once for all hosts or is delegated to another host.
+ */
+export function isStandalone({ module, settings }: Task): boolean {
+  return (
+    module.kind === 'cluster' ||
+    module.once === true ||
+    (settings.runOnce !== false && settings.runOnce !== undefined) ||
+    settings.delegateTo !== undefined
+  );
+}
+
+function needsNoBarrier({ module, changedWhen, settings }: Task): boolean {
+  if (settings.anyErrorsFatal) return false;
+  if (module.kind === 'controller') return true;
+  const isNeverChanged = changedWhen?.some(({ expression }) => /^\s*(?:false|no)\s*$/i.test(expression)) ?? false;
+  return module.kind === 'host' && (module.hostLocal === true || isNeverChanged);
+}
+
+export async function runSegment(
+  playBatch: PlayBatch,
+  hosts: readonly HostState[],
+  tasks: readonly Task[],
+  isHandler = false,
+): Promise<void> {
+  const { emit, stopping } = playBatch.run.options;
+  const headers = tasks.map((task) => ({
+    name: getDisplayName(playBatch, hosts, task),
+    handler: isHandler,
+    place: task.place,
+  }));
+  const reporter = new OrderedReporter(
+    headers,
+    hosts.map(({ host }) => host.name),
+    emit,
+  );
+  const positions = new Map(hosts.map((state) => [state, 0]));
+  const hasTasksLeft = (state: HostState) => state.status === 'ok' && (positions.get(state) ?? 0) < tasks.length;
+  while (hosts.some(hasTasksLeft) && !stopping()) {
+    await Promise.all(
+      hosts.filter(hasTasksLeft).map(async (state) => {
+        const reached = await advanceHost(playBatch, state, tasks, positions.get(state) ?? 0, reporter);
+        positions.set(state, reached);
+        if (!hasTasksLeft(state)) reporter.finishHost(state.host.name);
+      }),
+    );
+  }
+}
+
+/**
+ * Runs as many tasks as the host can run without waiting for the other hosts.
+ * @returns the index of the host's next task
+ */
+async function advanceHost(
+  playBatch: PlayBatch,
+  state: HostState,
+  tasks: readonly Task[],
+  from: number,
+  reporter: OrderedReporter,
+): Promise<number> {
+  const { name } = state.host;
+  const report: ReportResult = (task, status, result, item) => {
+    const event = {
+      type: 'result' as const,
+      host: name,
+      task: reporter.getTaskName(tasks.indexOf(task)),
+      status,
+      result,
+    };
+    reporter.report(tasks.indexOf(task), item === undefined ? event : { ...event, item });
+  };
+  let position = from;
+  while (position < tasks.length && state.status === 'ok' && !playBatch.run.options.stopping()) {
+    const batch = prepareBatch(playBatch, state, tasks.slice(position), position === from);
+    const [first] = batch;
+    if (first === undefined) break;
+    playBatch.run.options.emit({ type: 'at', host: name, task: reporter.getTaskName(position) });
+    await executeTasks(playBatch, state, batch, { report });
+    position += batch.length;
+    reporter.advanceHost(name, position);
+  }
+  return position;
+}
+
+/** Prepares the tasks for one round trip. Stops before the first task that needs the result of an earlier one. */
+function prepareBatch(
+  playBatch: PlayBatch,
+  state: HostState,
+  tasks: readonly Task[],
+  areHostsInSync: boolean,
+): PreparedTask[] {
+  const batch: PreparedTask[] = [];
+  try {
+    for (const task of tasks) {
+      const invocations = prepareInvocations(playBatch, state, task, {
+        areHostsInSync: areHostsInSync && batch.length === 0,
+      });
+      if (batch.length > 0 && !invocations.every(({ step, result }) => step !== null || result !== null)) break;
+      batch.push({ task, invocations });
+      if (task.register !== null) state.pending.add(task.register);
+      if (endsBatch(task, invocations)) break;
+    }
+  } catch (error) {
+    if (!(error instanceof ResultPendingError)) throw error;
+  } finally {
+    state.pending.clear();
+  }
+  return batch;
+}
+
+/**
+ * Returns true if the exit code alone does not determine the task's outcome, so later tasks must wait for its result.
+ */
+function endsBatch(
+  { module, changedWhen, failedWhen, until }: Task,
+  invocations: PreparedTask['invocations'],
+): boolean {
+  return (
+    module.kind !== 'host' ||
+    failedWhen !== null ||
+    changedWhen?.some(({ expression }) => !/^\s*(?:true|false|yes|no)\s*$/i.test(expression)) ||
+    until !== null ||
+    invocations.some(({ result }) => result?.failed === true)
+  );
+}

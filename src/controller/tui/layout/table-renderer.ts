@@ -1,0 +1,143 @@
+/**
+ * Renders a table as lines of a given width. Each column is sized to fit the visible rows. Optional columns are hidden
+ * if there is not enough space. Does no I/O.
+ */
+import type { Cell, Listing, ListSettings } from './filtered-sorted-table.ts';
+import { fitToWidth, getTextWidth, truncate } from './text-width.ts';
+import type { Theme } from './theme.ts';
+
+const GAP = 2;
+/** Width of the selection and mark symbols before each row. */
+const MARGIN = 2;
+const MIN_WIDE_COLUMN_WIDTH = 12;
+
+export interface GridOptions {
+  readonly width: number;
+  /** The range of visible rows. `to` is exclusive. */
+  readonly from: number;
+  readonly to: number;
+  readonly selected: number;
+  readonly marks: ReadonlySet<string>;
+  readonly settings: ListSettings;
+  readonly theme: Theme;
+}
+
+export interface Grid {
+  readonly head: string;
+  readonly rows: readonly string[];
+}
+
+interface Layout {
+  /** Indexes of the visible columns, in order. `widths` is indexed by column. */
+  readonly visible: readonly number[];
+  readonly widths: readonly number[];
+}
+
+export function renderGrid(listing: Listing, options: GridOptions): Grid {
+  const { width, from, to, theme } = options;
+  const length = Math.max(0, Math.min(to, listing.count) - from);
+  const shown = Array.from({ length }, (_, index) => listing.cells(from + index));
+  const titles = listing.columns.map(({ title }) => formatColumnTitle(title, options));
+  const layout = computeLayout(listing, titles, shown, width - MARGIN);
+  const head = layout.visible.map((columnIndex) =>
+    fitToWidth(
+      titles[columnIndex] ?? '',
+      layout.widths[columnIndex] ?? 0,
+      theme.symbols.more,
+      listing.columns[columnIndex]?.align,
+    ),
+  );
+  return {
+    head: theme.paint(
+      'strong',
+      truncate(`${' '.repeat(MARGIN)}${head.join(' '.repeat(GAP))}`, width, theme.symbols.more),
+    ),
+    rows: shown.map((cells, index) => renderRow(listing, layout, cells, from + index, options)),
+  };
+}
+
+function formatColumnTitle(title: string, { settings, theme: { symbols } }: GridOptions): string {
+  if (settings.sort !== title) return title;
+  return `${title}${settings.isReversed ? symbols.up : symbols.down}`;
+}
+
+function computeLayout(
+  { columns }: Listing,
+  titles: readonly string[],
+  rows: readonly (readonly Cell[])[],
+  availableWidth: number,
+): Layout {
+  const natural = measureColumns(titles, rows);
+  const heads = rows.flatMap(([first]) => (first !== undefined && first.span > 1 ? [first] : []));
+  const getDropOrder = (columnIndex: number): number => columns[columnIndex]?.dropOrder ?? 0;
+  let visible = columns.map((_column, columnIndex) => columnIndex);
+  for (;;) {
+    const widths = [...natural];
+    widenForSpanningCells(heads, widths, visible, availableWidth);
+    const wide = visible.find((columnIndex) => columns[columnIndex]?.isWide);
+    const excess = sumWidths(widths, visible) - availableWidth;
+    if (wide !== undefined && excess > 0) widths[wide] = Math.max(MIN_WIDE_COLUMN_WIDTH, (widths[wide] ?? 0) - excess);
+    const nextToDrop = visible.reduce(
+      (best, columnIndex) => (getDropOrder(columnIndex) > getDropOrder(best) ? columnIndex : best),
+      0,
+    );
+    if (sumWidths(widths, visible) <= availableWidth || getDropOrder(nextToDrop) === 0) return { visible, widths };
+    visible = visible.filter((columnIndex) => getDropOrder(columnIndex) !== getDropOrder(nextToDrop));
+  }
+}
+
+function measureColumns(titles: readonly string[], rows: readonly (readonly Cell[])[]): number[] {
+  const widths = titles.map(getTextWidth);
+  for (const cells of rows) {
+    let columnIndex = 0;
+    for (const { text, span } of cells) {
+      if (span === 1) widths[columnIndex] = Math.max(widths[columnIndex] ?? 0, getTextWidth(text));
+      columnIndex += span;
+    }
+  }
+  return widths;
+}
+
+function sumWidths(widths: readonly number[], visible: readonly number[]): number {
+  return visible.reduce((sum, columnIndex) => sum + (widths[columnIndex] ?? 0) + GAP, -GAP);
+}
+
+/** Widens the first column to fit cells that span several columns, up to 60 % of the available width. */
+function widenForSpanningCells(
+  heads: readonly Cell[],
+  widths: number[],
+  visible: readonly number[],
+  availableWidth: number,
+): void {
+  for (const { text, span } of heads) {
+    const inside = visible.filter((columnIndex) => columnIndex > 0 && columnIndex < span);
+    const beside = inside.reduce((sum, columnIndex) => sum + (widths[columnIndex] ?? 0) + GAP, 0);
+    widths[0] = Math.max(widths[0] ?? 0, Math.min(getTextWidth(text), Math.floor(availableWidth * 0.6)) - beside);
+  }
+}
+
+function renderRow(
+  { columns, keyAt }: Listing,
+  { visible, widths }: Layout,
+  cells: readonly Cell[],
+  index: number,
+  { width, selected, marks, theme }: GridOptions,
+): string {
+  const { symbols } = theme;
+  const isSelected = index === selected;
+  const gutter = `${isSelected ? symbols.selected : ' '}${marks.has(keyAt(index) ?? '') ? symbols.marked : ' '}`;
+  const parts: string[] = [];
+  let [columnIndex, left] = [0, width - MARGIN];
+  for (const { text, tone, span } of cells) {
+    const inside = visible.filter((candidate) => candidate >= columnIndex && candidate < columnIndex + span);
+    const align = columns[columnIndex]?.align;
+    columnIndex += span;
+    if (inside.length === 0 || left <= 0) continue;
+    const cell = inside.reduce((sum, item) => sum + (widths[item] ?? 0) + GAP, -GAP);
+    const shown = fitToWidth(text, Math.min(cell, left), symbols.more, align);
+    parts.push(isSelected ? shown : theme.paint(tone, shown));
+    left -= cell + GAP;
+  }
+  const line = `${gutter}${parts.join(' '.repeat(GAP))}`;
+  return isSelected ? theme.selected(fitToWidth(line, width, symbols.more)) : line;
+}

@@ -1,0 +1,155 @@
+/** Validation rules for health checks that go through the VIP (`via: vip`), and for the firewall marks of checks. */
+
+import { getFamily } from '../../address.ts';
+import { CHECK_KINDS } from '../check-kinds.ts';
+import type { Config } from '../config.ts';
+import type { CheckConfig } from '../health-check.ts';
+import type { PathStep } from '../parser/yaml-node-tree.ts';
+import {
+  type CheckedServer,
+  countProbeMarks,
+  formatPathKey,
+  getReservedMarks,
+  type InPathProbe,
+  listInPathProbes,
+  listProbeEndpoints,
+  MAX_PATHS_PER_LISTENER,
+} from '../via-vip-probes.ts';
+import type { ServiceConfig } from '../virtual-service.ts';
+import { formatListener } from './listener-rules.ts';
+import { listLocatedChecks } from './realserver-rules.ts';
+import type { Rule, RuleContext } from './rule.ts';
+
+type CheckProblem = readonly [message: string, expected: string];
+
+/** Reports one problem per check definition, even if the check applies to many realservers. */
+function checkInPathChecks(context: RuleContext): void {
+  const { config, report } = context;
+  for (const service of config.services) {
+    const reported = new Set<string>();
+    for (const { check, steps, destination } of [...listLocatedChecks(context, service), ...listSorryChecks(service)]) {
+      const problem = findMarkProblem(check, config) ?? findInPathProblem(check, destination, service, config);
+      if (problem === undefined || reported.has(steps.join())) continue;
+      reported.add(steps.join());
+      report(steps, problem[0], { expected: problem[1] });
+    }
+  }
+}
+
+interface LocatedServerCheck {
+  readonly check: CheckConfig;
+  readonly steps: readonly PathStep[];
+  readonly destination: CheckedServer & { readonly name?: string };
+}
+
+function listSorryChecks({ name, sorry }: ServiceConfig): LocatedServerCheck[] {
+  if (sorry?.kind !== 'host') return [];
+  return sorry.checks.map((check, index) => ({
+    check,
+    steps: ['services', name, 'sorry', 'checks', index],
+    destination: sorry,
+  }));
+}
+
+/** A check must not use a reserved mark or the mark of a service, because IPVS would intercept the probe. */
+function findMarkProblem({ target: { mark } }: CheckConfig, { ipvs, services }: Config): CheckProblem | undefined {
+  if (mark === null) return undefined;
+  const { first, last } = getReservedMarks(ipvs);
+  const expected = 'a mark that nothing else uses';
+  if (mark >= first && mark <= last) return [`mark ${mark} is in the reserved range ipvs.probe_marks`, expected];
+  const service = services.find((config) => config.mark === mark);
+  if (service === undefined) return undefined;
+  return [
+    `mark ${mark} is used by service ${service.name}, so IPVS would send the probe to any of its realservers`,
+    expected,
+  ];
+}
+
+function findInPathProblem(
+  check: CheckConfig,
+  { name, address }: LocatedServerCheck['destination'],
+  { listen }: ServiceConfig,
+  { directors, ipvs }: Config,
+): CheckProblem | undefined {
+  const { kind, target } = check;
+  if (target.via !== 'vip') return undefined;
+  const protocol = CHECK_KINDS[kind].protocol;
+  if (protocol === null) {
+    return [`a ${kind} check does not support \`via: vip\``, 'via: rip, or a tcp, http, https, smtp, dns or udp check'];
+  }
+  if (check.kind === 'udp' && check.expectHex === null) {
+    return [
+      'a UDP check with `via: vip` requires `expect`: otherwise it passes even when nothing is listening',
+      'expect: REPLY',
+    ];
+  }
+  const given = (['address', 'from', 'mark'] as const).filter((key) => target[key] !== null);
+  if (given.length > 0) {
+    const keys = given.map((key) => `\`${key === 'address' ? 'connect.address' : key}\``).join(', ');
+    return [
+      `${keys} cannot be used with \`via: vip\`, because the agent chooses the destination, the source and the firewall mark of the probe`,
+      'via: rip',
+    ];
+  }
+  if (listProbeEndpoints(check, listen).length === 0) {
+    const wanted = target.port === null ? protocol : `port ${target.port}/${protocol}`;
+    return [
+      `the check has \`via: vip\`, but the service has no listener for ${wanted}`,
+      `one of ${listen.map(formatListener).join(', ')}`,
+    ];
+  }
+  const director = directors.find(
+    (config) => config.name === name || config.dips.some((dip) => dip.address === address),
+  );
+  if (director !== undefined) {
+    return [
+      `\`via: vip\` cannot be used: director ${director.name} is a realserver of this service, so its probe would never leave the host`,
+      'via: rip',
+    ];
+  }
+  if (ipvs.sysctl['backup_only'] === '1') {
+    return [
+      '`via: vip` cannot be used with ipvs.sysctl.backup_only 1, because a BACKUP would send its probes to the MASTER',
+      'via: rip',
+    ];
+  }
+  const families = new Set(listProbeEndpoints(check, listen).map((endpoint) => getFamily(endpoint.address)));
+  for (const family of families) {
+    const lacking = directors.find(({ dips }) => !dips.some((dip) => getFamily(dip.address) === family));
+    if (lacking === undefined) continue;
+    return [
+      `director ${lacking.name} has no IPv${family} \`dip\` to send \`via: vip\` probes from`,
+      'a `dip` in that address family',
+    ];
+  }
+  return undefined;
+}
+
+/**
+ * Checks that there are enough firewall marks and source ports for the checks with `via: vip`. Each path to a
+ * realserver needs its own mark, and its own source ports on each listener.
+ */
+function checkProbeCapacity({ config, report }: RuleContext): void {
+  const all = listInPathProbes(config.services);
+  const marks = new Set(all.map(({ path }) => formatPathKey(path))).size;
+  const available = countProbeMarks(config);
+  if (marks > available) {
+    const message = `checks with \`via: vip\` need ${marks} firewall marks, but the range has only ${available} available`;
+    report(['ipvs', 'probe_marks'], message, { expected: 'a larger range' });
+  }
+  for (const [listener, probes] of Map.groupBy(all, formatProbeListener)) {
+    const count = new Set(probes.map(({ path }) => formatPathKey(path))).size;
+    if (count <= MAX_PATHS_PER_LISTENER) continue;
+    const message = `${count} realservers of ${listener} are checked with \`via: vip\``;
+    report(['services'], message, { expected: `at most ${MAX_PATHS_PER_LISTENER} per listener` });
+  }
+}
+
+function formatProbeListener({ endpoint: { address, port } }: InPathProbe): string {
+  return `${address} port ${port}`;
+}
+
+export const IN_PATH_RULES: readonly Rule[] = [
+  { requires: ['realservers', 'groups', 'directors', 'ipvs'], check: checkInPathChecks },
+  { requires: ['realservers', 'groups', 'directors'], check: checkProbeCapacity },
+];

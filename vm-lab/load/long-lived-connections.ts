@@ -1,0 +1,74 @@
+/**
+ * Generates long-lived connections that must survive a failover: keep-alive connections with occasional requests, and
+ * slow downloads. Idle connections are the most likely to be lost.
+ */
+
+import { pause } from './abortable-sleep.ts';
+import { nowMs } from './clock.ts';
+import type { ConnectionHandle, HeldConnection } from './connection-handle.ts';
+import { Download, type DownloadPlan } from './download.ts';
+import { KeepAlive, type KeepAlivePlan } from './keep-alive.ts';
+
+/**
+ * The settings of a run with long-lived connections. The keep-alive connections request the path that is set in the
+ * target.
+ */
+export interface HeldPlan extends KeepAlivePlan, DownloadPlan {
+  readonly connections: number;
+  readonly downloads: number;
+  /** Delay between opening two connections. */
+  readonly spacingMs: number;
+  readonly durationMs: number;
+}
+
+export interface HeldReport {
+  readonly startedMs: number;
+  readonly endedMs: number;
+  readonly held: readonly HeldConnection[];
+  readonly cutConnections: number;
+  readonly cutDownloads: number;
+}
+
+/**
+ * Runs until the duration has passed or `stop` is aborted, then tests every connection. Each broken connection is
+ * reported to `emit` immediately.
+ */
+export async function runHeldConnections(
+  plan: HeldPlan,
+  stop: AbortSignal,
+  emit: (line: object) => void,
+): Promise<HeldReport> {
+  const startedMs = nowMs();
+  const handles: ConnectionHandle[] = [];
+  const onCut = (held: HeldConnection) => emit({ kind: 'cut', held });
+  const openers = [
+    ...Array.from({ length: plan.connections }, () => () => new KeepAlive(plan, onCut)),
+    ...Array.from({ length: plan.downloads }, () => () => new Download(plan, onCut)),
+  ];
+  const ticker = setInterval(() => emit({ kind: 'tick', ...buildReport(startedMs, handles) }), 500);
+  for (const open of openers) {
+    if (stop.aborted) break;
+    handles.push(open());
+    await pause(plan.spacingMs, stop);
+  }
+  emit({ kind: 'open', connections: plan.connections, downloads: plan.downloads });
+  await pause(plan.durationMs - (nowMs() - startedMs), stop);
+  clearInterval(ticker);
+  await Promise.all(handles.map((handle) => handle.verify()));
+  const report = buildReport(startedMs, handles);
+  for (const handle of handles) handle.close();
+  return report;
+}
+
+function buildReport(startedMs: number, handles: readonly ConnectionHandle[]): HeldReport {
+  const held = handles.map((handle) => handle.getState());
+  const countCuts = (kind: HeldConnection['kind']) =>
+    held.filter((connection) => connection.kind === kind && connection.cut !== undefined).length;
+  return {
+    startedMs,
+    endedMs: nowMs(),
+    held,
+    cutConnections: countCuts('connection'),
+    cutDownloads: countCuts('download'),
+  };
+}

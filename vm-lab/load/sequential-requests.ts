@@ -1,0 +1,158 @@
+/**
+ * Sends single TCP or UDP requests, which the code calls visits. Each request is sent after the previous response has
+ * arrived, so that the choices of an IPVS scheduler do not depend on timing. Requests are organized in groups. The
+ * groups run concurrently, each against its own service.
+ */
+import { createSocket, type Socket as DatagramSocket } from 'node:dgram';
+import type { Socket } from 'node:net';
+import { dial, type FailureCause, getFailureCause } from './connect-to-target.ts';
+import { formatRequest, parseResponse } from './http.ts';
+
+export interface VisitGroup {
+  readonly name: string;
+  readonly protocol: 'tcp' | 'udp';
+  readonly port: number;
+  /** Source and destination addresses, used in rotation. */
+  readonly from: readonly string[];
+  readonly to: readonly string[];
+  readonly count: number;
+  /**
+   * If true, every TCP connection stays open until the group is done, and all UDP requests are sent from one port of
+   * the first source address.
+   */
+  readonly isHeld: boolean;
+}
+
+export interface VisitsPlan {
+  readonly groups: readonly VisitGroup[];
+  /** The timeout for one request. */
+  readonly timeoutMs: number;
+  readonly durationMs: number;
+}
+
+export interface Visit {
+  readonly from: string;
+  readonly fromPort: number;
+  readonly to: string;
+  /** Name of the responding server. Absent if there was no response. */
+  readonly server?: string;
+  readonly cause?: FailureCause;
+}
+
+export interface VisitsReport {
+  readonly visits: Readonly<Record<string, readonly Visit[]>>;
+}
+
+interface Route {
+  readonly from: string;
+  readonly to: string;
+  readonly port: number;
+}
+
+interface Visitor {
+  visit(route: Route): Promise<Visit>;
+  /** Closes all open sockets. */
+  close(): void;
+}
+
+/** Runs until all groups are done or `stop` is aborted. */
+export async function runVisits(plan: VisitsPlan, stop: AbortSignal): Promise<VisitsReport> {
+  const done = plan.groups.map(async (group) => [group.name, await visitAll(group, plan.timeoutMs, stop)] as const);
+  return { visits: Object.fromEntries(await Promise.all(done)) };
+}
+
+async function visitAll(group: VisitGroup, timeoutMs: number, stop: AbortSignal): Promise<Visit[]> {
+  const visitor = group.protocol === 'tcp' ? createTcpVisitor(group.isHeld, timeoutMs) : createUdpVisitor(timeoutMs);
+  const visits: Visit[] = [];
+  for (let index = 0; index < group.count && !stop.aborted; index += 1) {
+    visits.push(
+      await visitor.visit({ from: pickAddress(group.from, index), to: pickAddress(group.to, index), port: group.port }),
+    );
+    if (!group.isHeld) visitor.close();
+  }
+  visitor.close();
+  return visits;
+}
+
+function pickAddress(addresses: readonly string[], index: number): string {
+  return addresses[index % addresses.length] ?? '';
+}
+
+function createTcpVisitor(isHeld: boolean, timeoutMs: number): Visitor {
+  const open: Socket[] = [];
+  const request = ({ from, to, port }: Route): Promise<Visit> =>
+    new Promise((resolve) => {
+      let bytes = '';
+      let fromPort = 0;
+      const socket = dial({ address: to, port, from, tls: false, path: '/' }, () => {
+        fromPort = socket.localPort ?? 0;
+        socket.write(formatRequest(to, '/', isHeld ? 'keep-alive' : 'close'));
+      });
+      open.push(socket);
+      const settle = (rest: Pick<Visit, 'server' | 'cause'>) => {
+        clearTimeout(timer);
+        resolve({ from, fromPort, to, ...rest });
+      };
+      const timer = setTimeout(() => settle({ cause: 'timeout' }), timeoutMs);
+      socket.setEncoding('latin1');
+      socket.on('error', (error) => settle({ cause: getFailureCause(error) }));
+      socket.on('close', () => settle({ cause: 'closed' }));
+      socket.on('data', (chunk) => {
+        bytes += chunk;
+        try {
+          const response = parseResponse(bytes);
+          if (response !== undefined) settle({ server: response.body.trim() });
+        } catch (error) {
+          settle({ cause: error instanceof Error ? error.message : String(error) });
+        }
+      });
+    });
+  return {
+    visit: request,
+    close: () => {
+      for (const socket of open.splice(0)) socket.destroy();
+    },
+  };
+}
+
+/**
+ * Creates a UDP client that uses the same source port until `close` is called. The servers reply to any datagram with
+ * their name.
+ */
+function createUdpVisitor(timeoutMs: number): Visitor {
+  let socket: DatagramSocket | undefined;
+  return {
+    async visit({ from, to, port }) {
+      const bound = socket ?? (await bind(from));
+      socket = bound;
+      return new Promise((resolve) => {
+        const settle = (rest: Pick<Visit, 'server' | 'cause'>) => {
+          clearTimeout(timer);
+          bound.removeAllListeners('message');
+          resolve({ from, fromPort: bound.address().port, to, ...rest });
+        };
+        const timer = setTimeout(() => settle({ cause: 'timeout' }), timeoutMs);
+        bound.on('message', (bytes) => settle({ server: bytes.toString('latin1').trim() }));
+        bound.send('?', port, to, (error) => {
+          if (error) settle({ cause: getFailureCause(error) });
+        });
+      });
+    },
+    close: () => {
+      socket?.close();
+      socket = undefined;
+    },
+  };
+}
+
+function bind(from: string): Promise<DatagramSocket> {
+  return new Promise((resolve, reject) => {
+    const socket = createSocket('udp4');
+    socket.once('error', reject);
+    socket.bind(0, from, () => {
+      // Later errors are reported by the callback of each `send`.
+      socket.off('error', reject).on('error', () => {});
+      resolve(socket);
+    });
+  });
+}

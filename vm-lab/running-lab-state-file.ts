@@ -1,0 +1,28 @@
+/**
+ * Reads and writes up.json, which describes a running lab to later commands. It is written after all machines have
+ * booted.
+ */
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { isProfile, type Profile } from './hosts-and-addresses.ts';
+import type { LabPaths } from './lab-paths.ts';
+
+export interface LabRecord {
+  readonly profile: Profile;
+  /** Path of the base image of the machines' disks. */
+  readonly image: string;
+}
+
+export async function writeRecord(paths: LabPaths, record: LabRecord): Promise<void> {
+  await writeFile(`${paths.upFile}.new`, `${JSON.stringify(record)}\n`);
+  await rename(`${paths.upFile}.new`, paths.upFile);
+}
+
+/** Returns undefined if the lab is not running or is still starting. */
+export async function readRecord(paths: LabPaths): Promise<LabRecord | undefined> {
+  try {
+    const { profile, image } = JSON.parse(await readFile(paths.upFile, 'utf8'));
+    return isProfile(profile) && typeof image === 'string' ? { profile, image } : undefined;
+  } catch {
+    return undefined;
+  }
+}
