@@ -194,7 +194,7 @@ export class FakeVrrp {
     this.received.push(message);
     if (message.type === 'config') this.send({ type: 'configured', error: this.refusal });
     if (message.type === 'record') {
-      const error = message.on ? null : 'nothing is recorded';
+      const error = message.on ? null : 'no recording is running';
       this.send({ type: 'recording', path: message.on ? '/x/1.jsonl' : null, bytes: 7, error });
     }
   }

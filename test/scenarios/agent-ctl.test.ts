@@ -152,7 +152,7 @@ it('starts and stops a recording of the VRRP process', async () => {
   expect(agent.vrrp?.received.at(-1)).toEqual({ type: 'record', on: true });
   expect(await ctl('record', 'stop')).toMatchObject({
     code: 1,
-    stderr: '{"error":"nothing is recorded","code":"recording_failed"}\n',
+    stderr: '{"error":"no recording is running","code":"recording_failed"}\n',
   });
 });
 

@@ -24,7 +24,7 @@ import {
   portSchema,
   unchecked,
 } from './field-schemas.ts';
-import { type SecretSource } from './secret-source.ts';
+import type { SecretSource } from './secret-source.ts';
 import { serviceSchema } from './virtual-service.ts';
 import { instanceSchema, syncGroupSchema, trackScriptSchema, vipSchema } from './vrrp-instance.ts';
 

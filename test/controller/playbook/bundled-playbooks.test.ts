@@ -2,7 +2,7 @@
 
 import { globSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { ApplyPhase } from '../../../src/controller/cluster/apply/phases.ts';
 import { applyPhase, listPhaseChanges } from '../../../src/controller/cluster/apply/phases.ts';
 import { planHosts } from '../../../src/controller/cluster/plan/plan.ts';
@@ -11,14 +11,6 @@ import { DISK_FILES } from '../../../src/controller/playbook/local-files.ts';
 import { parsePlaybook } from '../../../src/controller/playbook/parse/parse-playbook.ts';
 import { SimulatedCluster } from '../cluster/simulated-cluster.ts';
 import { loadExampleTopology } from '../host/desired/example-topologies.ts';
-
-const RELEASE = vi.hoisted(() => ({ hash: 'bb', node: '22', vrrpParts: 'b0' }));
-
-vi.mock(import('../../../src/controller/cluster/release/release.ts'), async (original) => ({
-  ...(await original()),
-  buildRelease: async () => ({ architecture: 'x64' as const, ...RELEASE, manifest: '', files: [] }),
-  packRelease: async () => ({ path: '/dev/null', size: 0 }),
-}));
 
 const FOLDER = resolve(import.meta.dirname, '../../../playbooks');
 

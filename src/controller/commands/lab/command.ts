@@ -59,15 +59,15 @@ export function labCommand(): Command {
 async function labUp({ name, profile }: LabNameOption & { profile: Profile }, command: Command): Promise<void> {
   const output = createOutput(command.optsWithGlobals());
   const progress = createProgress(output);
-  const steps = {
+  const reporter = {
     update: (subject: string, what: string) => progress.doing(subject, what),
     done: (subject: string, what: string) => progress.done(subject, what, 'good'),
   };
-  const place = getLabPaths(name);
+  const paths = getLabPaths(name);
   // Use `on`, not `once`: execa raises a signal again if it has no listener left.
-  process.on('SIGINT', () => abortLabUp(place)).on('SIGTERM', () => abortLabUp(place));
+  process.on('SIGINT', () => abortLabUp(paths)).on('SIGTERM', () => abortLabUp(paths));
   try {
-    await startLab(place, { profile, progress: steps });
+    await startLab(paths, { profile, progress: reporter });
   } finally {
     progress.end();
   }
@@ -75,9 +75,9 @@ async function labUp({ name, profile }: LabNameOption & { profile: Profile }, co
 }
 
 /** Handles Ctrl-C while the lab boots. A partly created lab is removed, but a lab that was already running is kept. */
-function abortLabUp(place: LabPaths): void {
+function abortLabUp(paths: LabPaths): void {
   const undo = async () => {
-    if ((await readRecord(place)) === undefined) await stopLab(place);
+    if ((await readRecord(paths)) === undefined) await stopLab(paths);
     process.exit(EXIT.interrupted);
   };
   undo().catch(() => process.exit(EXIT.unexpected));
@@ -85,10 +85,10 @@ function abortLabUp(place: LabPaths): void {
 
 async function labDown({ name }: LabNameOption, command: Command): Promise<void> {
   const output = createOutput(command.optsWithGlobals());
-  const place = getLabPaths(name);
-  const existed = await stopLab(place);
-  output.document({ name: place.name, existed });
-  output.note(existed ? `removed the lab ${place.name}` : `the lab ${place.name} does not exist`);
+  const paths = getLabPaths(name);
+  const existed = await stopLab(paths);
+  output.document({ name: paths.name, existed });
+  output.note(existed ? `removed the lab ${paths.name}` : `the lab ${paths.name} does not exist`);
 }
 
 async function printLabStatus({ name }: LabNameOption, command: Command): Promise<void> {
