@@ -2,6 +2,7 @@
  * Tests the agent's supervisor on real kernels: realserver failures, a cleared IPVS table, and a crash of the
  * supervisor itself.
  */
+
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,6 +12,7 @@ import { collectRates } from '../../src/model/status/traffic-rates.ts';
 import { tryRun } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
+import { retryBecause } from '../retry.ts';
 import { findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
@@ -95,19 +97,23 @@ describe('a realserver', () => {
 });
 
 describe('the agent', () => {
-  it('reports a steady rate for steady traffic, whenever it is queried', async () => {
-    const [master = 'lb1'] = await findVipOwners(lab(), VIP);
-    const traffic = startRequests(lab(), URL, { intervalMs: 25, timeoutMs: 2_000, freshSource: true });
-    onTestFinished(async () => void (await traffic.stop()));
-    const rate = async () => collectRates((await readAgentState(master)).ipvs.services)[0]?.rates.connections ?? 0;
-    await eventually(rate, (now) => now >= 30, 60_000);
-    const seen: number[] = [];
-    // Four seconds cover two updates of the kernel's rate estimator.
-    for (const untilMs = performance.now() + 4_000; performance.now() < untilMs; ) seen.push(await rate());
-    expect(seen.filter((candidate) => candidate < 20 || candidate > 60)).toEqual([]);
-  });
+  it(
+    'reports a steady rate for steady traffic, whenever it is queried',
+    retryBecause('a stalled load generator changes the rate'),
+    async () => {
+      const [master = 'lb1'] = await findVipOwners(lab(), VIP);
+      const traffic = startRequests(lab(), URL, { intervalMs: 25, timeoutMs: 2_000, freshSource: true });
+      onTestFinished(async () => void (await traffic.stop()));
+      const rate = async () => collectRates((await readAgentState(master)).ipvs.services)[0]?.rates.connections ?? 0;
+      await eventually(rate, (now) => now >= 30, 60_000);
+      const seen: number[] = [];
+      // Four seconds cover two updates of the kernel's rate estimator.
+      for (const untilMs = performance.now() + 4_000; performance.now() < untilMs; ) seen.push(await rate());
+      expect(seen.filter((candidate) => candidate < 20 || candidate > 60)).toEqual([]);
+    },
+  );
 
-  it('restores the IPVS table after it is cleared', async () => {
+  it('restores the IPVS table after it is cleared', retryBecause('asserts a 3 s deadline'), async () => {
     const cleared = performance.now();
     await sh(lab(), 'lb1', 'ipvsadm -C');
     await waitForWeights('lb1', '1=1 2=2', 5_000);

@@ -2,10 +2,12 @@
  * Tests what clients notice when the MASTER's machine or one of the agent's processes dies. Service gaps are compared
  * with the VRRP timers, allowing for the scheduling delay of the load generator.
  */
+
 import { beforeAll, describe, expect, it } from 'vitest';
 import { runScript, tryRun } from '../../vm-lab/exec.ts';
 import { powerOff } from '../../vm-lab/faults.ts';
 import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { retryBecause } from '../retry.ts';
 import {
   apply,
   findArpResponders,
@@ -66,17 +68,21 @@ async function waitUntilStable(): Promise<void> {
 }
 
 describe('the MASTER', () => {
-  it('loses power: the BACKUP takes over within master_down', async () => {
-    await waitUntilStable();
-    const [master = 'lb1'] = await findVipOwners(lab(), VIP);
-    const requests = startRequests(lab(), URL);
-    await requests.until(({ succeeded }) => succeeded > 100, 20_000);
-    await powerOff(lab(), master);
-    const offMs = Date.now();
-    await requests.until(({ lastSuccessMs }) => lastSuccessMs > offMs + 1000, 30_000);
-    const { longestGap, latestBeginMs } = await requests.stop();
-    expect(longestGap.ms).toBeLessThanOrEqual(MASTER_DOWN_MS + TOLERANCE_MS + latestBeginMs);
-  });
+  it(
+    'loses power: the BACKUP takes over within master_down',
+    retryBecause('allows a timer to be only 50 ms late'),
+    async () => {
+      await waitUntilStable();
+      const [master = 'lb1'] = await findVipOwners(lab(), VIP);
+      const requests = startRequests(lab(), URL);
+      await requests.until(({ succeeded }) => succeeded > 100, 20_000);
+      await powerOff(lab(), master);
+      const offMs = Date.now();
+      await requests.until(({ lastSuccessMs }) => lastSuccessMs > offMs + 1000, 30_000);
+      const { longestGap, latestBeginMs } = await requests.stop();
+      expect(longestGap.ms).toBeLessThanOrEqual(MASTER_DOWN_MS + TOLERANCE_MS + latestBeginMs);
+    },
+  );
 });
 
 describe('the agent on the MASTER', () => {

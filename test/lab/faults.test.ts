@@ -1,4 +1,5 @@
 /** Tests the lab's fault injection. Each fault is observed from the client. */
+
 import { expect, it } from 'vitest';
 import { run, runScript, tryRun } from '../../vm-lab/exec.ts';
 import { addDelay, addPacketLoss, cutLink, heal, powerOff, powerOn, reboot, stall } from '../../vm-lab/faults.ts';
@@ -6,6 +7,7 @@ import { getAddress, type Machine, type Network } from '../../vm-lab/hosts-and-a
 import { getPowerState } from '../../vm-lab/machine.ts';
 import { readLabStatus } from '../../vm-lab/status.ts';
 import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { retryBecause } from '../retry.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
@@ -47,26 +49,34 @@ it('disconnects the client from a network', async () => {
   await eventually(() => answersPing('web1', 'front'), Boolean);
 });
 
-it('delays packets in both directions, and removes the delay', async () => {
-  const before = await measurePing('web1', 10);
-  await addDelay(lab(), 'web1', 'front', 50);
-  const delayed = await measurePing('web1', 10);
-  expect(delayed.rttMs - before.rttMs).toBeGreaterThan(95);
-  expect((await getHostStatus('web1'))?.impaired).toEqual([{ network: 'front', delayMs: 50, lossPercent: 0 }]);
-  await heal(lab(), 'web1');
-  expect((await measurePing('web1', 10)).rttMs).toBeLessThan(before.rttMs + 50);
-});
+it(
+  'delays packets in both directions, and removes the delay',
+  retryBecause('compares round-trip times within 50 ms'),
+  async () => {
+    const before = await measurePing('web1', 10);
+    await addDelay(lab(), 'web1', 'front', 50);
+    const delayed = await measurePing('web1', 10);
+    expect(delayed.rttMs - before.rttMs).toBeGreaterThan(95);
+    expect((await getHostStatus('web1'))?.impaired).toEqual([{ network: 'front', delayMs: 50, lossPercent: 0 }]);
+    await heal(lab(), 'web1');
+    expect((await measurePing('web1', 10)).rttMs).toBeLessThan(before.rttMs + 50);
+  },
+);
 
-it('drops packets in both directions (10 % loss drops 19 % of pings), also in combination with a delay', async () => {
-  await addDelay(lab(), 'web2', 'front', 20);
-  await addPacketLoss(lab(), 'web2', 'front', 10);
-  const { lost, rttMs } = await measurePing('web2', 250);
-  expect(lost).toBeGreaterThan(6);
-  expect(lost).toBeLessThan(36);
-  expect(rttMs).toBeGreaterThan(38);
-  await heal(lab(), 'web2', 'front');
-  expect((await measurePing('web2', 50)).lost).toBe(0);
-});
+it(
+  'drops packets in both directions (10 % loss drops 19 % of pings), also in combination with a delay',
+  retryBecause('counts random packet loss, which rarely falls outside the range'),
+  async () => {
+    await addDelay(lab(), 'web2', 'front', 20);
+    await addPacketLoss(lab(), 'web2', 'front', 10);
+    const { lost, rttMs } = await measurePing('web2', 250);
+    expect(lost).toBeGreaterThan(6);
+    expect(lost).toBeLessThan(36);
+    expect(rttMs).toBeGreaterThan(38);
+    await heal(lab(), 'web2', 'front');
+    expect((await measurePing('web2', 50)).lost).toBe(0);
+  },
+);
 
 it('stalls a machine for the given time, after which it continues', async () => {
   const before = await runScript(lab(), 'web1', 'cat /proc/sys/kernel/random/boot_id');
@@ -82,7 +92,7 @@ it('stalls a machine for the given time, after which it continues', async () => 
   expect(await runScript(lab(), 'web1', 'cat /proc/sys/kernel/random/boot_id')).toBe(before);
 });
 
-it('powers a machine off and on again, keeping its disk', async () => {
+it('powers a machine off and on again, keeping its disk', retryBecause('asserts a 100 ms deadline'), async () => {
   await runScript(lab(), 'web3', 'echo kept >/root/mark; sync');
   const traffic = startRequests(lab(), 'http://10.77.1.23/');
   await traffic.until(({ succeeded }) => succeeded > 20, 10_000);

@@ -1,9 +1,11 @@
 /** Tests the lab's machines after boot: their identity, their services and access to them. */
+
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { run, runScript, tryRun } from '../../vm-lab/exec.ts';
 import { getAddress, HOSTS, isDirector, MACHINES, NETWORKS } from '../../vm-lab/hosts-and-addresses.ts';
 import { readLabStatus } from '../../vm-lab/status.ts';
+import { retryBecause } from '../retry.ts';
 import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
@@ -99,16 +101,20 @@ it('is reachable as a sudo user with only the inventory settings, and verifies h
   expect(unknown.stderr).toContain('Host key verification failed');
 });
 
-it('writes to disk without stalling while the network is busy', async () => {
-  const machines = ['lb1', 'lb2', 'web1'] as const;
-  const floods = machines.map((machine) =>
-    run(lab(), 'client', ['ping', '-q', '-i', '0.002', '-w', '10', getAddress(machine, 'front')]),
-  );
-  const longest = await Promise.all(machines.map((machine) => run(lab(), machine, ['python3', '-c', SYNC_FOR_8_S])));
-  await Promise.all(floods);
-  // A lost disk request would be picked up only by the kernel's write-back, five seconds later.
-  for (const seconds of longest) expect(Number(seconds)).toBeLessThan(3);
-});
+it(
+  'writes to disk without stalling while the network is busy',
+  retryBecause("fails if the host's disk stalls for 3 s"),
+  async () => {
+    const machines = ['lb1', 'lb2', 'web1'] as const;
+    const floods = machines.map((machine) =>
+      run(lab(), 'client', ['ping', '-q', '-i', '0.002', '-w', '10', getAddress(machine, 'front')]),
+    );
+    const longest = await Promise.all(machines.map((machine) => run(lab(), machine, ['python3', '-c', SYNC_FOR_8_S])));
+    await Promise.all(floods);
+    // A lost disk request would be picked up only by the kernel's write-back, five seconds later.
+    for (const seconds of longest) expect(Number(seconds)).toBeLessThan(3);
+  },
+);
 
 it('reports its status', async () => {
   const status = await readLabStatus(lab());

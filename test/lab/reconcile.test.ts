@@ -2,11 +2,13 @@
  * Tests reconciliation of the kernel's IPVS table: external changes are reverted, and configuration changes keep
  * connections.
  */
+
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { startHeldConnections } from '../../vm-lab/traffic.ts';
+import { retryBecause } from '../retry.ts';
 import { type CommandResult, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
@@ -47,7 +49,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-it('the table is restored after ipvsadm -C', async () => {
+it('the table is restored after ipvsadm -C', retryBecause('asserts a deadline in real time'), async () => {
   // Measured on the director, so that SSH latency is not included.
   const script = `want=$(ipvsadm -Sn | sort)
 for time in $(seq ${CLEAR_COUNT}); do

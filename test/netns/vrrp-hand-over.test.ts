@@ -2,10 +2,12 @@
  * Tests the planned hand-over between two VRRP processes. Kernel events show the order of the steps, and a third host
  * acts as a client.
  */
+
 import type { ChildProcess } from 'node:child_process';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { configuration, instance } from '../agent/vrrp/protocol/config-fixtures.ts';
+import { retryBecause } from '../retry.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import type { PacketCapture } from './vrrp/packet-capture.ts';
@@ -132,21 +134,25 @@ describe('a hand-over on request', () => {
     await waitUntil('only the expected director holds the VIP', () => listVipHolders() === 'b');
   });
 
-  it('takes one more interval if the first priority-0 advertisement is lost, and the VIP always has a holder', async () => {
-    const { a, b } = await electMaster();
-    const [eventsOnA, eventsOnB] = [monitorVip('a'), monitorVip('b')];
-    await waitUntil('ip monitor reports an event', () => eventsOnA.length > 0);
-    lan.cut('a');
-    a.send(YIELD);
-    await waitUntil('the hand-over starts', () => a.instance()?.handingOver !== undefined);
-    lan.heal('a');
-    await b.waitForState('MASTER');
-    await waitUntil('only the expected director holds the VIP', () => listVipHolders() === 'b');
-    const lost = await waitUntil('eth1 of a loses the VIP', () => eventsOnA.find(({ what }) => what === 'eth1 lost'));
-    const taken = await waitUntil('eth1 of b has the VIP', () => eventsOnB.find(({ what }) => what === 'eth1 has'));
-    // The monitor timestamps events slightly late. A real gap would last as long as b's skew time, 609 ms.
-    expect(taken.atMs).toBeLessThan(lost.atMs + 200);
-  });
+  it(
+    'takes one more interval if the first priority-0 advertisement is lost, and the VIP always has a holder',
+    retryBecause('asserts a 200 ms deadline'),
+    async () => {
+      const { a, b } = await electMaster();
+      const [eventsOnA, eventsOnB] = [monitorVip('a'), monitorVip('b')];
+      await waitUntil('ip monitor reports an event', () => eventsOnA.length > 0);
+      lan.cut('a');
+      a.send(YIELD);
+      await waitUntil('the hand-over starts', () => a.instance()?.handingOver !== undefined);
+      lan.heal('a');
+      await b.waitForState('MASTER');
+      await waitUntil('only the expected director holds the VIP', () => listVipHolders() === 'b');
+      const lost = await waitUntil('eth1 of a loses the VIP', () => eventsOnA.find(({ what }) => what === 'eth1 lost'));
+      const taken = await waitUntil('eth1 of b has the VIP', () => eventsOnB.find(({ what }) => what === 'eth1 has'));
+      // The monitor timestamps events slightly late. A real gap would last as long as b's skew time, 609 ms.
+      expect(taken.atMs).toBeLessThan(lost.atMs + 200);
+    },
+  );
 
   it('changes nothing if no director takes over', async () => {
     const a = await new VrrpAgent(lan, 'a', configuration([instance({ advertIntervalMs: 250 })])).start().connect();

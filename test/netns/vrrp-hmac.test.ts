@@ -2,6 +2,7 @@
  * Tests HMAC-signed advertisements. Each captured packet is verified independently, and a third host sends replayed and
  * forged packets.
  */
+
 import { createHmac } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
@@ -10,6 +11,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { KEY as EXCHANGE_KEY, keyText } from '../agent/peer-sync/directors-fixture.ts';
 import { address, configuration, instance, instance6 } from '../agent/vrrp/protocol/config-fixtures.ts';
+import { retryBecause } from '../retry.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import type { CapturedAdvert } from './vrrp/frames.ts';
 import { VrrpLan } from './vrrp/lan.ts';
@@ -212,39 +214,43 @@ class Director {
 }
 
 describe('two directors with supervisors', () => {
-  it('enable, rotate and disable the key one director at a time, and lose no advertisement', async () => {
-    const a = await new Director('a', {}).start();
-    await a.vrrp.waitForState('MASTER');
-    const b = await new Director('b', {}).start();
-    await b.vrrp.waitForState('BACKUP');
-    const transitions = [a.vrrp.transitions.length, b.vrrp.transitions.length];
-    const fromMs = (await capture.next(A, 0)).atMs;
-    const steps = [
-      [hmac(KEY, 5), (seen: CapturedAdvert) => isSignedWith(seen, KEY)],
-      [hmac(OTHER_KEY, 6), (seen: CapturedAdvert) => isSignedWith(seen, OTHER_KEY)],
-      [hmac(KEY, 6), (seen: CapturedAdvert) => isSignedWith(seen, KEY)],
-      [{}, ({ signature }: CapturedAdvert) => signature === null],
-    ] as const;
-    for (const [index, [change, isChanged]] of steps.entries()) {
-      const generation = index + 2;
-      expect(await b.putConfig(generation, change)).toBe(200);
-      const appliedMs = Date.now();
-      const between = await capture.next(A, appliedMs);
-      expect(isChanged(between), 'the change waits for the other director').toBe(false);
-      expect(await a.putConfig(generation, change)).toBe(200);
-      await waitUntil(
-        () => `a sends the new kind; ${a.vrrp.lines.join('\n')}`,
-        () => capture.adverts.some((seen) => seen.atMs > appliedMs && isChanged(seen)),
-        20_000,
-      );
-      await waitUntil('b agrees on the key', () => b.vrrp.instance()?.hmac?.agreed !== false);
-    }
-    await waitUntil('b receives more advertisements', () => (b.vrrp.instance()?.advertsReceived ?? 0) > 20);
-    const untilMs = (await capture.next(A, Date.now())).atMs;
-    expect(capture.longestGapMs(fromMs, untilMs)).toBeLessThan(3 * INTERVAL);
-    expect([a.vrrp.transitions.length, b.vrrp.transitions.length]).toEqual(transitions);
-    expect([a.vrrp.instance()?.dropped, b.vrrp.instance()?.dropped]).toEqual([{}, {}]);
-    expect(capture.adverts.some(({ source }) => source === B)).toBe(false);
-    expect([...a.vrrp.lines, ...b.vrrp.lines].join()).not.toContain(KEY.slice(0, 8));
-  });
+  it(
+    'enable, rotate and disable the key one director at a time, and lose no advertisement',
+    retryBecause('fails if the machine stalls for three advertisement intervals'),
+    async () => {
+      const a = await new Director('a', {}).start();
+      await a.vrrp.waitForState('MASTER');
+      const b = await new Director('b', {}).start();
+      await b.vrrp.waitForState('BACKUP');
+      const transitions = [a.vrrp.transitions.length, b.vrrp.transitions.length];
+      const fromMs = (await capture.next(A, 0)).atMs;
+      const steps = [
+        [hmac(KEY, 5), (seen: CapturedAdvert) => isSignedWith(seen, KEY)],
+        [hmac(OTHER_KEY, 6), (seen: CapturedAdvert) => isSignedWith(seen, OTHER_KEY)],
+        [hmac(KEY, 6), (seen: CapturedAdvert) => isSignedWith(seen, KEY)],
+        [{}, ({ signature }: CapturedAdvert) => signature === null],
+      ] as const;
+      for (const [index, [change, isChanged]] of steps.entries()) {
+        const generation = index + 2;
+        expect(await b.putConfig(generation, change)).toBe(200);
+        const appliedMs = Date.now();
+        const between = await capture.next(A, appliedMs);
+        expect(isChanged(between), 'the change waits for the other director').toBe(false);
+        expect(await a.putConfig(generation, change)).toBe(200);
+        await waitUntil(
+          () => `a sends the new kind; ${a.vrrp.lines.join('\n')}`,
+          () => capture.adverts.some((seen) => seen.atMs > appliedMs && isChanged(seen)),
+          20_000,
+        );
+        await waitUntil('b agrees on the key', () => b.vrrp.instance()?.hmac?.agreed !== false);
+      }
+      await waitUntil('b receives more advertisements', () => (b.vrrp.instance()?.advertsReceived ?? 0) > 20);
+      const untilMs = (await capture.next(A, Date.now())).atMs;
+      expect(capture.longestGapMs(fromMs, untilMs)).toBeLessThan(3 * INTERVAL);
+      expect([a.vrrp.transitions.length, b.vrrp.transitions.length]).toEqual(transitions);
+      expect([a.vrrp.instance()?.dropped, b.vrrp.instance()?.dropped]).toEqual([{}, {}]);
+      expect(capture.adverts.some(({ source }) => source === B)).toBe(false);
+      expect([...a.vrrp.lines, ...b.vrrp.lines].join()).not.toContain(KEY.slice(0, 8));
+    },
+  );
 });

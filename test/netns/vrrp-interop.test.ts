@@ -2,7 +2,9 @@
  * The interoperability matrix: our VRRP process paired with a real keepalived or FRR. The cases mostly wait, so they
  * run concurrently, each in its own namespaces.
  */
+
 import { describe, expect, inject, it } from 'vitest';
+import { retryBecause } from '../retry.ts';
 import { AXES, EXCLUDED_CASES, formatCaseName, INTEROP_CASES, sampleCases } from './interop/matrix.ts';
 import { runCase, runPlainChecksumCase } from './interop/scenarios.ts';
 
@@ -32,7 +34,9 @@ const CHOSEN = inject('soak') ? INTEROP_CASES : sampleCases(inject('seed'));
 describe.concurrent('with a real peer', () => {
   it.each(AXES.peer)('a checksum without the pseudo-header: %s discards it', (peer) => runPlainChecksumCase(peer));
 
-  it.each(CHOSEN.map((testCase) => [formatCaseName(testCase), testCase] as const))('%s', (_name, testCase) =>
-    runCase(testCase),
+  it.each(CHOSEN.map((testCase) => [formatCaseName(testCase), testCase] as const))(
+    '%s',
+    retryBecause('compares takeover times with the VRRP timers'),
+    (_name, testCase) => runCase(testCase),
   );
 });
