@@ -9,7 +9,7 @@ import { join } from 'node:path';
 export type Tour = readonly (readonly [keys: readonly string[], seen: RegExp])[];
 
 export const TOUR: Tour = [
-  [['1'], /^sync {2}eth1 {2}lb1 ● both ways {2}lb2 ● both ways$/m],
+  [['1'], /^sync {2}eth1 {2}lb1 ● sends and receives {2}lb2 ● sends and receives$/m],
   [['j', 'j'], /^3\/3 /m],
   [['k'], /^2\/3 /m],
   [['G'], /^3\/3 /m],

@@ -38,7 +38,7 @@ export const CATALOGUE: readonly CatalogueEntry[] = [
   },
   {
     name: 'export',
-    summary: 'convert a topology for keepalived, ipvsadm, DNS or Ansible',
+    summary: 'export a topology for keepalived, ipvsadm, DNS or Ansible',
     load: async () => (await import('./export.ts')).exportCommand(),
   },
   {

@@ -40,9 +40,12 @@ export function destroyCommand(): Command {
   const command = new Command('destroy')
     .description('Removes everything that `lvsctl apply` installed on the hosts of the topology, and nothing else.')
     .argument('[topology]', 'topology file (same as -t)')
-    .option('--yes', 'do not ask for confirmation (required without a terminal)')
+    .option('--yes', 'do not ask for confirmation (this option is required if there is no terminal)')
     .option('--check', 'only show what would be removed')
-    .option('--limit <hosts>', 'clean up only these hosts, which must not be in use: names, groups or patterns')
+    .option(
+      '--limit <hosts>',
+      'clean up only these hosts (names, groups or patterns); the hosts must not be serving traffic',
+    )
     .option('--partial', 'skip unreachable hosts and leave them unchanged');
   return addLockWaitOption(command)
     .addHelpText('after', EXAMPLES)

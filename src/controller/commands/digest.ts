@@ -37,7 +37,7 @@ export function digestCommand(): Command {
   return new Command('digest')
     .description("Prints a web page's MD5 and SHA-256, for the `md5` and `sha256` keys of a health check.")
     .argument('<url>', 'an http:// or https:// URL')
-    .option('--host <name>', 'virtual host name for the Host header and SNI')
+    .option('--host <name>', 'the host name to send in the Host header and as the TLS server name (SNI)')
     .option('--insecure', 'do not verify the TLS certificate')
     .addHelpText('after', EXAMPLES)
     .action(async (url: string, _options, command: Command) => {

@@ -38,9 +38,9 @@ export function doctorCommand(): Command {
   return new Command('doctor')
     .description('Diagnoses a cluster. Prints each problem with its evidence and a suggested fix.')
     .argument('[topology]', 'topology file (same as -t)')
-    .option('--service <name>', 'check only this service')
-    .option('--limit <hosts>', 'check only these hosts (comma-separated)')
-    .option('--bundle <file>', 'write all collected data to a file')
+    .option('--service <name>', 'diagnose only this service')
+    .option('--limit <hosts>', 'diagnose only these hosts (comma-separated names)')
+    .option('--bundle <file>', 'write all data that doctor collects to this file, with secrets masked')
     .addHelpText('after', EXAMPLES)
     .action(async (topology: string | undefined, _options, command: Command) => {
       const globals = command.optsWithGlobals<DoctorOptions>();

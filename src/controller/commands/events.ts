@@ -46,12 +46,21 @@ export function eventsCommand(): Command {
   return new Command('events')
     .description('Shows the events of all directors in time order.')
     .argument('[topology]', 'topology file (same as -t)')
-    .option('-f, --follow', 'keep printing new events until Ctrl-C; reconnects automatically')
-    .option('--since <duration>', 'how far back to start: 10m, 2d, or all', '1h')
+    .option(
+      '-f, --follow',
+      'keep printing new events until you press Ctrl-C, and reconnect to a director if the connection is lost',
+    )
+    .option(
+      '--since <duration>',
+      'show the events of this recent period, such as 10m or 2d; `all` shows every stored event',
+      '1h',
+    )
     .option('--instance <name>', 'show only the events of this VRRP instance')
     .option('--service <name>', 'show only the events of this service')
     .option('--realserver <name>', 'show only the events of this realserver')
-    .addOption(new Option('--level <level>', 'lowest level to show').choices(LEVELS).default('info'))
+    .addOption(
+      new Option('--level <level>', 'show only events of this severity or higher').choices(LEVELS).default('info'),
+    )
     .addHelpText('after', EXAMPLES)
     .action(async (topology: string | undefined, _options, command: Command) => {
       const globals = command.optsWithGlobals<EventsOptions>();

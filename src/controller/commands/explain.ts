@@ -10,7 +10,7 @@ import type { Style } from '../output/style.ts';
 export function explainCommand(): Command {
   return new Command('explain')
     .description("Prints a topology key's meaning, default, the reason for the default, and an example.")
-    .argument('<key>', 'a key name, optionally with part or all of its path')
+    .argument('<key>', 'the topology key to explain: its name, or its path such as vrrp.garp.refresh')
     .addHelpText(
       'after',
       `

@@ -79,7 +79,7 @@ function dnsCommand(): Command {
   return new Command('dns')
     .description('Prints the `dns` section as zone file records.')
     .argument(...TOPOLOGY_ARGUMENT)
-    .option('--ttl <seconds>', 'TTL of the records', '300')
+    .option('--ttl <seconds>', 'TTL of the DNS records, in seconds', '300')
     .addHelpText('after', `\nExample:\n${findExamples('dns')}`)
     .action(async (topology: string | undefined, _options, command: Command) => {
       const options = getExportOptions(topology, command);
@@ -98,10 +98,13 @@ function dnsCommand(): Command {
 function keepalivedCommand(): Command {
   return new Command('keepalived')
     .description(
-      'Prints keepalived.conf (2.2 and later) for a director. Unsupported settings are listed on stderr, with exit code 2.',
+      'Prints keepalived.conf (for keepalived 2.2 and later) for a director. If keepalived does not support some settings, lists them on stderr and exits with code 2.',
     )
     .argument(...TOPOLOGY_ARGUMENT)
-    .option('--director <name>', 'export only this director (required for stdout if there are several)')
+    .option(
+      '--director <name>',
+      'export the configuration of this director only (required if there are several directors and -o is not used)',
+    )
     .option('-o, --out <folder>', 'write one NAME.conf per director to this folder')
     .option('--secrets', 'include passwords, which are omitted by default')
     .addHelpText(
@@ -126,7 +129,7 @@ async function exportFiles(options: ExportOptions): Promise<number> {
   if (options.out !== undefined) await writeFiles(options.out, selected);
   else if (others.length > 0 && !output.json)
     throw new Failure(EXIT.badInput, `the topology has several directors: ${names}`, [
-      'select one with --director, or write all to a folder with -o',
+      'select one with --director, or write the files of all directors to a folder with -o',
     ]);
   else output.text(first.text.trimEnd());
   output.document({ schema: 1, files: selected, untold });

@@ -40,14 +40,21 @@ Exit codes: 0 everything was imported; 2 some settings were not imported; 5 the 
 export function importCommand(): Command {
   return new Command('import')
     .description('Converts one or two keepalived.conf files to a topology. Does not connect to any host.')
-    .argument('<files...>', 'FILE or DIRECTOR=FILE; without DIRECTOR, the name is derived from the file')
+    .argument(
+      '<files...>',
+      "keepalived.conf files, each as FILE or DIRECTOR=FILE; without DIRECTOR, the director's name is derived from the file",
+    )
     .option(
       '--dip <director:interface=address>',
-      "a director's own address, if its file does not contain it",
+      "set a director's own IP address, if that director's keepalived.conf does not contain the address",
       collectRepeated,
     )
-    .option('--name <address=name>', 'name for the realserver with this address', collectRepeated)
-    .option('--cluster <name>', 'name of the cluster')
+    .option(
+      '--name <address=name>',
+      'set the name that the realserver with this address gets in the topology',
+      collectRepeated,
+    )
+    .option('--cluster <name>', 'the cluster name to write into the topology')
     .addHelpText('after', EXAMPLES)
     .action(async (files: string[], _options, command: Command) => {
       process.exitCode = await run(files, command.optsWithGlobals<ImportOptions>());

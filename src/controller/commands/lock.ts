@@ -25,7 +25,9 @@ export function lockCommand(): Command {
   const lock = new Command('lock').description('Shows or releases the cluster lock.').addHelpText('after', HELP_TEXT);
   lock
     .command('status')
-    .description('Shows who holds the lock, since when and why. Exits with code 0 whether or not the lock is held.')
+    .description(
+      'Shows who holds the cluster lock, since when and why. Exits with code 0 whether or not the lock is held.',
+    )
     .argument('[topology]', 'topology file (same as -t)')
     .action(async (topology: string | undefined, _options, actionCommand: Command) => {
       const options = actionCommand.optsWithGlobals<ClusterOptions>();
@@ -33,9 +35,11 @@ export function lockCommand(): Command {
     });
   lock
     .command('release')
-    .description('Removes a stale lock. With --force, also removes the lock of an active run and terminates that run.')
+    .description(
+      'Removes a cluster lock that was left behind by an earlier run. With --force, also removes the lock of an active run and terminates that run.',
+    )
     .argument('[topology]', 'topology file (same as -t)')
-    .option('--force', 'release the lock even if its run is still active')
+    .option('--force', 'release the lock even if the run that holds it is still active, and terminate that run')
     .action(async (topology: string | undefined, _options, actionCommand: Command) => {
       const options = actionCommand.optsWithGlobals<ReleaseOptions>();
       process.exitCode = await release({ ...options, topology: topology ?? options.topology });

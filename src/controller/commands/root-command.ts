@@ -27,7 +27,7 @@ export function rootCommand(): Command {
     .version(process.env['LVSCTL_VERSION'] ?? 'development', '--version')
     .option('-t, --topology <file>', 'topology file (default: $LVSCTL_TOPOLOGY, then ./topology.yaml)')
     .option('-i, --inventory <file>', 'Ansible inventory with the SSH settings of the hosts')
-    .option('--json', 'print JSON on stdout (one object per line for streams)')
+    .option('--json', 'print JSON on stdout (commands with continuous output print one JSON object per line)')
     .option('--no-color', 'disable colours (same as setting NO_COLOR)')
     .addOption(
       new Option('-v, --verbose', 'print more detail; -vv adds stack traces')

@@ -19,7 +19,7 @@ const HEX = /^(?:(\d{1,3})[ \t]+)?hex:([0-9a-f]*)$/i;
 
 /** Describes the valid key formats in error messages. */
 export const HMAC_KEY_FORMAT =
-  'a key of 32 to 64 bytes: a passphrase, or hex:DIGITS with an optional key ID from 1 to 255 before it';
+  'a key of 32 to 64 bytes: a passphrase, or hex:DIGITS, or ID hex:DIGITS with a key ID from 1 to 255';
 
 /** @returns the key, or a problem text that completes the sentence "the key …" without revealing the key */
 export function parseHmacKey(text: string): HmacKey | { readonly problem: string } {

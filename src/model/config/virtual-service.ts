@@ -40,7 +40,7 @@ export type SchedulerName =
 
 const checkSchema = anyCheckSchema.check(
   z.refine(({ kind, target }) => target.via === 'rip' || CHECK_KINDS[kind].protocol !== null, {
-    error: 'rip, because this kind of check does not support `via: vip`',
+    error: '`via: rip`, because this kind of check does not support `via: vip`',
     path: ['target', 'via'],
     abort: true,
   }),

@@ -9,9 +9,12 @@ type EventKind = AgentEvent['kind'];
 /** Every event code and its meaning. */
 export const EVENT_CODES = {
   'agent.metrics_export_failed': 'The metrics port could not be opened, or the metrics textfile could not be updated.',
-  'agent.peer_lost': 'Peer sync messages from another director have stopped arriving.',
-  'agent.peer_recovered': 'Peer sync messages from another director are arriving again.',
-  'agent.peer_rejected': 'A peer sync message was rejected, for example because of its key or its timestamp.',
+  'agent.peer_lost':
+    'The agent no longer receives peer sync messages (drains, weights and status) from another director.',
+  'agent.peer_recovered':
+    'The agent receives peer sync messages (drains, weights and status) from another director again.',
+  'agent.peer_rejected':
+    "A message from another director's agent (peer sync) was rejected, for example because of a wrong key or timestamp.",
   'agent.reconcile_failed':
     'An unexpected error occurred while the agent was updating IPVS to match the configuration.',
   'agent.request_failed': 'An API request failed with an internal error.',
@@ -19,9 +22,11 @@ export const EVENT_CODES = {
   'agent.state_write_failed': 'A state file could not be written.',
   'agent.sysctl_write_failed': 'A temporary sysctl value could not be set or restored.',
 
-  'alert.channel_removed': 'Pending alerts were dropped because their channel is no longer configured.',
-  'alert.dropped': 'Pending alerts were dropped because the queue is full or they are too old.',
-  'alert.rejected': 'The server rejected a mail recipient or a webhook alert. There is no retry.',
+  'alert.channel_removed':
+    'Pending alerts were dropped because their destination (mail or webhook) is no longer configured.',
+  'alert.dropped': 'Pending alerts were dropped because the alert queue is full or the alerts are too old.',
+  'alert.rejected':
+    'The mail server rejected a recipient, or the webhook server rejected an alert. The agent does not retry.',
   'alert.send_failed': 'Alerts could not be sent. The agent will retry.',
   'alert.sent': 'Alerts were sent by mail or to the webhook.',
   'alert.spool_file_invalid': 'A file in the alert queue is not a valid alert and was deleted.',
@@ -34,7 +39,8 @@ export const EVENT_CODES = {
     'The agent could not write the file that stores the firewall marks and source ports of `via: vip` checks.',
   'check.realserver_down': 'A health check of a realserver changed to down.',
   'check.realserver_up': 'A health check of a realserver changed to up.',
-  'check.fail_open_started': 'Most checks of a service failed together, so its realservers keep receiving traffic.',
+  'check.fail_open_started':
+    'Fail-open started: most realservers of a service failed their checks at the same time, so the agent keeps sending traffic to them.',
   'check.fail_open_ended':
     'Fail-open ended for a service. Health checks decide again which of its realservers get traffic.',
   'check.quorum_lost': "The weight of a service's healthy realservers fell below its quorum.",
@@ -53,7 +59,8 @@ export const EVENT_CODES = {
   'config.write_failed': 'The last good configuration could not be saved or restored.',
 
   'ipvs.drained_removed': 'Entries were removed from the IPVS table after their drain finished or timed out.',
-  'ipvs.expire_failed': 'Closed connections could not be expired before a hand-over.',
+  'ipvs.expire_failed':
+    'Before handing over the MASTER role, the agent could not remove closed connections from the IPVS connection table.',
   'ipvs.external_change': 'The IPVS table differed from the desired table for no known reason and was corrected.',
   'ipvs.flush_failed': '`on_start: flush` is set, but the agent could not clear the IPVS table.',
   'ipvs.flushed': 'The agent cleared the IPVS table because `on_start: flush` is set.',
@@ -68,12 +75,14 @@ export const EVENT_CODES = {
   'notify.command_failed': 'A notify command failed or timed out.',
   'notify.command_succeeded': 'A notify command finished successfully.',
   'notify.commands_resumed': 'The agent runs notify commands that its previous process did not finish.',
-  'notify.states_missed': 'The state changed while the agent was not running or not connected to the VRRP process.',
-  'notify.states_skipped': 'Queued state changes were dropped without running their notify commands.',
+  'notify.states_missed':
+    'A VRRP instance changed its state while the agent was not running or not connected to the VRRP process.',
+  'notify.states_skipped':
+    'The agent dropped queued state changes, so the notify commands for these changes did not run.',
 
   'override.expired': 'A drain or weight override expired.',
   'override.read_failed':
-    'The agent could not read the saved drains and weight overrides, or the list of those that were removed.',
+    'The agent could not read the saved drains and weight overrides, or the saved list of removed drains and overrides.',
   'override.removed': 'A drain or weight override was removed, here or on another director.',
   'override.set': 'A drain or weight override was set, here or on another director.',
   'override.sync_failed': 'Drains or weight overrides received from another director could not be saved.',
@@ -88,30 +97,30 @@ export const EVENT_CODES = {
   'vrrp.auto_failover_started':
     'This director gives up the MASTER role because health checks fail here but pass on another director.',
   'vrrp.deferral_ended':
-    'This director no longer leaves the MASTER role to a director with better health check results.',
+    'This director may become MASTER again. It had avoided that role because another director had better health check results.',
   'vrrp.deferral_started':
     'This director avoids the MASTER role because another director has better health check results.',
-  'vrrp.hand_over_failed': 'A hand-over failed, and this director is still MASTER.',
+  'vrrp.hand_over_failed': 'Handing the MASTER role over to another director failed, so this director is still MASTER.',
   'vrrp.hand_over_requested': 'An operator requested a hand-over of the MASTER role.',
   'vrrp.hand_over_started': 'This director started to hand over the MASTER role.',
   'vrrp.hmac_change_pending': 'New HMAC settings will not be used until all directors have the new configuration.',
   'vrrp.hmac_changed': 'Advertisements now use the new HMAC settings.',
   'vrrp.hmac_old_retired': 'Advertisements with the old HMAC settings are no longer accepted.',
   'vrrp.hmac_read_failed': 'The previous HMAC settings could not be read.',
-  'vrrp.hmac_write_failed': 'The HMAC rotation state could not be saved.',
-  'vrrp.hold_expired': 'A hold expired. The hold had kept this director from becoming MASTER.',
-  'vrrp.hold_placed': 'A hold was set. It keeps this director from becoming MASTER.',
-  'vrrp.hold_released': 'A hold was released. The hold had kept this director from becoming MASTER.',
+  'vrrp.hmac_write_failed': 'The agent could not save its progress in changing to new HMAC settings.',
+  'vrrp.hold_expired': 'A hold (a request that keeps this director from becoming MASTER) expired.',
+  'vrrp.hold_placed': 'A hold (a request that keeps this director from becoming MASTER) was set.',
+  'vrrp.hold_released': 'A hold (a request that keeps this director from becoming MASTER) was released.',
   'vrrp.holds_read_failed': 'The agent could not read the saved holds, which keep this director from becoming MASTER.',
   'vrrp.process_down': 'The VRRP process is not responding.',
   'vrrp.process_up': 'The VRRP process is responding.',
   'vrrp.relay_ended': 'This director stopped forwarding connections to the previous MASTER.',
   'vrrp.relay_started':
     'This director started forwarding connections that are not in its IPVS table to the previous MASTER.',
-  'vrrp.state_reported': 'The agent connected to the VRRP process and found an instance in this state.',
+  'vrrp.state_reported': 'The agent connected to the VRRP process and logged the current state of a VRRP instance.',
   'vrrp.transition': 'An instance changed its VRRP state.',
   'vrrp.unknown_router_detected':
-    'Another VRRP router uses the VRID of an instance. That router is not in the topology, or its settings differ.',
+    "Another VRRP router uses the same VRID as an instance of this director. That router is not in the topology, or its settings differ from this director's.",
   'vrrp.unknown_router_gone':
     'A VRRP router that is not in the topology, or whose settings differ, has stopped advertising.',
 } as const satisfies Record<`${EventKind}.${string}`, string>;

@@ -110,10 +110,10 @@ const AGENT: readonly Row<AgentState>[] = [
   ['gauge', 'lvs_config_refused', '1 if the last configuration sent to the agent was rejected or rolled back, otherwise 0.', ({ config }) => Number(config.error !== null)],
   ['gauge', 'lvs_alarms', 'Number of active alarms on the agent. Run lvsctl status to see them.', ({ alarms }) => alarms.length],
   ['gauge', 'lvs_vrrp_process_up', '1 if the VRRP process responds, otherwise 0.', ({ vrrp }) => Number(vrrp.alive)],
-  ['gauge', 'lvs_vrrp_lateness_last_seconds', 'Delay between the scheduled time and the actual time of the most recent timer in the VRRP process.', ({ vrrp }) => vrrp.latenessMs.last / 1000],
+  ['gauge', 'lvs_vrrp_lateness_last_seconds', 'How late the most recent timer of the VRRP process fired, compared with its scheduled time.', ({ vrrp }) => vrrp.latenessMs.last / 1000],
   ['gauge', 'lvs_vrrp_lateness_worst_seconds', 'Largest timer delay of the VRRP process since it started.', ({ vrrp }) => vrrp.latenessMs.worst / 1000],
-  ['gauge', 'lvs_holds', 'Number of holds that keep VRRP instances on this director from becoming MASTER.', ({ holds = [] }) => holds.length],
-  ['gauge', 'lvs_relayed_connections', 'Number of connections being relayed to the previous MASTER after a planned failover.', ({ relays = [] }) => relays.reduce((sum, item) => sum + item.connections, 0)],
+  ['gauge', 'lvs_holds', 'Number of active holds. A hold is a request that keeps a VRRP instance on this director from becoming MASTER.', ({ holds = [] }) => holds.length],
+  ['gauge', 'lvs_relayed_connections', 'Number of connections that this director forwards to the previous MASTER after a planned failover.', ({ relays = [] }) => relays.reduce((sum, item) => sum + item.connections, 0)],
   ['gauge', 'lvs_ipvs_in_sync', '1 if the IPVS table in the kernel matches the desired table, otherwise 0.', ({ ipvs }) => Number(ipvs.inSync)],
 ];
 
@@ -144,11 +144,11 @@ const DESTINATION: readonly Row<DestinationState>[] = [
 
 // biome-ignore format: a table
 const POLICY: readonly Row<PolicyState>[] = [
-  ['gauge', 'lvs_service_quorum', '0 if the service has lost its quorum, otherwise 1 (also before the first check results).', ({ quorum }) => Number(quorum.state !== 'down')],
+  ['gauge', 'lvs_service_quorum', '1 if the service has its quorum or has no check results yet, 0 if the service has lost its quorum.', ({ quorum }) => Number(quorum.state !== 'down')],
   ['gauge', 'lvs_service_living_weight', 'Total weight of the healthy realservers of the service.', ({ quorum }) => quorum.alive],
   ['gauge', 'lvs_service_needed_weight', 'Total weight that the service needs for its quorum.', ({ quorum }) => quorum.needed],
   ['gauge', 'lvs_service_fail_open', 'Number of realservers that fail their checks but still get traffic because of fail-open.', ({ failOpen }) => failOpen?.realservers.length ?? 0],
-  ['gauge', 'lvs_service_rising', 'Number of realservers in slow start.', ({ rising }) => rising.length],
+  ['gauge', 'lvs_service_rising', 'Number of realservers whose weight is still rising gradually (slow start).', ({ rising }) => rising.length],
   ['gauge', 'lvs_service_sorry_serves', '1 if the sorry server is serving in place of the realservers, otherwise 0.', ({ sorry }) => Number(sorry === 'serves')],
 ];
 
@@ -266,7 +266,11 @@ function buildCheckFamilies(checks: readonly CheckState[]): MetricFamily[] {
       '1 for the current health status of the realserver in the service, 0 for the other statuses. The status combines all checks of the realserver.',
       verdicts,
     ),
-    gauge('lvs_check_falls', 'Number of recent failures of a check that is flapping.', flapping),
+    gauge(
+      'lvs_check_falls',
+      'Number of recent failures of a health check that keeps changing between up and down (flapping).',
+      flapping,
+    ),
     gauge('lvs_check_latency_seconds', 'Duration of the last successful check.', latencies),
     gauge(
       'lvs_check_certificate_end_timestamp_seconds',

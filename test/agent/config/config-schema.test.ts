@@ -20,7 +20,7 @@ describe('configuration schema', () => {
     expect(findProblem(storedConfigSchema, damaged, 'config')).toBeUndefined();
     damaged.config.services[0].realservers[0].checks[0].kind = 'ping';
     expect(findProblem(storedConfigSchema, damaged, 'config')).toBe(
-      'config.config.services[0].realservers[0].checks[0].target.via: expected rip, because this kind of check does not support `via: vip`',
+      'config.config.services[0].realservers[0].checks[0].target.via: expected `via: rip`, because this kind of check does not support `via: vip`',
     );
   });
 

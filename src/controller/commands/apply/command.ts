@@ -55,17 +55,19 @@ Run apply again to continue.`;
 
 export function applyCommand(): Command {
   const command = new Command('apply')
-    .description('Applies the topology: first to the realservers, then to one director at a time, verifying each.')
+    .description(
+      'Applies the topology to the realservers, then to one director at a time. Verifies each host after changing it.',
+    )
     .argument('[topology]', 'topology file (same as -t), or a plan saved with `plan -o`')
-    .option('--yes', 'do not ask for confirmation (required without a terminal)')
-    .option('--check', 'only show what would change')
-    .option('--diff', 'also show the changes inside files (implied by -v)')
+    .option('--yes', 'do not ask for confirmation (this option is required if there is no terminal)')
+    .option('--check', 'only show what would change; change nothing')
+    .option('--diff', 'also show the changed lines of each file (-v does this too)')
     .option('--service <name>', 'apply only the changes to this service')
     .option(
       '--partial',
-      'skip unreachable directors; when they return, they stay BACKUP until you run `lvsctl apply` again',
+      'skip unreachable directors; a skipped director that comes back stays BACKUP until you run `lvsctl apply` again',
     )
-    .option('--allow-removals <count>', 'allow this many services to be removed or to lose their last realserver');
+    .option('--allow-removals <count>', 'how many services this run may remove or leave without a realserver');
   return addLockWaitOption(addLimitOptions(command))
     .addHelpText('after', EXAMPLES)
     .action(async (topology: string | undefined, _options, actionCommand: Command) => {

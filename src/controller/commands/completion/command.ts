@@ -42,7 +42,10 @@ export function completionCommand(catalogue: readonly CommandEntry[]): Command {
   return new Command('completion')
     .description('Prints a shell completion script.')
     .addArgument(new Argument('<shell>').choices([...Object.keys(SCRIPTS), 'words']).argOptional())
-    .argument('[words...]', 'used by the completion scripts with `words`: the command line typed so far')
+    .argument(
+      '[words...]',
+      'the command line typed so far (only the completion scripts pass this, after the argument `words`)',
+    )
     .addHelpText('after', EXAMPLES)
     .action(async (shell: string | undefined, words: string[], _options, command: Command) => {
       const output = createOutput({ ...command.optsWithGlobals<GlobalOptions>(), json: false });

@@ -30,7 +30,7 @@ export async function readInventory(
     const files = isFolder ? await readInventoryFolder(path) : [await readInventoryFile(path)];
     if (files.length === 0) {
       const reason =
-        'it contains no inventory file (as in Ansible, .ini, .cfg, .txt and .md files in a folder are ignored)';
+        'the folder contains no inventory file (as in Ansible, .ini, .cfg, .txt and .md files in a folder are ignored)';
       throw new Failure(EXIT.badInput, `cannot use the folder ${path} as an inventory: ${reason}`);
     }
     const vars = await Promise.all([...new Set(folders.map((folder) => resolve(folder)))].map(readVarsFolders));

@@ -20,7 +20,7 @@ export function addLimitOptions(command: Command): Command {
       '--limit <hosts>',
       'select hosts by name, group, glob or @failed; combine them as a,b (in a or b), a,&b (in both) or a,!b (in a but not in b)',
     )
-    .option('--list-hosts', 'only list the selected hosts');
+    .option('--list-hosts', 'list the selected hosts and do nothing else');
 }
 
 export function addLockWaitOption(command: Command): Command {

@@ -71,16 +71,20 @@ export function drainCommand(): Command {
     .description(
       'Stops new connections to realservers by setting their weight to 0 on every director, until you undrain them.',
     )
-    .argument('<rs...>', 'realservers, groups, or patterns')
-    .option('--service <name>', 'drain only in this service (may be repeated)', collectRepeated)
-    .option('--wait', 'wait until no connections remain')
+    .argument('<rs...>', 'the realservers to drain: names, groups, or patterns')
+    .option(
+      '--service <name>',
+      'drain the realservers only in this service (repeat the option for several services)',
+      collectRepeated,
+    )
+    .option('--wait', 'wait until the drained realservers have no connections')
     .option(
       '--timeout <duration>',
-      'how long to wait; implies --wait (default: the longest drain.timeout of the services)',
+      'how long to wait for connections to end; implies --wait (default: the longest drain.timeout of the affected services)',
     )
-    .option('--reason <text>', 'reason to show in lvsctl status')
-    .option('--for <duration>', 'undrain automatically after this time')
-    .option('--force', 'drain even if clients would be rejected')
+    .option('--reason <text>', 'the reason for the drain, which `lvsctl status` shows')
+    .option('--for <duration>', 'return the realservers to service automatically after this time')
+    .option('--force', 'drain even if a service would lose its quorum or reject clients')
     .addHelpText('after', EXAMPLES)
     .action(async (names: string[], _options, command: Command) => {
       process.exitCode = await run(names, command.optsWithGlobals<DrainCommandOptions>());

@@ -35,8 +35,12 @@ Exit codes:
 export function undrainCommand(): Command {
   return new Command('undrain')
     .description('Restores the weight of drained realservers on every director.')
-    .argument('<rs...>', 'realservers, groups, or patterns')
-    .option('--service <name>', 'undrain only in this service (may be repeated)', collectRepeated)
+    .argument('<rs...>', 'the realservers to return to service: names, groups, or patterns')
+    .option(
+      '--service <name>',
+      'undrain the realservers only in this service (repeat the option for several services)',
+      collectRepeated,
+    )
     .addHelpText('after', EXAMPLES)
     .action(async (names: string[], _options, command: Command) => {
       process.exitCode = await run(names, command.optsWithGlobals<UndrainCommandOptions>());

@@ -64,13 +64,19 @@ Exit codes:
 export function failoverCommand(): Command {
   return new Command('failover')
     .description('Moves the VRRP MASTER role to another director. In DR and TUN mode no connection is lost.')
-    .argument('[instance]', 'VRRP instance to move (default: the only instance, or all with --to or --back)')
-    .option('--to <director>', 'the new MASTER (default: the BACKUP with the highest priority)')
-    .option('--back', 'move to the preferred director')
-    .option('--no-wait', 'do not wait until all connections are synced; the agents finish the hand-over on their own')
-    .option('--timeout <duration>', 'how long to wait until all connections are synced', '2m')
-    .option('--allow-loss <connections>', 'NAT: continue if at most this many connections would be lost')
-    .option('--yes', 'NAT: continue no matter how many connections would be lost')
+    .argument(
+      '[instance]',
+      'the VRRP instance to fail over (default: the only instance; with --to or --back, all instances)',
+    )
+    .option('--to <director>', 'the director that becomes MASTER (default: the BACKUP with the highest priority)')
+    .option('--back', 'move the MASTER role back to the director that the topology prefers')
+    .option(
+      '--no-wait',
+      'do not wait until all connections are synced to the new MASTER; the agents finish the sync on their own',
+    )
+    .option('--timeout <duration>', 'how long to wait until all connections are synced to the new MASTER', '2m')
+    .option('--allow-loss <connections>', 'in NAT mode, fail over if at most this many connections would be lost')
+    .option('--yes', 'in NAT mode, fail over no matter how many connections would be lost')
     .addHelpText('after', EXAMPLES)
     .action(async (instance: string | undefined, _options, command: Command) => {
       process.exitCode = await failover(instance ?? null, command.optsWithGlobals<FailoverOptions>());

@@ -17,7 +17,7 @@ const FILES: readonly (readonly [name: string, content: string])[] = [
 export function initCommand(): Command {
   return new Command('init')
     .description('Creates a commented example topology.yaml and inventory.yaml. Never overwrites a file.')
-    .argument('[dir]', 'target folder; created if it does not exist', '.')
+    .argument('[dir]', 'the folder in which to create the files; a missing folder is created', '.')
     .addHelpText('after', '\nExample:\n  lvsctl init my-cluster && lvsctl validate my-cluster/topology.yaml')
     .action(init);
 }

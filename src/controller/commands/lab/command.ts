@@ -36,20 +36,31 @@ export function labCommand(): Command {
     .description('Runs a test cluster of local virtual machines: two directors, three realservers and a client.')
     .addHelpText('after', EXAMPLES);
   const addSubcommand = (name: string, summary: string) =>
-    lab.command(name).description(summary).option('--name <name>', 'name of the lab, if you run several');
-  addSubcommand('up', 'boot lb1, lb2, web1, web2 and web3, unless they are already up')
+    lab
+      .command(name)
+      .description(summary)
+      .option('--name <name>', 'the name of the lab to use, if you run several labs');
+  addSubcommand('up', 'boot the machines lb1, lb2, web1, web2 and web3, unless they are already running')
     .addOption(
-      new Option('--profile <profile>', 'configuration profile of the machines').choices(PROFILES).default('default'),
+      new Option(
+        '--profile <profile>',
+        "the initial configuration of the lab's machines; for example, `hostile` closes their firewalls",
+      )
+        .choices(PROFILES)
+        .default('default'),
     )
     .action(labUp);
   addSubcommand('down', 'stop the lab and delete its machines').action(labDown);
   addSubcommand('status', 'show the state and active faults of each machine').action(printLabStatus);
   addSubcommand('ssh', 'log in to a machine').argument('<host>', HOSTS.join(', ')).action(labShell);
-  addSubcommand('exec', 'run a command as root on a machine or the client; a single argument is run by the shell')
+  addSubcommand(
+    'exec',
+    'run a command as root on a lab machine or on the client; a command given as one argument is run by the shell',
+  )
     .argument('<host>', HOSTS.join(', '))
     .argument('<command...>')
     .action(labExec);
-  addSubcommand('proxy', 'connect stdin and stdout to a TCP port of a machine (for ProxyCommand)')
+  addSubcommand('proxy', 'connect stdin and stdout to a TCP port of a lab machine (for the ProxyCommand option of ssh)')
     .argument('<host>')
     .argument('<port>')
     .action(labProxy);

@@ -20,7 +20,7 @@ interface Fault {
 const FAULTS: Readonly<Record<string, Fault>> = {
   'power-off': {
     usage: 'H',
-    summary: 'cut the power; the disk is kept',
+    summary: "cut the machine's power; its disk is kept",
     words: [1, 1],
     inject: (lab, host = '') => powerOff(lab, parseMachine(host)),
   },
@@ -44,7 +44,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   },
   heal: {
     usage: '[H [NET]]',
-    summary: 'clear cuts, delays, losses and stalls: on one link, one host, or all hosts',
+    summary: 'remove the injected network faults and pauses from one link, one host, or all hosts',
     words: [0, 2],
     inject: (lab, host, network) =>
       heal(
@@ -55,14 +55,14 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   },
   delay: {
     usage: 'H NET 50ms',
-    summary: 'delay every packet in both directions',
+    summary: 'delay every packet to and from the host',
     words: [3, 3],
     inject: (lab, host = '', network = '', time = '') =>
       addDelay(lab, parseHost(host), parseNetwork(network), parseDurationMs(time)),
   },
   loss: {
     usage: 'H NET 10%',
-    summary: 'drop a share of the packets in both directions',
+    summary: 'drop a percentage of the packets to and from the host',
     words: [3, 3],
     inject: (lab, host = '', network = '', part = '') =>
       addPacketLoss(lab, parseHost(host), parseNetwork(network), parsePercent(part)),
@@ -82,10 +82,13 @@ const USAGES = Object.entries(FAULTS).map(
 
 export function faultCommand(): Command {
   return new Command('fault')
-    .description('inject or clear a fault')
+    .description('inject a fault into the lab, or remove one')
     .argument('<what>', Object.keys(FAULTS).join(', '))
-    .argument('[words...]', 'H: lb1 lb2 web1 web2 web3 (also client, for cut and heal); NET: mgmt front back')
-    .option('--name <name>', 'name of the lab, if you run several')
+    .argument(
+      '[words...]',
+      'H is a host: lb1 lb2 web1 web2 web3 (also client, for cut and heal); NET is a network: mgmt front back',
+    )
+    .option('--name <name>', 'the name of the lab to use, if you run several labs')
     .addHelpText('after', `\nFaults:\n${USAGES.join('\n')}`)
     .action(labFault);
 }

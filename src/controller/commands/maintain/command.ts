@@ -80,22 +80,33 @@ export function maintainCommand(): Command {
     .description(
       'Rolling maintenance: drains hosts in batches, runs a command on them, and undrains them once they are healthy.',
     )
-    .argument('<host...>', 'realservers, groups, patterns, or directors')
-    .option('--run <command>', 'shell command to run as root on each host; may reboot the host')
+    .argument('<host...>', 'the hosts to maintain: realservers, directors, groups, or patterns')
+    .option('--run <command>', 'the shell command to run as root on each host; the command may reboot the host')
     .option('--playbook <file>', 'playbook to run on the drained hosts, instead of --run')
     .option(
       '-e, --extra-vars <vars>',
-      'playbook variables: key=value, JSON, or @file (may be repeated)',
+      'set playbook variables as key=value, JSON, or @file (the option may be repeated)',
       collectRepeated,
     )
-    .option('--serial <sizes>', 'batch size: 2, 25%, or a sequence such as 1,2,50%', '1')
-    .option('--max-fail <hosts>', 'how many hosts may fail before no new batch is started', '0')
+    .option(
+      '--serial <sizes>',
+      'how many hosts to maintain at a time: a number, a percentage, or one value per batch such as 1,2,50%',
+      '1',
+    )
+    .option('--max-fail <hosts>', 'how many hosts may fail; if more fail, no new batch is started', '0')
     .option(
       '--timeout <duration>',
-      'timeout of each step (default: drain.timeout for the drain, 30m for the command, 5m for the health checks)',
+      'the time limit for each step (default: drain.timeout for the drain, 30m for the command, 5m for the health checks)',
     )
-    .option('--service <name>', 'drain only in this service (may be repeated)', collectRepeated)
-    .option('--again', 'repeat the work on hosts that were already finished before an interruption')
+    .option(
+      '--service <name>',
+      'drain the hosts only in this service (repeat the option for several services)',
+      collectRepeated,
+    )
+    .option(
+      '--again',
+      'when resuming an interrupted run, also repeat the maintenance on hosts that were already finished',
+    )
     .option('--check', 'only show what would be done')
     .addHelpText('after', EXAMPLES)
     .action(async (names: string[], _options, command: Command) => {

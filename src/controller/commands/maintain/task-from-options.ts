@@ -75,7 +75,7 @@ function rejectClusterModules(playbook: Playbook): void {
   if (usesCluster(playbook))
     throw new Failure(
       EXIT.badInput,
-      `cannot use ${playbook.file} with maintain: it uses cluster modules, and maintain controls the cluster itself`,
+      `cannot use ${playbook.file} with maintain: the playbook uses cluster modules such as drain, but lvsctl maintain controls the cluster itself`,
       ['remove drain, undrain, failover and other cluster tasks, or run the playbook with lvsctl play'],
     );
 }

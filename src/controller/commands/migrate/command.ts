@@ -61,10 +61,10 @@ export function migrateCommand(): Command {
   return new Command('migrate')
     .description('Replaces keepalived with lvs-agent on one director, or restores keepalived.')
     .argument('<director>', 'the director to migrate')
-    .option('--back', 'replace lvs-agent with the original keepalived')
+    .option('--back', 'undo the migration: replace lvs-agent with keepalived and its original configuration')
     .option('--check', 'only show what would be done')
-    .option('--yes', 'do not ask for confirmation (required without a terminal)')
-    .option('--partial', 'continue even if no other director can take over the VIPs, or a director is unreachable')
+    .option('--yes', 'do not ask for confirmation (this option is required if there is no terminal)')
+    .option('--partial', 'migrate even if no other director can take over the VIPs, or if a director is unreachable')
     .addHelpText('after', EXAMPLES)
     .action(async (director: string, _options, command: Command) => {
       process.exitCode = await migrate(director, command.optsWithGlobals<MigrateOptions>());

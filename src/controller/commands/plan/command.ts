@@ -40,8 +40,11 @@ export function planCommand(): Command {
   const command = new Command('plan')
     .description('Shows what `lvsctl apply` would change on each host.')
     .argument('[topology]', 'topology file (same as -t)')
-    .option('-o, --out <file>', 'save the plan; `lvsctl apply FILE` applies exactly this plan, or fails')
-    .option('--diff', 'also show the changes inside files (implied by -v)')
+    .option(
+      '-o, --out <file>',
+      'save the plan to this file; `lvsctl apply FILE` then applies exactly this plan, or fails if the plan is out of date',
+    )
+    .option('--diff', 'also show the changed lines of each file (-v does this too)')
     .option('--service <name>', 'show only the changes to this service');
   return addLimitOptions(command)
     .addHelpText('after', LEGEND + EXAMPLES)

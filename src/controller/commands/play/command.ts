@@ -71,12 +71,12 @@ export function playCommand(): Command {
     .argument('<playbook>', 'playbook file (YAML)')
     .option(
       '-e, --extra-vars <vars>',
-      'key=value, JSON, or @file; overrides all other variables (may be repeated)',
+      'set variables as key=value, JSON, or @file; they override all other variables (the option may be repeated)',
       collectRepeated,
       [],
     )
-    .option('--check', 'only show what would change')
-    .option('--diff', 'show the changes inside files')
+    .option('--check', 'only show what would change; change nothing')
+    .option('--diff', 'show the changed lines of each file')
     .option('--limit <hosts>', 'select hosts by name, group, pattern or @failed')
     .option('--tags <tags>', 'run only tasks with one of these tags')
     .option('--skip-tags <tags>', 'skip tasks with one of these tags')

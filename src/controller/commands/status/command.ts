@@ -48,8 +48,8 @@ export function statusCommand(): Command {
   return new Command('status')
     .description('Shows the VRRP states and IPVS tables of all directors.')
     .argument('[topology]', 'topology file (same as -t)')
-    .option('-w, --watch', 'refresh every second until Ctrl-C')
-    .option('--service <name>', 'show only this service (may be repeated)', collectRepeated)
+    .option('-w, --watch', 'refresh the status every second until you press Ctrl-C')
+    .option('--service <name>', 'show only this service (repeat the option for several services)', collectRepeated)
     .option('--rates', 'show connections, packets and bytes per second, like `ipvsadm -Ln --rate`')
     .addHelpText('after', EXAMPLES)
     .action(async (topology: string | undefined, _options, command: Command) => {

@@ -36,8 +36,8 @@ export function topCommand(): Command {
   return new Command('top')
     .description('Shows the services, rates, checks, VRRP, connections, events and runs of a cluster in a live view.')
     .argument('[topology]', 'topology file (same as -t)')
-    .option('--readonly', 'disable the keys for drain, undrain, weight and failover')
-    .option('--ascii', 'use only ASCII characters')
+    .option('--readonly', 'monitor only: disable the keyboard shortcuts that drain, undrain, set a weight or fail over')
+    .option('--ascii', 'draw the screen with ASCII characters only')
     .option('--screen-reader', 'print plain lines for a screen reader (same as INK_SCREEN_READER=true)')
     .addHelpText('after', EXAMPLES)
     .action(async (topology: string | undefined, _options, command: Command) => {

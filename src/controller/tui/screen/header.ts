@@ -112,7 +112,7 @@ function buildSyncLine({ cluster: { directors }, nowMs, everyMs, symbols }: View
 }
 
 function formatSyncState({ sends, hears }: NonNullable<AgentState['sync']>): string {
-  if (sends && hears) return 'both ways';
+  if (sends && hears) return 'sends and receives';
   return sends ? 'only sends' : hears ? 'only receives' : 'off';
 }
 

@@ -179,7 +179,7 @@ export function named<T>(
   item: ValueParser<T>,
   minCount = 0,
 ): ValueParser<readonly (readonly [string, T])[]> {
-  const expected = `a mapping from ${name.expected} to ${item.expected}`;
+  const expected = `a mapping in which each key is ${name.expected} and each value is ${item.expected}`;
   return {
     expected,
     json: {
@@ -204,7 +204,7 @@ export function named<T>(
 
 /** A list. Invalid items are reported and skipped. */
 export function list<T>(item: ValueParser<T>, minCount = 0): ValueParser<readonly T[]> {
-  const expected = `a list of ${item.expected}`;
+  const expected = `a list in which each item is ${item.expected}`;
   return {
     expected,
     json: { type: 'array', items: item.json, ...(minCount > 0 ? { minItems: minCount } : {}) },
@@ -253,5 +253,9 @@ export function mapped<T, U>(parser: ValueParser<T>, transform: (value: T) => U)
 /** A list that may also be written as a single value: `X` means `[X]`. */
 export function oneOrMore<T>(item: ValueParser<T>): ValueParser<readonly T[]> {
   const single = mapped(item, (value): readonly T[] => [value]);
-  return alternatives(`${item.expected}, or a list of them`, { scalar: single, map: single, list: list(item, 1) });
+  return alternatives(`${item.expected}, or a list of such values`, {
+    scalar: single,
+    map: single,
+    list: list(item, 1),
+  });
 }

@@ -70,21 +70,21 @@ const fullVip = mapped(
     ),
     interface: optional(
       interfaceName,
-      'the interface whose network contains the address',
+      'the interface whose subnet contains the VIP',
       'The interface to which the VIP is added.',
       'eth0',
     ),
     label: optional(
       text('a label of at most 15 characters', /^[^\s/]{1,15}$/),
       'none',
-      'The address label that `ip addr` shows (IPv4 only).',
+      'The label of the VIP, which `ip addr` shows next to the address (IPv4 only).',
       '"eth0:web"',
     ),
     scope: defaulted(
       oneOf('global', 'link', 'host'),
       'global',
       'The scope of the VIP, as in `ip addr add … scope` (IPv4 only).',
-      'A VIP must normally be reachable from other networks.',
+      'The default scope is `global`, because a VIP must normally be reachable from other networks.',
       'link',
     ),
     broadcast: optional(
@@ -92,7 +92,7 @@ const fullVip = mapped(
       'none',
       'The broadcast address of the VIP (IPv4 only).',
       '192.0.2.255',
-      'A /32 has no broadcast address.',
+      'No broadcast address is set by default, because a VIP normally has the prefix length /32, which has no broadcast address.',
     ),
   }),
   (raw): VipConfig => ({

@@ -41,7 +41,8 @@ export function text(expected: string, pattern: RegExp = /^/): ValueParser<strin
     if (typeof raw.value !== 'string') return { because: `is not a string; put it in quotes: "${raw.source}"` };
     if (/(?<!\$)\$\{/.test(raw.value))
       return {
-        because: 'contains a secret reference, which this key does not support; to get a literal ${, write $${',
+        because:
+          'contains a secret reference, which this key does not support; if you mean the literal text ${, write $${',
       };
     const value = raw.value.replaceAll('$${', '${');
     if (value.includes('\0')) return { because: 'contains a NUL byte' };
@@ -53,7 +54,10 @@ export function text(expected: string, pattern: RegExp = /^/): ValueParser<strin
 export const textOrNumber = scalar<string>('a string or a number', { type: ['string', 'number'] }, (raw) => {
   if (typeof raw.value !== 'string') return raw.source;
   if (/(?<!\$)\$\{/.test(raw.value))
-    return { because: 'contains a secret reference, which this key does not support; to get a literal ${, write $${' };
+    return {
+      because:
+        'contains a secret reference, which this key does not support; if you mean the literal text ${, write $${',
+    };
   return raw.value.includes('\0') ? { because: 'contains a NUL byte' } : raw.value.replaceAll('$${', '${');
 });
 

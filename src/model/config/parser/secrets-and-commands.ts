@@ -15,13 +15,15 @@ export const secret = scalar<SecretSource>(
     const [, source, value] = REFERENCE.exec(raw.value) ?? [];
     if (source !== undefined && value !== undefined) return { source: source as 'env' | 'file' | 'cmd', value };
     if (/(?<!\$)\$\{/.test(raw.value))
-      return { because: 'mixes a secret reference with other text; the reference must be the whole value' };
+      return {
+        because: 'mixes a secret reference with other text; a reference such as ${env:NAME} must be the whole value',
+      };
     return raw.value === '' ? undefined : { source: 'literal', value: raw.value.replaceAll('$${', '${') };
   },
 );
 
 const argumentList = list(textOrNumber, 1);
-const COMMAND = 'a command as a list: the absolute path of a program, then its arguments';
+const COMMAND = 'a command written as a list: the absolute path of a program, followed by its arguments';
 
 /** The absolute path of a program, followed by its arguments. No shell is involved. */
 export const argv: ValueParser<Argv> = {

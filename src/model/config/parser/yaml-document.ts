@@ -77,7 +77,7 @@ export function parseYamlDocument(
     return { root: convertNode(document.contents, { path: '', keyPosition: null, depth: 0 }, state), findings };
   } catch (error) {
     // The YAML parser recurses into nested collections. A stack overflow is the only exception it is known to throw.
-    const cause = error instanceof RangeError ? 'it is nested too deeply' : String(error);
+    const cause = error instanceof RangeError ? 'its content is nested too deeply' : String(error);
     return { root: null, findings: [...findings, errorAtStart(`cannot parse the file as YAML: ${cause}`)] };
   }
 }
@@ -234,7 +234,7 @@ function parseKey(
     reportNodeError(
       isScalar(node) || isMap(node) || isSeq(node) ? node : null,
       location,
-      'a key must be a plain name',
+      'a key in a mapping must be a plain name, not a list or another mapping',
       state,
     );
     return null;

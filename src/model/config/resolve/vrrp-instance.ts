@@ -88,7 +88,9 @@ interface Participant {
 function listParticipants(name: string, raw: RawInstance, { report }: ResolveContext): Participant[] {
   const at = ['vrrp', name];
   if (raw.prefer !== undefined && raw.priority !== undefined) {
-    report([...at, 'priority'], '`prefer` and `priority` cannot be used together', { expected: 'only one of them' });
+    report([...at, 'priority'], '`prefer` and `priority` cannot be used together', {
+      expected: 'only one of the two keys',
+    });
   }
   if (raw.prefer === undefined && raw.priority === undefined) {
     const expected = 'prefer: [lb1, lb2], or priority: { lb1: 110, lb2: 100 }';

@@ -10,7 +10,8 @@ const thresholds = list(integer(0, 65535));
 /** The two numbers of net.ipv4.vs.sync_threshold. */
 const threshold: ValueParser<readonly [number, number]> = {
   ...thresholds,
-  expected: 'two numbers: the first packet to sync, and the period in packets',
+  expected:
+    'two numbers: the packet at which a connection is first synced, and the number of packets between later syncs',
   parse(raw, findings) {
     const before = findings.length;
     const [first, every, ...more] = thresholds.parse(raw, findings) ?? [];
@@ -29,41 +30,47 @@ export const sync = record('connection sync settings', {
     flag,
     'true',
     'Whether the directors synchronize their IPVS connection tables.',
-    'Without connection sync, a failover resets every connection.',
+    'Connection sync is enabled by default, because without it a failover resets every connection.',
     'true',
   ),
   interface: optional(
     interfaceName,
-    "the interface of each director's last `dip`",
+    "the last interface listed under each director's `dip`",
     'The interface for connection sync messages. These messages are not authenticated, so do not use an interface on the client network.',
     'eth1',
   ),
   id: optional(
     integer(1, 255),
-    'the VRID of the first instance, or 1 if there is none',
-    'The sync ID. A director accepts only connection sync messages with the same ID.',
+    'the VRID of the first VRRP instance, or 1 if the topology has no instance',
+    'The ID in connection sync messages. A director ignores messages whose ID differs from its own.',
     '51',
   ),
   threshold: defaulted(
     threshold,
     '[2, 50]',
-    'When a connection is synced to the other directors, written as [N, PERIOD]. The connection is first synced at its packet number N, and then again every PERIOD packets (net.ipv4.vs.sync_threshold).',
-    'With N = 2, a connection is synced even if it becomes idle right after the handshake. Packet 1 is the SYN, which the kernel does not sync.',
+    'Sets at which packets a connection is synced to the other directors, written as [N, PERIOD]. A connection is first synced at its Nth packet, and then again every PERIOD packets (net.ipv4.vs.sync_threshold).',
+    'By default a connection is first synced at its second packet, so it is synced even if it becomes idle right after the handshake. An earlier sync is not possible, because the kernel does not sync the first packet (the SYN).',
     '[2, 50]',
   ),
   maxlen: defaulted(
     integer(24, 65515),
     '64',
     'The maximum size of a connection sync message, in bytes.',
-    'The kernel delays a partly filled message for up to 2s. A small message fills up quickly and is sent sooner.',
+    'The default size is small, so that a sync message fills up quickly and is sent sooner. The kernel delays a partly filled message for up to 2s.',
     '128',
   ),
-  port: defaulted(port, '8848', 'The UDP port for connection sync messages.', "This is the kernel's default.", '8849'),
+  port: defaulted(
+    port,
+    '8848',
+    'The UDP port for connection sync messages.',
+    "lvsctl uses the kernel's default port for connection sync.",
+    '8849',
+  ),
   ttl: defaulted(
     integer(1, 255),
     '1',
     'The TTL of connection sync messages.',
-    'Sync messages should not leave the local network segment.',
+    'The default TTL is 1, because connection sync messages should not leave the local network.',
     '2',
   ),
   group: optional(
@@ -71,13 +78,13 @@ export const sync = record('connection sync settings', {
     '224.0.0.81, or ff02::81 if every `dip` of the sync interface is IPv6',
     'The multicast group for connection sync messages.',
     '224.0.0.82',
-    "224.0.0.81 is the kernel's default. The sync interface needs an address in the same family as the group.",
+    "224.0.0.81 is the kernel's default group. If the sync interface has only IPv6 addresses, an IPv6 group is used, because the interface needs an address in the same family as the group.",
   ),
 });
 
 /** The kernel stores these timeouts in whole seconds. */
 const kernelTimeout = duration({ min: '1s', max: '24d', step: '1s' });
-const vsSysctl = text('a sysctl under net.ipv4.vs, such as expire_nodest_conn', /^[a-z][a-z0-9_]*$/);
+const vsSysctl = text('the name of a sysctl under net.ipv4.vs (such as expire_nodest_conn)', /^[a-z][a-z0-9_]*$/);
 
 export const ipvs = record('IPVS settings', {
   timeouts: defaulted(
@@ -103,42 +110,42 @@ export const ipvs = record('IPVS settings', {
     }),
     '{}',
     'The timeouts of IPVS connection entries, as set by `ipvsadm --set`.',
-    "The kernel's timeouts are left unchanged.",
+    "By default lvsctl does not change the kernel's IPVS timeouts.",
     '{ tcp: 20m, tcp_fin: 1m, udp: 2m }',
   ),
   connection_table_bits: optional(
     integer(8, 20),
     "the kernel's default, 12",
-    'The number of hash buckets in the IPVS connection table, as a power of two. It takes effect when the ip_vs module is loaded. If the module is already loaded with another size, `lvsctl plan` warns until the director is rebooted.',
+    'The size of the IPVS connection table: a value of N gives 2^N hash buckets. The size takes effect when the ip_vs module is loaded. If the module is already loaded with another size, `lvsctl plan` warns until the director is rebooted.',
     '20',
-    'A larger table is needed only for far more than a million concurrent connections, because the hash chains then become long. Each bucket takes 8 bytes.',
+    "The kernel's default size is enough for most clusters. Lookups become slow only with far more than a million concurrent connections. In a larger table, each additional bucket takes 8 bytes.",
   ),
   on_start: defaulted(
     oneOf('adopt', 'flush'),
     'adopt',
-    'What the agent does with the existing IPVS table when it starts: `adopt` keeps and manages it, `flush` clears it.',
-    'Restarting the agent must not drop connections.',
+    'What a starting agent does with the existing IPVS table. With `adopt`, the agent keeps the entries and manages them. With `flush`, the agent clears the table.',
+    'By default the existing IPVS table is kept, because restarting the agent must not drop connections.',
     'flush',
   ),
   on_stop: defaulted(
     oneOf('keep', 'flush'),
     'keep',
-    'What the agent does with the IPVS table when it stops: `keep` leaves it in place, `flush` clears it. The VIPs are always removed.',
-    'With `keep`, open connections through this director continue to work after the agent stops.',
+    'What a stopping agent does with the IPVS table. With `keep`, the table stays in the kernel. With `flush`, the agent clears the table. In both cases the agent removes the VIPs.',
+    'By default the IPVS table is kept, so that open connections through this director continue to work after the agent stops.',
     'flush',
   ),
   probe_marks: defaulted(
     markRange,
     '0x4c560000/16',
-    'The range of firewall marks reserved for the agent. The agent uses one mark for each realserver that has a `via: vip` check. It uses the last marks of the range during planned failovers. Services and checks must not use these marks, and `lvsctl status` does not show them.',
-    'Other software is unlikely to use this range (0x4c56 is "LV" in ASCII).',
+    'The range of firewall marks reserved for the agent. The agent uses one mark for each realserver that has a `via: vip` check. The agent also uses the last marks of the range during planned failovers. Services and checks must not use these marks, and `lvsctl status` does not show them.',
+    'This range is the default because other software is unlikely to use this range (0x4c56 is "LV" in ASCII).',
     '0x4c570000/16',
   ),
   sysctl: defaulted(
     named(vsSysctl, textOrNumber),
     '{}',
-    'Sysctls under net.ipv4.vs, written without that prefix. They override the values that lvsctl sets by default: conn_reuse_mode 3 (with DR or TUN), expire_quiescent_template 1, expire_nodest_conn 0 (the agent may set it to 1 while a realserver with weight 0 still has connections), backup_only 0, sloppy_tcp 0 (except during a planned failover) and sync_sock_size 4194304.',
-    'lvsctl sets conn_reuse_mode to 3 so that IPVS chooses a realserver again when a client reuses a source port. Otherwise the new connection could go to a drained realserver. lvsctl sets expire_nodest_conn to 0 because, with 1, a single failed check could drop open connections.',
+    'IPVS sysctls to set on the directors, written without the prefix net.ipv4.vs. They override these defaults of lvsctl: conn_reuse_mode 3 (with DR or TUN), expire_quiescent_template 1, expire_nodest_conn 0, backup_only 0, sloppy_tcp 0 and sync_sock_size 4194304. The agent may set expire_nodest_conn to 1 while a realserver with weight 0 still has connections. It also enables sloppy_tcp during a planned failover.',
+    'lvsctl sets conn_reuse_mode to 3 so that IPVS chooses a realserver again when a client reuses a source port. Otherwise the new connection could go to a drained realserver. lvsctl sets expire_nodest_conn to 0 because the value 1 would let a single failed check drop open connections.',
     '{ expire_nodest_conn: 1 }',
   ),
 });
@@ -177,7 +184,7 @@ const smtp = record('mail server settings', {
     oneOf('required', 'starttls', 'none'),
     'starttls',
     'How the SMTP connection is encrypted. `required` uses TLS from the start, `starttls` upgrades the connection before sending anything, and `none` uses plain text. With `required` or `starttls`, no mail is sent unless TLS works and the system trusts the certificate.',
-    'Most mail servers offer STARTTLS for mail submission.',
+    'STARTTLS is the default, because most mail servers offer it for mail submission.',
     'required',
   ),
   user: optional(text('a user', /./), 'no authentication', 'The user name for SMTP authentication.', 'lvs'),
@@ -186,7 +193,7 @@ const smtp = record('mail server settings', {
     duration({ min: '1s', max: '10m' }),
     '30s',
     'The time limit for sending one email.',
-    'Some mail servers delay their greeting on purpose.',
+    'The default time limit is long, because some mail servers delay their greeting on purpose.',
     '10s',
   ),
 });
@@ -194,14 +201,14 @@ const smtp = record('mail server settings', {
 const webhook = record('{ url, headers }', {
   url: required(
     text('an http or https URL', /^https?:\/\/\S+$/),
-    'The URL that receives each alert as a JSON POST request: { schema: 1, id, at, cluster, director, kind, name, service, from, to, cause, late, message }. Any 2xx response within 10s counts as delivered. Redirects are not followed.',
+    'The URL that receives each alert as a JSON POST request. The request body has these fields: { schema: 1, id, at, cluster, director, kind, name, service, from, to, cause, late, message }. Any 2xx response within 10s counts as delivered. Redirects are not followed.',
     '"https://alerts.example.com/hook"',
   ),
   headers: defaulted(
     named(headerName, secret),
     '{}',
-    'Additional HTTP headers for the webhook. Their values are treated as secrets.',
-    'Many webhooks need no headers, because their token is part of the URL.',
+    'Additional HTTP headers for the webhook. The header values are treated as secrets.',
+    'No additional headers are sent by default, because many webhooks take their access token from the URL.',
     '{ authorization: "${env:HOOK_TOKEN}" }',
   ),
 });

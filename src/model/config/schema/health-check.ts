@@ -26,7 +26,7 @@ import { userName } from './track-script.ts';
 
 const hex = text('up to 1000 bytes as pairs of hexadecimal digits', /^(?:[0-9a-fA-F]{2}){1,1000}$/);
 const domainName = text(
-  'a domain name with labels of 1 to 63 characters and at most 253 in total, or . for the root',
+  'a domain name of at most 253 characters (1 to 63 in each label), or . for the root',
   /^(?!.{255})(?:\.|(?:[!-\-/-[\]-~]{1,63}\.){0,126}[!-\-/-[\]-~]{1,63}\.?)$/,
 );
 const trueOnly = literalTrue();
@@ -43,17 +43,17 @@ const datagram = required(
     scalar: payload,
     map: record('{ hex: … }', { hex: required(hex, 'The UDP payload as hexadecimal digits.', '"3031"') }),
   }),
-  'UDP check: sends this payload, given as text or as { hex: … }. `expect` uses the same notation.',
+  'UDP check: sends this payload, given as text or as { hex: … }. Write the expected reply (`expect`) in the same form, text or hex.',
   '{ hex: "3031" }',
 );
 const UDP_EXPECT_DEFAULT =
-  'none, so only an ICMP error fails the check. The check passes if any reply arrives. It also passes if nothing arrives before the timeout. In that case it waits at least 4s, because the kernel needs that long to report an unreachable host';
+  'none. Without `expect`, only an ICMP error fails the check: the check passes if any reply arrives, or if nothing arrives before the timeout. If nothing arrives, the check waits at least 4s, because the kernel needs that long to report an unreachable host';
 
 const kinds = {
   tcp: record('a tcp check', {
     tcp: required(
       alternatives<number | true>("a port, or true for the realserver's port", { scalar: portOrTrue() }),
-      "TCP check: connects to this port. `true` uses the realserver's port in the service.",
+      'TCP check: connects to this port. If the value is `true`, the check uses the port on which the realserver receives the traffic of this service.',
       '80',
     ),
     ...commonCheckFields,
@@ -75,7 +75,7 @@ const kinds = {
       flag,
       'true',
       "Whether the realserver's TLS certificate must be valid for the server name.",
-      'Browsers reject an invalid or expired certificate, so users see an outage.',
+      'The certificate is verified by default, because browsers reject an invalid or expired certificate. For users, that is an outage.',
       'false',
     ),
     expires_within: optional(
@@ -106,13 +106,13 @@ const kinds = {
       oneOf('A', 'AAAA', 'CNAME', 'MX', 'NS', 'PTR', 'SOA', 'SRV', 'TXT'),
       'A',
       'The DNS record type to query.',
-      'A is the most common record type.',
+      'The default is an A record (IPv4 address), because it is the most common record type.',
       'A',
     ),
     expect: optional(
       line,
       'none, so any response without an error code passes the check, even if it has no records',
-      'For a DNS check: the address, name or text that one record of the queried type must contain. For MX, SOA and SRV records, give one field, or all fields separated by spaces. If a truncated response lacks the value, the query is repeated over TCP within the same timeout.',
+      'For a DNS check: the address, name or text that one record of the queried type must contain. For MX, SOA and SRV records, give one field, or all fields separated by spaces. If the UDP response is truncated and does not contain the value, the query is repeated over TCP within the same timeout.',
       '192.0.2.1',
     ),
     ...commonCheckFields,
@@ -125,21 +125,21 @@ const kinds = {
   script: record('a script check', {
     script: required(
       argv,
-      "Script check: runs this command on the director for each realserver, with the realserver's address in the environment variable LVS_ADDRESS. Exit code 0 means up. On timeout, the process group is killed and the check fails. A command that runs as root is rejected if other users can modify it.",
+      "Script check: runs this command on the director for each realserver, with the realserver's address in the environment variable LVS_ADDRESS. Exit code 0 means that the realserver is up. If the command times out, its process group is killed and the check fails. The agent refuses to run the command as root if other users can modify the program.",
       '[/usr/local/bin/check-app]',
     ),
     sets_weight: defaulted(
       flag,
       'false',
-      "Lets the script's exit code set the realserver's weight, like keepalived's misc_dynamic. Exit code 0 means up, with the configured weight. Exit code 1 means down. An exit code N from 2 to 255 means up, with weight N minus 2. If several checks set a weight, the lowest weight applies. A drain, or a weight set by an operator, takes precedence.",
-      'Weights normally come from the topology.',
+      "Lets the script's exit code set the realserver's weight, like keepalived's misc_dynamic. Exit code 0 means up, with the configured weight. Exit code 1 means down. An exit code N from 2 to 255 means up, with weight N minus 2. If several checks set a weight, the lowest weight applies. A drain, or a weight set by an operator, overrides the weight from the script.",
+      'By default a script cannot change the weight, because weights normally come from the topology.',
       'true',
     ),
     user: defaulted(
       userName,
       'lvs-script',
       'The user that runs the check script.',
-      'A health check needs no privileges.',
+      'The default is an unprivileged user, because a health check needs no privileges.',
       'lvs-script',
     ),
     ...commonCheckFields,
@@ -147,7 +147,7 @@ const kinds = {
   file: record('a file check', {
     file: required(
       absolutePath,
-      'File check: passes while this file exists on the director. An inaccessible file counts as missing.',
+      'File check: passes while this file exists on the director. If the agent cannot access the file, the check fails.',
       '/run/app.up',
     ),
     ...commonCheckFields,
@@ -194,7 +194,7 @@ export type RawCheck = { [K in keyof Kinds]: { readonly kind: K } & Parsed<Kinds
 /** Kinds that need no argument and can be written as a single word. */
 const BARE_KINDS = ['tcp', 'ping', 'smtp'] as const;
 const KINDS = Object.keys(kinds) as (keyof Kinds)[];
-const EXPECTED = `a check: { KIND: argument, … } with one of ${KINDS.join(', ')}, or the word ${BARE_KINDS.join(', ')}`;
+const EXPECTED = `a check: { KIND: argument, … }, where KIND is one of ${KINDS.join(', ')}; or just one of the words ${BARE_KINDS.join(', ')}`;
 
 function parseCheck(raw: Raw, findings: Finding[]): RawCheck | undefined {
   if (raw.kind === 'list') return reportMismatch(raw, EXPECTED, findings);

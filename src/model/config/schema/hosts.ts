@@ -19,7 +19,7 @@ const sshWord = text('text without spaces', /^[^\s-]\S*$/);
 export const ssh = record('SSH settings', {
   host: optional(
     sshWord,
-    'the first `dip` of a director, or the first `rip` of a realserver',
+    "the first address in a director's `dip`, or the first address in a realserver's `rip`",
     'The address or host name for SSH connections.',
     'lb1.mgmt.example.com',
   ),
@@ -39,13 +39,13 @@ export const ssh = record('SSH settings', {
   ),
   transport: optional(
     oneOf('ssh2', 'openssh'),
-    'ssh2, or openssh if ssh_config sets CertificateFile or a KEY-cert.pub file is next to the key',
+    '`ssh2`; but `openssh` if you use an SSH certificate (ssh_config sets CertificateFile, or a KEY-cert.pub file is next to the key)',
     "The SSH client to use: `ssh2` is built into lvsctl; `openssh` runs the system's ssh, which also supports certificates, FIDO keys and smart cards.",
     'openssh',
   ),
   become: optional(
     oneOf('none', 'sudo', 'doas'),
-    'none if the user is root, otherwise sudo',
+    '`none` if the SSH user is root, otherwise `sudo`',
     'How lvsctl gets root privileges on the host.',
     'sudo',
   ),
@@ -59,7 +59,7 @@ const sysctlField = defaulted(
   sysctls,
   '{}',
   'Additional sysctls for this host. They are applied immediately and persist across reboots.',
-  'lvsctl already sets the sysctls that LVS needs. Use this key to tune the host for your traffic.',
+  'No additional sysctls are set by default, because lvsctl already sets those that LVS needs. Use this key to tune the host for your traffic.',
   '{ net.core.netdev_max_backlog: 10000 }',
 );
 
@@ -73,21 +73,21 @@ const sshField = optional(
 export const sshDefaults = optional(
   ssh,
   'the settings in ~/.ssh/config and the inventory',
-  "SSH settings for all hosts. A host's own `ssh` settings and the inventory override them.",
+  "SSH settings for all hosts. A host's own `ssh` settings and the inventory override these settings.",
   '{ user: admin, become: sudo }',
 );
 
 export const director = record('a director', {
   dip: required(
     named(interfaceName, oneOrMore(address), 1),
-    "The director's own IP addresses (DIPs): one address or a list for each interface. By default, VRRP runs on the first interface. It uses the first address of that interface that is in the same address family as the VIPs. Connection sync uses the last interface.",
+    "The director's own IP addresses (DIPs): one address or a list for each interface. By default, VRRP runs on the first interface listed here, and connection sync runs on the last. VRRP uses its interface's first address in the address family of the VIPs.",
     '{ eth0: [192.0.2.11, "2001:db8::11"], eth1: 198.51.100.11 }',
   ),
   vips: defaulted(
     list(vip),
     '[]',
-    'Static VIPs, which this director always holds, without VRRP.',
-    'With two or more directors, a VIP normally belongs to a VRRP instance so that it can fail over.',
+    'Static VIPs: virtual IP addresses that are always configured on this director and do not fail over with VRRP.',
+    'There are no static VIPs by default. With two or more directors, a VIP normally belongs to a VRRP instance so that it can fail over.',
     '[192.0.2.109]',
   ),
   ssh: sshField,
@@ -99,14 +99,14 @@ const gateway = alternatives('the address of a gateway, or { via: address, scope
   map: record('{ via: address, scope: rip | host }', {
     via: required(
       address,
-      "The VIP that the directors hold on the realserver's network. The realserver sends its replies through this gateway.",
+      "The address of the gateway through which the realserver sends its replies. Use a VIP that the directors have on the realserver's network.",
       '192.0.2.102',
     ),
     scope: defaulted(
       oneOf('rip', 'host'),
       'rip',
-      "Which traffic uses the gateway. `rip` adds a policy rule only for packets from the realserver's `rip`; `host` also changes the host's default route.",
-      'The default route carries your SSH session and all other traffic, so lvsctl changes it only if you set `scope: host`.',
+      "Which traffic of the realserver uses the gateway. With `scope: rip`, a policy routing rule selects only the packets sent from the realserver's `rip` address. With `scope: host`, the gateway also becomes the host's default route.",
+      "By default lvsctl does not change the host's default route, because that route carries your SSH session and all other traffic.",
       'host',
     ),
   }),
@@ -115,20 +115,20 @@ const gateway = alternatives('the address of a gateway, or { via: address, scope
 export const realserver = record('a realserver', {
   rip: required(
     oneOrMore(address),
-    "The realserver's own IP address (RIP), to which the directors forward traffic. You can list one IPv4 and one IPv6 address; each service uses the address that is in the same address family as its listeners.",
+    "The realserver's own IP address (RIP), to which the directors forward traffic. You can list one IPv4 and one IPv6 address. Each service then uses the address that has the same family as the VIPs of the service.",
     '[192.0.2.21, "2001:db8::21"]',
   ),
   weight: defaulted(
     integer(0, 65535),
     '1',
-    "The realserver's weight in every service that does not override it. With weight 0 it gets no new connections.",
-    'All realservers get an equal share of the traffic.',
+    "The realserver's scheduling weight. A service can set a different weight for this realserver. A realserver with weight 0 gets no new connections.",
+    'By default all realservers have the same weight, so they get equal shares of the traffic.',
     '4',
   ),
   gateway: optional(
     gateway,
-    'none; required for NAT',
-    "For NAT: the VIP that the directors hold on the realserver's network. The realserver sends its replies through this gateway.",
+    'none; a realserver of a NAT service must set this key',
+    "The gateway through which the realserver sends its replies in NAT mode. Use a VIP that the directors have on the realserver's network.",
     '{ via: 192.0.2.102, scope: host }',
   ),
   ssh: sshField,

@@ -33,19 +33,24 @@ const pattern = scalar<string>('a regular expression', { type: 'string', format:
 });
 
 export const httpFields = {
-  host: optional(hostName, 'the probed address and port', 'The Host header of the HTTP request.', 'www.example.com'),
+  host: optional(
+    hostName,
+    'the address and port to which the check connects',
+    'The Host header of the HTTP request.',
+    'www.example.com',
+  ),
   method: defaulted(
     oneOf('GET', 'HEAD', 'OPTIONS', 'POST'),
     'GET',
     'The method of the HTTP request.',
-    'Browsers use GET.',
+    'The default method is GET, because browsers use GET to load a page.',
     'HEAD',
   ),
   headers: defaulted(
     named(token, line),
     '{}',
     'Additional headers for the HTTP request.',
-    'The check always sends the Host, User-Agent and Connection headers, and most servers need no others.',
+    'No additional headers are sent by default, because most servers need only Host, User-Agent and Connection. The check always sends these three.',
     '{ x-probe: lvs }',
   ),
   status: defaulted(
@@ -58,19 +63,19 @@ export const httpFields = {
     }),
     '[200-299]',
     'The HTTP status codes that pass the check. Redirects are not followed.',
-    'A redirect or an error page does not show that the requested page works.',
+    'By default only 2xx statuses pass, because a redirect or an error page does not prove that the requested page works.',
     '[200-204, 301]',
   ),
   md5: optional(
     text('32 hexadecimal digits', /^[0-9a-fA-F]{32}$/),
     'not checked',
-    'The MD5 digest that the response body must have. `lvsctl digest URL` prints it.',
+    'The MD5 digest that the response body must have. `lvsctl digest URL` prints the digest of a page.',
     'd41d8cd98f00b204e9800998ecf8427e',
   ),
   sha256: optional(
     text('64 hexadecimal digits', /^[0-9a-fA-F]{64}$/),
     'not checked',
-    'The SHA-256 digest that the response body must have. `lvsctl digest URL` prints it.',
+    'The SHA-256 digest that the response body must have. `lvsctl digest URL` prints the digest of a page.',
     'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855',
   ),
   body: optional(pattern, 'not checked', 'A regular expression that the response body must match.', '"^ok"'),

@@ -10,11 +10,11 @@ export const metrics = record('{ port, interface, textfile }', {
     'no port is opened',
     "The TCP port on which each agent serves GET /metrics for Prometheus. The agent listens only on the director's own address. There is no authentication.",
     '9184',
-    'Metrics are also available over SSH (`lvsctl metrics`) and as a file for node_exporter (`textfile`).',
+    'No port is opened by default, because metrics are also available over SSH (`lvsctl metrics`) and as a file for node_exporter (`textfile`).',
   ),
   interface: optional(
     interfaceName,
-    "the interface of each director's last `dip`",
+    "the last interface listed under each director's `dip`",
     "The interface on which the agent serves metrics. The agent listens on the director's own address (`dip`) on that interface. Do not use an interface on the client network.",
     'eth1',
   ),

@@ -11,8 +11,8 @@ const command = (when: string, exampleArgument: string) =>
 export const notifyUser = defaulted(
   userName,
   'lvs-script',
-  'The user that runs the notify commands. Root is allowed only if no other user can modify the program or its parent folders.',
-  'Notify commands normally need no privileges.',
+  'The user that runs the notify commands. A command may run as root only if no other user can modify the program or its parent folders.',
+  'The default is an unprivileged user, because notify commands normally need no privileges.',
   'lvs-script',
 );
 
@@ -21,11 +21,11 @@ const notify = record('commands to run on state transitions', {
   backup: command('when the instance or sync group becomes BACKUP', 'down'),
   fault: command('when the instance or sync group goes to FAULT', 'fault'),
   stop: command(
-    'when the instance or sync group stops. This happens when it is removed from the configuration, or when the agent is stopped (but not when the agent is restarted)',
+    'when the instance or sync group stops. An instance or group stops when it is removed from the configuration, or when the agent is stopped (but not when the agent is restarted)',
     'stop',
   ),
   any: command(
-    'on every state transition, after the command for that state. As in keepalived, four arguments are appended: the type (INSTANCE or GROUP), the name, the new state (MASTER, BACKUP, FAULT or STOP), and the priority (0 for a group)',
+    'on every VRRP state transition. It runs after the command for the specific state (such as `master`). As in keepalived, the agent appends four arguments: the type (INSTANCE or GROUP), the name, the new state (MASTER, BACKUP, FAULT or STOP), and the priority (0 for a group)',
     'any',
   ),
   user: notifyUser,
@@ -35,13 +35,13 @@ export const notifyField = defaulted(
   notify,
   '{}',
   'Commands to run on VRRP state transitions. They run one at a time, in order, for at most 30s each. When a command exits, its child processes are killed. Each command gets the environment variables LVS_CLUSTER, LVS_DIRECTOR, LVS_TYPE, LVS_NAME, LVS_STATE, LVS_FROM, LVS_PRIORITY, LVS_CAUSE, LVS_TIME and LVS_VIPS.',
-  'Commands run only if you configure them.',
+  'No notify commands run by default, because they depend on your environment.',
   '{ master: [/usr/local/bin/announce, up] }',
 );
 export const alertField = defaulted(
   flag,
   'true',
-  'Whether state transitions are sent as alerts. Requires the top-level `alerts` section.',
-  'If alerts are configured, they should include failovers.',
+  'Whether the agent sends an alert when the VRRP state changes. Alerts are sent only if the top-level `alerts` section is set.',
+  'VRRP state changes are sent by default, because an operator who configures alerts normally wants to know about failovers.',
   'false',
 );

@@ -20,16 +20,16 @@ export const scheduler = alternatives<RawScheduler>('a scheduler such as wlc, or
     flags: defaulted(
       list(oneOf('port')),
       '[]',
-      "Scheduler flags. With `port`, sh and mh hash the client's source port as well as its address.",
-      'Without `port`, each client stays on one realserver. With `port`, the connections of one client are spread across realservers.',
+      "Flags for the IPVS scheduler. With the `port` flag, the sh and mh schedulers hash the client's source port as well as the client's address.",
+      'No flags are set by default, so that sh and mh keep each client on one realserver. The `port` flag would spread the connections of one client across realservers.',
       '[port]',
     ),
     fallback: optional(
       flag,
-      'true for sh and mh',
+      'true for the sh and mh schedulers',
       'Whether the sh and mh schedulers choose another realserver when the realserver selected by the hash is drained or down.',
       'true',
-      'Without fallback, clients that hash to a drained realserver are refused.',
+      'Fallback is enabled by default, because without it IPVS refuses the clients whose hash selects a drained realserver.',
     ),
   }),
 });
@@ -57,8 +57,8 @@ export const persistence = alternatives<RawPersistence>('a duration, or { timeou
     timeout: defaulted(
       persistenceTime,
       '5m',
-      'How long a client stays assigned to the same realserver after its last connection.',
-      'This is longer than most pauses between the requests of one user.',
+      "How long a client stays assigned to the same realserver after the client's last connection.",
+      "The default of 5m keeps a user on one realserver, because most pauses between a user's requests are shorter.",
       '6m',
     ),
     netmask: optional(
@@ -66,7 +66,7 @@ export const persistence = alternatives<RawPersistence>('a duration, or { timeou
       'none, so each client address is assigned to a realserver separately',
       'The netmask that groups clients for persistence. All clients in the same subnet are sent to the same realserver.',
       '255.255.255.0',
-      'A netmask is needed only if one client connects through several proxies.',
+      'There is no netmask by default. You need one only if a client connects through several proxies, and so from several addresses.',
     ),
   }),
 });

@@ -21,7 +21,7 @@ import { track } from './vrrp-track.ts';
 const authentication = record('{ pass: … }', {
   pass: required(
     secret,
-    'The VRRP version 2 password, at most 8 bytes. It is sent in plain text, so use it only for compatibility with other VRRP routers.',
+    'The VRRP version 2 password, at most 8 bytes. The password is sent in plain text, so use this key only for compatibility with other VRRP routers.',
     '"${env:VRRP_PASS}"',
   ),
 });
@@ -29,14 +29,14 @@ const authentication = record('{ pass: … }', {
 const hmac = record('{ key, mode }', {
   key: required(
     secret,
-    'The shared HMAC key, 32 to 64 bytes: a passphrase, or `hex:` followed by hex digits, as in keepalived. A new key becomes active once all directors have it. The key ID in advertisements is derived from the key. To choose the ID yourself, write it before `hex:` (as in `2 hex:00…`).',
+    'The shared HMAC key, 32 to 64 bytes long. Write a passphrase, or `hex:` followed by hex digits, as in keepalived. A new key becomes active once all directors have it. Each advertisement carries a key ID, which is normally derived from the key. To choose the ID yourself, write the ID before `hex:` (as in `2 hex:00…`).',
     '"${file:secrets/vrrp.key}"',
   ),
   mode: defaulted(
     oneOf('receive', 'permissive', 'enforce'),
     'enforce',
-    "How signatures are used. `receive` accepts signed advertisements but sends unsigned ones (keepalived's receive-only). `permissive` sends signed advertisements, and accepts both signed and unsigned ones. `enforce` sends signed advertisements and drops unsigned ones.",
-    'The other modes accept unsigned advertisements and are meant only for migrations.',
+    "Whether the director signs its VRRP advertisements, and whether it accepts unsigned ones. `receive` accepts signed advertisements but sends unsigned ones (keepalived's receive-only). `permissive` sends signed advertisements, and accepts both signed and unsigned ones. `enforce` sends signed advertisements and drops unsigned ones.",
+    'The default is `enforce`, because the other modes accept unsigned advertisements. Use those modes only during a migration.',
     'enforce',
   ),
 });
@@ -45,15 +45,15 @@ const startAfter = record('{ link_up, verdicts }', {
   link_up: defaulted(
     duration({ min: '0s', max: '10m' }),
     '2s',
-    "How long the interface's link must be up before the instance may become MASTER.",
-    'Switch ports do not forward traffic immediately (spanning tree may take 30s).',
+    "How long the link of the instance's interface must be up before the instance may become MASTER.",
+    'By default the instance waits 2s, because a switch port does not forward traffic immediately after its link comes up. With spanning tree, the port may need 30s.',
     '10s',
   ),
   verdicts: defaulted(
     flag,
     'true',
-    'Whether to wait for the first result of every health check, for at most 10s, before becoming MASTER.',
-    'A director should not take the VIPs before it knows which realservers are healthy.',
+    'Whether a starting director waits for the first result of every health check before it becomes MASTER. The director waits for at most 10s.',
+    'By default a director waits for the check results, because it should not take the VIPs before it knows which realservers are healthy.',
     'true',
   ),
 });
@@ -63,62 +63,66 @@ const version: ValueParser<2 | 3> = scalar('2 or 3', { enum: [2, 3] }, ({ value 
 );
 
 export const instance = record('a VRRP instance', {
-  vrid: required(integer(1, 255), 'The virtual router ID (VRID). It must be unique on its network segment.', '51'),
+  vrid: required(
+    integer(1, 255),
+    'The virtual router ID (VRID). No other VRRP instance on the same network may use this ID.',
+    '51',
+  ),
   version: defaulted(
     version,
     '3',
     'The VRRP protocol version.',
-    'Version 3 supports IPv6 and sub-second intervals. Use version 2 only for older peers.',
+    'The default is version 3, because it supports IPv6 and sub-second intervals. Use version 2 only for older peers.',
     '2',
   ),
   interface: optional(
     interfaceName,
-    "the interface of each director's first `dip`",
+    "the first interface listed under each director's `dip`",
     'The interface on which the instance sends and receives VRRP advertisements.',
     'eth1',
   ),
   vips: required(
     list(vip, 1),
-    'The VIPs of the instance. The MASTER holds them and lists them in its advertisements.',
+    'The VIPs of the instance. The MASTER adds these addresses to its interfaces and lists them in its advertisements.',
     '[192.0.2.100]',
   ),
   extra_vips: defaulted(
     list(vip),
     '[]',
     'Additional VIPs that fail over with the instance but are not listed in advertisements.',
-    'This key is needed only for VIPs that do not fit in an advertisement or are in the other address family.',
+    'There are no extra VIPs by default. Use this key only for VIPs that do not fit in an advertisement, or whose address family differs from that of `vips`.',
     '[192.0.2.102]',
   ),
   prefer: optional(
     list(name, 1),
     'none; you must set either `prefer` or `priority`',
-    'The directors that run the instance, most preferred first. They get the priorities 110, 100, 90 and so on.',
+    'The directors that run the instance, with the preferred MASTER first. In this order, the directors get the VRRP priorities 110, 100, 90 and so on.',
     '[lb1, lb2]',
   ),
   priority: optional(
     named(name, integer(1, 255)),
     'derived from `prefer`',
-    'The VRRP priority of each director, as an alternative to `prefer`. 255 marks the address owner.',
+    "The VRRP priority of each director, as an alternative to `prefer`. Priority 255 means that the VIP is that director's own address (the VRRP address owner).",
     '{ lb1: 110, lb2: 100 }',
   ),
   advert_interval: defaulted(
     duration({ min: '10ms', max: '255s', step: '10ms' }),
     '1s',
-    'The time between VRRP advertisements. A BACKUP takes over after three missed advertisements plus a skew time. Version 3 allows 10ms to 40950ms; version 2 allows only whole seconds.',
-    'With 1s or more, an agent can restart without causing a failover. With 100ms, a failover takes about 0.4s.',
+    'The time between VRRP advertisements. A BACKUP takes over after three missed advertisements plus a short delay that depends on its priority (the skew time). Version 3 allows 10ms to 40950ms; version 2 allows only whole seconds.',
+    'The default is 1s, because an agent can then restart without causing a failover. A shorter interval makes failovers faster: with 100ms, a failover takes about 0.4s.',
     '100ms',
   ),
   source: optional(
     address,
-    'the first `dip` on the interface that is in the same address family as `vips`; for IPv6 multicast, the link-local address of the interface',
-    'The source address of advertisements. It applies to the director that has this address as a `dip`.',
+    "the director's first `dip` address that is on the instance's interface and in the address family of `vips`; for IPv6 multicast, the link-local address of the interface",
+    'The source address of VRRP advertisements. The setting applies only to the director that lists this address in its `dip`.',
     '198.51.100.11',
   ),
   garp: defaulted(
     garp,
     '{}',
-    'Gratuitous ARP, which a new MASTER sends to update the ARP caches of its neighbours.',
-    'A new MASTER sends 5 packets immediately, 5 more after 5s, and then one every 60s. This reaches every switch and corrects ARP caches that are out of date.',
+    'Settings for the gratuitous ARP that a new MASTER sends to update the ARP caches of its neighbours.',
+    'By default a new MASTER sends 5 gratuitous ARP packets immediately, 5 more after 5s, and then one every 60s. The repeats ensure that every switch is reached and that outdated ARP caches are corrected.',
     '{ count: 3, refresh: 120s }',
   ),
   hmac: optional(
@@ -130,15 +134,15 @@ export const instance = record('a VRRP instance', {
   preempt: defaulted(
     flag,
     'false',
-    'Whether a director with a higher priority takes over from a running MASTER. A sync group preempts if any of its members does.',
-    'A director that has just come back knows only some of the open connections, so a takeover would drop the others.',
+    'Whether a director with a higher priority takes over from a running MASTER. A sync group preempts if this key is true for any instance in the group.',
+    'Preemption is off by default, because a director that has just restarted knows only some of the open connections. If it took over, the connections that it does not know would be dropped.',
     'true',
   ),
   preempt_delay: defaulted(
     duration({ min: '0s', max: '1d' }),
     '0s',
-    'How long a director waits before it preempts. The delay starts when the director first sees a MASTER with a lower priority. It also applies when a tracker has lowered the priority of the MASTER.',
-    'If preemption is enabled, it is usually wanted immediately.',
+    "How long a director waits before it takes over from a MASTER with a lower priority. The delay starts when the director first sees such a MASTER. The delay also applies if the MASTER's priority was lowered by a failed `track` entry.",
+    'There is no delay by default, because an operator who enables `preempt` usually wants the takeover to happen immediately.',
     '30s',
   ),
   virtual_mac: defaulted(
@@ -146,16 +150,16 @@ export const instance = record('a VRRP instance', {
       enabled: defaulted(
         flag,
         'false',
-        "Puts the VIPs on a macvlan interface with the VRRP virtual MAC address, so that neighbours need no ARP update after a failover. The interface is vrrp.VRID with MAC 00:00:5e:00:01:VRID, or vrrp6.VRID with 00:00:5e:00:02:VRID for IPv6. VIPs on an interface other than the instance's are not affected.",
-        "Gratuitous ARP is enough for most networks. Wireless networks drop frames from an unknown MAC address. By default, hypervisors and cloud networks drop them too. Also, client traffic would arrive on vrrp.VRID, so firewall rules for the instance's interface would no longer match.",
+        "Puts the VIPs on a macvlan interface with the VRRP virtual MAC address, so that neighbours need no ARP update after a failover. For IPv4, the interface is named vrrp.VRID and has the MAC 00:00:5e:00:01:VRID. For IPv6, it is named vrrp6.VRID and has the MAC 00:00:5e:00:02:VRID. VIPs that are not on the instance's interface do not use the virtual MAC.",
+        "The virtual MAC is off by default, because gratuitous ARP is enough for most networks and a virtual MAC can cause problems. Wireless networks drop frames from an unknown MAC address, and hypervisors and cloud networks usually drop them too. Also, client traffic would arrive on the interface vrrp.VRID, so firewall rules for the instance's interface would no longer match.",
         'true',
       ),
       transmit_from: optional(
         oneOf('virtual', 'base'),
-        'virtual for multicast, base for unicast',
+        '`virtual` with `transport: multicast`, and `base` with `transport: unicast`',
         "The source MAC address of advertisements: `virtual` is the virtual MAC, and `base` is the real MAC address of the instance's interface.",
         'base',
-        "RFC 9568 section 7.2 requires the virtual MAC, so that switches learn its port. Unicast cannot use the virtual MAC: the director sends ARP requests to find its peers, and the peers would then associate the director's own IP address with the virtual MAC.",
+        "With multicast, the default is the virtual MAC: RFC 9568 section 7.2 requires it, so that switches learn on which port that MAC is. With unicast, the default is the real MAC, because the director sends ARP requests to find its peers. If these requests came from the virtual MAC, the peers would associate the director's own IP address with the virtual MAC.",
       ),
     }),
     '{}',
@@ -166,15 +170,15 @@ export const instance = record('a VRRP instance', {
   track: defaulted(
     track,
     '{}',
-    "The interfaces, scripts, services and files that the instance tracks. A failure lowers the director's priority or puts the instance into FAULT.",
-    "The instance's own interface and the interfaces of its VIPs are always tracked.",
+    "The interfaces, scripts, services and files that the VRRP instance monitors. Each entry is called a tracker. When a tracker is down, the director's priority is lowered or the instance goes to FAULT.",
+    'This section is optional, because the instance always tracks its own interface and the interfaces of its VIPs.',
     '{ scripts: [{ name: nginx, weight: -30 }] }',
   ),
   start_after: defaulted(
     startAfter,
     '{}',
     'Conditions that must be met after start-up before the instance may become MASTER.',
-    'A booting director must not become MASTER before its link works and its IPVS table is ready.',
+    'By default a booting director waits until its link works and its IPVS table is ready, because it cannot serve clients before then.',
     '{ link_up: 10s, verdicts: true }',
   ),
   notify: notifyField,
@@ -183,13 +187,13 @@ export const instance = record('a VRRP instance', {
     oneOf('unicast', 'multicast'),
     'unicast',
     'Whether advertisements are sent by unicast or by multicast.',
-    'Unicast also works in cloud networks, which usually do not support multicast. It needs no extra settings, because the topology lists the addresses of all directors.',
+    'The default is unicast, because it also works in cloud networks, which usually do not support multicast. Unicast needs no extra settings, because the topology lists the addresses of all directors.',
     'multicast',
   ),
   multicast_group: optional(
     address,
     '224.0.0.18, or ff02::12 for IPv6',
-    'The multicast group for advertisements with `transport: multicast`.',
+    'The multicast group to which VRRP advertisements are sent. This key applies only with `transport: multicast`.',
     '224.0.0.118',
   ),
   authentication: optional(
@@ -201,20 +205,20 @@ export const instance = record('a VRRP instance', {
   peers: defaulted(
     list(address),
     '[]',
-    'The addresses of VRRP routers that lvsctl does not manage, such as keepalived during a migration.',
-    'The directors in the topology are peers automatically.',
+    'The addresses of other VRRP routers in this instance that lvsctl does not manage, such as a host that still runs keepalived during a migration.',
+    'The list is empty by default, because the directors in the topology are already VRRP peers of each other.',
     '[192.0.2.14]',
   ),
   checksum: defaulted(
     oneOf('pseudo-header', 'plain'),
     'pseudo-header',
     'Whether the checksum of VRRP version 3 over IPv4 includes the IP pseudo-header (`pseudo-header`) or not (`plain`).',
-    'RFC 5798, keepalived and FRR include the pseudo-header and discard packets without it. RFC 9568 and some routers omit it.',
+    'By default the checksum includes the pseudo-header, as in RFC 5798. keepalived and FRR discard packets whose checksum omits it. RFC 9568 and some routers omit the pseudo-header.',
     'plain',
   ),
 });
 
-export const syncGroup = alternatives('a list of instances, or { members, notify, alert }', {
+export const syncGroup = alternatives('a list of instance names, or { members, notify, alert }', {
   list: mapped(list(name, 1), (members) => ({ members, notify: notifyField.fallback(), alert: true })),
   map: record('{ members, notify, alert }', {
     members: required(list(name, 1), 'The VRRP instances that become MASTER and BACKUP together.', '[public, plain]'),

@@ -20,7 +20,7 @@ function checkServiceFamily({ config, report }: RuleContext): void {
   }
 }
 
-const ROUTABLE_ADDRESS_HINT = { expected: 'a global or unique local address' };
+const ROUTABLE_ADDRESS_HINT = { expected: 'a global or unique local IPv6 address' };
 
 function checkLinkLocalListeners({ config, report }: RuleContext): void {
   for (const { name, listen } of config.services) {
@@ -52,10 +52,14 @@ function checkGatewayAddresses({ config, report }: RuleContext): void {
     if (via === undefined) continue;
     const steps = ['realservers', name, 'gateway'];
     if (isLinkLocal(via))
-      report(steps, `the gateway ${via} is a link-local address, so its interface is ambiguous`, ROUTABLE_ADDRESS_HINT);
+      report(
+        steps,
+        `the gateway ${via} is a link-local address, so lvsctl cannot tell which interface leads to the gateway`,
+        ROUTABLE_ADDRESS_HINT,
+      );
     else if (rips.every((rip) => getFamily(via) !== getFamily(rip))) {
       report(steps, `the gateway ${via} is not in the same address family as ${rips.join(' and ')}`, {
-        expected: 'addresses of the same family',
+        expected: 'a gateway in the same address family as the `rip` of the realserver',
       });
     }
   }

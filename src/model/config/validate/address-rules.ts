@@ -61,7 +61,7 @@ function checkDuplicateHostAddresses({ config, report }: RuleContext): void {
       if (other !== undefined) report(steps, `${rip} is already the address of ${other}`);
       else if (rips.findIndex((address) => getFamily(address) === getFamily(rip)) < index) {
         report(steps, `${name} already has an IPv${getFamily(rip)} address`, {
-          expected: 'at most one address per family',
+          expected: 'at most one IPv4 and one IPv6 address',
         });
       }
       owners.set(rip, name);
@@ -86,7 +86,7 @@ function checkVipIsNotHostAddress({ config, report }: RuleContext): void {
     const speakers = config.instances.find(({ name }) => name === instance)?.speakers ?? [];
     if (speakers.some((speaker) => speaker.director === director && speaker.priority === 255)) continue;
     report(steps, `${vip.address} cannot be a VIP: it is the address of director ${director}`, {
-      expected: 'an address that no host uses, or priority 255 for that director',
+      expected: 'an address that no host uses, or priority 255 (address owner) for the director that has this address',
     });
   }
 }
@@ -126,13 +126,14 @@ function checkAdvertisedVips({ config, report }: RuleContext): void {
     const maxVips = family === 4 ? 255 : 90;
     if (vips.length > maxVips) {
       report(['vrrp', name, 'vips'], `${vips.length} VIPs do not fit in one VRRP advertisement`, {
-        expected: `at most ${maxVips}; move the others to extra_vips`,
+        expected: `at most ${maxVips} VIPs; move the other VIPs to extra_vips`,
       });
     }
     for (const [index, vip] of vips.entries()) {
       if (getFamily(vip.address) === family) continue;
       report(['vrrp', name, 'vips', index], 'the instance mixes IPv4 and IPv6 VIPs', {
-        expected: 'a separate instance for each address family; only extra_vips may mix them',
+        expected:
+          'a separate instance for each address family; only extra_vips may contain addresses of the other family',
       });
     }
   }

@@ -6,7 +6,7 @@ function checkSmtpCredentials({ config, report }: RuleContext): void {
   if (smtp === null || (smtp.user === null) === (smtp.password === null)) return;
   const [present, missing] = smtp.user === null ? (['password', 'user'] as const) : (['user', 'password'] as const);
   report(['alerts', 'smtp', present], `\`${present}\` is set, but \`${missing}\` is missing`, {
-    expected: 'both keys or neither',
+    expected: 'both keys, or neither of them',
   });
 }
 

@@ -23,7 +23,7 @@ export function findTargetProblem({ kind, target }: CheckConfig, realserver: Add
       ? undefined
       : [
           `${ignoredKeys} cannot be used in a file check, which only looks for a file on the director`,
-          'only the path and timing keys',
+          'only the `file` path and timing keys such as `interval`',
         ];
   }
   if (kind === 'script') {
@@ -32,14 +32,17 @@ export function findTargetProblem({ kind, target }: CheckConfig, realserver: Add
       ? undefined
       : [
           `${ignoredKeys} cannot be used in a script check, because the script opens its own connections`,
-          'these values to be passed as arguments of the command',
+          'a script check without these keys; pass their values as arguments of the command instead',
         ];
   }
   if (kind === 'ping' && (port !== null || (from !== null && from.port !== 0)))
-    return ['a ping check cannot have a port', 'no port'];
+    return ['a ping check cannot have a port', 'a ping check without `port`'];
   const probed = address ?? realserver;
   if (from === null || from.address === null || getFamily(from.address) === getFamily(probed)) return undefined;
-  return [`cannot probe ${probed} from ${from.address}: the address families differ`, 'addresses of the same family'];
+  return [
+    `cannot probe ${probed} from ${from.address}: the address families differ`,
+    'source and destination addresses of the same family',
+  ];
 }
 
 /** Rejects an `expect` value that an A or AAAA record can never contain. */

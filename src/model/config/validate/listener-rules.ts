@@ -30,7 +30,7 @@ function checkServiceMarks({ config, report }: RuleContext): void {
     const other = seen.get(mark);
     if (other !== undefined) {
       report(['services', name, 'fwmark'], `mark ${mark} is already used by service ${other}`, {
-        expected: 'another mark, or auto',
+        expected: 'another firewall mark, or `fwmark: auto`',
       });
     }
     seen.set(mark, name);
@@ -38,9 +38,9 @@ function checkServiceMarks({ config, report }: RuleContext): void {
       const range = `0x${probeMarks.base.toString(16)}/${probeMarks.prefixLength}`;
       report(
         ['services', name, 'fwmark'],
-        `mark ${mark} (0x${mark.toString(16)}) is in the range ${range}, which is reserved for probes`,
+        `mark ${mark} (0x${mark.toString(16)}) is in the range ${range}, which is reserved for probes of \`via: vip\` health checks`,
         {
-          expected: 'a mark outside ipvs.probe_marks',
+          expected: 'a firewall mark outside the range set in ipvs.probe_marks',
         },
       );
     }
@@ -81,7 +81,9 @@ function checkListenerFamilies(
   }
   if (persistence !== null && families.has(4) && persistence.netmask > 32) {
     const steps = ['services', name, 'persistence', 'netmask'];
-    report(steps, `the prefix length /${persistence.netmask} is too long for IPv4`, { expected: 'at most 32' });
+    report(steps, `the prefix length /${persistence.netmask} is too long for IPv4`, {
+      expected: 'a prefix length of at most 32',
+    });
   }
 }
 

@@ -89,6 +89,10 @@ function findGroupNameConflicts(root: Raw): Finding[] {
     .map((group) => {
       const raw = findClosestNode(root, ['groups', group]);
       const at = { ...raw, position: raw.keyPosition ?? raw.position };
-      return createNodeError(at, `the group name '${group}' is already used by a realserver`, 'a unique name');
+      return createNodeError(
+        at,
+        `the group name '${group}' is already used by a realserver`,
+        'a group name that no realserver has',
+      );
     });
 }

@@ -29,7 +29,7 @@ function checkReturnPath(
   const { gateway, name } = realserver;
   if (gateway === null) {
     const message = `realserver ${name} has no \`gateway\`, but NAT replies must return through the director`;
-    const expected = `gateway: ADDRESS under realservers.${name}, set to an inside VIP of the directors`;
+    const expected = `gateway: ADDRESS under realservers.${name}, where ADDRESS is a VIP that the directors have on the realserver's network`;
     report(findRealserverEntryPath(context, service.name, name), message, { expected });
     return;
   }
@@ -53,8 +53,8 @@ function checkReturnPath(
     report(steps, `NAT replies of service ${service.name} use the gateway ${gateway.via}, ${reason}`, {
       expected:
         inside?.instance === null || outside.instance === null || inside === undefined
-          ? 'an address held by the same director or instance as the listener'
-          : `instances ${outside.instance} and ${inside.instance} in one sync group`,
+          ? 'a gateway address that is on the same director, or in the same VRRP instance, as the VIP of the service'
+          : `a sync group that contains the instances ${outside.instance} and ${inside.instance}`,
     });
   }
 }
@@ -95,7 +95,7 @@ function checkNatSorryServer({ config, report }: RuleContext): void {
       (LOOPBACK_V4 !== undefined && isInNetwork(sorry.address, LOOPBACK_V4, 8)) || sorry.address === LOOPBACK_V6;
     if (!isLoopback) continue;
     report(['services', name, 'sorry', 'address'], `NAT to the loopback address ${sorry.address} does not work`, {
-      expected: 'sorry: local',
+      expected: '`sorry: local` for a sorry server that runs on the director',
     });
   }
 }
@@ -111,7 +111,7 @@ function checkSctpWithNat({ config, report }: RuleContext): void {
     if (mode !== 'nat' || index === -1) continue;
     report(
       ['services', name, 'listen', index],
-      'SCTP does not work with NAT, because its replies bypass the director',
+      'SCTP does not work with NAT, because SCTP replies bypass the director',
       {
         expected: 'mode: dr or tun',
       },

@@ -73,7 +73,7 @@ function checkDestinationFamily(
   if (mismatch === undefined || new Set(listen.map((listener) => getFamily(listener.address))).size > 1) return;
   const message = `realserver ${realserver} (${address}) is not in the same address family as ${mismatch.address}`;
   context.report(findRealserverEntryPath(context, name, realserver), message, {
-    expected: 'addresses of the same family',
+    expected: 'a realserver address in the address family of the service',
   });
 }
 
@@ -130,7 +130,7 @@ function findCheckProblem(
   if (usesPort(check.kind) && check.target.port === null && anyPort) {
     return [
       `the ${check.kind} check needs a port, because the service listens on several ports or on port 0 (any port)`,
-      'port: NUMBER',
+      '`port: NUMBER` in the check',
     ];
   }
   if ((check.kind === 'http' || check.kind === 'https') && check.method === 'HEAD') {

@@ -12,7 +12,7 @@ function checkSchedulerFlags({ rawTopology, report }: RuleContext): void {
   for (const [name, { scheduler }] of rawTopology.services) {
     if (hasFallbackFlag(scheduler.name)) continue;
     const steps = (key: string) => ['services', name, 'scheduler', key];
-    const hint = { expected: 'sh or mh' };
+    const hint = { expected: 'the scheduler sh or mh' };
     if (scheduler.flags.length > 0)
       report(steps('flags'), `scheduler ${scheduler.name} does not support the 'port' flag`, hint);
     if (scheduler.fallback !== undefined)
@@ -32,7 +32,7 @@ function checkQuiesceWithoutFallback({ config, root, report }: RuleContext): voi
     const steps = isExplicit ? ['services', name, 'on_fail', 'action'] : ['services', name, 'scheduler', 'fallback'];
     report(
       steps,
-      `scheduler ${scheduler} without fallback refuses clients that hash to a quiesced realserver (weight 0)`,
+      `scheduler ${scheduler} without fallback refuses the clients whose hash selects a failed realserver, because \`action: quiesce\` keeps that realserver in the table with weight 0`,
       {
         expected: scheduler === 'dh' ? 'on_fail: { action: remove }' : 'fallback: true, or on_fail: { action: remove }',
       },
@@ -48,7 +48,7 @@ function checkQuiesceWithPersistence({ config, report }: RuleContext): void {
   for (const service of config.services) {
     if (!waitsForPersistentClients(service) || service.onFail.action !== 'quiesce') continue;
     const message =
-      'with `drain.persistent: wait`, persistent clients would stay on a failed realserver that is only quiesced';
+      'with `drain.persistent: wait`, persistent clients would stay on a failed realserver, because `action: quiesce` only sets its weight to 0';
     report(['services', service.name, 'on_fail', 'action'], message, {
       expected: 'action: remove, or drain: { persistent: move }',
     });
@@ -72,15 +72,16 @@ function checkRemovalDelay({ config, report }: RuleContext): void {
         expected,
       });
     } else if (refusesClientsAtWeightZero(service)) {
-      const expected = scheduler === 'dh' ? 'no `after`' : 'fallback: true, or no `after`';
+      const expected =
+        scheduler === 'dh' ? 'no `after`' : '`fallback: true` for the scheduler, or `on_fail` without the `after` key';
       reportAfter(
-        `the realserver has weight 0 during the delay set in \`after\`, and scheduler ${scheduler} without fallback refuses its clients`,
+        `a failed realserver has weight 0 during the delay set in \`after\`, and scheduler ${scheduler} without fallback refuses its clients`,
         {
           expected,
         },
       );
     } else if (waitsForPersistentClients(service)) {
-      const expected = 'no `after`, or drain: { persistent: move }';
+      const expected = '`on_fail` without the `after` key, or drain: { persistent: move }';
       reportAfter(
         'with `drain.persistent: wait`, persistent clients would stay on the failed realserver during the delay set in `after`',
         { expected },
@@ -96,7 +97,7 @@ function refusesClientsAtWeightZero({ scheduler, schedulerFallback }: ServiceCon
 function warnAboutHashWithPersistence({ config, report }: RuleContext): void {
   for (const { name, scheduler, persistence } of config.services) {
     if (persistence === null || !HASH_SCHEDULERS.includes(scheduler)) continue;
-    const message = `scheduler ${scheduler} already keeps a client on one realserver; \`persistence\` adds a table of clients that can differ between directors, while the hash is the same on all of them`;
+    const message = `scheduler ${scheduler} already keeps a client on one realserver, and all directors compute the same hash; \`persistence\` only adds a table of clients, which can differ between directors`;
     report(['services', name, 'persistence'], message, { severity: 'warning' });
   }
 }
@@ -114,7 +115,8 @@ function checkPersistentDrainModes({ config, report }: RuleContext): void {
       ['services', name, 'drain', 'persistent'],
       `\`drain.persistent\` is '${drain.persistent}' here but '${first.drain.persistent}' in service ${first.name}`,
       {
-        expected: 'the same value in all persistent services, because it maps to a single kernel setting',
+        expected:
+          'the same `drain.persistent` value in all persistent services, because one kernel setting controls it for all services',
       },
     );
   }

@@ -24,7 +24,7 @@ function checkSorryServers(context: RuleContext): void {
       report(
         'address',
         `the sorry server ${sorry.address} is not in the same address family as ${other.address}`,
-        'addresses of the same family',
+        'a sorry server in the address family of the service',
       );
     }
     const portMismatch = listen.find(({ port }) => port !== sorry.port);
@@ -51,7 +51,7 @@ function checkSorryCheckPorts(
   for (const [index, { kind, target }] of checks.entries()) {
     if (target.port !== null || !usesPort(kind)) continue;
     const message = `the ${kind} check needs a port, because the service listens on port 0 (any port)`;
-    report(['services', name, 'sorry', 'checks', index], message, { expected: 'port: NUMBER' });
+    report(['services', name, 'sorry', 'checks', index], message, { expected: '`port: NUMBER` in the check' });
   }
 }
 
@@ -62,7 +62,7 @@ function warnAboutUnreachableQuorum({ config, report }: RuleContext): void {
     // Another rule reports a service whose realservers all have weight 0.
     if (weight === 0 || weight >= needed) continue;
     const regained = quorum.hysteresis === 0 ? `${needed}` : `${quorum.weight} + ${quorum.hysteresis}`;
-    const message = `a lost quorum can never be regained: that needs a total weight of ${regained}, but all realservers together have only ${weight}`;
+    const message = `a lost quorum can never be regained: regaining the quorum needs a total weight of ${regained}, but all realservers together have only ${weight}`;
     report(['services', name, 'quorum'], message, { severity: 'warning' });
   }
 }

@@ -36,11 +36,12 @@ function checkMemberDirectors(
   const order = `${first.name} has ${left.join(', ')}; ${other.name} has ${right.join(', ')}`;
   if ([...left].sort().join() !== [...right].sort().join()) {
     report(['sync_groups', group], `the members of the sync group have different directors: ${order}`, {
-      expected: 'the same directors in all members, because they fail over together',
+      expected: 'the same directors in all instances of the sync group, because these instances fail over together',
     });
   } else if (left[0] !== right[0]) {
     report(['sync_groups', group], `the members of the sync group prefer different directors: ${order}`, {
-      expected: 'the same preferred director in all members, because they fail over together',
+      expected:
+        'the same preferred director in all instances of the sync group, because these instances fail over together',
     });
   }
 }
@@ -51,7 +52,10 @@ function checkMemberPreemption(group: string, members: readonly InstanceConfig[]
   );
   if (preempting === undefined || notPreempting === undefined) return;
   const message = `${preempting} preempts but ${notPreempting} does not; members fail over together, so the whole group will preempt`;
-  report(['sync_groups', group], message, { severity: 'warning', expected: 'the same `preempt` value in all members' });
+  report(['sync_groups', group], message, {
+    severity: 'warning',
+    expected: 'the same `preempt` value in all instances of the sync group',
+  });
 }
 
 /** A tracker's weight applies to the whole group, so all members must give it the same weight. */
@@ -62,7 +66,9 @@ function checkMemberWeights(members: readonly InstanceConfig[], config: Config, 
       const before = seen.get(label);
       if (before !== undefined && before.weight !== weight && before.instance !== instance.name) {
         const message = `${label} has weight ${weight} here but ${before.weight} in instance ${before.instance} of the same sync group`;
-        report([...steps, 'weight'], message, { expected: 'the same weight, because it applies to the whole group' });
+        report([...steps, 'weight'], message, {
+          expected: 'the same weight in all instances of the sync group, because the weight applies to the whole group',
+        });
       }
       seen.set(label, before ?? { weight, instance: instance.name });
     }

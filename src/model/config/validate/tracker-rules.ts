@@ -103,7 +103,7 @@ function checkNeverDown(
   const weight = unchecked.reduce((sum, realserver) => sum + realserver.weight, 0);
   if (weight < service.quorum.weight) return;
   const message = `${label} can never be down: its realservers without checks (${unchecked.map((realserver) => realserver.name).join(', ')}) always count as up, and their weight of ${weight} meets the quorum of ${service.quorum.weight}`;
-  report(steps, message, { expected: 'health checks for its realservers' });
+  report(steps, message, { expected: 'health checks for the realservers of the tracked service' });
 }
 
 /**
@@ -157,7 +157,8 @@ function warnAboutClusterWideFault({ config, report }: RuleContext): void {
     for (const { kind, weight, label, steps } of listTrackers(instance, config)) {
       if (kind !== 'services' || weight !== 0) continue;
       const message = `${label} usually fails on all directors at once; with weight 0 they all go to FAULT, and no director holds ${instance.vips.map(({ address }) => address).join(', ')}`;
-      const hint = 'a non-zero weight, which lowers all priorities equally and keeps a MASTER';
+      const hint =
+        'a non-zero weight, so that a failure on all directors lowers their priorities equally and one director stays MASTER';
       report(steps, message, { severity: 'warning', expected: hint });
     }
   }

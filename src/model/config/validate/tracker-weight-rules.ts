@@ -79,7 +79,7 @@ function checkTrackerWeights({ config, report }: RuleContext): void {
           [...steps, 'weight'],
           `the weight of ${label} can never cause a failover, because ${preferred.director} is the only director`,
           {
-            expected: 'a second director, or weight 0 (FAULT on failure)',
+            expected: 'a second director, or weight 0 (a failure then puts the instance into FAULT)',
           },
         );
       }
@@ -128,7 +128,7 @@ interface WeightProblem {
   readonly expected: string;
 }
 
-const FAULT_INSTEAD = '0 (FAULT on failure)';
+const FAULT_INSTEAD = '0 (a failure then puts the instance into FAULT)';
 
 function findWeightProblems(election: Election, { trackers, members, group, preempt }: FailoverUnit): WeightProblem[] {
   const formatter = new PriorityFormatter(

@@ -55,12 +55,12 @@ function listSorryChecks({ name, sorry }: ServiceConfig): LocatedServerCheck[] {
 function findMarkProblem({ target: { mark } }: CheckConfig, { ipvs, services }: Config): CheckProblem | undefined {
   if (mark === null) return undefined;
   const { first, last } = getReservedMarks(ipvs);
-  const expected = 'a mark that nothing else uses';
+  const expected = 'a firewall mark that is outside ipvs.probe_marks and that no service uses';
   if (mark >= first && mark <= last) return [`mark ${mark} is in the reserved range ipvs.probe_marks`, expected];
   const service = services.find((config) => config.mark === mark);
   if (service === undefined) return undefined;
   return [
-    `mark ${mark} is used by service ${service.name}, so IPVS would send the probe to any of its realservers`,
+    `mark ${mark} is used by service ${service.name}, so IPVS would send the probe to any realserver of that service`,
     expected,
   ];
 }
@@ -79,8 +79,8 @@ function findInPathProblem(
   }
   if (check.kind === 'udp' && check.expectHex === null) {
     return [
-      'a UDP check with `via: vip` requires `expect`: otherwise it passes even when nothing is listening',
-      'expect: REPLY',
+      'a UDP check with `via: vip` requires `expect`: otherwise the check passes even when nothing is listening',
+      '`expect: REPLY`, where REPLY is the start of the expected reply',
     ];
   }
   const given = (['address', 'from', 'mark'] as const).filter((key) => target[key] !== null);
@@ -119,7 +119,7 @@ function findInPathProblem(
     if (lacking === undefined) continue;
     return [
       `director ${lacking.name} has no IPv${family} \`dip\` to send \`via: vip\` probes from`,
-      'a `dip` in that address family',
+      "an address of that family in the director's `dip`",
     ];
   }
   return undefined;
@@ -135,13 +135,15 @@ function checkProbeCapacity({ config, report }: RuleContext): void {
   const available = countProbeMarks(config);
   if (marks > available) {
     const message = `checks with \`via: vip\` need ${marks} firewall marks, but the range has only ${available} available`;
-    report(['ipvs', 'probe_marks'], message, { expected: 'a larger range' });
+    report(['ipvs', 'probe_marks'], message, { expected: 'a larger range of firewall marks in ipvs.probe_marks' });
   }
   for (const [listener, probes] of Map.groupBy(all, formatProbeListener)) {
     const count = new Set(probes.map(({ path }) => formatPathKey(path))).size;
     if (count <= MAX_PATHS_PER_LISTENER) continue;
     const message = `${count} realservers of ${listener} are checked with \`via: vip\``;
-    report(['services'], message, { expected: `at most ${MAX_PATHS_PER_LISTENER} per listener` });
+    report(['services'], message, {
+      expected: `at most ${MAX_PATHS_PER_LISTENER} such realservers for each VIP and port`,
+    });
   }
 }
 

@@ -78,7 +78,9 @@ function checkTrackedVirtualInterfaces({ config, report }: RuleContext): void {
     for (const [index, tracked] of track.interfaces.entries()) {
       if (!virtualInterfaces.has(tracked.name)) continue;
       const message = `${tracked.name} cannot be tracked: it is a virtual MAC interface, which is up only on the MASTER`;
-      report(['vrrp', name, 'track', 'interfaces', index], message, { expected: "one of the host's own interfaces" });
+      report(['vrrp', name, 'track', 'interfaces', index], message, {
+        expected: 'a network interface of the director that is not a virtual MAC interface',
+      });
     }
   }
 }

@@ -44,7 +44,7 @@ function checkVersionLimits(instance: InstanceConfig, reportKey: KeyReporter): v
   }
   if (advertIntervalMs % 1000 !== 0) {
     reportKey('advert_interval', `VRRP version 2 supports only whole seconds, not ${advertIntervalMs}ms`, {
-      expected: 'whole seconds, or version: 3',
+      expected: 'an `advert_interval` in whole seconds, or version: 3',
     });
   }
   if (family === 6) reportKey('version', 'VRRP version 2 supports only IPv4', { expected: 'version: 3' });
@@ -63,7 +63,7 @@ function checkSecrets({ authentication, hmac }: InstanceConfig, reportKey: KeyRe
     reportKey(
       'authentication',
       '`authentication` cannot be used together with `hmac`; the password would add no protection',
-      { expected: 'only one of them' },
+      { expected: 'only one of the two keys' },
     );
   }
   const key = hmac?.key.source === 'literal' ? parseHmacKey(hmac.key.value) : undefined;
@@ -84,7 +84,7 @@ function checkTransport(instance: InstanceConfig, reportKey: KeyReporter): void 
     const own = speakers.find(({ source }) => source === peer);
     if (own !== undefined)
       reportKey('peers', `${peer} is the address of director ${own.director}, which is already a peer`, {
-        expected: 'only VRRP routers that lvsctl does not manage',
+        expected: 'only the addresses of VRRP routers that lvsctl does not manage',
       });
   }
   const wrongFamily = speakers.find(({ source }) => source !== null && getFamily(source) !== family);
@@ -100,12 +100,12 @@ function checkTransport(instance: InstanceConfig, reportKey: KeyReporter): void 
       'source',
       `${routed.source} is not link-local, but IPv6 multicast advertisements must have a link-local source`,
       {
-        expected: 'no `source` (the director finds its link-local address itself), or transport: unicast',
+        expected: 'no `source` key (the director then uses its link-local address), or transport: unicast',
       },
     );
   }
   if (checksum === 'plain' && family === 6) {
-    reportKey('checksum', 'with IPv6 the checksum must include the pseudo-header', { expected: 'pseudo-header' });
+    reportKey('checksum', 'with IPv6 the VRRP checksum must include the pseudo-header', { expected: 'pseudo-header' });
   }
 }
 
@@ -136,7 +136,7 @@ function warnAboutPreemption({ config, report }: RuleContext): void {
     }
     if (preempt && config.sync.enabled && speakers.length > 1 && config.services.length > 0) {
       const message =
-        'preemption can drop connections: a director that has just come back takes over before all connections are synced to it';
+        'preemption can drop connections: a director that has just restarted becomes MASTER before it has received all connections through connection sync';
       report(['vrrp', name, 'preempt'], message, { severity: 'warning' });
     }
   }

@@ -28,7 +28,7 @@ it('accepts a comma-separated host list instead of a file', async () => {
 
 it.each([
   ['/nowhere/hosts', /^cannot read the inventory \/nowhere\/hosts: no such file or directory$/],
-  [EMPTY, /^cannot use the folder .* as an inventory: it contains no inventory file/],
+  [EMPTY, /^cannot use the folder .* as an inventory: the folder contains no inventory file/],
 ])('rejects %s with a one-line message', async (path, message) => {
   await expect(readInventory(path, {})).rejects.toMatchObject({ code: 5, message: expect.stringMatching(message) });
 });

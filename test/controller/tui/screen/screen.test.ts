@@ -79,9 +79,13 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
       createUpdate('lb2', both),
       2_000,
     );
-    expect(renderText(createModel(synced)).split('\n')[2]).toBe('sync  eth2  lb1 ● both ways  lb2 ● both ways');
+    expect(renderText(createModel(synced)).split('\n')[2]).toBe(
+      'sync  eth2  lb1 ● sends and receives  lb2 ● sends and receives',
+    );
     const half = updateCluster(synced, createUpdate('lb2', { ...both, sends: false }), 9_000);
-    expect(renderText(createModel(half)).split('\n')[2]).toBe('sync  eth2  lb1 ? both ways?  lb2 ✗ only receives');
+    expect(renderText(createModel(half)).split('\n')[2]).toBe(
+      'sync  eth2  lb1 ? sends and receives?  lb2 ✗ only receives',
+    );
     expect(renderText(createModel(cluster))).not.toContain('sync');
   });
 

@@ -16,7 +16,7 @@ services:
 #! 7:48: services.r.checks[0]: the check has `via: vip`, but the service has no listener for port 83/tcp (expected one of 10.0.0.9:82/tcp)
 #! 7:71: services.r.checks[1]: the check has `via: vip`, but the service has no listener for udp (expected one of 10.0.0.9:82/tcp)
 #! 8:52: services.s.checks[0]: the check has `via: vip`, but the service has no listener for tcp (expected one of 10.0.0.9:53/udp)
-#! 8:100: services.s.checks[2]: a UDP check with `via: vip` requires `expect`: otherwise it passes even when nothing is listening (expected expect: REPLY)
+#! 8:100: services.s.checks[2]: a UDP check with `via: vip` requires `expect`: otherwise the check passes even when nothing is listening (expected `expect: REPLY`, where REPLY is the start of the expected reply)
 #! 9:76: services.t.sorry.checks[0]: `via: vip` cannot be used: director lb1 is a realserver of this service, so its probe would never leave the host (expected via: rip)
 --- # check marks that IPVS would treat as client traffic
 cluster: a
@@ -26,8 +26,8 @@ ipvs: { probe_marks: 0x100/24 }
 services:
   x: { listen: 10.0.0.9:80, fwmark: 6, mode: dr, checks: [{ tcp: 80, mark: 7 }, { tcp: 80, mark: 6 }] }
   y: { listen: 10.0.0.9:81, mode: dr, checks: [{ ping: true, mark: 0x1ff }, { tcp: true, mark: 0x200 }] }
-#! 6:81: services.x.checks[1]: mark 6 is used by service x, so IPVS would send the probe to any of its realservers (expected a mark that nothing else uses)
-#! 7:48: services.y.checks[0]: mark 511 is in the reserved range ipvs.probe_marks (expected a mark that nothing else uses)
+#! 6:81: services.x.checks[1]: mark 6 is used by service x, so IPVS would send the probe to any realserver of that service (expected a firewall mark that is outside ipvs.probe_marks and that no service uses)
+#! 7:48: services.y.checks[0]: mark 511 is in the reserved range ipvs.probe_marks (expected a firewall mark that is outside ipvs.probe_marks and that no service uses)
 --- # probe mark range is too small
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] }, lb2: { dip: { eth1: 10.0.0.5 } } }
@@ -35,7 +35,7 @@ realservers: { web1: { rip: 10.0.0.2 }, web2: { rip: 10.0.0.3 }, web3: { rip: 10
 ipvs: { probe_marks: 0x100/31 }
 services:
   x: { listen: 10.0.0.9:80, mode: dr, checks: [{ tcp: 80, via: vip }] }
-#! 4:22: ipvs.probe_marks: checks with `via: vip` need 3 firewall marks, but the range has only 2 available (expected a larger range)
+#! 4:22: ipvs.probe_marks: checks with `via: vip` need 3 firewall marks, but the range has only 2 available (expected a larger range of firewall marks in ipvs.probe_marks)
 --- # `via: vip` with backup_only
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
@@ -50,4 +50,4 @@ directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: ["2001:db8::9"] } }
 realservers: { web1: { rip: "2001:db8::2" } }
 services:
   x: { listen: "[2001:db8::9]:80", mode: dr, checks: [{ tcp: 80, via: vip }] }
-#! 5:55: services.x.checks[0]: director lb1 has no IPv6 `dip` to send `via: vip` probes from (expected a `dip` in that address family)
+#! 5:55: services.x.checks[0]: director lb1 has no IPv6 `dip` to send `via: vip` probes from (expected an address of that family in the director's `dip`)

@@ -1,32 +1,32 @@
 --- # missing required keys
 realservers: {}
 #! 1:1: cluster: required key 'cluster' is missing (expected a name (letters, digits, . _ -))
-#! 1:1: directors: required key 'directors' is missing (expected a mapping from a name (letters, digits, . _ -) to a director)
+#! 1:1: directors: required key 'directors' is missing (expected a mapping in which each key is a name (letters, digits, . _ -) and each value is a director)
 --- # empty mappings that require entries
 cluster: a
 directors: {}
-#! 2:12: directors: the mapping is empty (expected a mapping from a name (letters, digits, . _ -) to a director)
+#! 2:12: directors: the mapping is empty (expected a mapping in which each key is a name (letters, digits, . _ -) and each value is a director)
 --- # a director without an address
 cluster: a
 directors: { lb1: { dip: {} }, lb2: {} }
 vrrp: { one: { vrid: 1, vips: [], priority: {} } }
-#! 2:26: directors.lb1.dip: the mapping is empty (expected a mapping from an interface name such as eth1 to an IP address such as 192.0.2.10, or a list of them)
-#! 2:32: directors.lb2.dip: required key 'dip' is missing (expected a mapping from an interface name such as eth1 to an IP address such as 192.0.2.10, or a list of them)
-#! 3:31: vrrp.one.vips: the list is empty (expected a list of a virtual address such as 192.0.2.100)
+#! 2:26: directors.lb1.dip: the mapping is empty (expected a mapping in which each key is an interface name such as eth1 and each value is an IP address such as 192.0.2.10, or a list of such values)
+#! 2:32: directors.lb2.dip: required key 'dip' is missing (expected a mapping in which each key is an interface name such as eth1 and each value is an IP address such as 192.0.2.10, or a list of such values)
+#! 3:31: vrrp.one.vips: the list is empty (expected a list in which each item is a virtual address such as 192.0.2.100)
 --- # sections without a value
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
 services:
 vrrp:
-#! 3:10: services: an empty value is not valid here (expected a mapping from a name (letters, digits, . _ -) to a virtual service)
-#! 4:6: vrrp: an empty value is not valid here (expected a mapping from a name (letters, digits, . _ -) to a VRRP instance)
+#! 3:10: services: an empty value is not valid here (expected a mapping in which each key is a name (letters, digits, . _ -) and each value is a virtual service)
+#! 4:6: vrrp: an empty value is not valid here (expected a mapping in which each key is a name (letters, digits, . _ -) and each value is a VRRP instance)
 --- # a misspelled section causes no follow-up errors about its names
 cluster: a
 directrs: { lb1: { dip: { eth1: 10.0.0.1 } } }
 relservers: { web1: { rip: 10.0.0.2 } }
 vrpp: { public: { vrid: 1, vips: [10.0.0.9], prefer: [lb1] } }
 services: { http: { listen: 10.0.0.9:80, mode: dr, realservers: [web1] } }
-#! 1:1: directors: required key 'directors' is missing (expected a mapping from a name (letters, digits, . _ -) to a director)
+#! 1:1: directors: required key 'directors' is missing (expected a mapping in which each key is a name (letters, digits, . _ -) and each value is a director)
 #! 2:1: directrs: unknown key 'directrs' (expected one of cluster, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, sync_groups, sync, ipvs, alerts, metrics, check_defaults, dns, services; did you mean 'directors'?)
 #! 3:1: relservers: unknown key 'relservers' (expected one of cluster, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, sync_groups, sync, ipvs, alerts, metrics, check_defaults, dns, services; did you mean 'realservers'?)
 #! 4:1: vrpp: unknown key 'vrpp' (expected one of cluster, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, sync_groups, sync, ipvs, alerts, metrics, check_defaults, dns, services; did you mean 'vrrp'?)
@@ -57,8 +57,8 @@ realservers: { web1: { rip: 10.1 }, web2: { rip: web2.example.com }, web3: { rip
 #! 2:34: directors.lb1.dip.eth1: '10.0.0.256' is not valid here (expected an IP address such as 192.0.2.10)
 #! 2:64: directors.lb2.dip.eth/1: 'eth/1' is not valid here (expected an interface name such as eth1)
 #! 2:105: directors.lb3.dip.eth1: '10.0.0.3/24' has a prefix length; write the address without it (expected an IP address such as 192.0.2.10)
-#! 2:134: directors.lb4.dip: '10.0.0.4' is not valid here (expected a mapping from an interface name such as eth1 to an IP address such as 192.0.2.10, or a list of them)
-#! 2:166: directors.lb5.dip.eth1: the list is empty (expected a list of an IP address such as 192.0.2.10)
+#! 2:134: directors.lb4.dip: '10.0.0.4' is not valid here (expected a mapping in which each key is an interface name such as eth1 and each value is an IP address such as 192.0.2.10, or a list of such values)
+#! 2:166: directors.lb5.dip.eth1: the list is empty (expected a list in which each item is an IP address such as 192.0.2.10)
 #! 2:205: directors.lb6.dip.eth1[1]: 'fe80::6%eth1' is not valid here (expected an IP address such as 192.0.2.10)
 #! 3:29: realservers.web1.rip: 10.1 is not valid here (expected an IP address such as 192.0.2.10)
 #! 3:50: realservers.web2.rip: 'web2.example.com' is not valid here (expected an IP address such as 192.0.2.10)
@@ -79,7 +79,7 @@ services:
 #! 6:16: services.b.listen: '10.0.0.9:80/icmp' is not valid here (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
 #! 7:16: services.c.listen: '10.0.0.9:65536' is not valid here (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
 #! 8:16: services.d.listen: '2001:db8::1:80' has no port (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
-#! 9:16: services.e.listen: the list is empty (expected a list of an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
+#! 9:16: services.e.listen: the list is empty (expected a list in which each item is an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
 #! 10:16: services.f.listen: '[10.0.0.9]:80' is not valid here (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
 --- # invalid keywords
 cluster: a
@@ -114,9 +114,9 @@ scripts:
   s: { run: [/bin/sh, -c, "echo ${HOME}"] }
   t: { run: [/bin/sh, -c, "echo $${HOME}"] }
 alerts: { webhook: { url: "https://x.example", headers: { authorization: "Bearer ${env:T}" } } }
-#! 2:18: ssh.identity: '${env:KEY}' contains a secret reference, which this key does not support; to get a literal ${, write $${ (expected a path)
-#! 5:27: scripts.s.run[2]: 'echo ${HOME}' contains a secret reference, which this key does not support; to get a literal ${, write $${ (expected a string or a number)
-#! 7:74: alerts.webhook.headers.authorization: 'Bearer ${env:T}' mixes a secret reference with other text; the reference must be the whole value (expected a secret: ${env:NAME}, ${file:path}, ${cmd:command} or a literal string)
+#! 2:18: ssh.identity: '${env:KEY}' contains a secret reference, which this key does not support; if you mean the literal text ${, write $${ (expected a path)
+#! 5:27: scripts.s.run[2]: 'echo ${HOME}' contains a secret reference, which this key does not support; if you mean the literal text ${, write $${ (expected a string or a number)
+#! 7:74: alerts.webhook.headers.authorization: 'Bearer ${env:T}' mixes a secret reference with other text; a reference such as ${env:NAME} must be the whole value (expected a secret: ${env:NAME}, ${file:path}, ${cmd:command} or a literal string)
 --- # invalid commands
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
@@ -125,9 +125,9 @@ scripts:
   b: { run: [pgrep, nginx] }
   c: { run: [] }
   d: { run: [/usr/bin/pgrep, 5, true] }
-#! 4:13: scripts.a.run: '/usr/bin/pgrep nginx' is not valid here (expected a command as a list: the absolute path of a program, then its arguments)
+#! 4:13: scripts.a.run: '/usr/bin/pgrep nginx' is not valid here (expected a command written as a list: the absolute path of a program, followed by its arguments)
 #! 5:14: scripts.b.run[0]: 'pgrep' is not an absolute path (expected the absolute path of a program, because commands run without a shell or PATH lookup)
-#! 6:13: scripts.c.run: a list is not valid here (expected a command as a list: the absolute path of a program, then its arguments)
+#! 6:13: scripts.c.run: a list is not valid here (expected a command written as a list: the absolute path of a program, followed by its arguments)
 --- # invalid checks
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
@@ -151,18 +151,18 @@ services:
       -
       - [http, /a]
       - { ping: true, sni: x }
-#! 9:9: services.a.checks[0]: 'pong' is not valid here (expected a check: { KIND: argument, … } with one of tcp, http, https, smtp, dns, udp, ping, script, file, or the word tcp, ping, smtp; did you mean 'ping'?)
+#! 9:9: services.a.checks[0]: 'pong' is not valid here (expected a check: { KIND: argument, … }, where KIND is one of tcp, http, https, smtp, dns, udp, ping, script, file; or just one of the words tcp, ping, smtp; did you mean 'ping'?)
 #! 11:9: services.a.checks[2]: the check has more than one kind: http and https (expected a separate check for each kind)
 #! 13:17: services.a.checks[3].http: 'a' is not valid here (expected a path such as /healthz)
 #! 13:28: services.a.checks[3].status: 700 is not valid here (expected an HTTP status such as 200 or a range such as 200-204, from 100 to 599)
 #! 14:21: services.a.checks[4].statsu: unknown key 'statsu' (expected one of http, host, method, headers, status, md5, sha256, body, interval, timeout, retries, retry_delay, rise, warmup, port, connect, from, mark, via; did you mean 'status'?)
 #! 15:16: services.a.checks[5].tcp: 0 is not valid here (expected a port from 1 to 65535, or true)
-#! 16:9: services.a.checks[6]: the check has no kind: none of its keys (status) is a kind of check (expected a check: { KIND: argument, … } with one of tcp, http, https, smtp, dns, udp, ping, script, file, or the word tcp, ping, smtp)
+#! 16:9: services.a.checks[6]: the check has no kind: none of its keys (status) is a kind of check (expected a check: { KIND: argument, … }, where KIND is one of tcp, http, https, smtp, dns, udp, ping, script, file; or just one of the words tcp, ping, smtp)
 #! 17:27: services.a.checks[7].body: '(' is not a valid regular expression: Invalid regular expression: /(/: Unterminated group (expected a regular expression)
-#! 18:19: services.a.checks[8].script: 'check-app' is not valid here (expected a command as a list: the absolute path of a program, then its arguments)
+#! 18:19: services.a.checks[8].script: 'check-app' is not valid here (expected a command written as a list: the absolute path of a program, followed by its arguments)
 #! 19:23: services.a.checks[9].udp.hex: '303' is not valid here (expected up to 1000 bytes as pairs of hexadecimal digits)
-#! 20:8: services.a.checks[10]: an empty value is not valid here (expected a check: { KIND: argument, … } with one of tcp, http, https, smtp, dns, udp, ping, script, file, or the word tcp, ping, smtp)
-#! 21:9: services.a.checks[11]: a list is not valid here (expected a check: { KIND: argument, … } with one of tcp, http, https, smtp, dns, udp, ping, script, file, or the word tcp, ping, smtp)
+#! 20:8: services.a.checks[10]: an empty value is not valid here (expected a check: { KIND: argument, … }, where KIND is one of tcp, http, https, smtp, dns, udp, ping, script, file; or just one of the words tcp, ping, smtp)
+#! 21:9: services.a.checks[11]: a list is not valid here (expected a check: { KIND: argument, … }, where KIND is one of tcp, http, https, smtp, dns, udp, ping, script, file; or just one of the words tcp, ping, smtp)
 #! 22:23: services.a.checks[12].sni: unknown key 'sni' (expected one of ping, interval, timeout, retries, retry_delay, rise, warmup, port, connect, from, mark, via)
 --- # undefined names
 cluster: a
@@ -176,7 +176,7 @@ sync_groups: { g: [one, tow], h: { members: [three] } }
 services:
   http: { listen: 10.0.0.9:80, mode: dr, realservers: [al, { name: web3 }] }
 #! 4:23: groups.all[1]: unknown realserver 'wev2' (expected one of web1, web2; did you mean 'web2'?)
-#! 4:30: groups.web2: the group name 'web2' is already used by a realserver (expected a unique name)
+#! 4:30: groups.web2: the group name 'web2' is already used by a realserver (expected a group name that no realserver has)
 #! 6:51: vrrp.one.prefer[1]: unknown director 'lb2' (expected one of lb1; did you mean 'lb1'?)
 #! 6:76: vrrp.one.track.scripts[0]: unknown script 'ngnix' (expected a defined script, but the topology defines none)
 #! 6:91: vrrp.one.track.scripts[1].name: unknown script 'x' (expected a defined script, but the topology defines none)

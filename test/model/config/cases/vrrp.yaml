@@ -7,7 +7,7 @@ vrrp: { one: { vrid: 1, vips: [10.0.0.9] } }
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], priority: { lb1: 100, lb2: 90 } } }
-#! 3:73: vrrp.one.priority: `prefer` and `priority` cannot be used together (expected only one of them)
+#! 3:73: vrrp.one.priority: `prefer` and `priority` cannot be used together (expected only one of the two keys)
 --- # duplicate director
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
@@ -43,7 +43,7 @@ vrrp: { one: { vrid: 1, vips: [10.0.0.3, 10.0.0.1], prefer: [lb1, lb2] } }
 #! 2:68: directors.lb2.dip.eth1: 10.0.0.1 is already the address of lb1
 #! 3:54: realservers.web2.rip: 10.0.0.3 is already the address of web1
 #! 4:32: vrrp.one.vips[0]: 10.0.0.3 cannot be a VIP: it is the address of realserver web2
-#! 4:42: vrrp.one.vips[1]: 10.0.0.1 cannot be a VIP: it is the address of director lb2 (expected an address that no host uses, or priority 255 for that director)
+#! 4:42: vrrp.one.vips[1]: 10.0.0.1 cannot be a VIP: it is the address of director lb2 (expected an address that no host uses, or priority 255 (address owner) for the director that has this address)
 --- # an address owner with priority 255
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
@@ -59,38 +59,38 @@ vrrp:
   five: { vrid: 5, vips: [10.0.0.5], prefer: [lb1, lb2], advert_interval: 105ms }
   six: { vrid: 6, vips: [10.0.0.4], prefer: [lb1, lb2], hmac: { key: short } }
   seven: { vrid: 7, version: 2, vips: [10.0.0.11], prefer: [lb1, lb2], authentication: { pass: secret }, hmac: { key: "300 hex:000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f" } }
-#! 4:86: vrrp.one.advert_interval: VRRP version 2 supports only whole seconds, not 500ms (expected whole seconds, or version: 3)
+#! 4:86: vrrp.one.advert_interval: VRRP version 2 supports only whole seconds, not 500ms (expected an `advert_interval` in whole seconds, or version: 3)
 #! 4:103: vrrp.one.checksum: VRRP version 2 does not support the `checksum` option (expected version: 3)
 #! 5:74: vrrp.two.advert_interval: 60000ms is too long for VRRP version 3 (expected at most 40950ms)
 #! 5:95: vrrp.two.authentication: VRRP version 3 does not support password authentication (expected version: 2, or `hmac`)
 #! 6:87: vrrp.three.authentication: the password is 13 bytes long (expected at most 8 bytes)
 #! 7:29: vrrp.four.version: 4 is not valid here (expected 2 or 3)
 #! 8:75: vrrp.five.advert_interval: '105ms' is not valid here (expected a duration such as 250ms, 1s or 5m, from 10ms to 255s in steps of 10ms)
-#! 9:63: vrrp.six.hmac: the key is 5 bytes long (expected a key of 32 to 64 bytes: a passphrase, or hex:DIGITS with an optional key ID from 1 to 255 before it)
-#! 10:88: vrrp.seven.authentication: `authentication` cannot be used together with `hmac`; the password would add no protection (expected only one of them)
-#! 10:112: vrrp.seven.hmac: the key has the invalid ID 300 (expected a key of 32 to 64 bytes: a passphrase, or hex:DIGITS with an optional key ID from 1 to 255 before it)
+#! 9:63: vrrp.six.hmac: the key is 5 bytes long (expected a key of 32 to 64 bytes: a passphrase, or hex:DIGITS, or ID hex:DIGITS with a key ID from 1 to 255)
+#! 10:88: vrrp.seven.authentication: `authentication` cannot be used together with `hmac`; the password would add no protection (expected only one of the two keys)
+#! 10:112: vrrp.seven.hmac: the key has the invalid ID 300 (expected a key of 32 to 64 bytes: a passphrase, or hex:DIGITS, or ID hex:DIGITS with a key ID from 1 to 255)
 --- # mismatched address families
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 vrrp:
   one: { vrid: 1, vips: [10.0.0.9, "2001:db8::9"], prefer: [lb1, lb2], peers: ["2001:db8::1", 10.0.0.2] }
   two: { vrid: 2, vips: [10.0.0.8], prefer: [lb1, lb2], transport: multicast, multicast_group: 10.0.0.5 }
-#! 4:36: vrrp.one.vips[1]: the instance mixes IPv4 and IPv6 VIPs (expected a separate instance for each address family; only extra_vips may mix them)
+#! 4:36: vrrp.one.vips[1]: the instance mixes IPv4 and IPv6 VIPs (expected a separate instance for each address family; only extra_vips may contain addresses of the other family)
 #! 4:79: vrrp.one.peers: 2001:db8::1 is not in the same address family as the VIPs
-#! 4:79: vrrp.one.peers: 10.0.0.2 is the address of director lb2, which is already a peer (expected only VRRP routers that lvsctl does not manage)
+#! 4:79: vrrp.one.peers: 10.0.0.2 is the address of director lb2, which is already a peer (expected only the addresses of VRRP routers that lvsctl does not manage)
 #! 5:96: vrrp.two.multicast_group: 10.0.0.5 is not an IPv4 multicast address (expected an address in 224.0.0.0/4)
 --- # a negative weight too small to cause a failover
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 scripts: { nginx: { run: [/bin/true], weight: -5 } }
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], preempt: true, track: { scripts: [nginx] } } }
-#! 4:97: vrrp.one.track.scripts[0].weight: when script nginx fails on lb1, its priority is 110 − 5 = 105, which is not below lb2's priority of 100, so this tracker can never cause a failover (expected a weight of at least ±11, or 0 (FAULT on failure))
+#! 4:97: vrrp.one.track.scripts[0].weight: when script nginx fails on lb1, its priority is 110 − 5 = 105, which is not below lb2's priority of 100, so this tracker can never cause a failover (expected a weight of at least ±11, or 0 (a failure then puts the instance into FAULT))
 --- # a positive weight too small to cause a failover
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 scripts: { nginx: { run: [/bin/true], weight: 10 } }
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], preempt: true, track: { scripts: [nginx] } } }
-#! 4:97: vrrp.one.track.scripts[0].weight: when script nginx fails on lb1, its priority is 120 − 10 = 110, which is not below lb2's priority of 110, so this tracker can never cause a failover (expected a weight of at least ±11, or 0 (FAULT on failure))
+#! 4:97: vrrp.one.track.scripts[0].weight: when script nginx fails on lb1, its priority is 120 − 10 = 110, which is not below lb2's priority of 110, so this tracker can never cause a failover (expected a weight of at least ±11, or 0 (a failure then puts the instance into FAULT))
 --- # two small weights that cause a failover together
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
@@ -101,7 +101,7 @@ cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 scripts: { nginx: { run: [/bin/true] } }
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], track: { scripts: [{ name: nginx, weight: -20 }] } } }
-#! 4:105: vrrp.one.track.scripts[0].weight: when script nginx fails on lb1, its priority is 110 − 20 = 90, which is below lb2's priority of 100, but there is no failover because `preempt` is false (expected preempt: true, or weight 0 (FAULT on failure))
+#! 4:105: vrrp.one.track.scripts[0].weight: when script nginx fails on lb1, its priority is 110 − 20 = 90, which is below lb2's priority of 100, but there is no failover because `preempt` is false (expected preempt: true, or weight 0 (a failure then puts the instance into FAULT))
 --- # weights on an address owner and on a single director
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
@@ -110,7 +110,7 @@ vrrp:
   one: { vrid: 1, vips: [10.0.0.9], priority: { lb1: 255, lb2: 100 }, preempt: true, track: { scripts: [nginx] } }
   two: { vrid: 2, vips: [10.0.0.8], prefer: [lb1], preempt: true, track: { scripts: [nginx] } }
 #! 5:105: vrrp.one.track.scripts[0].weight: when script nginx fails on lb1, its priority is 255 − 50 = 255, which is not below lb2's priority of 100, so this tracker can never cause a failover (expected a priority below 255)
-#! 6:86: vrrp.two.track.scripts[0].weight: the weight of script nginx can never cause a failover, because lb1 is the only director (expected a second director, or weight 0 (FAULT on failure))
+#! 6:86: vrrp.two.track.scripts[0].weight: the weight of script nginx can never cause a failover, because lb1 is the only director (expected a second director, or weight 0 (a failure then puts the instance into FAULT))
 --- # conflicting sync groups
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
@@ -119,9 +119,9 @@ vrrp:
   two: { vrid: 2, vips: [10.0.0.8], prefer: [lb2, lb1] }
   three: { vrid: 3, vips: [10.0.0.7], prefer: [lb1] }
 sync_groups: { g: [one, two], h: [one, three] }
-#! 7:19: sync_groups.g: the members of the sync group prefer different directors: one has lb1, lb2; two has lb2, lb1 (expected the same preferred director in all members, because they fail over together)
+#! 7:19: sync_groups.g: the members of the sync group prefer different directors: one has lb1, lb2; two has lb2, lb1 (expected the same preferred director in all instances of the sync group, because these instances fail over together)
 #! 7:34: sync_groups.h: instance one is already in sync group g
-#! 7:34: sync_groups.h: the members of the sync group have different directors: one has lb1, lb2; three has lb1 (expected the same directors in all members, because they fail over together)
+#! 7:34: sync_groups.h: the members of the sync group have different directors: one has lb1, lb2; three has lb1 (expected the same directors in all instances of the sync group, because these instances fail over together)
 --- # warnings
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
@@ -130,9 +130,9 @@ vrrp:
   one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], preempt: true }
   two: { vrid: 2, vips: [10.0.0.8], prefer: [lb1, lb2], preempt_delay: 5s }
 services: { http: { listen: 10.0.0.9:80, mode: dr, scheduler: sh, persistence: 5m } }
-#! 5:66: warning: vrrp.one.preempt: preemption can drop connections: a director that has just come back takes over before all connections are synced to it
+#! 5:66: warning: vrrp.one.preempt: preemption can drop connections: a director that has just restarted becomes MASTER before it has received all connections through connection sync
 #! 6:72: warning: vrrp.two.preempt_delay: `preempt_delay` has no effect without `preempt: true`
-#! 7:80: warning: services.http.persistence: scheduler sh already keeps a client on one realserver; `persistence` adds a table of clients that can differ between directors, while the hash is the same on all of them
+#! 7:80: warning: services.http.persistence: scheduler sh already keeps a client on one realserver, and all directors compute the same hash; `persistence` only adds a table of clients, which can differ between directors
 --- # IPv6 instances: missing source addresses and IPv4-only settings
 cluster: a
 directors:
@@ -147,10 +147,10 @@ vrrp:
 #! 3:108: directors.lb1.vips[0].scope: the scope of an IPv6 address cannot be set; the kernel derives it from the address (expected no `scope`)
 #! 4:50: directors.lb2.dip.eth2[1]: 2001:db8::1 is already the address of lb1
 #! 6:8: vrrp.one.interface: director lb1 has no IPv6 `dip` to send advertisements from (found 10.0.0.1)
-#! 7:110: vrrp.two.source: 2001:db8::1 is not link-local, but IPv6 multicast advertisements must have a link-local source (expected no `source` (the director finds its link-local address itself), or transport: unicast)
+#! 7:110: vrrp.two.source: 2001:db8::1 is not link-local, but IPv6 multicast advertisements must have a link-local source (expected no `source` key (the director then uses its link-local address), or transport: unicast)
 #! 8:79: vrrp.three.vips[0].label: an IPv6 address cannot have a label (expected no `label`)
 #! 8:100: vrrp.three.vips[0].broadcast: an IPv6 address cannot have a broadcast address (expected no `broadcast`)
 #! 8:144: vrrp.three.version: VRRP version 2 supports only IPv4 (expected version: 3)
 #! 8:157: vrrp.three.checksum: VRRP version 2 does not support the `checksum` option (expected version: 3)
-#! 8:157: vrrp.three.checksum: with IPv6 the checksum must include the pseudo-header (expected pseudo-header)
+#! 8:157: vrrp.three.checksum: with IPv6 the VRRP checksum must include the pseudo-header (expected pseudo-header)
 #! 9:101: vrrp.four.source: 2001:db8::5 is not a `dip` of any director of this instance (expected one of the directors' own addresses)

@@ -28,12 +28,12 @@ cluster: a
 ? [x, y]
 : 1
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
-#! 2:3: a key must be a plain name
+#! 2:3: a key in a mapping must be a plain name, not a list or another mapping
 --- # an empty key
 cluster: a
 ~: 1
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
-#! 2:1: a key must be a plain name
+#! 2:1: a key in a mapping must be a plain name, not a list or another mapping
 --- # an unknown anchor
 cluster: *name
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
