@@ -1,7 +1,7 @@
 /**
- * Entry point of the supervisor process on a director: `node agent.mjs [--config FILE] [--socket PATH] [--vrrp-socket
- * PATH] [--handover FILE]`. It exits on SIGTERM or SIGINT, and IPVS keeps forwarding without it. `node agent.mjs ctl …`
- * sends a command to a running agent.
+ * Entry point of the supervisor, the agent process that manages IPVS and the health checks on a director: `node
+ * agent.mjs [--config FILE] [--socket PATH] [--vrrp-socket PATH] [--handover FILE]`. The supervisor exits on SIGTERM or
+ * SIGINT, but IPVS keeps forwarding traffic. `node agent.mjs ctl …` sends a command to a running agent.
  */
 import { parseArgs } from 'node:util';
 import { runCtl } from './agent/api/ctl-command.ts';

@@ -1,14 +1,14 @@
 /**
- * Entry point of a director's VRRP process:
- * `node vrrp.mjs [--config FILE] [--socket PATH] [--handover FILE] [--protections FILE] [--clocks FILE] [--record]
- * [--in-turn]`.
+ * Entry point of a director's VRRP process: `node vrrp.mjs [--config FILE] [--socket PATH] [--handover FILE]
+ * [--protections FILE] [--clocks FILE] [--record] [--in-turn]`.
  *
- * --protections is the HMAC key rotation state. --record starts a recording at once, in recordings/ next to the
- * configuration. With --in-turn the process is a standby (agent/native/twin.c): it changes nothing until it is activated
- * on standard input.
+ * --protections names the file that stores the state of HMAC key rotations. --record immediately starts recording VRRP
+ * activity for debugging, in the folder recordings/ next to the configuration. With --in-turn, the process is a standby
+ * (agent/native/twin.c) and changes nothing until it is activated through standard input.
  *
- * SIGTERM and SIGINT stop the process. If the --handover marker file exists, it first hands over its MASTER roles (at
- * most 5 s). Otherwise the VIPs stay in place and the next process adopts them.
+ * SIGTERM and SIGINT stop the process. If the marker file named by --handover exists, the process first hands over its
+ * MASTER roles to other directors, which takes at most 5 s. Otherwise the VIPs stay assigned, and the next VRRP process
+ * continues to use them.
  */
 import { Socket } from 'node:net';
 import { parseArgs } from 'node:util';
@@ -50,7 +50,8 @@ process.on('uncaughtException', (error) => {
 });
 
 const rawio = loadRawio();
-// The unit compiles the whole bundle at start (--no-lazy). That leaves megabytes of free memory, which malloc would keep.
+// Return unused heap memory to the operating system. The systemd unit makes Node.js compile the whole program at
+// start-up (--no-lazy). This leaves megabytes of freed memory, which malloc would otherwise keep.
 rawio.trimHeap();
 if (values['in-turn']) {
   const twin = new Socket({ fd: 0, readable: true, writable: true });

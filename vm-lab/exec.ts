@@ -1,6 +1,7 @@
 /**
- * Runs commands as root inside the lab: directly on the client, and over SSH on a machine. Each SSH connection is
- * reused for a minute, so that a test can run hundreds of commands cheaply.
+ * Runs commands as root inside the lab. Commands for the lab's client run directly in its network namespace, and
+ * commands for a virtual machine run over SSH. Each SSH connection is reused for a minute, so that a test can run
+ * hundreds of commands quickly.
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -27,8 +28,8 @@ export function buildHostCommand(
 }
 
 /**
- * Runs a command and returns its standard output.
- * @throws ExecaError with the command and its stderr
+ * Runs a command on a lab host and returns its standard output.
+ * @throws ExecaError if the command fails; the error contains the command and its stderr
  */
 export async function run(lab: Lab, host: Host, command: readonly string[], input = ''): Promise<string> {
   const [file = '', ...args] = buildHostCommand(lab, host, command);
@@ -54,7 +55,10 @@ export async function tryRun(lab: Lab, host: Host, command: readonly string[]): 
   return { exitCode: exitCode ?? 255, stdout, stderr };
 }
 
-/** Closes the shared SSH connection to a machine that was powered off. Later commands would hang on it. */
+/**
+ * Closes the shared SSH connection to a machine that was powered off. Otherwise later commands would try to use the
+ * dead connection and hang.
+ */
 export async function dropConnection(paths: LabPaths, machine: Machine): Promise<void> {
   const path = getControlPath(paths, machine);
   await execa('ssh', ['-F', paths.sshConfig, '-o', `ControlPath=${path}`, '-O', 'exit', machine], { reject: false });

@@ -1,4 +1,6 @@
-/** Fault injection: power failure, reboot, disconnected link, packet delay and loss, and a frozen machine. */
+/**
+ * Injects faults into the lab: power failure, reboot, disconnected link, packet delay and loss, and a frozen machine.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { dropConnection, tryRun } from './exec.ts';
 import { HOSTS, type Host, isMachine, type Machine, NETWORKS, type Network } from './hosts-and-addresses.ts';
@@ -10,8 +12,8 @@ import { getBridgePort } from './network.ts';
 import { applyImpairment, forgetImpairments, removeImpairments } from './packet-delay-and-loss.ts';
 
 /**
- * Simulates a power failure: the machine stops immediately, without flushing or notifying its peers. Its disk is
- * preserved.
+ * Simulates a power failure. The machine stops immediately, without writing cached data to disk or notifying its peers.
+ * The machine's disk is preserved.
  */
 export async function powerOff(lab: Lab, machine: Machine): Promise<void> {
   await machines.powerOff(lab.namespace, machine);
@@ -19,7 +21,7 @@ export async function powerOff(lab: Lab, machine: Machine): Promise<void> {
   await forgetImpairments(lab.paths, (impairment) => impairment.machine === machine);
 }
 
-/** Boots a machine from its own disk and waits until it is ready. Does nothing if it is already on. */
+/** Boots a machine from its own disk and waits until it is ready. Does nothing if the machine is already on. */
 export async function powerOn(lab: Lab, machine: Machine): Promise<void> {
   if (await machines.isPoweredOn(lab.namespace, machine)) return;
   await machines.powerOn(lab.paths, lab.namespace, machine, lab.image);
@@ -41,8 +43,8 @@ export async function cutLink(lab: Lab, host: Host, network: Network): Promise<v
 }
 
 /**
- * Reconnects links, removes delay and loss, and resumes stalled machines. Applies to one link, one host or the whole
- * lab.
+ * Undoes injected faults: reconnects links, removes packet delay and loss, and resumes frozen machines. Depending on
+ * the arguments, this applies to one link, one host or the whole lab.
  */
 export async function heal(lab: Lab, host?: Host, network?: Network): Promise<void> {
   const hosts = host === undefined ? HOSTS : [host];

@@ -12,7 +12,7 @@ import { LabError } from './lab-error.ts';
 export async function withFileLock<Result>(file: string, work: () => Promise<Result>): Promise<Result> {
   const holder = spawn('flock', [file, 'sh', '-c', 'echo held; exec cat'], { stdio: ['pipe', 'pipe', 'ignore'] });
   const exited = once(holder, 'close');
-  // Spawn errors are reported through `exited`, so errors on stdin can be ignored.
+  // Ignore errors on stdin, because a failure to start `flock` is already reported through the `exited` promise.
   holder.stdin.on('error', () => {});
   const isLocked = await Promise.race([
     once(holder.stdout, 'data').then(() => true),

@@ -1,6 +1,6 @@
 /**
  * Lists the programs that the lab needs on the local machine, with their Debian packages. Missing packages are
- * installed if permitted; otherwise the install command is printed.
+ * installed automatically if the user has permission. Otherwise the install command is printed.
  */
 import { access, constants } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -29,10 +29,13 @@ const REQUIRED_PROGRAMS: PackageRequirements = {
   ping: 'iputils-ping',
 };
 
-/** A non-root user needs these to preserve file ownership in the image. */
+/** The programs that a non-root user needs to preserve file ownership in the disk image. */
 const NON_ROOT_PROGRAMS: PackageRequirements = { newuidmap: 'uidmap', newgidmap: 'uidmap' };
 
-/** PATH plus the sbin directories: Debian installs `ip` and `mkfs.ext4` there, and a non-root PATH lacks them. */
+/**
+ * The search path for programs: PATH plus the sbin directories. Debian installs `ip` and `mkfs.ext4` in the sbin
+ * directories, which are not in the PATH of a non-root user.
+ */
 export const SEARCH_PATH = [process.env['PATH'] || '/usr/bin:/bin', '/usr/sbin', '/sbin'].join(':');
 
 /**

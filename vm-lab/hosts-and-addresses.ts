@@ -11,7 +11,10 @@ export type Network = (typeof NETWORKS)[number];
 export const MACHINES = ['lb1', 'lb2', 'web1', 'web2', 'web3'] as const;
 export type Machine = (typeof MACHINES)[number];
 
-/** A machine or the client namespace. Any host can run commands and be disconnected. */
+/**
+ * A host in the lab: either a virtual machine or the client, which is a network namespace. Every host can run commands
+ * and can be disconnected from a network.
+ */
 export type Host = Machine | 'client';
 export const HOSTS: readonly Host[] = [...MACHINES, 'client'];
 
@@ -30,8 +33,8 @@ export function getAddress(host: Host, network: Network): string {
 }
 
 /**
- * Extra client addresses on the front network, so that new test traffic cannot match connection entries of an earlier
- * run.
+ * Extra IPv4 addresses of the client on the `front` network. Tests use them as source addresses, so that new traffic
+ * cannot match connection entries from an earlier run.
  */
 export const CLIENT_SOURCES: readonly string[] = Array.from({ length: 50 }, (_, index) => `10.77.1.${201 + index}`);
 
@@ -39,17 +42,17 @@ export const CLIENT_SOURCES: readonly string[] = Array.from({ length: 50 }, (_, 
 export const CLIENT_SOURCES6: readonly string[] = Array.from({ length: 60 }, (_, index) => `fd77:1::5:${190 + index}`);
 
 /**
- * Returns the IPv6 address of a host on a network. All networks are /64, and the last group has the digits of the last
- * IPv4 octet.
+ * Returns the IPv6 address of a host on a network. All networks are /64. The last group of the address has the same
+ * digits as the last octet of the host's IPv4 address.
  */
 export function getAddress6(host: Host, network: Network): string {
   return network === 'mgmt' ? `fd77::${LAST_OCTET[host]}` : `fd77:${NETWORKS.indexOf(network)}::${LAST_OCTET[host]}`;
 }
 
 /**
- * Returns the MTU in bytes. The management network uses jumbo frames, because a lab machine's CPU load depends on the
- * number of packets. With an MTU of 1,500, uploading the agent release takes 41 s of a director's CPU time. The other
- * networks use the standard MTU.
+ * Returns the MTU of a network in bytes. The management network uses jumbo frames, because a lab machine's CPU load
+ * depends on the number of packets. With an MTU of 1,500, uploading the agent would take 41 s of a director's CPU time.
+ * The other networks use the standard MTU.
  */
 export function getMtu(network: Network): number {
   return network === 'mgmt' ? 9_000 : 1_500;
@@ -70,7 +73,8 @@ export function getMacAddress(host: Host, network: Network): string {
 }
 
 /**
- * Directors need more memory for the agent's two processes. The local machine allocates only the pages that are used.
+ * Returns the memory size of a machine in MiB. Directors get more memory, because they run the agent's two processes.
+ * The local machine allocates only the pages that are actually used.
  */
 export function getMemoryMib(machine: Machine): number {
   return isDirector(machine) ? 384 : 256;
@@ -88,17 +92,26 @@ export function isProfile(name: string): name is Profile {
   return PROFILES.some((profile) => profile === name);
 }
 
-/** @throws LabError */
+/**
+ * Parses the name of a lab host.
+ * @throws LabError if the name is unknown
+ */
 export function parseHost(name: string): Host {
   return parseName(HOSTS, name, 'host');
 }
 
-/** @throws LabError */
+/**
+ * Parses the name of a lab machine.
+ * @throws LabError if the name is unknown
+ */
 export function parseMachine(name: string): Machine {
   return parseName(MACHINES, name, 'machine');
 }
 
-/** @throws LabError */
+/**
+ * Parses the name of a lab network.
+ * @throws LabError if the name is unknown
+ */
 export function parseNetwork(name: string): Network {
   return parseName(NETWORKS, name, 'network');
 }

@@ -33,8 +33,8 @@ export const IMAGE_PACKAGES = [
 ] as const;
 
 /**
- * Units that would slow down the boot (a fork takes about 10 ms in a lab machine) or start background work during a
- * test.
+ * The systemd units that are masked in the image. They would start background work during a test, or slow down the boot
+ * (a fork takes about 10 ms in a lab machine).
  */
 const MASKED_UNITS = [
   'apt-daily.timer',
@@ -62,7 +62,10 @@ const MASKED_UNITS = [
   'systemd-ask-password-wall.path',
 ] as const;
 
-/** systemd generators that run early in the boot and look for features that lab machines never have. */
+/**
+ * The systemd generators that are masked in the image. They run early in the boot, but only look for features that lab
+ * machines never have.
+ */
 const MASKED_GENERATORS = [
   'bless-boot',
   'cryptsetup',
@@ -96,7 +99,7 @@ ExecStart=/bin/sh -euc '[ -e /etc/lab/boot ] || tar -xf /dev/ubdb -C /; exec sh 
 WantedBy=sysinit.target
 `;
 
-/** The console line that `lab up` waits for. */
+/** The line that a machine prints on its console when it has finished booting. `lvsctl lab up` waits for this line. */
 export const READY_MARKER = 'lab-machine-ready';
 
 const READY_UNIT = `[Unit]
@@ -113,8 +116,9 @@ WantedBy=multi-user.target
 `;
 
 /**
- * Listens on all IPv4 and IPv6 addresses, which covers the RIP and any VIP. Keep-alive timeouts are longer than any
- * test. /slow is a rate-limited download of about 30 s; /big is the same file without a limit.
+ * The nginx configuration of the lab's web servers. nginx listens on all IPv4 and IPv6 addresses, which covers the RIP
+ * and any VIP. The keep-alive timeouts are longer than any test. /slow is a rate-limited download that takes about 30
+ * s, and /big is the same file without a limit.
  */
 const NGINX_CONFIG = `server {
   listen 80 default_server;
@@ -138,12 +142,12 @@ const NGINX_CONFIG = `server {
 `;
 
 /**
- * A systemd drop-in that skips the configuration test. Debian's units run this test before starting the server, which
- * doubles the start-up time.
+ * A systemd drop-in that skips a server's configuration test. Debian's units run this test before they start the
+ * server, and the test doubles the start-up time.
  */
 const SKIP_CONFIG_TEST = '[Service]\nExecStartPre=\n';
 
-/** File contents by path in the image. */
+/** The contents of the files that are added to the image, keyed by path. */
 export const IMAGE_FILES: Readonly<Record<string, string>> = {
   ...DISK_HEARTBEAT_FILES,
   '/etc/systemd/system/lab-seed.service': SEED_UNIT,
@@ -155,7 +159,7 @@ export const IMAGE_FILES: Readonly<Record<string, string>> = {
   '/etc/sudoers.d/ops': 'ops ALL=(ALL) NOPASSWD: ALL\n',
 };
 
-/** Runs once as root inside the image during the build. */
+/** The script that customizes the image. It runs once as root inside the image during the build. */
 export const CUSTOMIZE_SCRIPT = `set -eu
 # No distribution's kernel has it, and its helper makes every call of iptables wait.
 find /usr/lib/modules -name 'bpfilter*' -delete

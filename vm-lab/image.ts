@@ -16,7 +16,10 @@ import type { ProgressReporter } from './progress.ts';
 import { readRecord } from './running-lab-state-file.ts';
 
 const SUITE = 'bookworm';
-/** The disk size. It leaves room for several agent releases on a director. The image file is sparse. */
+/**
+ * The disk size of a lab machine. It leaves room for several agent releases on a director. The image file is sparse, so
+ * unused space takes no room on the local disk.
+ */
 const DISK_SIZE = '3G';
 const KERNEL = '/usr/bin/linux.uml';
 const MODULES = '/usr/lib/uml/modules';
@@ -48,7 +51,8 @@ async function build(path: string, progress: ProgressReporter): Promise<void> {
     const tar = await buildTar(workDir, progress);
     progress.update('image', 'creating the disk image');
     await makeDisk(workDir, tar, join(workDir, 'disk'));
-    // Never modify an image in place: each copy-on-write disk records the modification time of its base image.
+    // Never modify an existing image. Each copy-on-write disk records the modification time of its base image, and
+    // would become invalid if that time changed.
     await rename(join(workDir, 'disk'), path);
     progress.done('image', `built: ${path}`);
   } finally {
@@ -57,8 +61,9 @@ async function build(path: string, progress: ProgressReporter): Promise<void> {
 }
 
 /**
- * Removes unused images and the leftovers of killed builds after they have been unused for a day. The delay protects
- * the image of a lab that is still starting and has not yet written its up.json.
+ * Removes unused images and the leftover files of interrupted builds from the cache. A file is removed only after it
+ * has been unused for a day. This delay protects the image of a lab that is still starting and has not yet named the
+ * image in its state file (up.json).
  */
 async function pruneCache(): Promise<void> {
   const names = await readdir(getCacheDir());
@@ -141,15 +146,16 @@ async function packImageFiles(workDir: string): Promise<string> {
     await writeFile(join(root, path), text);
   }
   const tar = join(workDir, 'files.tar');
-  // List only files: a directory entry would overwrite the owner and mode of that directory in the image.
+  // Give tar only file paths, because a directory entry in the archive would overwrite the owner and mode of that
+  // directory in the image.
   const paths = Object.keys(IMAGE_FILES).map((path) => `.${path}`);
   await execa('tar', ['-cf', tar, '--owner=0', '--group=0', '--mode=0644', '-C', root, ...paths]);
   return tar;
 }
 
 /**
- * Creates the ext4 disk from the archive. For a non-root user this runs in a user namespace with subordinate IDs, to
- * preserve file ownership.
+ * Creates the ext4 disk image from the tar archive. For a non-root user, the commands run in a user namespace with
+ * subordinate IDs, to preserve file ownership.
  */
 async function makeDisk(workDir: string, tar: string, disk: string): Promise<void> {
   const script = `set -eu

@@ -1,6 +1,7 @@
 /**
  * The locations of a lab's files. The state directory does not depend on XDG_STATE_HOME, because inventory/lab.yaml in
- * the repository contains its path. Only the image cache depends on XDG_CACHE_HOME.
+ * the repository contains the fixed path of that directory. Only the image cache is configurable, through
+ * XDG_CACHE_HOME.
  */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -16,8 +17,8 @@ export interface LabPaths {
    */
   readonly pidFile: string;
   /**
-   * The file that is written after all machines have booted. If it is missing, the lab is still starting or its start
-   * was interrupted.
+   * The file that is written after all machines have booted. If the file is missing, the lab is still starting, or the
+   * start was interrupted.
    */
   readonly upFile: string;
   readonly key: string;
@@ -34,7 +35,10 @@ export interface LabPaths {
 
 export const DEFAULT_NAME = 'default';
 
-/** @throws LabError if the name is not safe to use in a path */
+/**
+ * Returns the file locations of the lab with this name.
+ * @throws LabError if the name is not safe to use in a path
+ */
 export function getLabPaths(name: string = DEFAULT_NAME): LabPaths {
   if (!/^[a-z0-9][a-z0-9-]{0,30}$/.test(name)) {
     throw new LabError(

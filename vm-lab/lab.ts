@@ -14,7 +14,10 @@ export interface Lab {
   readonly image: string;
 }
 
-/** @throws LabError if no lab with this name is running */
+/**
+ * Returns the handle of a running lab.
+ * @throws LabError if no lab with this name is running
+ */
 export async function openLab(name?: string): Promise<Lab> {
   const paths = getLabPaths(name);
   const namespace = await findNamespace(paths);

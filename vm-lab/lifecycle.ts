@@ -1,4 +1,6 @@
-/** Starts and stops a lab (`lab up`, `lab down`): its image, namespaces, networks and machines. */
+/**
+ * Starts and stops a lab (`lvsctl lab up`, `lvsctl lab down`), including its image, namespaces, networks and machines.
+ */
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { ensureHostPackages } from './host-packages.ts';
@@ -73,8 +75,8 @@ async function findRunning(
 }
 
 /**
- * Removes the leftovers of a dead lab, then creates its directory. The `mkdir` fails if a concurrent start has just
- * created it.
+ * Creates the lab's directory, after removing any files that an earlier lab with this name left behind. The `mkdir`
+ * fails if another process that starts the same lab has just created the directory.
  */
 async function createLabDir(paths: LabPaths): Promise<void> {
   await rm(paths.folder, { recursive: true, force: true });

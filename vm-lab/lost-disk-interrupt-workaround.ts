@@ -1,13 +1,16 @@
 /**
- * Works around a User-Mode Linux bug that occasionally loses a disk interrupt while the network is busy. The I/O event
- * handler keeps events in one array, which a concurrent event overwrites. The waiting process (an fsync, a login) then
- * hangs until another disk request completes, which can take 5 s or more. At 500 pings per second, this affects one
- * request in 1,500. Each machine therefore reads one block ten times per second, without waiting for earlier reads.
+ * Works around a User-Mode Linux bug that occasionally loses a disk interrupt while the network is busy. The kernel's
+ * I/O event handler keeps events in one array, which a concurrent event overwrites. A process that waits for the disk,
+ * for example in an fsync or a login, then hangs until another disk request completes. This can take 5 s or more. At
+ * 500 pings per second, one disk request in 1,500 is affected.
+ *
+ * To end such a hang quickly, each machine reads one disk block ten times per second, without waiting for earlier
+ * reads.
  */
 
 /**
- * Uses asynchronous I/O (io_submit(2), with x86-64 syscall numbers), because one thread per read costs 10 % of a
- * director's CPU.
+ * The Python program that reads the disk periodically. It uses asynchronous I/O (io_submit(2), with x86-64 syscall
+ * numbers), because starting one thread per read would cost 10 % of a director's CPU.
  */
 const PROGRAM = `import ctypes, mmap, os, struct, time
 
@@ -49,7 +52,7 @@ Nice=-10
 WantedBy=sysinit.target
 `;
 
-/** File contents by path in the image. */
+/** The contents of the files that this workaround adds to the image, keyed by path. */
 export const DISK_HEARTBEAT_FILES: Readonly<Record<string, string>> = {
   '/usr/local/lib/lab-disk.py': PROGRAM,
   '/etc/systemd/system/lab-disk.service': UNIT,

@@ -49,8 +49,8 @@ export async function findKernelPids(namespace: Namespace, machine: Machine): Pr
 }
 
 /**
- * Freezes or resumes a machine. Only the kernel process needs the signal. The kernel traces the machine's programs, so
- * they wait while the kernel is stopped.
+ * Freezes or resumes a machine by sending a signal to its kernel process. The machine's programs need no signal. The
+ * kernel traces these programs, so they wait while the kernel is stopped.
  */
 export async function signalMachine(
   namespace: Namespace,
@@ -64,7 +64,10 @@ export async function isPoweredOn(namespace: Namespace, machine: Machine): Promi
   return (await findMachineProcesses(namespace, machine)).length > 0;
 }
 
-/** A machine is `stalled` while its kernel process is stopped. */
+/**
+ * Returns whether a machine is on, off or `stalled`. A machine is `stalled` while its kernel process is stopped by a
+ * signal.
+ */
 export async function getPowerState(namespace: Namespace, machine: Machine): Promise<'on' | 'off' | 'stalled'> {
   const alive = await findMachineProcesses(namespace, machine);
   if (alive.length === 0) return 'off';
@@ -90,7 +93,8 @@ export async function waitUntilBooted(
   for (let round = 1; (await countBoots(paths, machine)) < boots; round += 1) {
     if (performance.now() > deadline)
       throw await buildBootError(paths, machine, `did not finish booting within ${BOOT_TIMEOUT_MS / 1000} s`);
-    // Finding the machine's processes scans all of /proc, so do it only once per second.
+    // Check only once per second whether the machine has exited, because finding its processes requires a scan of all
+    // of /proc.
     if (round % 10 === 0 && (await hasExited(namespace, machine)))
       throw await buildBootError(paths, machine, 'stopped unexpectedly during boot');
     await sleep(100);
@@ -99,8 +103,8 @@ export async function waitUntilBooted(
 }
 
 /**
- * Whether the machine's kernel has exited. Checks several times, because a rebooting kernel re-executes itself and
- * briefly has no command line, so its process cannot be found.
+ * Whether the machine's kernel has exited. The function checks several times, because a rebooting kernel re-executes
+ * itself. For a short time the kernel process then has no command line and cannot be found.
  */
 async function hasExited(namespace: Namespace, machine: Machine): Promise<boolean> {
   for (let attempt = 0; attempt < 5; attempt += 1) {
@@ -153,12 +157,17 @@ function buildKernelArgs(paths: LabPaths, machine: Machine, image: string): stri
 
 interface MachineProcess {
   readonly pid: number;
-  /** True for a program inside the machine, false for its kernel. */
+  /**
+   * True if the process is a program inside the machine, which the machine's kernel traces. False if the process is the
+   * kernel itself.
+   */
   readonly traced: boolean;
   readonly stopped: boolean;
 }
 
-/** Every process of a machine has `umid=<machine>` in its command line. */
+/**
+ * Returns the local processes that belong to a machine. They are recognized by `umid=<machine>` in their command line.
+ */
 async function findMachineProcesses(namespace: Namespace, machine: Machine): Promise<MachineProcess[]> {
   const found = await Promise.all((await findLabProcesses(namespace)).map((pid) => inspectProcess(pid, machine)));
   return found.filter((process) => process !== undefined);

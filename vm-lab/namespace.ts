@@ -17,8 +17,8 @@ import { LabError } from './lab-error.ts';
 import type { LabPaths } from './lab-paths.ts';
 
 /**
- * Runs as PID 1 and reaps orphaned processes. The tmpfs on /run stores the machines' memory and the `fabric` namespace
- * name.
+ * The script that runs as PID 1 of the lab and reaps orphaned processes. It mounts a tmpfs on /run, which stores the
+ * machines' memory and the name of the `fabric` network namespace.
  */
 const INIT_SCRIPT = `set -eu
 mount -t tmpfs -o mode=755,size=90% lab /run
@@ -29,11 +29,14 @@ ip netns add fabric
 while :; do sleep 3600 & wait $! || :; done`;
 
 export interface Namespace {
-  /** PID of the holder process on the local machine. */
+  /** The PID, on the local machine, of the process that keeps the lab's namespaces alive. */
   readonly pid: number;
 }
 
-/** Returns the namespace of a lab if its holder is running. Checks the command line in case the PID was reused. */
+/**
+ * Returns the namespaces of a lab, or undefined if the process that keeps them alive is not running. The command line
+ * of that process is checked, because another process may have reused the PID.
+ */
 export async function findNamespace(paths: LabPaths): Promise<Namespace | undefined> {
   const pid = Number(await readFile(paths.pidFile, 'utf8').catch(() => ''));
   if (!(pid > 1)) return undefined;
@@ -41,7 +44,10 @@ export async function findNamespace(paths: LabPaths): Promise<Namespace | undefi
   return commandLine.startsWith('unshare\0') && commandLine.includes(getReadyFilePath(paths)) ? { pid } : undefined;
 }
 
-/** @throws LabError if the local machine does not allow creating the namespaces */
+/**
+ * Creates the namespaces of a lab.
+ * @throws LabError if the local machine does not allow creating the namespaces
+ */
 export async function openNamespace(paths: LabPaths): Promise<Namespace> {
   const log = openSync(join(paths.folder, 'namespace.log'), 'w');
   const unshare = 'unshare --user --map-root-user --net --mount --pid --fork --mount-proc --kill-child';
@@ -87,13 +93,18 @@ export async function runInLab(
   return stdout;
 }
 
-/** Returns all PIDs in the lab's user namespace: the machines, and any process that entered it. */
+/**
+ * Returns the PIDs of all processes in the lab's user namespace. These are the machines and any other process that
+ * entered the namespace.
+ */
 export async function findLabProcesses(namespace: Namespace): Promise<number[]> {
   const namespaceId = await readlink(`/proc/${namespace.pid}/ns/user`).catch(() => undefined);
   return namespaceId === undefined ? [] : findProcessesInNamespace(namespaceId);
 }
 
-/** Kills the holder and all processes in the lab, and waits until they have exited. */
+/**
+ * Kills all processes of the lab, including the process that keeps its namespaces alive. Waits until they have exited.
+ */
 export async function closeNamespace(namespace: Namespace): Promise<void> {
   const namespaceId = await readlink(`/proc/${namespace.pid}/ns/user`).catch(() => undefined);
   if (namespaceId === undefined) return;

@@ -1,7 +1,8 @@
 /**
  * Creates the lab's networks: one bridge per network in the `fabric` namespace, and one veth pair per interface. The
  * machine's end of a pair has a name like `lb1-front`, and the machine reads from it through AF_PACKET. The bridge's
- * end has a name like `lb1-front.p`. For the client, the host's end is the client's own ethN interface.
+ * end has a name like `lb1-front.p`. The client is not a virtual machine, so it uses its end of each pair directly as
+ * its ethN interface.
  */
 import {
   CLIENT_SOURCES,
@@ -18,20 +19,23 @@ import {
   type Network,
 } from './hosts-and-addresses.ts';
 
-/** Returns the bridge's end of a host's veth pair. Detaching it from the bridge disconnects the host. */
+/**
+ * Returns the name of the bridge's end of a host's veth pair. Detaching this interface from the bridge disconnects the
+ * host.
+ */
 export function getBridgePort(host: Host, network: Network): string {
   return `${host}-${network}.p`;
 }
 
-/** Returns the machine's end of its veth pair. */
+/** Returns the interface name of the machine's end of a veth pair. */
 export function getMachineVeth(host: Host, network: Network): string {
   return `${host}-${network}`;
 }
 
 /**
- * Returns the sh script that creates the networks inside the lab. Offloads are disabled on both ends; otherwise frames
- * arrive without checksums and larger than the MTU. Multicast snooping is disabled so that VRRP advertisements pass
- * without an IGMP querier.
+ * Returns the sh script that creates the networks inside the lab. Offloads are disabled on both ends of each veth pair,
+ * because frames would otherwise lack checksums and exceed the MTU. Multicast snooping is disabled so that VRRP
+ * advertisements pass without an IGMP querier.
  */
 export function buildNetworkScript(): string {
   const bridges = NETWORKS.flatMap((network) => [
@@ -54,8 +58,8 @@ export function buildNetworkScript(): string {
   ]);
   const sources = [
     ...CLIENT_SOURCES.map((address) => `addr add ${address}/32 dev ${getInterfaceName('front')}`),
-    // Mark the extra client addresses as deprecated. Otherwise source address selection would prefer one of them if it
-    // shares a longer prefix with a VIP.
+    // Mark the extra client addresses as deprecated. Otherwise the kernel would prefer an extra address as the source
+    // if that address shares a longer prefix with a VIP.
     ...CLIENT_SOURCES6.map(
       (address) => `addr add ${address}/128 dev ${getInterfaceName('front')} preferred_lft 0 nodad`,
     ),

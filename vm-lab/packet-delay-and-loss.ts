@@ -1,7 +1,8 @@
 /**
- * Adds packet delay and loss with netem inside a lab machine, because the local kernel may lack netem. Outgoing packets
- * are shaped directly; incoming packets are redirected through an `ifb` interface. The active settings are saved in the
- * lab directory, so that delay and loss can be combined and `heal` can remove them.
+ * Adds packet delay and loss with netem. netem runs inside a lab machine, because the local kernel may lack it.
+ * Outgoing packets are shaped directly, and incoming packets are first redirected through an `ifb` interface. The
+ * active settings are saved in the lab directory, so that delay and loss can be combined and `lvsctl lab heal` can
+ * remove them.
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -33,7 +34,7 @@ export async function applyImpairment(
   await writeImpairments(lab.paths, [...all.filter((impairment) => impairment !== before), after]);
 }
 
-/** Removes the matching delay and loss settings from their machines. */
+/** Removes packet delay and loss from the machines, for each saved setting for which `matches` returns true. */
 export async function removeImpairments(lab: Lab, matches: (impairment: Impairment) => boolean): Promise<void> {
   for (const impairment of (await readImpairments(lab.paths)).filter(matches)) {
     const device = getInterfaceName(impairment.network);
@@ -55,8 +56,8 @@ export async function readImpairments(paths: LabPaths): Promise<Impairment[]> {
 }
 
 /**
- * Removes the matching delay and loss settings only from the saved list. Used after a power failure or reboot, which
- * has already cleared them on the machine.
+ * Removes the delay and loss settings selected by `matches` from the saved list, without changing any machine. Use this
+ * after a power failure or a reboot, which has already cleared the settings on the machine.
  */
 export async function forgetImpairments(paths: LabPaths, matches: (impairment: Impairment) => boolean): Promise<void> {
   await writeImpairments(

@@ -3,7 +3,10 @@ import { LabError } from './lab-error.ts';
 
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000 };
 
-/** @throws LabError unless the text is a number followed by a unit */
+/**
+ * Parses a duration such as `50ms` and returns it in milliseconds.
+ * @throws LabError unless the text is a number followed by a unit
+ */
 export function parseDurationMs(text: string): number {
   const [, amount = '', unit = ''] = /^(\d+(?:\.\d+)?)(ms|s|m)$/.exec(text) ?? [];
   const factor = UNIT_MS[unit];
@@ -14,7 +17,10 @@ export function parseDurationMs(text: string): number {
   return Number(amount) * factor;
 }
 
-/** @throws LabError unless the text is between 0% and 100% */
+/**
+ * Parses a percentage such as `10%`.
+ * @throws LabError unless the text is between 0% and 100%
+ */
 export function parsePercent(text: string): number {
   const [, amount] = /^(\d+(?:\.\d+)?)%$/.exec(text) ?? [];
   const percent = Number(amount);

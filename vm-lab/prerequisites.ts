@@ -1,4 +1,7 @@
-/** Checks the requirements that no package can provide: CPU architecture, user namespaces and memory. */
+/**
+ * Checks the lab's requirements that cannot be met by installing a package: CPU architecture, user namespaces and
+ * memory.
+ */
 import { readFile } from 'node:fs/promises';
 import { arch, userInfo } from 'node:os';
 import { execa } from 'execa';
@@ -7,14 +10,20 @@ import { LabError } from './lab-error.ts';
 /** The memory needed for five machines and their disk caches. An idle lab uses about 0.5 GiB. */
 const REQUIRED_MEMORY_MIB = 1024;
 
-/** Sysctls that can block unprivileged user namespaces: name, blocking value, allowing value. */
+/**
+ * The sysctls that can block unprivileged user namespaces. Each entry has the sysctl name, the value that blocks the
+ * namespaces, and the value that allows them.
+ */
 const NAMESPACE_SYSCTLS: readonly (readonly [string, string, string])[] = [
   ['kernel.unprivileged_userns_clone', '0', '1'],
   ['kernel.apparmor_restrict_unprivileged_userns', '1', '0'],
   ['user.max_user_namespaces', '0', '10000'],
 ];
 
-/** @throws LabError */
+/**
+ * Checks that the local machine can run the lab.
+ * @throws LabError if the platform is unsupported, memory is insufficient, or namespaces cannot be created
+ */
 export async function checkPrerequisites(): Promise<void> {
   if (process.platform !== 'linux' || arch() !== 'x64') {
     throw new LabError(`the lab requires Linux on x86_64, but this machine is ${process.platform} on ${arch()}`);
@@ -34,8 +43,9 @@ export async function checkPrerequisites(): Promise<void> {
 }
 
 /**
- * @throws LabError if a non-root user has no subordinate ID ranges, which are needed to preserve file ownership in the
- * image
+ * Checks that a non-root user has subordinate user and group ID ranges. They are needed to preserve file ownership in
+ * the image.
+ * @throws LabError if the ranges are missing
  */
 export async function checkIdRanges(): Promise<void> {
   const { uid, username } = userInfo();

@@ -1,4 +1,7 @@
-/** Receives progress messages while a lab starts. The subject is `packages`, `image` or a machine name. */
+/**
+ * Receives progress messages while a lab starts. Each message has a subject, which is `packages`, `image` or a machine
+ * name.
+ */
 export interface ProgressReporter {
   update(subject: string, message: string): void;
   done(subject: string, message: string): void;

@@ -1,6 +1,6 @@
 /**
- * Reads and writes up.json, which describes a running lab to later commands. It is written after all machines have
- * booted.
+ * Reads and writes up.json, the file from which later commands learn the settings of a running lab. The file is written
+ * after all machines have booted.
  */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { isProfile, type Profile } from './hosts-and-addresses.ts';
@@ -17,7 +17,7 @@ export async function writeRecord(paths: LabPaths, record: LabRecord): Promise<v
   await rename(`${paths.upFile}.new`, paths.upFile);
 }
 
-/** Returns undefined if the lab is not running or is still starting. */
+/** Reads the lab's state file, up.json. Returns undefined if the lab is not running or is still starting. */
 export async function readRecord(paths: LabPaths): Promise<LabRecord | undefined> {
   try {
     const { profile, image } = JSON.parse(await readFile(paths.upFile, 'utf8'));

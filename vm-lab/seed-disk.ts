@@ -19,13 +19,13 @@ import {
 export interface MachineIdentity {
   readonly machine: Machine;
   readonly profile: Profile;
-  /** The private host key, OpenSSH format. */
+  /** The machine's private SSH host key, in OpenSSH format. */
   readonly hostKey: string;
-  /** The public key that is authorized for `ops` and root. */
+  /** The SSH public key that may log in as the users `ops` and root. */
   readonly loginKey: string;
 }
 
-/** Returns file contents by path on the machine. */
+/** Returns the contents of a machine's individual configuration files, keyed by their path on the machine. */
 export function buildSeedFiles(identity: MachineIdentity): Record<string, string> {
   return {
     '/etc/hostname': `${identity.machine}\n`,
@@ -39,8 +39,9 @@ export function buildSeedFiles(identity: MachineIdentity): Record<string, string
 }
 
 /**
- * Writes the seed archive. All files are owned by root and writable only by root. sshd accepts these permissions even
- * for the authorized keys of the user `ops`.
+ * Writes the tar archive with a machine's individual configuration files, and returns the path of the archive. All
+ * files are owned by root and writable only by root. sshd accepts these permissions even for the authorized keys of the
+ * user `ops`.
  */
 export async function writeSeed(identity: MachineIdentity, folder: string): Promise<string> {
   const root = join(folder, 'seed');
@@ -54,7 +55,10 @@ export async function writeSeed(identity: MachineIdentity, folder: string): Prom
   return tar;
 }
 
-/** The UML kernel names the interfaces vec0 to vec2, so the script renames them. */
+/**
+ * Builds the script that configures a machine's network at every boot. The User-Mode Linux kernel names the interfaces
+ * vec0 to vec2, so the script renames them to eth0 to eth2.
+ */
 function buildBootScript({ machine, profile }: MachineIdentity): string {
   const lines = NETWORKS.flatMap((network, index) => [
     `link set vec${index} name ${getInterfaceName(network)}`,
@@ -78,8 +82,8 @@ ${isDirector(machine) ? DISABLE_GRO : ''}`;
 }
 
 /**
- * Disables generic receive offload (GRO). When a director forwards packets that GRO has merged, the User-Mode Linux
- * network driver corrupts them.
+ * The shell commands that disable generic receive offload (GRO). This is needed because the User-Mode Linux network
+ * driver corrupts packets that GRO has merged when a director forwards them.
  */
 const DISABLE_GRO = `for i in ${NETWORKS.map(getInterfaceName).join(' ')}; do ethtool -K $i gro off; done
 `;
@@ -92,8 +96,9 @@ systemctl --no-block start systemd-networkd.service
 `;
 
 /**
- * Returns the extra files of the `hostile` profile. They enable strict rp_filter both for `all` and for each interface.
- * Both are needed, because the kernel uses the larger value and Debian's sysctl.d sets each interface to 2 (loose).
+ * Returns the extra files of the `hostile` profile, which resembles a hardened production host. The files enable strict
+ * rp_filter both for `all` and for each interface. Both settings are needed, because the kernel uses the larger value
+ * and Debian's sysctl.d sets each interface to 2 (loose).
  */
 function buildHostileFiles(machine: Machine): Record<string, string> {
   const sysctls = ['all', 'default', ...NETWORKS.map(getInterfaceName)].map(
@@ -111,7 +116,8 @@ function buildHostileFiles(machine: Machine): Record<string, string> {
 }
 
 /**
- * Returns a typical firewall of a host that is not yet in a cluster: it allows SSH, ping, and HTTP(S) on web servers.
+ * Returns firewall rules that are typical of a host that is not yet in a cluster. They allow SSH and ping. On web
+ * servers, they also allow HTTP and HTTPS.
  */
 function buildFirewallRules(machine: Machine): string {
   const web = isDirector(machine) ? [] : ['-A INPUT -p tcp -m multiport --dports 80,443 -j ACCEPT'];

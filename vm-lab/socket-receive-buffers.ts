@@ -8,7 +8,10 @@ import { execa } from 'execa';
 
 const RECEIVE_BUFFER_BYTES = 4 * 1024 * 1024;
 
-/** Uses Perl because every Debian system has it. The constants come from linux/socket.h and asm-generic. */
+/**
+ * The script that resizes the socket buffers. It is written in Perl, because every Debian system has Perl. The
+ * constants come from linux/socket.h and asm-generic.
+ */
 const RESIZE_SCRIPT = `my ($PIDFD_OPEN, $PIDFD_GETFD) = (434, 438);
 my ($AF_PACKET, $ETH_P_ALL, $SOL_SOCKET, $SO_RCVBUF, $SO_RCVBUFFORCE) = (17, 3, 1, 8, 33);
 my ($bytes, @pids) = map { $_ + 0 } @ARGV;
@@ -27,8 +30,9 @@ for my $pid (@pids) {
 }`;
 
 /**
- * Best effort: a non-root user is limited by net.core.rmem_max, and failures are ignored.
- * @param pids - the machine's kernel processes; interfaces opened later get the default size
+ * Tries to enlarge the receive buffers of a machine's network sockets, and ignores any failure. For a non-root user,
+ * net.core.rmem_max limits the size. Interfaces that the machine opens later keep the default size.
+ * @param pids - the PIDs of the machine's kernel processes
  */
 export async function enlargeReceiveQueues(pids: readonly number[]): Promise<void> {
   await execa('perl', ['-e', RESIZE_SCRIPT, String(RECEIVE_BUFFER_BYTES), ...pids.map(String)], {

@@ -1,7 +1,8 @@
 /**
  * Sets up SSH access to the machines. Each lab has its own keys, and the host keys are added to known_hosts before the
  * first boot. The same settings are written as an ssh_config for OpenSSH and as an inventory for Ansible and lvsctl.
- * The ProxyCommand uses only nsenter and socat. It must start quickly, because `lvsctl plan` runs it for every host.
+ * The ProxyCommand must start quickly, because `lvsctl plan` runs it for every host. It therefore uses only nsenter and
+ * socat.
  */
 import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -13,9 +14,9 @@ import { buildClientPrefix, type Namespace } from './namespace.ts';
 export const LOGIN_USER = 'ops';
 
 export interface LabKeys {
-  /** The public login key. */
+  /** The SSH public key that may log in to the machines. */
   readonly login: string;
-  /** Private host keys. */
+  /** The private SSH host key of each machine. */
   readonly hosts: ReadonlyMap<Machine, string>;
 }
 
@@ -40,7 +41,7 @@ async function generateKey(path: string): Promise<void> {
   await execa('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'lab', '-f', path]);
 }
 
-/** Writes the proxy program, ssh_config and the inventory. */
+/** Writes the files needed to reach the machines over SSH: the ProxyCommand script, ssh_config and the inventory. */
 export async function writeSshFiles(paths: LabPaths, namespace: Namespace): Promise<void> {
   const enter = buildClientPrefix(namespace).join(' ');
   await writeFile(paths.proxy, `#!/bin/sh\nexec ${enter} socat - "TCP:$1:$2,nodelay,connect-timeout=10"\n`);

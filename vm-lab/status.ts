@@ -18,7 +18,10 @@ import { type Impairment, readImpairments } from './packet-delay-and-loss.ts';
 export interface HostStatus {
   readonly host: Host;
   readonly power: 'on' | 'off' | 'stalled';
-  /** Whether the SSH server responds on the management network. Always true for the client. */
+  /**
+   * Whether the host's SSH server responds on the management network. Always true for the lab's client, which is
+   * reached without SSH.
+   */
   readonly answers: boolean;
   readonly addresses: Readonly<Record<Network, string>>;
   readonly cut: readonly Network[];

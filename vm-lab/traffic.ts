@@ -14,7 +14,10 @@ import { buildClientPrefix } from './namespace.ts';
 const PROGRAM = fileURLToPath(new URL('./load/main.ts', import.meta.url));
 
 const MAX_RECORDED_FAILURES = 1_000;
-/** Source ports are used in order, because randomly chosen ports can repeat within seconds. */
+/**
+ * The range of source ports for test traffic. The ports are used in order, because randomly chosen ports can repeat
+ * within seconds.
+ */
 const SEQUENTIAL_PORTS = { first: 10_000, count: 50_000 };
 
 export interface Traffic<Report> {
@@ -23,7 +26,10 @@ export interface Traffic<Report> {
    * have arrived.
    */
   latest(): Report | undefined;
-  /** Start time and cause of each failed request, in order of completion. Limited to `MAX_RECORDED_FAILURES`. */
+  /**
+   * The start time and cause of each failed request, in order of completion. The list has at most
+   * `MAX_RECORDED_FAILURES` entries.
+   */
   readonly failures: readonly { readonly startedMs: number; readonly cause: string }[];
   /**
    * Resolves when the statistics satisfy the predicate.
@@ -38,12 +44,15 @@ export interface Traffic<Report> {
 
 interface SourceOptions {
   readonly from?: string;
-  /** Cycles through only these source ports, as a proxy does. A drain must cope with such port reuse. */
+  /**
+   * A range of source ports. If set, the client cycles through only these ports, as a proxy does. Tests use this to
+   * check that a drain still works when ports are reused.
+   */
   readonly ports?: { readonly first: number; readonly count: number };
   /**
-   * Uses a client address that has been idle for a long time, with sequential ports. Otherwise the client reuses ports
-   * within seconds, while kernels remember a connection for two minutes. A realserver or director could then mistake a
-   * new connection for an old one, which would cause failures unrelated to the test.
+   * Whether to use a client address that has been idle for a long time, with sequential source ports. Without this
+   * option, the client reuses ports within seconds, but kernels remember a connection for two minutes. A realserver or
+   * director could then mistake a new connection for an old one, which would cause failures unrelated to the test.
    */
   readonly freshSource?: boolean;
 }
@@ -90,7 +99,10 @@ export function startHeldConnections(
   });
 }
 
-/** Sends requests sequentially within each group. The groups run concurrently. */
+/**
+ * Starts sending groups of requests. Within a group, the requests are sent one after another. The groups run
+ * concurrently.
+ */
 export function startVisits(lab: Lab, groups: readonly VisitGroup[], timeoutMs = 5_000): Traffic<VisitsReport> {
   return startLoad<VisitsReport>(lab, { kind: 'visits', groups, timeoutMs, durationMs: 600_000 });
 }
@@ -103,7 +115,8 @@ function splitPlan<Plan extends SourceOptions>(lab: Lab, url: string, plan: Plan
 }
 
 /**
- * Rotates through the source addresses. The counter is stored in the lab directory, so it is shared between processes.
+ * Returns the next source address from `sources`, and starts again after the last address. The counter is stored in the
+ * lab directory, so all processes share it.
  */
 function takeNextSource({ paths: { sources: path } }: Lab, sources: readonly string[]): string | undefined {
   const used = existsSync(path) ? Number(readFileSync(path, 'utf8')) : 0;

@@ -30,8 +30,8 @@ export interface ComponentsOptions
   /** Path of config.json; last-good.json is in the same folder. */
   readonly configPath: string;
   /**
-   * Folder of persistent state: overrides.json, removals.json, holds.json, table.json, the peer sync key and the
-   * notification state.
+   * The folder for persistent state: overrides.json, removals.json, holds.json, table.json, the key for messages
+   * between agents, and the notification state.
    */
   readonly stateFolder: string;
   /** Folder of state that is valid until reboot: relays.json, sysctls.json and probe-paths.json. */
@@ -48,7 +48,7 @@ export interface SupervisorHooks {
   readonly apply: (stored: StoredConfig | null) => Promise<readonly string[]>;
   /** Called after every reconciliation. */
   readonly onReconciled: () => void;
-  /** Returns the messages to send to the VRRP process on each new connection. */
+  /** Returns the messages to send to the VRRP process each time the supervisor connects to it. */
   readonly getInitialMessages: () => ToVrrp[];
 }
 
@@ -61,7 +61,7 @@ export class Components {
   readonly ipvsController: IpvsController;
   readonly trackers: Trackers;
   readonly vrrpClient: VrrpClient;
-  /** Operator requests for the VRRP process. */
+  /** Forwards operator requests to the VRRP process. */
   readonly vrrp: VrrpRequests;
   readonly notifications: NotificationDispatcher;
   readonly handOvers: HandOverManager;

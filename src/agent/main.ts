@@ -40,7 +40,10 @@ export interface AgentSystem {
   readonly streams: TcpConnector;
 }
 
-/** @returns a function that stops the agent. The IPVS table stays in place unless `on_stop: flush` is set. */
+/**
+ * Starts the agent's supervisor and its API.
+ * @returns a function that stops the agent. The IPVS table stays in place unless `on_stop: flush` is set.
+ */
 export async function runAgent(
   paths: AgentPaths,
   { ipvs, firewall, sysctls, closed, manager, datagrams, peerSockets, streams }: AgentSystem,

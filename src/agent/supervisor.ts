@@ -16,7 +16,10 @@ import type { OverrideManager } from './overrides/override-manager.ts';
 import type { RunningRelease } from './runtime/running-release.ts';
 import type { ToVrrp } from './vrrp/protocol/supervisor-messages.ts';
 
-/** How long to wait for the VRRP process when both processes are stopped. It needs up to 5 s to hand over its roles. */
+/**
+ * How long the supervisor waits for the VRRP process when both are being stopped. The VRRP process needs up to 5 s to
+ * hand over its MASTER roles.
+ */
 const VRRP_SHUTDOWN_TIMEOUT_MS = 7_000;
 const VRRP_SHUTDOWN_POLL_MS = 20;
 
@@ -64,8 +67,8 @@ export class Supervisor {
   }
 
   /**
-   * The VRRP process is stopping too. Wait for its last state transitions, so that their notifications come before
-   * those for the agent's own stop.
+   * Waits for the last state transitions of the VRRP process, which is stopping together with the supervisor. The
+   * notifications for those transitions then come before the notifications for the agent's own stop.
    */
   async #waitForVrrpShutdown(): Promise<void> {
     const { clock } = this.#options;
@@ -102,7 +105,7 @@ export class Supervisor {
     notifications.configure(stored);
   }
 
-  /** null if the agent has no configuration yet. */
+  /** The active configuration, or null if the agent has no configuration yet. */
   get stored(): StoredConfig | null {
     return this.#components.activeConfig.stored;
   }
@@ -119,7 +122,7 @@ export class Supervisor {
     return this.#components.handOvers;
   }
 
-  /** Operator requests for the VRRP process. */
+  /** The methods that pass an operator's requests to the VRRP process. */
   get vrrp(): VrrpRequests {
     return this.#components.vrrp;
   }
@@ -129,7 +132,7 @@ export class Supervisor {
   }
 
   /**
-   * Streams the state and then its changes.
+   * Streams the agent's current state, and then every change to that state.
    * @returns a function that stops the stream
    */
   watch(options: Omit<StateStreamOptions, 'clock' | 'read'>): () => void {

@@ -1,4 +1,4 @@
-/** Where lvsctl keeps run history, run logs and preferences on the operator's machine. */
+/** Locates the folder on the operator's machine in which lvsctl keeps run history, run logs and preferences. */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 

@@ -10,14 +10,20 @@ export type Address = string & { readonly __address: never };
 
 export type Family = 4 | 6;
 
-/** Returns undefined if `text` is not a valid address. Zone IDs, short IPv4 forms and leading zeros are rejected. */
+/**
+ * Parses an IP address into its canonical text. Returns undefined if `text` is not a valid address. Zone IDs, short
+ * IPv4 forms and leading zeros are rejected.
+ */
 export function parseAddress(text: string): Address | undefined {
   if (ipaddr.IPv4.isValidFourPartDecimal(text)) return text as Address;
   if (!text.includes(':') || text.includes('%') || !ipaddr.IPv6.isValid(text)) return undefined;
   return ipaddr.IPv6.parse(text).toRFC5952String() as Address;
 }
 
-/** @throws RangeError when `bytes` is neither 4 nor 16 long. */
+/**
+ * Converts 4 or 16 bytes in network byte order to an address.
+ * @throws RangeError if `bytes` has any other length
+ */
 export function addressFromBytes(bytes: Uint8Array): Address {
   if (bytes.length !== 4 && bytes.length !== 16)
     throw new RangeError(`an address has 4 or 16 bytes, not ${bytes.length}`);
@@ -26,13 +32,16 @@ export function addressFromBytes(bytes: Uint8Array): Address {
   return (value instanceof ipaddr.IPv6 ? value.toRFC5952String() : value.toString()) as Address;
 }
 
-/** Returns 4 or 16 bytes in network order. */
+/** Converts an address to 4 bytes (IPv4) or 16 bytes (IPv6) in network byte order. */
 export function addressToBytes(address: Address): Uint8Array {
   if (getFamily(address) === 4) return ipv4ToBytes(address);
   return Uint8Array.from(ipaddr.parse(address).toByteArray());
 }
 
-/** Parses the address without the ipaddr library, for speed: a large IPVS table has tens of thousands of addresses. */
+/**
+ * Converts an IPv4 address to bytes. It avoids the slower ipaddr library, because a large IPVS table has tens of
+ * thousands of addresses.
+ */
 function ipv4ToBytes(address: Address): Uint8Array {
   const bytes = new Uint8Array(4);
   let at = 0;
@@ -48,7 +57,9 @@ export function getFamily(address: Address): Family {
   return address.includes(':') ? 6 : 4;
 }
 
-/** Returns the prefix length of a single host in the address's family. It is the default for a VIP. */
+/**
+ * Returns the prefix length of a single host: 32 for IPv4 or 128 for IPv6. This is the default prefix length of a VIP.
+ */
 export function getHostPrefix(address: Address): 32 | 128 {
   return getFamily(address) === 4 ? 32 : 128;
 }

@@ -1,10 +1,13 @@
 /**
- * Limits how many tasks run at once. The remaining tasks wait in FIFO order. With a limit of 1, it is a mutex. Both
- * lvsctl and the agent use it.
+ * A semaphore that limits how many tasks run at once. The remaining tasks wait in FIFO order. With a limit of 1, the
+ * semaphore is a mutex. Both lvsctl and the agent use this module.
  */
 
 export interface Semaphore {
-  /** Runs `work` when a slot is free. Aborting the signal removes a waiting task from the queue. */
+  /**
+   * Runs `work` as soon as fewer tasks than the limit are running. If `signal` is aborted while the task is waiting,
+   * the task is removed from the queue.
+   */
   run<T>(work: () => Promise<T>, signal?: AbortSignal): Promise<T>;
 }
 

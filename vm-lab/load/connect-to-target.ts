@@ -7,9 +7,9 @@ export interface Target {
   readonly port: number;
   readonly tls: boolean;
   readonly path: string;
-  /** Source address. Chosen by the kernel if absent. */
+  /** The source address of the connections. If omitted, the kernel chooses the address. */
   readonly from?: string;
-  /** Source ports, used in rotation. Chosen by the kernel if absent. */
+  /** The range of source ports, which are used one after another. If omitted, the kernel chooses the ports. */
   readonly ports?: { readonly first: number; readonly count: number };
 }
 

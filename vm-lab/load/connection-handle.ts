@@ -4,16 +4,22 @@ import type { FailureCause } from './connect-to-target.ts';
 export interface HeldConnection {
   readonly kind: 'connection' | 'download';
   readonly openedMs: number;
-  /** The realserver's name, known after the first response. */
+  /** The name of the realserver that serves this connection. It is known only after the first response. */
   readonly server?: string;
-  /** Number of responses for a keep-alive connection, or bytes for a download. */
+  /**
+   * The amount received so far: the number of responses for a keep-alive connection, or the number of bytes for a
+   * download.
+   */
   readonly received: number;
   readonly cut?: { readonly cause: FailureCause; readonly atMs: number };
 }
 
 export interface ConnectionHandle {
   getState(): HeldConnection;
-  /** Sends one more request, or waits for more data, to test the connection. `getState` returns the outcome. */
+  /**
+   * Tests whether the connection still works, by sending one more request or by waiting for more data. Afterwards,
+   * `getState` returns the result.
+   */
   verify(): Promise<void>;
   close(): void;
 }

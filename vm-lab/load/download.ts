@@ -10,7 +10,10 @@ export interface DownloadPlan {
   readonly downloadPath: string;
   /** The download counts as broken if no data arrives for this long. */
   readonly patienceMs: number;
-  /** Limits the read rate, so that the server has to wait. Unlimited if absent. */
+  /**
+   * The maximum read rate in bytes per second. The limit forces the server to send slowly. If omitted, the rate is
+   * unlimited.
+   */
   readonly bytesASecond?: number;
 }
 
@@ -24,7 +27,10 @@ export class Download implements ConnectionHandle {
   #size: number | undefined;
   #onProgress: (() => void) | undefined;
 
-  /** @param onCut - called if the download breaks */
+  /**
+   * Creates a download.
+   * @param onCut - called if the download breaks
+   */
   constructor(
     { target, downloadPath, patienceMs, bytesASecond = Number.POSITIVE_INFINITY }: DownloadPlan,
     onCut: (held: HeldConnection) => void,
@@ -69,7 +75,10 @@ export class Download implements ConnectionHandle {
     setTimeout(() => this.#socket.resume(), aheadMs);
   }
 
-  /** Collects the response header. Returns the number of body bytes that arrived with it. */
+  /**
+   * Adds received text to the HTTP response header. Once the header is complete, returns the number of body bytes that
+   * arrived after it. Until then, returns 0.
+   */
   #readHead(text: string): number {
     this.#head += text;
     const end = this.#head.indexOf('\r\n\r\n');

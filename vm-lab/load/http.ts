@@ -3,7 +3,7 @@
 export interface HttpResponse {
   readonly status: number;
   readonly body: string;
-  /** Total length in bytes. Any further bytes belong to the next response. */
+  /** The total length of the response in bytes. Any further bytes belong to the next response. */
   readonly length: number;
 }
 
@@ -11,7 +11,7 @@ export interface HttpResponse {
 const MAX_HEADER_BYTES = 16_384;
 
 /**
- * Parses the first response in a latin1 string. Returns undefined while it is incomplete.
+ * Parses the first HTTP response in a latin1 string. Returns undefined if the response is still incomplete.
  * @throws Error if the data is not HTTP or has no Content-Length
  */
 export function parseResponse(bytes: string): HttpResponse | undefined {

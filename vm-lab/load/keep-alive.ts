@@ -12,7 +12,7 @@ export interface KeepAlivePlan {
    * when `verify` is called.
    */
   readonly everyMs: number;
-  /** Response timeout. */
+  /** How long to wait for a response before the connection counts as broken. */
   readonly patienceMs: number;
 }
 
@@ -26,7 +26,10 @@ export class KeepAlive implements ConnectionHandle {
   #requestTimer: NodeJS.Timeout | undefined;
   #onVerified: (() => void) | undefined;
 
-  /** @param onCut - called if the connection breaks */
+  /**
+   * Creates a keep-alive connection.
+   * @param onCut - called if the connection breaks
+   */
   constructor(plan: KeepAlivePlan, onCut: (held: HeldConnection) => void) {
     this.#plan = plan;
     this.#onCut = onCut;

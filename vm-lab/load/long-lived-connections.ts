@@ -1,6 +1,7 @@
 /**
- * Generates long-lived connections that must survive a failover: keep-alive connections with occasional requests, and
- * slow downloads. Idle connections are the most likely to be lost.
+ * Generates long-lived connections that must survive a failover: slow downloads, and keep-alive connections with
+ * occasional requests. The keep-alive connections are idle most of the time, and idle connections are the most likely
+ * to be lost.
  */
 
 import { pause } from './abortable-sleep.ts';
@@ -10,8 +11,8 @@ import { Download, type DownloadPlan } from './download.ts';
 import { KeepAlive, type KeepAlivePlan } from './keep-alive.ts';
 
 /**
- * The settings of a run with long-lived connections. The keep-alive connections request the path that is set in the
- * target.
+ * The settings of a load test with long-lived connections. The keep-alive connections request the URL path that is set
+ * in `target`.
  */
 export interface HeldPlan extends KeepAlivePlan, DownloadPlan {
   readonly connections: number;
@@ -30,8 +31,8 @@ export interface HeldReport {
 }
 
 /**
- * Runs until the duration has passed or `stop` is aborted, then tests every connection. Each broken connection is
- * reported to `emit` immediately.
+ * Keeps long-lived connections open until the duration has passed or `stop` is aborted, and then tests every
+ * connection. Each broken connection is reported to `emit` immediately.
  */
 export async function runHeldConnections(
   plan: HeldPlan,

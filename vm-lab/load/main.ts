@@ -1,7 +1,8 @@
 /**
  * The load generator: `node main.ts PLAN`, where PLAN describes the traffic in JSON. The generator is a separate
- * process so that other work cannot delay it. It prints JSON lines, and the last line is the report. It stops when all
- * planned traffic is sent, stdin closes or SIGTERM arrives. If it hangs, it exits with code 3.
+ * process so that other work cannot delay it. It prints JSON lines, and the last line is the report. The generator
+ * stops when all planned traffic is sent, stdin closes or SIGTERM arrives. If the generator hangs, it exits with code
+ * 3.
  */
 import { type HeldPlan, runHeldConnections } from './long-lived-connections.ts';
 import { type RequestsPlan, runRequests } from './requests.ts';

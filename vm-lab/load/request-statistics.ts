@@ -5,7 +5,9 @@
 import type { FailureCause } from './connect-to-target.ts';
 
 export interface Outcome {
-  /** The scheduled start time. The request really started at this time, unless the generator was late. */
+  /**
+   * The scheduled start time of the request. The actual start was later only if the load generator was running late.
+   */
   readonly startedMs: number;
   readonly endedMs: number;
   /** Name of the realserver, taken from the response body. */
@@ -27,7 +29,10 @@ export interface Gap {
 
 export interface Tally {
   readonly startedMs: number;
-  /** The time at which the run ended. During the run, the time of the latest outcome. */
+  /**
+   * The time at which the load test ended. While the test is still running, this is the time at which the latest
+   * request completed.
+   */
   readonly endedMs: number;
   readonly sent: number;
   readonly succeeded: number;
@@ -35,11 +40,14 @@ export interface Tally {
   readonly servers: Readonly<Record<string, ServerTally>>;
   readonly causes: Readonly<Record<string, number>>;
   /**
-   * The longest time without a success: between two successes, before the first or after the last. If the service never
-   * recovers, the gap lasts until the end of the run.
+   * The longest period without a successful request. The period can lie between two successes, before the first success
+   * or after the last success. If the service never recovers, the period lasts until the end of the load test.
    */
   readonly longestGap: Gap;
-  /** Completion time of the latest success, or the start of the run if there was none. */
+  /**
+   * The completion time of the latest successful request. If no request has succeeded, this is the start time of the
+   * load test.
+   */
   readonly lastSuccessMs: number;
 }
 
@@ -57,7 +65,9 @@ export function createTally(startedMs: number): Tally {
   };
 }
 
-/** Adds one outcome. Outcomes must be added in order of completion. */
+/**
+ * Adds the result of one request to the statistics. Results must be added in the order in which the requests completed.
+ */
 export function addOutcome(tally: Tally, outcome: Outcome): Tally {
   const { server, cause, endedMs } = outcome;
   const sent = tally.sent + 1;
@@ -80,14 +90,17 @@ export function addOutcome(tally: Tally, outcome: Outcome): Tally {
 }
 
 /**
- * Adds an outcome that completed after the run ended. It does not affect `longestGap`, because no new requests were
- * being sent.
+ * Adds the result of a request that completed after the load test ended. The result does not affect `longestGap`,
+ * because no new requests were being sent at that time.
  */
 export function addLateOutcome(tally: Tally, outcome: Outcome): Tally {
   return { ...addOutcome(tally, outcome), longestGap: tally.longestGap };
 }
 
-/** Ends the run. The time since the last success also counts as a gap. */
+/**
+ * Completes the statistics at the end of the load test. The time from the last successful request to the end also
+ * counts towards `longestGap`.
+ */
 export function closeTally(tally: Tally, endedMs: number): Tally {
   return { ...tally, endedMs, longestGap: pickLongerGap(tally.longestGap, tally.lastSuccessMs, endedMs) };
 }

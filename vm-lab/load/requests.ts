@@ -22,21 +22,27 @@ export interface RequestsPlan {
   readonly target: Target;
   /** Time between the starts of two requests. */
   readonly intervalMs: number;
-  /** Limit for one request, from its start to the last byte. */
+  /** The time limit for one request, from its start to the last byte of the response. */
   readonly timeoutMs: number;
-  /** The run ends after `count` requests or `durationMs`, whichever comes first. */
+  /**
+   * The maximum number of requests. The load test ends after `count` requests or after `durationMs`, whichever comes
+   * first.
+   */
   readonly count: number;
   readonly durationMs: number;
   /**
-   * The response that counts as success. A director refuses connections to a VIP port that has no service. A refusal
-   * therefore proves that the VIP is reachable, and it creates no IPVS connection entry.
+   * The response that counts as success: a web page, or a refused connection. A director refuses connections to a VIP
+   * port that has no service. A refusal therefore proves that the VIP is reachable, without creating an IPVS connection
+   * entry.
    * @default 'page'
    */
   readonly expects?: 'page' | 'refusal';
 }
 
 export interface RequestsReport extends Tally {
-  /** The generator's worst delay in starting a request, which limits the accuracy of the results. */
+  /**
+   * The longest time by which the load generator started a request late. This delay limits the accuracy of the results.
+   */
   readonly latestBeginMs: number;
   /**
    * The longest period in which all requests failed. It is based on the start times of requests, whereas `longestGap`
@@ -46,8 +52,8 @@ export interface RequestsReport extends Tally {
 }
 
 /**
- * Runs until all planned requests are done or `stop` is aborted. `emit` receives the statistics every 100 ms, and each
- * failure immediately.
+ * Sends requests until all planned requests are done or `stop` is aborted. `emit` receives the statistics every 100 ms,
+ * and receives each failure immediately.
  */
 export async function runRequests(
   plan: RequestsPlan,

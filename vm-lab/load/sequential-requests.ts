@@ -12,13 +12,13 @@ export interface VisitGroup {
   readonly name: string;
   readonly protocol: 'tcp' | 'udp';
   readonly port: number;
-  /** Source and destination addresses, used in rotation. */
+  /** The source addresses (`from`) and destination addresses (`to`). The requests cycle through each list. */
   readonly from: readonly string[];
   readonly to: readonly string[];
   readonly count: number;
   /**
-   * If true, every TCP connection stays open until the group is done, and all UDP requests are sent from one port of
-   * the first source address.
+   * Whether sockets stay open until all requests of the group are done. If true, no TCP connection is closed earlier,
+   * and all UDP requests are sent from one port of the first source address.
    */
   readonly isHeld: boolean;
 }
@@ -55,7 +55,7 @@ interface Visitor {
   close(): void;
 }
 
-/** Runs until all groups are done or `stop` is aborted. */
+/** Sends the requests of all groups. Returns when all groups are done or `stop` is aborted. */
 export async function runVisits(plan: VisitsPlan, stop: AbortSignal): Promise<VisitsReport> {
   const done = plan.groups.map(async (group) => [group.name, await visitAll(group, plan.timeoutMs, stop)] as const);
   return { visits: Object.fromEntries(await Promise.all(done)) };
@@ -116,8 +116,8 @@ function createTcpVisitor(isHeld: boolean, timeoutMs: number): Visitor {
 }
 
 /**
- * Creates a UDP client that uses the same source port until `close` is called. The servers reply to any datagram with
- * their name.
+ * Creates a UDP client that uses the same source port until `close` is called. The lab's servers reply to any datagram
+ * with their own name.
  */
 function createUdpVisitor(timeoutMs: number): Visitor {
   let socket: DatagramSocket | undefined;
@@ -150,7 +150,7 @@ function bind(from: string): Promise<DatagramSocket> {
     const socket = createSocket('udp4');
     socket.once('error', reject);
     socket.bind(0, from, () => {
-      // Later errors are reported by the callback of each `send`.
+      // Ignore later `error` events, because the callback of each `send` reports its own error.
       socket.off('error', reject).on('error', () => {});
       resolve(socket);
     });

@@ -1,6 +1,6 @@
 /**
- * Builds the list of check states for the agent's state. Only a few of thousands of checks change in any second. For an
- * unchanged check, the same object is returned again, so the state stream can skip that check.
+ * Builds the list of health check states that the agent reports. Only a few of thousands of checks change in any
+ * second. For an unchanged check, the same object is returned again, so the state stream can skip that check.
  */
 
 import type { CheckState } from '../../model/status/agent-state.ts';
@@ -11,7 +11,7 @@ import { describeProbe, NO_PROBES, type ProbePlan } from '../checks/health/probe
 export interface CheckSnapshot {
   readonly plan: ProbePlan;
   readonly getState: (key: string) => ProbeState | undefined;
-  /** Monotonic ms. */
+  /** The current time on the monotonic clock, in ms. */
   readonly nowMs: number;
   /** Converts monotonic ms to epoch ms. */
   readonly toEpochMs: (monotonicMs: number) => number;

@@ -1,18 +1,24 @@
 /**
- * Summarises the kernel's connection table by client (/proc/net/ip_vs_conn, ip_vs_conn.c). Reads a limited number of
- * entries.
+ * Summarises the kernel's IPVS connection table by client (/proc/net/ip_vs_conn, ip_vs_conn.c). Only a limited number
+ * of entries is read.
  */
 import { open } from 'node:fs/promises';
 import { addressFromBytes, formatEndpoint, parseAddress } from '../../model/address.ts';
 import type { ConnectionGroup, ConnectionReport } from '../../model/status/connection-report.ts';
 
-/** Reading more entries would keep the supervisor busy long enough to delay probes. */
+/**
+ * The maximum number of connection entries to read. Reading more would keep the supervisor busy long enough to delay
+ * probes.
+ */
 const MAX_ENTRIES = 100_000;
 const MAX_GROUPS = 200;
 
 export const CONNECTION_TABLE = '/proc/net/ip_vs_conn';
 
-/** Returns an empty report if the file does not exist, which means that IPVS is not loaded. */
+/**
+ * Reads the kernel's connection table from `path` and summarises it by client. The report is empty if the file does not
+ * exist, which means that IPVS is not loaded.
+ */
 export async function reportConnections(
   path: string,
   atMs: number,

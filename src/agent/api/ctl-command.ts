@@ -25,13 +25,16 @@ interface CtlRequest {
   readonly method: 'GET' | 'POST';
   readonly path: string;
   readonly body?: unknown;
-  /** If set, the command polls the agent's state until the operation has finished. */
+  /**
+   * How to wait for the requested operation. If this field is set, the command polls the agent's state until the
+   * operation has finished.
+   */
   readonly watch?: StateWatch | undefined;
 }
 
 /**
- * Timeout that applies only while no hand-over of the MASTER role is in progress. During a hand-over, the VRRP process
- * enforces its own deadline.
+ * How long the command waits while the agent reports no hand-over of the MASTER role in progress. This timeout does not
+ * apply during a hand-over, because the VRRP process then enforces its own deadline.
  */
 const HAND_OVER_TIMEOUT_MS = 10_000;
 const POLL_INTERVAL_MS = 200;
@@ -39,6 +42,7 @@ const POLL_INTERVAL_MS = 200;
 const AGENT_TIMEOUT_MS = 30_000;
 
 /**
+ * Runs one `lvs-agent ctl` command.
  * @returns the exit code: 0 for success, 1 if the agent rejects the request or does not respond, 64 for wrong usage
  * (EX_USAGE in sysexits.h)
  */
@@ -63,7 +67,10 @@ export async function runCtl(socketPath: string, argv: readonly string[], write 
   }
 }
 
-/** Keeps polling through connection errors, because the operation continues after an agent restart. */
+/**
+ * Polls the agent's state until the requested operation has finished. Polling continues after a connection error,
+ * because the operation survives a restart of the agent.
+ */
 async function waitForOutcome(socketPath: string, { pollMs, evaluate }: StateWatch): Promise<CtlResponse> {
   const startedMs = performance.now();
   let answeredMs = startedMs;
@@ -80,7 +87,7 @@ async function waitForOutcome(socketPath: string, { pollMs, evaluate }: StateWat
   }
 }
 
-/** Waits until the hand-over of an instance succeeds or fails. */
+/** Returns the polling rules for waiting until the hand-over of an instance's MASTER role succeeds or fails. */
 function watchFailover(instance: string): StateWatch {
   let progress = NEW_HAND_OVER;
   return {

@@ -20,7 +20,7 @@ export interface DrainRequest {
   readonly watch: StateWatch | undefined;
 }
 
-/** Returns undefined if the arguments are invalid. */
+/** Builds the API request for `lvs-agent ctl drain`. Returns undefined if the arguments are invalid. */
 export function buildDrainRequest(
   names: readonly string[],
   { service, reason, for: period, force = false, wait = false, timeout }: DrainArguments,
@@ -36,8 +36,8 @@ export function buildDrainRequest(
 }
 
 /**
- * Waits until the drained realservers have no connections. Persistence templates are reported, but the command does not
- * wait for them to expire.
+ * Returns the polling rules for waiting until the drained realservers have no connections. Persistence templates are
+ * reported, but the command does not wait for the templates to expire.
  */
 function watchDrain(
   names: readonly string[],

@@ -1,4 +1,6 @@
-/** How an `lvs-agent ctl` command waits for its outcome after the agent has accepted the request. */
+/**
+ * Types that describe how an `lvs-agent ctl` command waits for its outcome after the agent has accepted the request.
+ */
 import type { AgentState } from '../../model/status/agent-state.ts';
 
 export interface CtlResponse {
@@ -6,7 +8,10 @@ export interface CtlResponse {
   readonly text: string;
 }
 
-/** Polls the agent's state until `evaluate` returns a response. Status 409 means that the operation did not succeed. */
+/**
+ * The rules for waiting for an operation. The command polls the agent's state until `evaluate` returns a response. A
+ * response with status 409 means that the operation did not succeed.
+ */
 export interface StateWatch {
   readonly pollMs: number;
   readonly evaluate: (state: AgentState, elapsedMs: number) => CtlResponse | null;

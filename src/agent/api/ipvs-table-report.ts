@@ -1,7 +1,7 @@
 /**
- * Builds the IPVS section of the agent's state. It adds the names from the topology and uses the order of the topology.
- * The table is read twice a second and rarely changes, so results are cached per service. For an unchanged part, the
- * same object is returned again, so the state stream can skip that part.
+ * Builds the IPVS section of the agent's state. Services and realservers get their names from the topology and are
+ * listed in topology order. The IPVS table is read twice a second and rarely changes, so results are cached per
+ * service. For an unchanged part, the same object is returned again, so the state stream can skip that part.
  */
 
 import type { Config } from '../../model/config/config.ts';
@@ -24,7 +24,7 @@ interface CachedService {
   readonly desired: DesiredService | undefined;
   /** The service's destinations, in the order in which the kernel lists them. */
   readonly kernelDestinations: readonly DestinationEntry[];
-  /** Indexes into `kernelDestinations`, in the order in which they are reported. */
+  /** The order in which the destinations are reported, as indexes into `kernelDestinations`. */
   readonly order: readonly number[];
   /** Realserver names, in the order of `kernelDestinations`. */
   readonly names: readonly (string | null)[];
@@ -37,7 +37,10 @@ export class TableReport {
   /** Realserver names, keyed by service and then by address. */
   #realservers = new Map<string, ReadonlyMap<string, string>>();
 
-  /** @param desired - the desired table of the last reconciliation */
+  /**
+   * Builds the reported state of the services in the kernel's IPVS table.
+   * @param desired - the desired table of the last reconciliation
+   */
   build(config: Config | null, desired: readonly DesiredService[], { entries }: TableView): ServiceState[] {
     if (config !== this.#config) this.#setConfig(config);
     const wanted = new Map(desired.map((service) => [serviceKey(service.service.id), service]));
@@ -82,8 +85,8 @@ export class TableReport {
   }
 
   /**
-   * The kernel lists the newest destination first. Report them in topology order instead, with unknown destinations
-   * last.
+   * Computes the names of a service's destinations and the order in which to report them. The kernel lists the newest
+   * destination first, but the report uses topology order. Destinations that are not in the topology come last.
    */
   #computeLayout(
     { destinations }: ServiceEntry,
@@ -124,8 +127,8 @@ export function listDrainingEntries(config: Config | null, { entries, leaving }:
 }
 
 /**
- * Whether the cached order and names of the destinations are still valid. Uses plain loops to avoid allocations,
- * because it runs for every realserver every second.
+ * Whether the cached order and names of the destinations are still valid. This function runs for every realserver every
+ * second, so it uses plain loops to avoid allocations.
  */
 function hasSameLayout(
   before: CachedService,
@@ -148,7 +151,7 @@ function isSameEndpoint(destination: IpvsDestination | undefined, other: IpvsDes
   return destination === other || (destination?.address === other?.address && destination?.port === other?.port);
 }
 
-/** Returns `before` if nothing has changed, otherwise undefined. */
+/** Returns the previous service state (`before`) if the new values are the same. Otherwise returns undefined. */
 function reuseIfUnchanged(
   before: ServiceState | undefined,
   fields: Omit<ServiceState, 'destinations'>,
@@ -187,8 +190,8 @@ function buildDestinationState(
   const { address, port, forward, weight } = entry.destination;
   const { connections, inPackets, outPackets, inBytes, outBytes } = entry.stats;
   const { active, inactive, persistent, rates } = entry;
-  // The kernel uses the forwarding method "bypass" for the dh and sh schedulers when there is no destination. That
-  // method has never been seen in a table dump.
+  // Report the forwarding method "bypass" as "local". The kernel uses "bypass" for the dh and sh schedulers when there
+  // is no destination, but that method has never been seen in a table dump.
   const shown = forward === 'bypass' ? 'local' : forward;
   const isSame =
     before !== undefined &&

@@ -1,6 +1,6 @@
 /**
- * Exports metrics outside the control socket: as a textfile for node_exporter and on an HTTP port, each only if
- * configured.
+ * Exports metrics in two optional ways besides the control socket: as a textfile for node_exporter, and on an HTTP
+ * port. Each way is used only if it is configured.
  */
 import { chmod, rename, rm, writeFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -9,7 +9,7 @@ import { getMetricsEndpoint, type MetricsEndpoint } from '../../model/config/met
 import { EXPOSITION_TYPE } from '../../model/status/prometheus-format.ts';
 import type { Journal } from '../runtime/journal.ts';
 
-/** A common Prometheus scrape interval. */
+/** How often the exported metrics are refreshed. The value is a common Prometheus scrape interval. */
 const REFRESH_INTERVAL_MS = 15_000;
 
 interface Stored {
@@ -38,7 +38,8 @@ export class MetricsExporter {
   }
 
   /**
-   * Applies the current configuration and rewrites the textfile. The promise never rejects. Each error is logged once.
+   * Applies the current metrics configuration and rewrites the textfile for node_exporter. The promise never rejects.
+   * Instead, each error is logged once.
    */
   refresh(): Promise<void> {
     return this.#enqueue(this.#options.stored());

@@ -38,8 +38,8 @@ export type ApiResponse =
   /** A body that is sent unchanged, with the given media type. */
   | { readonly text: string; readonly type: string }
   /**
-   * A stream of JSON lines that lasts until `end` is called or the client disconnects. `stream` returns a function that
-   * stops the stream.
+   * A response that is a stream of JSON lines. The stream lasts until `end` is called or the client disconnects.
+   * `stream` returns a function that stops the stream.
    */
   | { readonly stream: (write: (line: unknown) => void, end: () => void, isBehind: () => boolean) => () => void };
 
@@ -67,7 +67,10 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
   '/v1/relay/end': { POST: endRelay },
 };
 
-/** @throws HttpError or ValidationError */
+/**
+ * Passes an API request to the handler for its path and method, and returns the response.
+ * @throws HttpError or ValidationError
+ */
 export async function routeRequest(agent: ApiContext, request: ApiRequest): Promise<ApiResponse> {
   const methods = Object.hasOwn(ROUTES, request.url.pathname) ? ROUTES[request.url.pathname] : undefined;
   if (methods === undefined) throw new HttpError('unknown_path', `unknown API path ${request.url.pathname}`);
@@ -126,14 +129,14 @@ const drainSchema = z.object({
 const weightRequestSchema = z.object({
   realservers: namesSchema,
   services: namesSchema,
-  /** The maximum is the highest weight that the kernel accepts (ip_vs_ctl.c). */
+  /** The weight to set. The maximum is the highest weight that the kernel accepts (ip_vs_ctl.c). */
   weight: integer(0, 65_535),
   owner: z.string(),
   reason: z.optional(z.nullable(z.string())),
 });
 /**
- * A null item in `services` selects the override that applies to all services. Overrides that were set for a single
- * service are not affected by that item.
+ * Schema of a request to remove drains and other weight overrides. A null item in `services` selects the override that
+ * applies to all services. That item does not affect overrides that were set for a single service.
  */
 const undrainSchema = z.object({
   realservers: namesSchema,
@@ -161,8 +164,8 @@ async function drain({ supervisor, wall }: ApiContext, { body }: ApiRequest): Pr
 }
 
 /**
- * Sets a weight override; /v1/undrain removes it. This is a separate route because an older agent would ignore a
- * `weight` field on /v1/drain and drain the realserver.
+ * Sets a weight override, which /v1/undrain removes again. Weights have their own route because an older agent would
+ * ignore a `weight` field on /v1/drain and drain the realserver.
  */
 async function setWeight({ supervisor, wall }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
   const { realservers, services, weight, owner, reason = null } = validate(weightRequestSchema, body, 'weight');

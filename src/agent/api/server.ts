@@ -8,7 +8,10 @@ import { HttpError } from '../runtime/http-error.ts';
 import { ValidationError } from '../runtime/json-validator.ts';
 import { type ApiContext, MAX_BODY_BYTES, routeRequest } from './routes.ts';
 
-/** Limits memory use. Operators and exporters need only a few connections. */
+/**
+ * The maximum number of simultaneous API connections, which limits memory use. The value is small because operators and
+ * exporters need only a few connections.
+ */
 const MAX_CONNECTIONS = 64;
 /** A stream client is disconnected when it has more unread bytes than this. */
 const MAX_UNREAD_BYTES = 4_194_304;
@@ -17,7 +20,10 @@ export interface ControlSocket {
   close(): Promise<void>;
 }
 
-/** @throws if the socket cannot be created */
+/**
+ * Starts the API server on the Unix socket at `path`.
+ * @throws if the socket cannot be created
+ */
 export async function startControlServer(path: string, agent: ApiContext): Promise<ControlSocket> {
   const server = createServer(
     { requestTimeout: 60_000, headersTimeout: 10_000, keepAlive: false },
@@ -26,7 +32,8 @@ export async function startControlServer(path: string, agent: ApiContext): Promi
     },
   );
   server.maxConnections = MAX_CONNECTIONS;
-  // `lvs-agent stdio` half-closes the connection after sending its request, and still expects the response.
+  // Allow half-open connections, because `lvs-agent stdio` closes its sending side after the request and still expects
+  // the response.
   Object.assign(server, { httpAllowHalfOpen: true });
   server.on('clientError', (error, socket) => {
     const { body } = new HttpError('malformed_request', error.message);
@@ -83,15 +90,19 @@ async function handleRequest(agent: ApiContext, request: IncomingMessage, respon
 }
 
 /**
- * Writes one line of a stream. A slow client is disconnected, so that the buffer cannot grow without limit. A single
- * line may be larger than the buffer limit.
+ * Writes one line of a streamed response. A client with too much unread data is disconnected instead, so that the
+ * buffer cannot grow without limit. The limit is checked before the write, so a single line may be larger than the
+ * limit.
  */
 function writeLine(response: ServerResponse, line: unknown): void {
   if (response.writableLength > MAX_UNREAD_BYTES) response.destroy();
   else response.write(`${JSON.stringify(line)}\n`);
 }
 
-/** @throws HttpError if the body is too large for the method or is not valid JSON */
+/**
+ * Reads the request body and parses it as JSON.
+ * @throws HttpError if the body is too large for the method or is not valid JSON
+ */
 async function readBody(request: IncomingMessage): Promise<unknown> {
   const chunks: Buffer[] = [];
   let length = 0;

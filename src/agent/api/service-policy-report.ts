@@ -8,6 +8,7 @@ import type { HealthStatus } from '../checks/health/check-state.ts';
 import type { ServiceHealth } from '../checks/health/service-health.ts';
 
 /**
+ * Builds the reported quorum, fail-open, sorry server and slow start state of one service.
  * @param sorry - health status of the sorry server
  * @param toEpochMs - converts monotonic ms to epoch ms
  */

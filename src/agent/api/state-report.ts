@@ -25,7 +25,7 @@ import type { InstanceReport, TrackerKind } from '../vrrp/protocol/supervisor-me
 export interface StateInputs {
   readonly config: Config | null;
   readonly self: string;
-  /** The state of the IPVS table without its entries. The entries are in `services`. */
+  /** The draining destinations and the errors of the IPVS table. The table's entries are in `services`. */
   readonly table: Pick<TableView, 'leaving' | 'errors'>;
   readonly services: readonly ServiceState[];
   readonly checks: readonly CheckState[];
@@ -38,10 +38,10 @@ export interface StateInputs {
   /** The state of peer sync, the exchange of messages between the agents of the cluster. */
   readonly exchange: NonNullable<AgentState['exchange']>;
   readonly relays: NonNullable<AgentState['relays']>;
-  /** Temporarily changed sysctls. */
+  /** The sysctls that the agent has changed temporarily and will restore. */
   readonly lent: NonNullable<AgentState['lent']>;
   readonly vrrp: { readonly alive: boolean; readonly report: Report | undefined };
-  /** Returns the error of a tracker that is down, or null. */
+  /** Returns the error message of a VRRP tracker that is down, or null if there is no error. */
   readonly getTrackerProblem: (kind: TrackerKind, name: string) => string | null;
   readonly alarms: readonly string[];
   readonly metadata: Pick<AgentState, 'at' | 'release' | 'version' | 'startedAt'> & {

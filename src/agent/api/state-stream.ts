@@ -13,11 +13,16 @@ export interface StateStreamOptions {
   readonly read: () => AgentState;
   readonly everyMs: number;
   readonly write: (line: StreamLine) => void;
-  /** True while the client has not read the previous line. A slow client gets fewer, larger patches. */
+  /**
+   * Returns true while the client has not read the previous line. A slow client therefore gets fewer, larger patches.
+   */
   readonly isBehind: () => boolean;
 }
 
-/** @returns a function that stops the stream */
+/**
+ * Writes the agent's full state once, and then writes the changes every `everyMs`.
+ * @returns a function that stops the stream
+ */
 export function streamState({ clock, read, everyMs, write, isBehind }: StateStreamOptions): () => void {
   let lastSent = read();
   write({ schema: 1, everyMs, state: lastSent });

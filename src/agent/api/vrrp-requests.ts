@@ -33,8 +33,8 @@ export class VrrpRequests {
   }
 
   /**
-   * Stops serving old connections after a hand-over (ends the lame-duck period), because no connection needs this
-   * director any more.
+   * Tells the VRRP process to stop serving the connections that were opened before a hand-over (to end the lame-duck
+   * period). Call this when no connection needs this director any more.
    * @throws HttpError
    */
   endLameDuck(instance: string): void {
@@ -64,15 +64,18 @@ export class VrrpRequests {
   }
 }
 
-/** Returns the first VIP of each instance that is MASTER here. Peers identify an instance by that address. */
+/**
+ * Returns the first VIP of each instance for which this director is MASTER. Other directors identify an instance by its
+ * first VIP.
+ */
 export function listMasterVips({ isAlive, instances }: VrrpClient): string[] {
   if (!isAlive) return [];
   return instances.flatMap(({ state, vips }) => (state === 'MASTER' ? vips.slice(0, 1) : []));
 }
 
 /**
- * Returns the alarms for the VRRP process. If the process is not running, that is an alarm only when the configuration
- * needs the process.
+ * Returns the alarms for the VRRP process. A VRRP process that is not running causes an alarm only if the configuration
+ * needs that process.
  */
 export function getVrrpAlarms({ isAlive, configError }: VrrpClient, stored: StoredConfig | null): string[] {
   if (isAlive) return configError === null ? [] : [`the VRRP process rejected the configuration: ${configError}`];

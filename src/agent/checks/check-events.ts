@@ -1,5 +1,6 @@
 /**
- * Logs health check events: which realserver is up or down in which service, the check that decided it, and the reason.
+ * Logs health check events. Each event says which realserver is up or down in which service, which check reported the
+ * change, and why.
  */
 
 import type { Journal } from '../runtime/journal.ts';
@@ -16,7 +17,10 @@ export class CheckEvents {
     this.#plan = plan;
   }
 
-  /** @returns a short summary, used as the cause of the reconciliation */
+  /**
+   * Logs that the health status of a probe has changed.
+   * @returns a short summary, which is used as the cause of the following IPVS reconciliation
+   */
   logHealthChange(spec: ProbeSpec, { verdict, lastError, falls }: CheckState, before: HealthStatus): string {
     const { realserver, service } = this.#formatUsers(spec);
     const isDown = verdict === 'down';
@@ -33,7 +37,10 @@ export class CheckEvents {
     return `${realserver} is ${verdict}`;
   }
 
-  /** @returns a short summary, or null if the realserver is not up and the weight has no effect */
+  /**
+   * Logs that a probe has reported a new weight for a realserver.
+   * @returns a short summary, or null if the realserver is not up, because the weight then has no effect
+   */
   logWeightChange(spec: ProbeSpec, { verdict, weight }: CheckState): string | null {
     if (verdict !== 'up') return null;
     const { realserver, service } = this.#formatUsers(spec);

@@ -1,7 +1,7 @@
 /**
  * Chooses the initial state of a new probe. The state comes from the realserver's previous health status or, when the
- * agent starts, from its weight in the IPVS table. Restarting the agent or changing a check option must not remove a
- * healthy realserver or restore a failed one.
+ * agent starts, from the realserver's weight in the IPVS table. This ensures that restarting the agent or changing a
+ * check option neither removes a healthy realserver nor restores a failed one.
  */
 
 import type { Config } from '../../model/config/config.ts';
@@ -18,7 +18,10 @@ export type PreviousHealthLookup = (
   realserver: string,
 ) => Omit<InitialProbeState, 'weight'> | undefined;
 
-/** Looks up health statuses in the prober's current plan. Use it before the prober switches to the new plan. */
+/**
+ * Returns a function that looks up the health status of a realserver under the prober's current list of probes (its
+ * plan). Use the function before the prober switches to a new plan.
+ */
 export function snapshotHealth(
   prober: Pick<Prober, 'plan' | 'getCombinedHealth'>,
   nowMs: number,
@@ -38,8 +41,10 @@ export function snapshotHealth(
 }
 
 /**
- * @param getPrevious - null when the agent has just started. At start-up, a realserver that is missing from an existing
- * IPVS service is assumed to have failed. Later, a missing realserver is a new one.
+ * Computes the initial state of the probes of a new configuration.
+ * @param getPrevious - looks up a realserver's previous health status; null when the agent has just started. At
+ * start-up, a realserver that is missing from an existing IPVS service is assumed to have failed. After start-up, such
+ * a realserver is assumed to be new.
  */
 export function buildInitialStates(
   config: Config,
@@ -77,8 +82,8 @@ function inferFromPrevious(
 
 /**
  * Infers the initial probe state from the realserver's weight in the IPVS table.
- * @param missingMs - how long a realserver that is not in the table must have been down for `on_fail` to remove it.
- * null means that such a realserver is new.
+ * @param missingMs - how long a realserver that is missing from the table is assumed to have been down. This is the
+ * delay after which `on_fail` removes a realserver. null means that a missing realserver is new.
  */
 function inferFromWeight(weight: KernelWeight, missingMs: number | null): InitialProbeState | undefined {
   if (weight === 'missing') return missingMs === null ? undefined : { verdict: 'down', weight: null, forMs: missingMs };
@@ -95,8 +100,8 @@ function mergeInitialStates(left: InitialProbeState | undefined, right: InitialP
 }
 
 /**
- * Returns the highest weight across all listeners, keyed by service and realserver. Covers only services that exist in
- * the kernel.
+ * Returns the highest weight that each realserver has in the kernel, across all addresses and ports of its service. The
+ * result is keyed by service and realserver, and covers only services that exist in the kernel.
  */
 function getKernelWeights(config: Config, kernel: readonly ServiceEntry[]): ReadonlyMap<string, number | 'missing'> {
   const entries = new Map(kernel.map((entry) => [serviceKey(entry.service.id), entry]));

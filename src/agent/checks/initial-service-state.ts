@@ -11,8 +11,9 @@ import type { Quorum } from './health/quorum.ts';
 import type { ServiceHealth, ServiceMember } from './health/service-health.ts';
 
 /**
- * @param notifiedQuorum - the quorum state that was last passed to the notify commands. It still applies while the
- * weight is between the two hysteresis limits.
+ * Infers the initial health state of a service from the weights in the kernel's IPVS table.
+ * @param notifiedQuorum - the quorum state that was last passed to the notify commands. That state still applies while
+ * the total healthy weight is between the two hysteresis limits.
  */
 export function inferServiceHealth(
   service: ServiceConfig,
@@ -23,8 +24,8 @@ export function inferServiceHealth(
   const servingSince = findServingRealservers(service, weights).map(
     ({ name, lowestWeight, weight, hasCheckWeight }): [string, number] => [
       name,
-      // If a check sets the weight, a low weight does not prove that a slow start is running. This is decided when the
-      // check reports its weight.
+      // If a check sets the weight, a low weight does not prove that a slow start is running. Whether to resume a slow
+      // start is therefore decided later, when the check reports its weight.
       nowMs - estimateServedMs(lowestWeight, hasCheckWeight ? lowestWeight : weight, service.slowStartMs),
     ],
   );
@@ -39,8 +40,8 @@ export function inferServiceHealth(
 }
 
 /**
- * Returns the kernel weights of the realservers whose weight is set by a check. During slow start, the kernel weight is
- * still lower than the weight that the check sets.
+ * Returns the kernel weights of the realservers whose weight is set by a check. These weights can reveal an unfinished
+ * slow start, during which the kernel weight is lower than the weight that the check sets.
  */
 export function findCheckControlledWeights(service: ServiceConfig, weights: KernelWeights): Map<string, number> {
   const set =
@@ -52,7 +53,8 @@ export function findCheckControlledWeights(service: ServiceConfig, weights: Kern
 
 /**
  * Resumes the slow starts of a previous agent process once the checks have reported their target weights.
- * @param adoptedWeights - the kernel weights at start-up; resumed realservers are deleted from this map
+ * @param adoptedWeights - the kernel weights at start-up. A realserver is deleted from this map when its slow start is
+ * resumed.
  */
 export function resumeSlowStarts(
   health: ServiceHealth,
@@ -73,7 +75,9 @@ export function resumeSlowStarts(
 
 interface ServingRealserver {
   readonly name: string;
-  /** Lowest weight across all listeners; always above 0. */
+  /**
+   * The realserver's lowest weight in the kernel, across all addresses and ports of the service. It is always above 0.
+   */
   readonly lowestWeight: number;
   readonly weight: number;
   readonly hasCheckWeight: boolean;
@@ -104,7 +108,10 @@ function getKernelWeight(
   return destination && weights.get(`${serviceKey(id)} ${destinationKey(destination)}`);
 }
 
-/** Builds a table with all realservers in configuration order. With `isSorryActive`, the sorry server comes first. */
+/**
+ * Builds the IPVS entries that a service would have with all its realservers, in configuration order. If
+ * `isSorryActive` is true, the sorry server comes first.
+ */
 function buildFullTable(service: ServiceConfig, isSorryActive: boolean): DesiredService[] {
   const policy: ServicePolicy = {
     isFailOpen: () => false,
@@ -115,7 +122,7 @@ function buildFullTable(service: ServiceConfig, isSorryActive: boolean): Desired
   return buildDesiredTable({ services: [service] }, { getHealth, policy: () => policy, overrides: [], wallMs: 0 });
 }
 
-/** Keyed by service and destination. */
+/** The weights in the kernel's IPVS table, keyed by service and destination. */
 type KernelWeights = ReadonlyMap<string, number>;
 
 export function indexKernelWeights(kernel: readonly ServiceEntry[]): KernelWeights {

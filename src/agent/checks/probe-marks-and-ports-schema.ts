@@ -9,7 +9,10 @@ import type { Leases } from '../ipvs/table/stable-number-allocation.ts';
 export interface StoredLeases {
   /** The assigned marks, keyed by probe path (the route through IPVS to one realserver). */
   readonly marks: Leases;
-  /** The assigned source ports, keyed by listener and then by probe path. */
+  /**
+   * The assigned source ports, keyed by listener (a VIP and port) and then by probe path (the route through IPVS to one
+   * realserver).
+   */
   readonly ports: Readonly<Record<string, Leases>>;
 }
 

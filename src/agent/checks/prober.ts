@@ -17,8 +17,8 @@ import { createCachedClock } from './probes/cached-clock.ts';
 import type { InPathProbe } from './probes/via-vip-probe.ts';
 
 /**
- * Limits concurrent probes to stay below the file descriptor limit. UDP probes that expect no reply always wait for
- * seconds, so they have their own pool and do not delay other probes.
+ * The maximum number of concurrent probes in each pool, chosen to stay below the file descriptor limit. UDP probes that
+ * expect no reply always wait for seconds, so they have their own pool (`silent`) and do not delay other probes.
  */
 const MAX_CONCURRENT = { prompt: 1_000, silent: 2_000 } as const;
 type ProbePool = keyof typeof MAX_CONCURRENT;
@@ -47,7 +47,7 @@ export interface ProberOptions {
 
 /** Initial state of a probe that has not run yet. */
 export interface InitialProbeState extends Pick<CheckState, 'verdict' | 'weight'> {
-  /** How long the probe is known to have been in this state. */
+  /** For how long the probe is known to have had this health status, in ms. */
   readonly forMs: number;
 }
 const UNKNOWN_STATE: InitialProbeState = { verdict: 'unknown', weight: null, forMs: 0 };
@@ -56,7 +56,7 @@ interface ActiveProbe {
   readonly spec: ProbeSpec;
   readonly probe: InPathProbe;
   state: CheckState;
-  /** Aborts the running attempt. */
+  /** Aborts the current run of the probe. null while the probe is not running. */
   aborter: AbortController | null;
 }
 
@@ -65,8 +65,8 @@ export class Prober {
   readonly #schedule = new ProbeSchedule();
   readonly #probes = new Map<string, ActiveProbe>();
   /**
-   * AbortControllers are expensive to create, so they are reused. This is safe because a finished probe no longer
-   * listens to its signal.
+   * AbortControllers that are available for reuse, because creating them is expensive. Reuse is safe because a finished
+   * probe no longer listens to its signal.
    */
   readonly #spareAborters: AbortController[] = [];
   readonly #getLoopTime = createCachedClock(() => this.#options.clock.now());
@@ -83,7 +83,10 @@ export class Prober {
     this.#options = options;
   }
 
-  /** Switches to a new plan. Probes that are in both plans keep their state and schedule. */
+  /**
+   * Switches to a new plan (the list of probes to run). Probes that are in both the old and the new plan keep their
+   * state and schedule.
+   */
   configure(plan: ProbePlan, initial: (spec: ProbeSpec) => InitialProbeState = () => UNKNOWN_STATE): void {
     const { clock, random, createProbe } = this.#options;
     this.#plan = plan;
@@ -108,15 +111,15 @@ export class Prober {
   }
 
   /**
-   * Combines all checks of a destination. `sinceMs` is when the combined status last changed. If several checks set a
-   * weight, the lowest wins.
+   * Returns the combined state of all checks of a destination. `sinceMs` is when the combined status last changed. If
+   * several checks set a weight, the lowest weight is used.
    */
   getCombinedHealth(probes: readonly string[]): Pick<CheckState, 'verdict' | 'sinceMs' | 'weight'> {
     const states = probes.flatMap((key) => this.getState(key) ?? []);
     const verdict = combineStatuses(states.map((state) => state.verdict));
     const times = states.filter((state) => state.verdict === verdict).map(({ sinceMs }) => sinceMs);
-    // A destination has been down since the earliest of its checks failed. It has been up since the last of its checks
-    // recovered.
+    // A destination that is down counts as down from the time when its first check failed. A destination that is up
+    // counts as up from the time when its last check recovered.
     const sinceMs = times.length === 0 ? 0 : verdict === 'down' ? Math.min(...times) : Math.max(...times);
     const weights = states.flatMap(({ weight }) => weight ?? []);
     return { verdict, sinceMs, weight: weights.length === 0 ? null : Math.min(...weights) };
@@ -158,7 +161,10 @@ export class Prober {
     this.#setTimer();
   }
 
-  /** Takes the probes that are due, plus those that are almost due and may run in the same batch. */
+  /**
+   * Removes and returns the scheduled probes that are due. Also includes probes that are almost due and may run in the
+   * same batch.
+   */
   #takeDue(nowMs: number): ActiveProbe[] {
     // A timer can fire up to 1 ms early, so probes due within 1 ms count as due.
     const due = this.#take(nowMs + 1, Number.POSITIVE_INFINITY);
@@ -199,7 +205,8 @@ export class Prober {
     active.aborter = null;
     if (!aborter.signal.aborted) this.#spareAborters.push(aborter);
     this.#pools[pool].running -= 1;
-    // This probe may have been removed while it ran, and replaced by a new one with the same key.
+    // Use the result only if this probe is still the current one. While it ran, it may have been removed or replaced by
+    // a new probe with the same key.
     if (this.#probes.get(key) === active) this.#finish(key, active, result, startedMs);
     this.#runWaiting(pool);
     this.#setTimer();

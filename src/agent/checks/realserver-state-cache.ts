@@ -18,7 +18,7 @@ export interface ServiceMembersOptions {
   readonly overrides: () => readonly Override[];
 }
 
-/** The states of one service's realservers at one moment. The object is reused while nothing changes. */
+/** The states of one service's realservers at one moment. The same object is reused until one of the states changes. */
 export interface MemberSnapshot {
   readonly members: readonly ServiceMember[];
   /** Number of realservers with a weight above 0. */
@@ -40,8 +40,8 @@ interface OverrideIndex {
   readonly list: readonly Override[];
   readonly byRealserver: ReadonlyMap<string, readonly Override[]>;
   /**
-   * Start of the period in which this index is valid, in epoch ms. The period ends at `untilMs`, and no override
-   * expires within it.
+   * Start of the period in which this index of weight overrides is valid, in epoch ms. The period ends at `untilMs`. No
+   * override expires within the period.
    */
   readonly fromMs: number;
   readonly untilMs: number;
@@ -52,7 +52,7 @@ export class ServiceMembers {
   #plan: ProbePlan | undefined;
   #probes: ReadonlyMap<string, readonly string[]> = new Map();
   #overrideIndex: OverrideIndex = { list: [], byRealserver: new Map(), fromMs: 0, untilMs: 0 };
-  /** Epoch ms of the last {@link refreshOverrides}. */
+  /** The time of the last call to {@link refreshOverrides}, in epoch ms. */
   #wallMs = 0;
   #cache = new Map<ServiceConfig, CachedSnapshot>();
 
@@ -121,7 +121,10 @@ export class ServiceMembers {
     };
   }
 
-  /** Reads the current overrides. Clears the cache if they have changed or one has expired. */
+  /**
+   * Reads the current weight overrides. Clears the cached realserver states if the overrides have changed or an
+   * override has expired.
+   */
   refreshOverrides(): void {
     const { overrides, clock } = this.#options;
     const [list, wallMs] = [overrides(), clock.wall()];

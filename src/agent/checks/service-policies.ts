@@ -1,6 +1,6 @@
 /**
- * Evaluates the service-level policies (quorum, fail-open, sorry server, slow start) and keeps their state. The pure
- * rules are in checks/health.
+ * Evaluates the service-level policies (quorum, fail-open, sorry server, slow start) and keeps their state. The
+ * decision logic, which does no I/O, is in checks/health.
  */
 
 import type { Config } from '../../model/config/config.ts';
@@ -42,11 +42,11 @@ interface ServiceRecord {
   readonly rules: ServiceRules;
   health: ServiceHealth;
   /**
-   * The weights that were in the kernel at start-up. An unfinished slow start may have lowered them. Such a slow start
-   * ends at `untilMs` at the latest.
+   * The realserver weights that were in the kernel at start-up. They may be too low because the previous agent process
+   * had not finished a slow start. Such a slow start ends at `untilMs` at the latest.
    */
   readonly adopted: { readonly weights: Map<string, number>; readonly untilMs: number };
-  /** The snapshot that `health` was computed from; null before the first evaluation. */
+  /** The realserver states that `health` was computed from; null before the first evaluation. */
   snapshot: MemberSnapshot | null;
   /** The last reported state and the inputs that it was built from. */
   reported: { readonly inputs: readonly unknown[]; readonly state: PolicyState } | null;
@@ -62,7 +62,10 @@ export class ServicePolicies {
     this.#members = new ServiceMembers(options);
   }
 
-  /** Existing services keep their state. A new service derives its initial state from the IPVS table. */
+  /**
+   * Applies a new configuration. Existing services keep their policy state. The initial state of a new service is
+   * derived from the IPVS table.
+   */
   configure(config: Config | null, kernel: readonly ServiceEntry[]): void {
     const before = this.#services;
     const nowMs = this.#options.clock.now();
@@ -89,7 +92,8 @@ export class ServicePolicies {
     for (const record of this.#services.values()) {
       const { service, rules, adopted } = record;
       const snapshot = this.#members.getSnapshot(service);
-      // Skip unchanged services, unless they are in fail-open, which can end on a timer.
+      // Skip an unchanged service, unless it is in fail-open, because fail-open can end through the passing of time
+      // alone.
       if (snapshot === record.snapshot && record.health.failOpen.open === null) continue;
       record.snapshot = snapshot;
       const before =
@@ -103,14 +107,18 @@ export class ServicePolicies {
   }
 
   /**
-   * Returns a new object whenever something that affects the realservers' weights has changed, so callers can compare
-   * by identity.
+   * Returns the health state of a service. The result is a new object whenever something that affects the realservers'
+   * weights has changed, so callers can compare by identity.
    */
   getHealth(name: string): ServiceHealth | undefined {
     return this.#services.get(name)?.health;
   }
 
-  /** @param nowMs - monotonic ms */
+  /**
+   * Returns the service-wide decisions (fail-open, slow start, sorry server) that affect the weights of a service's
+   * realservers.
+   * @param nowMs - the current time on the monotonic clock, in ms
+   */
   getPolicy(name: string, nowMs: number): ServicePolicy {
     const health = this.getHealth(name);
     return {
@@ -132,7 +140,8 @@ export class ServicePolicies {
       const { service, health, reported } = record;
       const sorry = this.#members.getSorryHealth(service);
       const inputs = [health, sorry, offset];
-      // Reuse the last state, unless a slow start is running, which ends on a timer.
+      // Reuse the last reported state, unless a slow start is running, because a slow start ends through the passing of
+      // time alone.
       if (reported?.state.rising.length === 0 && inputs.every((input, index) => input === reported.inputs[index]))
         return reported.state;
       const state = buildPolicyState(service, health, sorry, nowMs, toEpochMs);
@@ -158,7 +167,8 @@ export class ServicePolicies {
   }
 
   /**
-   * Flap damping is suspended for a service that has lost its quorum, because it needs every realserver back quickly.
+   * Whether the service has lost its quorum. Flap damping is suspended for such a service, because the service needs
+   * every realserver back quickly.
    */
   hasLostQuorum(service: string): boolean {
     return this.#services.get(service)?.health.quorum === 'down';

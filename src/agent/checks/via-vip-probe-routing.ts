@@ -1,8 +1,8 @@
 /**
  * Routes `via: vip` probes through this director's IPVS. The route to one realserver is called a probe path. Each
- * realserver gets its own firewall mark and, for each listener, its own range of source ports.
+ * realserver gets its own firewall mark and, for each VIP and port, its own range of source ports.
  *
- * The ports must be separate because the kernel looks up connections by address and port, never by mark
+ * The source ports must be separate because the kernel looks up connections by address and port, never by mark
  * (ip_vs_conn_in_get in net/netfilter/ipvs/ip_vs_conn.c). A connection entry stays for one minute after an unanswered
  * SYN, and for five minutes for UDP. A probe that matched another realserver's entry would reach that realserver and
  * report the wrong result. Ports and marks therefore stay assigned until reboot. The assignments (leases) are stored on
@@ -46,13 +46,13 @@ export interface ProbePathsOptions {
   readonly leasesPath: string;
   /**
    * Returns the instances whose MASTER role this director has handed over, but whose old connections it still serves.
-   * Their VIPs are on the loopback interface. A strict reverse-path filter therefore drops probe replies that arrive
-   * from those VIPs on another interface.
+   * The VIPs of these instances are on the loopback interface. A strict reverse-path filter therefore drops probe
+   * replies that arrive from those VIPs on another interface.
    */
   readonly lameDucks: () => readonly string[];
   /**
-   * A counter that increases whenever the agent changes one of the IPVS services that it uses for itself, on reserved
-   * firewall marks.
+   * Returns a counter that increases whenever the agent changes an IPVS service that it created for its own use. These
+   * services use reserved firewall marks.
    */
   readonly changes: () => number;
 }
@@ -62,12 +62,12 @@ interface MarkedPath {
   readonly mark: number;
 }
 
-/** Number of consecutive failures after which the problem is reported. */
+/** How many times in a row a `via: vip` probe must be unable to run before the problem is reported. */
 const FAILURE_REPORT_THRESHOLD = 3;
 
 export class ProbePaths implements PathReservations {
   readonly #options: ProbePathsOptions;
-  /** Keyed by probe path. */
+  /** Each probe path (the route through IPVS to one realserver) with its firewall mark, by path key. */
   readonly #markedPaths = new Map<string, MarkedPath>();
   /** Source ports in use, keyed by listener and port. */
   readonly #busyPorts = new Set<string>();
@@ -83,7 +83,10 @@ export class ProbePaths implements PathReservations {
     this.#leases = readLeases(options);
   }
 
-  /** Assigns firewall marks and source ports to the probes of a new plan, which replaces the previous plan. */
+  /**
+   * Assigns firewall marks and source ports to the probes in `plan`. These probes replace the previously configured
+   * ones.
+   */
   configure(plan: ProbePlan, stored: StoredConfig | null): void {
     this.#stored = stored;
     const specs = [...plan.probes.values()];
@@ -154,9 +157,10 @@ export class ProbePaths implements PathReservations {
   }
 
   /**
-   * Returns why the probe's result cannot be trusted, or null.
-   * @param isAfterProbe - true if the probe has run, in which case the kernel keeps its connection entry for at least
-   * ten seconds
+   * Checks that IPVS routes the probe to the right realserver. Returns why the probe's result cannot be trusted, or
+   * null if it can be trusted.
+   * @param isAfterProbe - true if the probe has run, in which case the kernel keeps the probe's connection entry for at
+   * least ten seconds
    */
   async #verifyPath(
     spec: ProbeSpec,
@@ -179,8 +183,8 @@ export class ProbePaths implements PathReservations {
   }
 
   /**
-   * Uses the ports round-robin, so that the previous connection on a port has expired everywhere before the port is
-   * reused.
+   * Chooses a source port for a probe. The ports are used round-robin, so that the previous connection on a port has
+   * expired everywhere before the port is reused.
    */
   #takePort(spec: ProbeSpec): number | undefined {
     const name = this.#getPortLeaseKey(spec);
@@ -222,8 +226,8 @@ export class ProbePaths implements PathReservations {
 
   /**
    * Returns the key under which a probe's source ports are assigned. The key includes the firewall mark, so a new mark
-   * gets new ports. Connection entries created under the old mark point to a deleted destination, and the kernel drops
-   * their packets.
+   * gets new ports. The old ports would not work: their connection entries point to a deleted destination, so the
+   * kernel drops the packets.
    */
   #getPortLeaseKey(spec: ProbeSpec): string {
     const key = spec.path === undefined ? '' : formatPathKey(spec.path);

@@ -1,6 +1,6 @@
 /**
- * The active configuration. New configurations are installed one at a time, and rolled back if the disk, the kernel or
- * the VRRP process rejects them.
+ * Manages the active configuration. New configurations are installed one at a time. A new configuration is rolled back
+ * if it cannot be saved, or if the kernel or the VRRP process rejects it.
  */
 
 import { HttpError } from '../runtime/http-error.ts';
@@ -38,7 +38,7 @@ export class ActiveConfig {
     return this.#stored;
   }
 
-  /** Why the most recent configuration is not active, or null. */
+  /** Why the most recent configuration is not active, or null if there is no such problem. */
   get error(): string | null {
     return this.#error;
   }
@@ -53,7 +53,10 @@ export class ActiveConfig {
     return stored;
   }
 
-  /** @throws HttpError */
+  /**
+   * Saves and applies a new configuration, after any earlier installation has finished.
+   * @throws HttpError
+   */
   install(next: StoredConfig): Promise<void> {
     const result = this.#installing.then(() => this.#install(upgradeConfig(next)));
     this.#installing = result.catch(() => {});

@@ -44,7 +44,7 @@ export class ConfigStore {
     else writeJson(this.path, stored);
   }
 
-  /** Saves a configuration that was applied successfully. */
+  /** Saves a configuration that was applied successfully as last-good.json. */
   saveLastGood(stored: StoredConfig): void {
     try {
       writeJson(this.#lastGoodPath, stored);

@@ -6,12 +6,15 @@ import type { KeyRotations } from '../vrrp/protocol/key-rotation.ts';
 
 const hmacSettings = z.nullable(z.object({ mode: hmacModeSchema, key: hmacKeySchema }));
 
-/** For each instance: the configured settings, the settings in use for sending, and the old ones that are still accepted. */
+/**
+ * Schema of the HMAC key rotation state. For each instance it contains the configured HMAC settings (`wanted`), the
+ * settings used for sending (`sends`), and the old settings that are still accepted (`former`).
+ */
 export const rotationStatesSchema: z.ZodMiniType<KeyRotations> = dictionary(
   z.object({ wanted: hmacSettings, sends: hmacSettings, former: z.array(hmacSettings) }),
 );
 
-/** The HMAC fields of a stored configuration. Other fields are not validated. */
+/** Schema of the HMAC fields of a stored configuration. Other fields are not validated. */
 export const hmacConfigSchema = z.object({
   config: z.object({ instances: z.array(z.object({ name: z.string(), hmac: hmacSchema })) }),
 });

@@ -1,6 +1,6 @@
 /**
- * Reads hmac.json, the key rotation state of each VRRP instance. The supervisor writes the file and the VRRP process
- * reads it.
+ * Reads hmac.json, which contains the key rotation state of each VRRP instance. The supervisor writes the file and the
+ * VRRP process reads it.
  */
 
 import { readJson } from '../runtime/json-file.ts';
@@ -15,6 +15,7 @@ export interface HmacStatePaths {
 }
 
 /**
+ * Reads the key rotation state from hmac.json. If hmac.json does not exist, the state is derived from last-good.json.
  * Returns undefined if neither file exists.
  * @throws if a file is unreadable or invalid
  */

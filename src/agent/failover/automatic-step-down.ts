@@ -1,10 +1,11 @@
 /**
  * Hands over the MASTER role when most checks of a service fail on this director but pass on a peer. This director
- * keeps its last working realservers in service (fail-open). It does not become MASTER again while the condition lasts.
+ * keeps its last working realservers in service (fail-open). This director does not become MASTER again while the
+ * condition lasts.
  *
- * Only a MASTER steps down, and only if a peer reports that its own checks pass. Two directors therefore never step
- * down together. If no peer takes over, this director stays MASTER. Step-downs are rate-limited, so that two unhealthy
- * directors do not pass the role back and forth.
+ * A director steps down only if it is MASTER and a peer reports that the checks pass on that peer. Two directors
+ * therefore never step down together. If no peer takes over, this director stays MASTER. Step-downs are rate-limited,
+ * so that two unhealthy directors do not keep passing the role to each other.
  */
 
 import { findOtherGroupMembers } from '../../model/config/sync-group.ts';
@@ -28,9 +29,9 @@ const MIN_STEP_DOWN_INTERVAL_MS = 300_000;
 /** An instance for which this director leaves the MASTER role to a healthier peer. */
 export interface Deferral {
   readonly instance: string;
-  /** The reason, worded so that it completes the sentence "waits for …". */
+  /** Why this director does not take the MASTER role. The text completes the sentence "waits for …". */
   readonly reason: string;
-  /** Epoch ms. */
+  /** When this director started to leave the role to the peer, in epoch ms. */
   readonly since: number;
 }
 
@@ -61,7 +62,10 @@ export class AutomaticStepDown {
     this.#options = options;
   }
 
-  /** The first VIP of each instance that has a service whose realservers this director cannot reach well. */
+  /**
+   * The instances with a service whose realservers this director cannot reach well. Each instance is identified by its
+   * first VIP.
+   */
   get degradedVips(): readonly string[] {
     const { config } = this.#options.stored() ?? {};
     return (
@@ -74,7 +78,10 @@ export class AutomaticStepDown {
     return [...this.#deferrals.values()];
   }
 
-  /** Call this after the service policies have been evaluated. */
+  /**
+   * Decides for each instance whether to leave the MASTER role to a healthier peer, and steps down if so. Call this
+   * after the service policies have been evaluated.
+   */
   evaluate(): void {
     const { stored, getReachability, onReachabilityChange } = this.#options;
     const current = stored();
@@ -171,7 +178,10 @@ export class AutomaticStepDown {
   }
 }
 
-/** Builds the query for a healthier peer. It covers the instance and the other members of its sync group. */
+/**
+ * Builds the query that is used to find a healthier peer. The query covers the instance and the other members of its
+ * sync group.
+ */
 function buildPeerQuery(
   instance: InstanceConfig,
   { config, generation, hash, self }: StoredConfig,

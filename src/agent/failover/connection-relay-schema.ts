@@ -1,4 +1,7 @@
-/** Schema of relays.json. */
+/**
+ * Schema of relays.json. The file lists the instances whose existing connections this director forwards to the previous
+ * MASTER after a hand-over.
+ */
 
 import * as z from 'zod/mini';
 import { addressSchema, timeSchema } from '../../model/config/field-schemas.ts';

@@ -2,9 +2,9 @@
  * The supervisor's part of a planned hand-over of the MASTER role. The VRRP process does the rest.
  *
  * Before the new MASTER takes over, it sets up a relay: an IPVS service that forwards existing connections to the old
- * MASTER. It removes the relay later. The old MASTER keeps serving these connections (as a "lame duck") until none are
- * left. During the hand-over, sysctls let the new MASTER accept packets from the middle of a TCP connection, and make
- * the old MASTER sync every relayed connection.
+ * MASTER. The new MASTER removes the relay later. The old MASTER keeps serving these connections (as a "lame duck")
+ * until none are left. During the hand-over, temporary sysctls let the new MASTER accept packets from the middle of a
+ * TCP connection. Another sysctl makes the old MASTER sync every relayed connection.
  */
 
 import { getFamily, parseAddress } from '../../model/address.ts';
@@ -53,21 +53,22 @@ export interface HandOverManagerOptions {
   readonly entries: () => readonly ServiceEntry[];
   /** Reconciles the IPVS table and the firewall marks, and waits for the result. */
   readonly apply: (cause: string) => Promise<void>;
-  /** True if the firewall marks are installed. */
+  /** Returns true if the firewall rules that mark packets for services and hand-overs are installed. */
   readonly hasMarks: () => boolean;
-  /** The VRRP process's latest instance reports, or null if it is not responding. */
+  /** Returns the latest instance reports of the VRRP process, or null if that process is not responding. */
   readonly instances: () => readonly InstanceReport[] | null;
   readonly send: (message: ToVrrp) => void;
 }
 
 /**
- * These sysctls let IPVS accept packets from the middle of a TCP connection, which the relay needs. The resulting
- * connection entries are not synced to the peers. See sync_threshold in ip_vs_sync.c.
+ * The sysctls that let IPVS accept packets from the middle of a TCP connection. The new MASTER needs this to forward
+ * existing connections to the old MASTER. The resulting connection entries are not synced to the peers. See
+ * sync_threshold in ip_vs_sync.c.
  */
 const RELAY_SYSCTLS = { 'net.ipv4.vs.sloppy_tcp': '1', 'net.ipv4.vs.sync_persist_mode': '1' };
 /**
- * This sysctl syncs a connection to the peers on every packet. It is set on the old MASTER, which receives only relayed
- * packets, so the load is low.
+ * The sysctl that makes IPVS sync a connection to the peers on every packet. It is set on the old MASTER after a
+ * hand-over. The load is low, because the old MASTER receives only the packets that the new MASTER forwards.
  */
 const LAME_DUCK_SYSCTLS = { 'net.ipv4.vs.sync_threshold': '0 1' };
 
@@ -78,8 +79,8 @@ export class HandOverManager {
   /** Instances for which this director is not MASTER. */
   #standbyInstances: readonly string[] = [];
   /**
-   * True if the firewall rules that mark packets for the relay are installed. Without them, the kernel would schedule
-   * packets of existing connections as new connections.
+   * True if the firewall rules are installed that mark packets for forwarding to the old MASTER. Without these rules,
+   * the kernel would schedule packets of existing connections as new connections.
    */
   #isMarked: boolean;
   /**
@@ -95,15 +96,15 @@ export class HandOverManager {
     this.#isMarked = this.#relays.length > 0;
   }
 
-  /** The IPVS services that the relays need. */
+  /** The IPVS services that forward existing connections to the old MASTER. */
   get services(): readonly DesiredService[] {
     const config = this.#options.config();
     return config === null ? [] : buildRelayServices(config, this.#orders);
   }
 
   /**
-   * The firewall rules that mark packets for relays. They include the rules for instances that this director may take
-   * over later, because there is little time to install rules during a hand-over.
+   * The firewall rules that mark packets for forwarding to the old MASTER. The list also covers instances that this
+   * director may take over later, because there is little time to install rules during a hand-over.
    */
   get markings(): readonly FwmarkRule[] {
     const config = this.#options.config();
@@ -135,7 +136,8 @@ export class HandOverManager {
   }
 
   /**
-   * Sets up the relay to the old MASTER at address `to`. The VRRP process waits for `relay-ready` before it takes over.
+   * Starts forwarding existing connections to the old MASTER at address `to`. The VRRP process waits for the
+   * `relay-ready` message before it takes over.
    */
   async prepareRelay(instance: string, to: string): Promise<void> {
     const { journal, config, apply, send } = this.#options;
@@ -164,8 +166,8 @@ export class HandOverManager {
   }
 
   /**
-   * Expires closed connection entries. Otherwise a connection opened on the old MASTER from a reused client port would
-   * match a stale entry here.
+   * Expires the entries of closed connections in this director's IPVS connection table. Otherwise a connection that was
+   * opened on the old MASTER from a reused client port would match a stale entry on this director.
    */
   async #expireClosedConnections(config: Config, name: string): Promise<void> {
     const { self, closed, journal } = this.#options;
@@ -197,20 +199,23 @@ export class HandOverManager {
     return director === undefined ? undefined : { instance, director, to: address, since: wall() };
   }
 
-  /** @returns the number of relays ended */
+  /**
+   * Stops forwarding the connections of an instance to the old MASTER.
+   * @returns the number of relays (forwarding setups) that were ended
+   */
   async endRelays(instance: string, reason: string): Promise<number> {
     const ended = this.#relays.filter(({ order }) => order.instance === instance);
     if (ended.length > 0) await this.#removeRelays(ended, () => reason);
     return ended.length;
   }
 
-  /** Called for every report from the VRRP process. */
+  /** Updates the list of standby instances and the temporary sysctls. Called for every report from the VRRP process. */
   onReport(instances: readonly InstanceReport[]): void {
     this.#standbyInstances = instances.flatMap(({ name, state }) => (state === 'MASTER' ? [] : [name]));
     this.#updateSysctls(instances);
   }
 
-  /** Called after every reconciliation. */
+  /** Ends the hand-overs that have finished. Called after every reconciliation of the IPVS table. */
   onReconciled(): void {
     const instances = this.#options.instances();
     this.#endFinishedRelays(instances);
@@ -220,8 +225,8 @@ export class HandOverManager {
   }
 
   /**
-   * Ends a relay as soon as this director loses the MASTER role. Two directors that relay to each other would create a
-   * packet loop.
+   * Handles a VRRP state transition. As soon as this director loses the MASTER role, it stops forwarding connections to
+   * the old MASTER. Otherwise two directors could forward to each other and create a packet loop.
    */
   onTransition(instance: string, to: string): void {
     const isForInstance = ({ order }: RelayProgress): boolean => order.instance === instance;
@@ -284,8 +289,9 @@ export class HandOverManager {
   }
 
   /**
-   * Ends the lame-duck period of instances that have no connections left. This must be true in two consecutive
-   * reconciliations, because the first one may have read the table before the hand-over.
+   * Ends the lame-duck period (serving old connections after a hand-over) of each instance that has no connections
+   * left. The instance must already have been a lame duck at the previous reconciliation, because the first
+   * reconciliation may have read the IPVS table before the hand-over.
    */
   #endLameDucks(instances: readonly InstanceReport[]): void {
     const { send } = this.#options;

@@ -1,6 +1,7 @@
 /**
  * Rotates the HMAC settings of VRRP advertisements one director at a time. Until all directors report the same
- * configuration, this director keeps accepting the old key and keeps signing in a way that its peers accept.
+ * configuration, this director keeps accepting the old key. It also keeps signing advertisements in a way that its
+ * peers accept.
  */
 
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
@@ -23,18 +24,18 @@ import {
 import type { InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 
 /**
- * How long to keep accepting an old key. During this time all directors must have the same configuration, and no
- * advertisement may use the old key. Peers report their configuration every second.
+ * How long to keep accepting an old key. The key is dropped only if, for this whole time, all directors have had the
+ * same configuration and no advertisement has used the old key. Peers report their configuration every second.
  */
 const RETIRE_DELAY_MS = 60_000;
 /**
- * The same delay when the instance has a VRRP router that lvsctl does not manage. It is longer because that router must
- * be updated by hand.
+ * How long to keep accepting an old key when the instance has a VRRP router that lvsctl does not manage. This delay is
+ * longer because that router must be updated by hand.
  */
 const RETIRE_DELAY_FOREIGN_MS = 600_000;
 /**
- * `lvsctl apply` should finish within this time. A key rotation that is still unfinished after this time raises an
- * alarm.
+ * A key rotation that is still unfinished after this time raises an alarm. `lvsctl apply` should finish within this
+ * time.
  */
 const SYNC_TIMEOUT_MS = 60_000;
 
@@ -42,7 +43,7 @@ export interface KeyRotatorOptions {
   readonly paths: HmacStatePaths;
   readonly clock: Clock;
   readonly journal: Journal;
-  /** True if a peer has reported that it has this configuration. */
+  /** Returns true if `director` has reported that it has the configuration `stored`. */
   readonly peerHasConfig: (director: string, stored: StoredConfig) => boolean;
   readonly reports: () => readonly InstanceReport[];
   readonly send: (message: ToVrrp) => unknown;
@@ -60,7 +61,10 @@ export class KeyRotator {
     this.#states = this.#read();
   }
 
-  /** Call this with a new configuration before sending it to the VRRP process. */
+  /**
+   * Updates the key rotation state for a new configuration. Call this before the configuration is sent to the VRRP
+   * process.
+   */
   configure(stored: StoredConfig | null): void {
     this.#stored = stored;
     for (const { name } of this.#getLocalInstances())
@@ -68,7 +72,10 @@ export class KeyRotator {
     this.#update((_name, state, instance) => startRotation(state, getHmacSettings(instance)));
   }
 
-  /** Advances the rotation. Called when a peer message arrives and periodically. */
+  /**
+   * Moves each key rotation to its next phase when that is possible. Called periodically, and whenever a message from a
+   * peer arrives.
+   */
   advance(): void {
     this.#update((name, state, instance) => {
       if (state === undefined) return startRotation(undefined, getHmacSettings(instance));
@@ -78,7 +85,7 @@ export class KeyRotator {
     });
   }
 
-  /** Returns one alarm for each rotation that is stuck. */
+  /** Returns one alarm for each key rotation that has not finished in time. */
   alarms(): string[] {
     const nowMs = this.#options.clock.now();
     return this.#getLocalInstances().flatMap((instance) => {

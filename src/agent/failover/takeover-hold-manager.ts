@@ -1,7 +1,7 @@
 /**
  * Collects all holds. A hold keeps this director from becoming MASTER. Operators place some holds, and the agent places
- * others automatically, based on messages from its peers. The full list is sent to the VRRP process on every change and
- * on every new connection.
+ * others automatically, based on messages from its peers. The full list is sent to the VRRP process whenever the list
+ * changes and whenever the supervisor connects to that process.
  */
 
 import type { AgentState } from '../../model/status/agent-state.ts';
@@ -21,7 +21,10 @@ export interface HoldManagerOptions extends Omit<PeerSyncOptions, 'keyPath'> {
   readonly stateFolder: string;
   /** Returns the instances for which this director leaves the MASTER role to a healthier peer. */
   readonly getDeferrals: () => readonly Deferral[];
-  /** @returns true if the VRRP process was connected */
+  /**
+   * Sends a message to the VRRP process.
+   * @returns true if the VRRP process was connected
+   */
   readonly send: (message: ToVrrp) => boolean;
 }
 
@@ -31,7 +34,7 @@ export class HoldManager {
   readonly #store: HoldStore;
   readonly #startedMs: number;
   #stored: StoredConfig | null = null;
-  /** The holds last sent to the VRRP process, as JSON. */
+  /** The list of holds (restrictions on becoming MASTER) that was last sent to the VRRP process, as JSON. */
   #lastSent = '';
 
   constructor(options: HoldManagerOptions) {
@@ -59,7 +62,9 @@ export class HoldManager {
     this.peerSync.configure(stored);
   }
 
-  /** All holds, including the agent's automatic ones. */
+  /**
+   * All holds that keep this director from becoming MASTER, including those that the agent has placed automatically.
+   */
   get holds(): NonNullable<AgentState['holds']> {
     const { outdatedConfig } = this.peerSync;
     const outdatedHolds = outdatedConfig === null ? [] : [{ instance: null, ...outdatedConfig }];
@@ -95,9 +100,9 @@ export class HoldManager {
   }
 
   /**
-   * Releases matching holds. With neither an instance nor an owner, it also releases the automatic hold for an outdated
-   * configuration.
-   * @returns the number of holds released
+   * Removes the holds (restrictions on becoming MASTER) that match the instance and the owner. If both are null, the
+   * automatic hold for an outdated configuration is removed too.
+   * @returns the number of holds removed
    * @throws if the holds cannot be saved
    */
   release(instance: string | null, owner: string | null): number {
@@ -107,12 +112,15 @@ export class HoldManager {
     return released + (wasOutdated ? 1 : 0);
   }
 
-  /** Removes expired holds. */
+  /** Removes the holds (restrictions on becoming MASTER) that have expired. */
   expire(): void {
     if (this.#store.expire()) this.#sendIfChanged();
   }
 
-  /** Returns the message to send to the VRRP process on a new connection. */
+  /**
+   * Returns the message with all holds (restrictions on becoming MASTER). It is sent each time the supervisor connects
+   * to the VRRP process.
+   */
   getInitialMessage(): ToVrrp {
     const message = this.#buildMessage();
     this.#lastSent = JSON.stringify(message.holds);
@@ -123,7 +131,10 @@ export class HoldManager {
     return this.#store.all.filter((hold) => this.#getPeerMasterStatus(hold) !== 'not served');
   }
 
-  /** Just after start-up the peers have not reported yet, so assume that one of them is still MASTER. */
+  /**
+   * Whether a hold (a restriction on becoming MASTER) stays active after its expiry time, because a peer is MASTER for
+   * its VIPs. Just after start-up the peers have not reported yet, so a peer is assumed to be MASTER.
+   */
   #isExtended(hold: HoldRecord): boolean {
     const status = this.#getPeerMasterStatus(hold);
     const isStarting = this.#options.clock.now() - this.#startedMs < PEER_MASTER_HOLD_MS;
@@ -144,8 +155,8 @@ export class HoldManager {
       );
       return toVrrpHold({ ...hold, until }, (epochMs) => Math.round(epochMs - offsetMs));
     });
-    // These holds end if no other director advertises as MASTER (`endsAlone`), because a degraded MASTER is better than
-    // no MASTER.
+    // These restrictions on becoming MASTER end if no other director advertises as MASTER (`endsAlone`), because a
+    // degraded MASTER is better than no MASTER.
     const deferrals = this.#options
       .getDeferrals()
       .map(({ instance, reason }) => ({ instance, reason, untilMs: null, endsAlone: true }));

@@ -9,17 +9,20 @@ import { decimal, nameSchema, timeSchema } from '../../model/config/field-schema
 export interface HoldRecord {
   /** The instance that must not become MASTER, or null for all instances. */
   readonly instance: string | null;
-  /** Who placed the hold. This field prevents one owner from accidentally releasing another owner's hold. */
+  /**
+   * Who requested that this director must not become MASTER. This field prevents one owner from accidentally releasing
+   * another owner's request.
+   */
   readonly owner: string;
   readonly reason: string | null;
-  /** Epoch ms. */
+  /** When the request was made, in epoch ms. */
   readonly since: number;
   /** Expiry time in epoch ms. */
   readonly until: number;
   /**
-   * The VIPs of the virtual router. If this field is set, the hold applies while a peer reports being MASTER for one of
-   * these VIPs, even after `until`. While no peer reports that, the hold is suspended, because the VIPs would otherwise
-   * have no MASTER.
+   * The VIPs of the virtual router. If this field is set, this director may not become MASTER while a peer reports
+   * being MASTER for one of these VIPs, even after `until`. While no peer reports that, the restriction is suspended,
+   * because the VIPs would otherwise have no MASTER.
    */
   readonly whileServed?: readonly string[] | undefined;
 }
@@ -36,8 +39,8 @@ export const holdsSchema: z.ZodMiniType<readonly HoldRecord[]> = z.array(
 );
 
 /**
- * 10 minutes. This is longer than `lvsctl apply` takes to get from one director to the next, but short enough that a
- * forgotten hold does little harm.
+ * The default duration of a hold (a restriction on becoming MASTER): 10 minutes. This is longer than `lvsctl apply`
+ * takes to get from one director to the next, but short enough that a forgotten hold does little harm.
  */
 export const DEFAULT_HOLD_MS = 600_000;
 const MAX_HOLD_MS = 86_400_000;
@@ -46,14 +49,23 @@ export const holdRequestSchema = z.object({
   instance: z.optional(z.nullable(nameSchema)),
   owner: nameSchema,
   reason: z.optional(z.nullable(z.string())),
-  /** @default DEFAULT_HOLD_MS */
+  /**
+   * How long this director must not become MASTER, in ms.
+   * @default DEFAULT_HOLD_MS
+   */
   forMs: z.optional(decimal(1, MAX_HOLD_MS)),
   whileServed: z.optional(z.array(z.string())),
-  /** Allows a hold on an instance that will only exist in the next configuration. @default false */
+  /**
+   * If true, the request may name an instance that will only exist in the next configuration.
+   * @default false
+   */
   comes: z.optional(z.boolean()),
 });
 
-/** A missing `instance` matches all instances, and a missing `owner` matches all owners. */
+/**
+ * Schema of a request to remove holds (restrictions on becoming MASTER). A missing `instance` matches all instances,
+ * and a missing `owner` matches all owners.
+ */
 export const releaseRequestSchema = z.object({
   instance: z.optional(z.nullable(nameSchema)),
   owner: z.optional(z.nullable(nameSchema)),

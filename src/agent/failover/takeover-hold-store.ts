@@ -10,9 +10,12 @@ import { type HoldRecord, holdsSchema } from './takeover-hold-schema.ts';
 export interface HoldStoreOptions {
   readonly path: string;
   readonly journal: Journal;
-  /** Epoch ms. */
+  /** Returns the current time in epoch ms. */
   readonly wall: () => number;
-  /** True if the hold must stay active past its expiry time (see `whileServed`). */
+  /**
+   * Returns true if a hold (a restriction on becoming MASTER) must stay active after its expiry time. See
+   * `whileServed`.
+   */
   readonly isExtended: (hold: HoldRecord) => boolean;
 }
 
@@ -25,13 +28,13 @@ export class HoldStore {
     this.#all = readHolds(options);
   }
 
-  /** The holds that have not expired. */
+  /** The holds (restrictions on becoming MASTER) that have not expired. */
   get all(): readonly HoldRecord[] {
     return this.#all.filter((held) => !this.#isExpired(held));
   }
 
   /**
-   * Adds a hold, replacing any hold by the same owner on the same instance.
+   * Adds a hold (a restriction on becoming MASTER). It replaces any hold by the same owner on the same instance.
    * @throws if the file cannot be written; nothing changes in that case
    */
   add(hold: HoldRecord): void {
@@ -46,9 +49,10 @@ export class HoldStore {
   }
 
   /**
+   * Removes the holds (restrictions on becoming MASTER) that match the instance and the owner.
    * @param instance - null matches all instances
    * @param owner - null matches all owners
-   * @returns the released holds
+   * @returns the removed holds
    * @throws if the file cannot be written
    */
   release(instance: string | null, owner: string | null): readonly HoldRecord[] {
@@ -58,8 +62,8 @@ export class HoldStore {
   }
 
   /**
-   * Removes expired holds.
-   * @returns true if any were removed
+   * Removes the holds (restrictions on becoming MASTER) that have expired.
+   * @returns true if any hold was removed
    */
   expire(): boolean {
     try {
@@ -97,7 +101,7 @@ export class HoldStore {
   }
 }
 
-/** Converts a stored hold to the format of the VRRP process. */
+/** Converts a stored hold (a restriction on becoming MASTER) to the format that the VRRP process uses. */
 export function toVrrpHold(
   { instance, owner, reason, until }: Omit<HoldRecord, 'since'>,
   toMonotonicMs: (epochMs: number) => number,

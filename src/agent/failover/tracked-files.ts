@@ -23,13 +23,13 @@ export interface TrackedFilesOptions {
 interface WatchedFile {
   readonly path: string;
   state: TrackerState;
-  /** Why stat failed, or null. */
+  /** Why stat(2) failed for the tracked file, or null if there was no error. */
   problem: string | null;
   watcher: FSWatcher | undefined;
   /** Identity of the watched folder: device, inode and creation time. */
   folder: string | undefined;
   isChecking: boolean;
-  /** True if another check was requested while one was running. */
+  /** True if another check of the file was requested while a check was running. */
   isStale: boolean;
 }
 
@@ -91,14 +91,17 @@ export class TrackedFiles {
     });
   }
 
-  /** Runs one check at a time, so that checks do not pile up on a file system that hangs. */
+  /**
+   * Checks whether the tracked file exists. Only one check per file runs at a time, so that checks do not accumulate on
+   * a file system that hangs.
+   */
   async #check(watched: WatchedFile): Promise<void> {
     watched.isStale = true;
     if (watched.isChecking) return;
     watched.isChecking = true;
     while (watched.isStale && this.#watched.get(watched.path) === watched) {
       watched.isStale = false;
-      // Start watching before stat, so that a change between the two is not missed.
+      // Start watching the folder before calling stat, so that a change between these two steps is not missed.
       await this.#watchFolder(watched);
       const found = await statFile(watched.path);
       if (this.#watched.get(watched.path) !== watched) break;
@@ -107,7 +110,10 @@ export class TrackedFiles {
     watched.isChecking = false;
   }
 
-  /** Watches the parent folder if it exists, and switches to the new folder if it was replaced. */
+  /**
+   * Watches the parent folder of the tracked file, if that folder exists. If the folder was replaced, watches the new
+   * folder instead.
+   */
   async #watchFolder(watched: WatchedFile): Promise<void> {
     const path = dirname(watched.path);
     const found = await stat(path).catch(() => undefined);
@@ -120,7 +126,8 @@ export class TrackedFiles {
     try {
       const name = basename(watched.path);
       watched.watcher = watch(path, { persistent: false }, (_event, changed) => {
-        // The folder itself was removed. A new folder may reuse its inode number.
+        // Stop watching if the folder itself was removed. A new folder may reuse the inode number, so the replacement
+        // might otherwise go unnoticed.
         if (changed === basename(path)) this.#unwatchFolder(watched);
         if (changed === name || changed === basename(path)) void this.#check(watched);
       });
@@ -132,7 +139,7 @@ export class TrackedFiles {
     }
   }
 
-  /** Stops watching. The next check starts a new watcher. */
+  /** Stops watching the parent folder of the tracked file. The next check starts a new watcher. */
   #unwatchFolder(watched: WatchedFile): void {
     watched.watcher?.close();
     watched.watcher = undefined;

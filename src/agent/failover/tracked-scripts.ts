@@ -6,8 +6,8 @@ import type { Journal } from '../runtime/journal.ts';
 import type { TrackerState } from '../vrrp/protocol/tracked-state.ts';
 
 /**
- * Never rejects. Aborting the signal terminates the script.
- * @returns why the script failed, or undefined
+ * Runs a tracked script once. Aborting the signal terminates the script. The promise never rejects.
+ * @returns why the script failed, or undefined if it succeeded
  */
 export type RunScript = (
   script: Pick<TrackScriptConfig, 'run' | 'user' | 'timeoutMs'>,
@@ -26,7 +26,7 @@ interface WatchedScript {
   readonly text: string;
   readonly aborter: AbortController;
   status: ScriptTrackerState;
-  /** Why the script's last run failed, or null. */
+  /** Why the script's last run failed, or null if there was no failure. */
   problem: string | null;
   cancelTimer: () => void;
 }
@@ -116,7 +116,10 @@ export class TrackedScripts {
   }
 }
 
-/** Reuses the state of a previous script with the same name, if its command and user are unchanged. */
+/**
+ * Returns the initial state of a tracked script. The state of a previous script with the same name is reused if the
+ * command and user are unchanged.
+ */
 function getInitialStatus(
   { run, user, start }: TrackScriptConfig,
   before: WatchedScript | undefined,

@@ -1,7 +1,7 @@
 /**
- * Runs the trackers that the VRRP process cannot evaluate itself: scripts, files and service health. All their states
- * are sent in one message, because a thousand health statuses can change in one event loop iteration. The message is
- * sent only when something has changed.
+ * Runs the trackers that the VRRP process cannot evaluate itself: scripts, files and service health. The states of all
+ * trackers are sent to the VRRP process in one message, because a thousand health statuses can change in one event loop
+ * iteration. The message is sent only when a state has changed.
  */
 
 import { listTrackedObjects, type TrackedObjects } from '../../model/config/tracked-objects.ts';
@@ -21,7 +21,10 @@ export interface TrackersOptions {
   readonly journal: Journal;
   readonly runScript: RunScript;
   readonly prober: Pick<Prober, 'plan' | 'getCombinedHealth'>;
-  /** @returns true if the message was sent. Otherwise the state is sent on the next connection. */
+  /**
+   * Sends a message to the VRRP process.
+   * @returns true if the message was sent. Otherwise the tracker states are sent when the supervisor connects again.
+   */
   readonly send: (message: ToVrrp) => boolean;
 }
 
@@ -50,14 +53,14 @@ export class Trackers {
     this.#files.configure(this.#tracked.files);
   }
 
-  /** Returns the message to send to the VRRP process on a new connection. */
+  /** Returns the message with all tracker states. It is sent each time the supervisor connects to the VRRP process. */
   getInitialMessage(): ToVrrp {
     const message = this.#buildMessage();
     this.#lastSent = JSON.stringify(message);
     return message;
   }
 
-  /** Sends any changes at the end of this event loop iteration. */
+  /** Sends changed tracker states to the VRRP process at the end of this event loop iteration. */
   scheduleUpdate(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;

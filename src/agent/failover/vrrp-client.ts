@@ -13,7 +13,7 @@ const MESSAGE_TYPES: readonly FromVrrp['type'][] = [
   'hand-over',
 ];
 const RECONNECT_DELAY_MS = 500;
-/** The VRRP process reports every second. It counts as dead after this long without a message. */
+/** The VRRP process counts as dead after this long without a message. It normally sends a report every second. */
 const LIVENESS_TIMEOUT_MS = 3_000;
 /**
  * How long to wait for the reply to a new configuration. The VRRP process normally replies within one iteration of its
@@ -21,24 +21,27 @@ const LIVENESS_TIMEOUT_MS = 3_000;
  */
 const CONFIGURE_TIMEOUT_MS = 3_000;
 /**
- * How long to wait when the recording of VRRP events is started or stopped. Stopping includes flushing the file to
- * disk.
+ * How long to wait for the VRRP process to confirm that it has started or stopped recording its events to a file.
+ * Stopping includes flushing the file to disk.
  */
 const RECORD_TIMEOUT_MS = 3_000;
-/** A longer line cannot be a valid message, so it causes the connection to be dropped. */
+/**
+ * The maximum length of a line from the VRRP process. A longer line cannot be a valid message, so the connection is
+ * dropped.
+ */
 const MAX_LINE_LENGTH = 1_048_576;
 
 export interface VrrpClientOptions {
   readonly path: string;
   readonly clock: Clock;
-  /** Returns the messages to send on each new connection. */
+  /** Returns the messages to send each time this client connects to the VRRP process. */
   readonly getInitialMessages: () => readonly ToVrrp[];
   readonly onTransition: (transition: Extract<FromVrrp, { type: 'transition' }>) => void;
   /** Called with the first report on a new connection. Later changes arrive through {@link onTransition}. */
   readonly onFirstReport: (instances: readonly InstanceReport[]) => void;
   readonly onRelay: (relay: Extract<FromVrrp, { type: 'relay' }>) => void;
   readonly onHandOver: (handOver: Extract<FromVrrp, { type: 'hand-over' }>) => void;
-  /** Called for every report, including the first. */
+  /** Called for every report from the VRRP process, including the first. */
   readonly onReport: (instances: readonly InstanceReport[]) => void;
   readonly onAlive: (alive: boolean) => void;
 }
@@ -75,12 +78,12 @@ export class VrrpClient {
     return this.#isConnected && this.#options.clock.now() - this.#lastReceivedMs < LIVENESS_TIMEOUT_MS;
   }
 
-  /** The last report from the VRRP process. It is kept after that process dies. */
+  /** The last report from the VRRP process. The report is kept after that process dies. */
   get report(): Report | undefined {
     return this.#report;
   }
 
-  /** Why the VRRP process rejected the active configuration, or null. */
+  /** Why the VRRP process rejected the active configuration, or null if there was no rejection. */
   get configError(): string | null {
     return this.#configError;
   }
@@ -89,7 +92,11 @@ export class VrrpClient {
     return this.#report?.instances ?? [];
   }
 
-  /** @returns false if not connected. The initial messages of the next connection then carry the current state. */
+  /**
+   * Sends a message to the VRRP process.
+   * @returns false if the client is not connected. The current state is then sent with the first messages of the next
+   * connection.
+   */
   send(message: ToVrrp): boolean {
     if (!this.#isConnected) return false;
     this.#socket?.write(`${JSON.stringify(message)}\n`);
@@ -98,8 +105,8 @@ export class VrrpClient {
 
   /**
    * Sends a configuration to the VRRP process.
-   * @returns why the configuration was rejected, or null. The result is also null if the process does not reply,
-   * because it reads config.json when it starts.
+   * @returns why the configuration was rejected, or null if it was accepted. The result is also null if the process
+   * does not reply, because the process reads config.json when it starts.
    */
   configure(config: Config): Promise<string | null> {
     this.#resolveConfigure?.(null);
@@ -133,7 +140,7 @@ export class VrrpClient {
     });
   }
 
-  /** Call this periodically. It drops the connection if the VRRP process has stopped sending. */
+  /** Drops the connection if the VRRP process has stopped sending messages. Call this periodically. */
   checkLiveness(): void {
     const silentMs = this.#options.clock.now() - Math.max(this.#lastReceivedMs, this.#connectedMs);
     if (this.#isConnected && silentMs >= LIVENESS_TIMEOUT_MS) this.#socket?.destroy();
@@ -164,7 +171,7 @@ export class VrrpClient {
       for (const line of lines) this.#receive(line);
       if (rest.length > MAX_LINE_LENGTH) socket.destroy();
     });
-    // Every error is followed by a 'close' event, whose handler reconnects.
+    // Ignore errors, because every error is followed by a 'close' event, whose handler reconnects.
     socket.on('error', () => {});
     socket.on('close', () => this.#onClose());
   }
@@ -211,7 +218,10 @@ export class VrrpClient {
   }
 }
 
-/** Ignores invalid lines and unknown message types, which can come from a VRRP process of another release. */
+/**
+ * Parses one message from the VRRP process. Returns undefined for an invalid line or an unknown message type, which can
+ * come from a VRRP process of another release.
+ */
 function parseLine(line: string): FromVrrp | undefined {
   try {
     const value: unknown = JSON.parse(line);

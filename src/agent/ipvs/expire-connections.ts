@@ -1,6 +1,6 @@
 /**
- * The two cases in which the agent temporarily enables expire_nodest_conn, so that the kernel drops harmful connection
- * entries. The sysctl is otherwise off.
+ * Temporarily enables the sysctl expire_nodest_conn, so that the kernel drops harmful connection entries. The agent
+ * does this in two cases, one for each function in this file. At all other times the sysctl is off.
  */
 import type { TemporarySysctls } from './temporary-sysctls.ts';
 

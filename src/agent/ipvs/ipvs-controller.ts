@@ -1,6 +1,6 @@
 /**
- * Runs the health checks, computes the desired IPVS table from their results and the operator's overrides, and
- * reconciles the kernel with it. The pure rules are in ipvs/table and checks/health.
+ * Runs the health checks and computes the desired IPVS table from their results and the operator's weight overrides.
+ * Then updates the kernel's table to match. The decision logic, which does no I/O, is in ipvs/table and checks/health.
  */
 
 import { CheckEvents } from '../checks/check-events.ts';
@@ -133,7 +133,10 @@ export class IpvsController {
     this.policies = new ServicePolicies({ ...policy, clock, prober: this.prober, overrides: () => overrides.all });
   }
 
-  /** Reads the existing IPVS table and continues from it. Then reconciles periodically until {@link stop} is called. */
+  /**
+   * Reads the existing IPVS table and uses it as the initial state. Then reconciles the table periodically until {@link
+   * stop} is called.
+   */
   async start(stored: StoredConfig | null): Promise<void> {
     await this.#loop.runExclusive(async () => {
       if (stored?.config.ipvs.onStart === 'flush') await this.#table.flush();
@@ -142,8 +145,8 @@ export class IpvsController {
       this.#loop.notifyReconciled();
       const settingsDone = this.#reconcileSettings(true);
       if (stored?.config.services.some(({ mark }) => mark !== null)) await settingsDone;
-      // No service needs firewall marks, so do not wait for the settings. On a busy host the firewall commands can
-      // exceed the start-up timeout.
+      // No service needs firewall marks, so do not wait for the firewall rules, timeouts and sync daemons to be set up.
+      // On a busy host the firewall commands can exceed the start-up timeout.
       else settingsDone.catch((error: Error) => this.#logFailure(error));
     });
     this.#loop.start();
@@ -163,7 +166,8 @@ export class IpvsController {
   /** Updates the VRRP roles, which decide whether `only_when_master` services are active. */
   updateRoles(roles: readonly InstanceRole[]): void {
     const hasChanged = this.#masterOnly.updateRoles(roles, this.#stored);
-    // More reports can arrive during a reconciliation. One queued update is enough, because it uses the latest roles.
+    // More role reports can arrive from the VRRP process during a reconciliation. One queued update is enough, because
+    // the update uses the latest roles.
     if (!hasChanged || this.#isRoleChangePending || this.#loop.isStopped) return;
     this.#isRoleChangePending = true;
     this.#loop.runExclusive(() => this.#applyRoleChange()).catch((error: Error) => this.#logFailure(error));
@@ -196,12 +200,18 @@ export class IpvsController {
     return this.#loop.reconcile(cause);
   }
 
-  /** Like {@link reconcile}, but also installs any missing firewall marks that a hand-over needs. */
+  /**
+   * Reconciles the IPVS table like {@link reconcile}, and also installs any missing firewall marks that a hand-over
+   * needs.
+   */
   async reconcileWithMarks(cause: string): Promise<void> {
     await Promise.all([this.reconcile(cause), this.hasMarks ? undefined : this.#reconcileSettings(true)]);
   }
 
-  /** True if the firewall marks for all services and relays are installed. */
+  /**
+   * True if all firewall marks are installed: those for services, and those for forwarding connections to the old
+   * MASTER during a hand-over.
+   */
   get hasMarks(): boolean {
     return this.#stored !== null && this.#settings.hasMarks(this.#stored, this.#options.relays.markings());
   }
@@ -221,7 +231,10 @@ export class IpvsController {
     return this.#desiredServices;
   }
 
-  /** Builds the desired table. The service policies must be evaluated first. */
+  /**
+   * Builds the desired IPVS table. Evaluate the service policies (quorum, fail-open, sorry server, slow start) before
+   * calling this method.
+   */
   #buildDesired(): readonly DesiredService[] {
     if (this.#stored === null) return NO_SERVICES;
     const { clock, overrides, relays } = this.#options;
@@ -250,12 +263,13 @@ export class IpvsController {
     return this.#probePaths.problems;
   }
 
-  /** True once IPVS is programmed and every check has an initial result. */
+  /** True once the services are in the kernel's IPVS table and every check has an initial result. */
   get isReady(): boolean {
     return this.#stored !== null && this.#isAdopted && this.view.errors.length === 0 && !this.prober.awaitsFirstResults;
   }
 
   /**
+   * Stops the health checks and the periodic reconciliation.
    * @param isPermanent - true if this is not a restart. The sysctls that were changed temporarily for drains are then
    * restored, and the `on_stop` setting takes effect.
    */
@@ -269,7 +283,10 @@ export class IpvsController {
     });
   }
 
-  /** Probes start only after the IPVS table has been read, because their initial state comes from it. */
+  /**
+   * Stores a configuration and configures the probes for it. Probes start only after the IPVS table has been read,
+   * because their initial state comes from that table.
+   */
   #setConfig(stored: StoredConfig | null, isStart = false): void {
     this.#stored = stored;
     if (!this.#isAdopted) return;
@@ -288,7 +305,10 @@ export class IpvsController {
     this.prober.configure(plan, buildInitialStates(config, plan, entries, getPrevious));
   }
 
-  /** @returns true if the existing table has been read, so that it is safe to change it */
+  /**
+   * Reads the kernel's existing IPVS table, unless it has already been read.
+   * @returns true if the table has been read, which means that it is safe to change the table
+   */
   async #adoptKernelTable(): Promise<boolean> {
     if (this.#isAdopted) return true;
     this.#isAdopted = await this.#table.adopt((this.#stored?.config.services.length ?? 0) > 0);

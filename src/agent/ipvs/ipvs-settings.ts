@@ -14,15 +14,15 @@ import { type FwmarkRule, listFwmarkRules } from './table/fwmark-rules.ts';
 type SyncState = NonNullable<AgentState['sync']>;
 type Timeouts = { readonly [Key in keyof IpvsTimeouts]: number | null };
 
-/** From net/netfilter/ipvs/ip_vs_proto_tcp.c and ip_vs_proto_udp.c. */
+/** The kernel's default IPVS timeouts, from net/netfilter/ipvs/ip_vs_proto_tcp.c and ip_vs_proto_udp.c. */
 const KERNEL_DEFAULT_TIMEOUTS: IpvsTimeouts = { tcpMs: 900_000, tcpFinMs: 120_000, udpMs: 300_000 };
 
 export class IpvsSettings {
   readonly #ipvs: Ipvs;
   readonly #firewall: Firewall;
   /**
-   * The parameters that each sync daemon was last started with. The values that the kernel reports are rounded, so they
-   * cannot be compared with the configuration.
+   * The parameters that each sync daemon was last started with. They are kept here because the kernel reports rounded
+   * values, which cannot be compared with the configuration.
    */
   readonly #started = new Map<SyncDaemon['role'], string>();
   /** The configured timeouts at the last reconciliation. */
@@ -30,7 +30,8 @@ export class IpvsSettings {
   #sync: SyncState | null = null;
   #hasNoMarks = false;
   /**
-   * The marks last applied, as JSON. If the wanted marks differ, they are applied without reading the firewall first.
+   * The firewall mark rules that were last applied, as JSON. If the wanted rules differ from these, they are applied
+   * without reading the firewall first.
    */
   #appliedMarks = '';
   #relayMarkError: string | null = null;
@@ -41,8 +42,8 @@ export class IpvsSettings {
   }
 
   /**
-   * Why the firewall marks for hand-overs could not be installed, or null. It is set only if no service needs marks, in
-   * which case the failure affects only hand-overs.
+   * Why the firewall marks for hand-overs could not be installed, or null if there is no such error. The error is
+   * reported here only if no service needs marks, because the failure then affects only hand-overs.
    */
   get relayMarkError(): string | null {
     return this.#relayMarkError;
@@ -53,12 +54,16 @@ export class IpvsSettings {
     return this.#sync;
   }
 
-  /** True if the marks are known to be installed. */
+  /**
+   * True if the firewall mark rules for the configured services, and the rules in `relayMarks`, are known to be
+   * installed.
+   */
   hasMarks(config: Config, relayMarks: readonly FwmarkRule[]): boolean {
     return this.#appliedMarks === JSON.stringify([...listFwmarkRules(config), ...relayMarks]);
   }
 
   /**
+   * Updates the firewall marks, kernel timeouts and sync daemons to match the configuration.
    * @param relayMarks - the rules that mark packets to be forwarded to the old MASTER during a hand-over. They are
    * installed after the rules for services.
    * @returns the errors, one message each
@@ -84,7 +89,7 @@ export class IpvsSettings {
   }
 
   async #reconcileMarks(wanted: readonly FwmarkRule[]): Promise<void> {
-    // If nothing needs marks, query the firewall only once. The firewall tools may not even be installed.
+    // If no marks are needed, query the firewall only once, because the firewall tools may not even be installed.
     if (wanted.length === 0 && this.#hasNoMarks) return;
     const text = JSON.stringify(wanted);
     const isKnown = this.#appliedMarks === '' || this.#appliedMarks === text;
@@ -96,8 +101,8 @@ export class IpvsSettings {
   }
 
   /**
-   * A timeout removed from the topology is reset to the kernel's default. A timeout that the topology never set is left
-   * alone.
+   * Sets the kernel's IPVS timeouts to the configured values. A timeout that was removed from the topology is reset to
+   * the kernel's default. A timeout that the topology never set is not changed.
    */
   async #reconcileTimeouts({ ipvs: { timeoutsMs } }: Config): Promise<void> {
     const configured = { tcpMs: timeoutsMs.tcp, tcpFinMs: timeoutsMs.tcpFin, udpMs: timeoutsMs.udp };
@@ -125,7 +130,10 @@ export class IpvsSettings {
     }
   }
 
-  /** @param runningRoles - this method adds the role of each running daemon to the set, even if it then throws */
+  /**
+   * Starts the wanted connection sync daemons.
+   * @param runningRoles - this method adds the role of each running daemon to the set, even if the method then throws
+   */
   async #startDaemons(wanted: readonly SyncDaemon[], runningRoles: Set<SyncDaemon['role']>): Promise<void> {
     const present = await this.#ipvs.daemons();
     for (const { role } of present) runningRoles.add(role);
@@ -153,7 +161,10 @@ export class IpvsSettings {
   }
 }
 
-/** Every director runs both daemons, whatever its VRRP state. A cluster with one director needs none. */
+/**
+ * Returns the connection sync daemons that this director needs. Every director runs both the master and the backup
+ * daemon, whatever its VRRP state. A cluster with one director needs no daemons.
+ */
 function buildSyncDaemons({ sync, directors, services }: Config, self: string): SyncDaemon[] {
   const device = getSyncInterface({ sync, directors }, self);
   if (!sync.enabled || directors.length < 2 || services.length === 0 || device === undefined) return [];

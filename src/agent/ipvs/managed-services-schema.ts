@@ -1,4 +1,4 @@
-/** Schema of table.json. */
+/** Schema of table.json, the saved list of IPVS services that the agent manages. */
 import * as z from 'zod/mini';
 import { dictionary, timeSchema } from '../../model/config/field-schemas.ts';
 

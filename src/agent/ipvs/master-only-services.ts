@@ -31,7 +31,7 @@ export class MasterOnlyServices {
     this.#standby = stored === null ? new Set() : this.#findStandbyServices(stored);
   }
 
-  /** The names of the services that are on standby. */
+  /** The names of the `only_when_master` services that are inactive because this director is not their MASTER. */
   get standbyServices(): readonly string[] {
     return [...this.#standby];
   }
@@ -44,12 +44,12 @@ export class MasterOnlyServices {
     return this.#roles?.flatMap((role) => (role.lameDuckUntil === undefined ? [] : [role.name])) ?? [];
   }
 
-  /** Returns the configuration without the standby services. */
+  /** Returns the configuration without the `only_when_master` services that are currently inactive. */
   getActiveConfig({ config }: StoredConfig): Config {
     return { ...config, services: config.services.filter(({ name }) => !this.#standby.has(name)) };
   }
 
-  /** Returns the IPVS service keys of the standby services. */
+  /** Returns the IPVS service keys of the `only_when_master` services that are currently inactive. */
   getWithdrawnKeys(stored: StoredConfig | null): ReadonlySet<string> {
     return new Set(listServiceKeys(stored?.config.services.filter(({ name }) => this.#standby.has(name)) ?? []));
   }

@@ -3,19 +3,22 @@ import { createSemaphore } from '../../model/semaphore.ts';
 import type { Clock } from '../kernel/clock.ts';
 
 /**
- * The kernel does not report changes to the IPVS table. Polling at this interval repairs an external change within one
- * second.
+ * How often the IPVS table is reconciled. Polling is needed because the kernel does not report changes to the table.
+ * With this interval, a change by another program is repaired within one second.
  */
 export const RECONCILE_INTERVAL_MS = 500;
 /**
- * The longest pause after a slow reconciliation. On a busy host with a large table, the first reconciliation can be
- * much slower than the later ones.
+ * The longest pause after a slow reconciliation. The pause is limited because, on a busy host with a large table, the
+ * first reconciliation can be much slower than the later ones.
  */
 const MAX_PAUSE_MS = 5_000;
 
 export interface ReconcileLoopOptions {
   readonly clock: Clock;
-  /** @param reason - what triggered the reconciliation; null for a periodic run */
+  /**
+   * Reconciles the IPVS table once.
+   * @param reason - what triggered the reconciliation; null for a periodic run
+   */
   readonly reconcile: (reason: string | null) => Promise<void>;
   readonly onReconciled: () => void;
   /** Called after each periodic reconciliation. */
@@ -91,7 +94,7 @@ export class ReconcileLoop {
     if (!this.#isStopped) this.#options.onReconciled();
   }
 
-  /** Never rejects. */
+  /** Runs one reconciliation under the loop's lock. The promise never rejects. */
   async #runOnce(): Promise<void> {
     try {
       await this.#mutex.run(async () => {

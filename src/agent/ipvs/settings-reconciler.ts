@@ -13,7 +13,8 @@ import { IpvsSettings } from './ipvs-settings.ts';
 import type { FwmarkRule } from './table/fwmark-rules.ts';
 
 /**
- * The interval is long because the settings rarely change, and reading the firewall rules requires starting a program.
+ * How often the firewall marks, timeouts and sync daemons are reconciled. The interval is long because these settings
+ * rarely change, and reading the firewall rules requires starting a program.
  */
 const SETTINGS_INTERVAL_MS = 10_000;
 /**
@@ -27,7 +28,10 @@ export interface SettingsReconcilerOptions {
   readonly journal: Journal;
   readonly ipvs: Ipvs;
   readonly firewall: Firewall;
-  /** Retry delay after a failure. A kernel module or an interface may be about to appear. */
+  /**
+   * Retry delay after a failed reconciliation. A retry can succeed because a missing kernel module or interface may
+   * appear soon.
+   */
   readonly retryMs: number;
 }
 
@@ -49,7 +53,7 @@ export class SettingsReconciler {
     return this.#errors;
   }
 
-  /** See {@link IpvsSettings.sync}. */
+  /** State of the connection sync daemons. See {@link IpvsSettings.sync}. */
   get sync(): IpvsSettings['sync'] {
     return this.#settings.sync;
   }
@@ -59,8 +63,9 @@ export class SettingsReconciler {
   }
 
   /**
-   * Calls are serialised, because a firewall command can take seconds on a busy host.
-   * @param isUrgent - true to reconcile now, false to reconcile only if it is due
+   * Reconciles the firewall marks, timeouts and sync daemons. Calls run one at a time, because a firewall command can
+   * take seconds on a busy host.
+   * @param isUrgent - true to reconcile now; false to reconcile only if a periodic run is due
    */
   reconcile(stored: StoredConfig, relayMarks: readonly FwmarkRule[], isUrgent: boolean): Promise<void> {
     return this.#mutex.run(() => this.#reconcile(stored, relayMarks, isUrgent));

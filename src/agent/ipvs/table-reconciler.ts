@@ -28,7 +28,9 @@ export interface TableReconcilerOptions {
   readonly wall: () => number;
   /** File that lists the IPVS services that the agent manages. */
   readonly ownershipPath: string;
-  /** Returns the keys of the `only_when_master` services that are on standby. */
+  /**
+   * Returns the keys of the `only_when_master` services that are inactive because this director is not their MASTER.
+   */
   readonly withdrawn: () => ReadonlySet<string>;
   /**
    * True for the IPVS services that the agent creates for its own use, on reserved firewall marks. They are left out of
@@ -38,15 +40,15 @@ export interface TableReconcilerOptions {
   /** Runs `work` so that the kernel expires the connections of deleted destinations. */
   readonly withConnectionExpiry: <T>(work: () => Promise<T>) => Promise<T>;
   /**
-   * Turns the rescheduling of reused source ports on or off. It is called with true while clients that reuse a port
-   * could stay on a destination with weight 0.
+   * Sets whether the kernel chooses a new destination when a client reuses a source port. The function is called with
+   * true while such clients could otherwise stay on a destination with weight 0.
    */
   readonly setRescheduling: (isOn: boolean) => void;
 }
 
 /**
- * An IPVS service that the agent created for its own use is deleted as soon as it is not needed, even if it still has
- * connections.
+ * The drain settings for IPVS services that the agent created for its own use. Such a service is deleted as soon as it
+ * is not needed, even if it still has connections.
  */
 const REMOVE_IMMEDIATELY = { timeoutMs: 0, waitForPersistent: false } as const;
 
@@ -65,8 +67,8 @@ export class TableReconciler {
   #savedOwnership: string;
   #view: TableView = { entries: [], leaving: [], errors: [] };
   /**
-   * The inputs of the last run that found nothing to change and nothing draining. While the inputs are unchanged they
-   * are the same objects, so the next run can skip comparing them.
+   * The desired table and the kernel's table at the last run that found nothing to change and nothing draining. An
+   * unchanged table is the same object, so the next run can compare by identity instead of by content.
    */
   #converged: { readonly desired: readonly DesiredService[]; readonly entries: readonly ServiceEntry[] } | null = null;
   #internalChangeCount = 0;
@@ -87,7 +89,7 @@ export class TableReconciler {
   }
 
   /**
-   * Reads the existing table before any change is made. The table counts as empty if IPVS is not loaded yet.
+   * Reads the existing IPVS table before any change is made. The table counts as empty if IPVS is not loaded yet.
    * @param isNeeded - whether the configuration has services
    * @returns false if the table cannot be read. The caller must then not assume that the table is empty.
    */
@@ -114,9 +116,13 @@ export class TableReconciler {
     }
   }
 
-  /** @param reason - what triggered the reconciliation, for the journal; null for a periodic run */
+  /**
+   * Changes the kernel's IPVS table to match `desired`, and returns the resulting state of the table.
+   * @param reason - what triggered the reconciliation, for the journal; null for a periodic run
+   */
   async reconcile(desired: readonly DesiredService[], reason: string | null): Promise<TableView> {
-    // A director without services may not have the ip_vs module loaded.
+    // Skip the kernel if there is nothing to manage, because a director without services may not have the ip_vs module
+    // loaded.
     const { isInternal } = this.#options;
     const hasInternalEntries = this.#view.entries.some(({ service }) => isInternal(service.id));
     if (desired.length === 0 && Object.keys(this.#owned).length === 0 && !hasInternalEntries) {
@@ -169,8 +175,8 @@ export class TableReconciler {
     // does not recognise as its own.
     this.#setOwnership({ ...this.#owned, ...owned });
     if (changes.map(getServiceId).some(isInternal)) this.#internalChangeCount += 1;
-    // Turn rescheduling on or off before the changes as well as after them. A destination that is deleted while
-    // rescheduling is on loses its connections.
+    // Update the rescheduling sysctl (expire_nodest_conn) before the changes as well as after them. This matters
+    // because a destination that is deleted while the sysctl is on loses its connections.
     this.#updateRescheduling(entries, desired);
     const apply = () => ipvs.apply(changes);
     const results = await (leavesStaleUdpFlows(changes, desired, entries) ? withConnectionExpiry(apply) : apply());
@@ -245,8 +251,8 @@ function describeChange(change: IpvsChange): string {
 }
 
 /**
- * Reads the saved list of managed services. An unreadable file is treated as empty. The agent still manages the
- * services in its configuration.
+ * Reads the saved list of managed services. An unreadable file is treated as an empty list. In that case the agent
+ * still manages the services in its configuration.
  */
 function readOwnership({ ownershipPath, journal }: TableReconcilerOptions): TableOwnership {
   try {

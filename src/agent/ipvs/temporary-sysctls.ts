@@ -1,6 +1,6 @@
 /**
  * Changes sysctls temporarily and restores them afterwards. The original values are stored on disk, so that they are
- * also restored if the agent crashes in between.
+ * also restored if the agent crashes while a sysctl is changed.
  */
 import * as z from 'zod/mini';
 import { dictionary } from '../../model/config/field-schemas.ts';
@@ -19,8 +19,9 @@ type Settings = Readonly<Record<string, string>>;
 const changesSchema = dictionary(z.object({ before: z.string(), now: z.string() }));
 
 /**
- * How long a restored sysctl is still reported as temporarily changed. lvsctl reads a host's sysctls first and the
- * agent's state afterwards. A value that is restored between the two reads must not look like an unexpected change.
+ * How long a restored sysctl is still reported as temporarily changed. This is needed because lvsctl reads a host's
+ * sysctls first and the agent's state afterwards. A value that is restored between the two reads would otherwise look
+ * like an unexpected change.
  */
 const REPORT_AFTER_RESTORE_MS = 10_000;
 
@@ -30,16 +31,20 @@ export class TemporarySysctls {
   readonly #path: string;
   readonly #getConfiguredValue: (name: string) => string | undefined;
   #changes: Readonly<Record<string, SysctlChange>>;
-  /** Values set by a previous agent process. They stay in place until this process sets or releases them. */
+  /**
+   * Temporary sysctl values that a previous agent process set. They stay in place until this process sets or releases
+   * these sysctls.
+   */
   readonly #inherited: Map<string, string>;
   #wanted: Settings = {};
-  /** Settings of each {@link acquire} call that has not been released. */
+  /** The sysctl values of each {@link acquire} call that is still in effect. */
   readonly #scoped: Settings[] = [];
   readonly #restored = new Map<string, { readonly change: SysctlChange; readonly atMs: number }>();
   /** The last logged error, kept so that the same error is not logged every second. */
   #lastError = '';
 
   /**
+   * Creates the manager of temporary sysctl changes.
    * @param getConfiguredValue - returns the topology's value for a sysctl. If that value equals the temporary value,
    * the original value is not restored.
    */
@@ -74,8 +79,8 @@ export class TemporarySysctls {
   }
 
   /**
-   * Sets these sysctls, in addition to those of {@link setWanted}, until the returned function is called. Call that
-   * function only once.
+   * Sets the given sysctls temporarily, in addition to those of {@link setWanted}.
+   * @returns a function that restores the sysctls; call it only once
    */
   acquire(settings: Settings): () => void {
     for (const name of Object.keys(settings)) this.#inherited.delete(name);
@@ -113,8 +118,8 @@ export class TemporarySysctls {
   }
 
   /**
-   * Sets the temporary value again if something, such as `sysctl --system`, has reset it. Values that a previous agent
-   * process set are skipped, because they may be obsolete.
+   * Sets a temporary sysctl value again if another program, such as `sysctl --system`, has reset the sysctl. Values
+   * that a previous agent process set are skipped, because they may be obsolete.
    */
   #reapply(name: string, { before, now }: SysctlChange): void {
     if (!this.#inherited.has(name) && this.#sysctls.read(name) === before) this.#write(name, now);

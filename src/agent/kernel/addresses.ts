@@ -8,9 +8,9 @@ export type Link = LinkMessage;
 
 export interface KernelAddress extends Omit<AddressMessage, 'createdCs' | 'updatedCs'> {
   /**
-   * When the address was created and last refreshed, on the same time scale as {@link Clock.now}. The resolution is 10
-   * ms. The kernel's jiffies counter starts later than that clock, so the values can be up to about 300 ms too early.
-   * This offset is constant until reboot.
+   * When the address was created (`createdAtMs`) and last refreshed (`refreshedAtMs`), on the same time scale as {@link
+   * Clock.now}. The resolution is 10 ms. The kernel's jiffies counter starts later than that clock, so the values can
+   * be up to about 300 ms too early. This offset is constant until reboot.
    */
   readonly createdAtMs: number;
   readonly refreshedAtMs: number;
@@ -24,25 +24,37 @@ export interface AddressRequest {
   readonly scope: 'global' | 'link' | 'host';
   readonly label: string | null;
   readonly broadcast: Address | null;
-  /** Whole seconds until the kernel removes the address unless it is refreshed, or null for no expiry. */
+  /**
+   * The lifetime of the address in whole seconds, or null for no expiry. The kernel removes the address after this time
+   * unless the address is refreshed.
+   */
   readonly validSeconds: number | null;
 }
 
 export interface AddressEvents {
   onLink(link: Link, change: 'new' | 'deleted'): void;
   onAddress(address: KernelAddress, change: 'new' | 'deleted'): void;
-  /** Called when events were lost (buffer overrun). The listener must read everything again. */
+  /**
+   * Called when kernel events were lost (buffer overrun). The listener must then read all interfaces and addresses
+   * again.
+   */
   onLost(): void;
 }
 
 export interface Addresses {
-  /** @throws KernelError */
+  /**
+   * Lists the host's network interfaces.
+   * @throws KernelError
+   */
   links(): readonly Link[];
-  /** @throws KernelError */
+  /**
+   * Lists the addresses on the host's interfaces.
+   * @throws KernelError
+   */
   addresses(): readonly KernelAddress[];
   /**
-   * Adds an address, or renews it if it exists. An IPv6 address skips duplicate address detection and is marked
-   * deprecated, so that the host does not use it as a source address.
+   * Adds an address, or renews its lifetime if the address exists. An IPv6 address skips duplicate address detection.
+   * It is also marked deprecated, so that the host does not use it as a source address.
    */
   add(request: AddressRequest): KernelError | undefined;
   /**
@@ -54,9 +66,10 @@ export interface Addresses {
    * @returns false after waiting 50 ms without success, or if the kernel cannot be queried
    */
   awaitUsable(added: readonly Pick<AddressRequest, 'address'>[]): boolean;
-  /** Removing an address that does not exist is not an error. */
+  /** Removes an address from an interface. It is not an error if the address does not exist. */
   remove(target: Pick<AddressRequest, 'interface' | 'address' | 'prefixLength'>): KernelError | undefined;
   /**
+   * Reports changes of interfaces and addresses to `events`.
    * @returns a function that stops watching
    * @throws KernelError
    */

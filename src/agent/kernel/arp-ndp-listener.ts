@@ -6,13 +6,14 @@ import type { KernelError } from './kernel-error.ts';
 export interface AddressClaim {
   readonly interface: string;
   readonly address: Address;
-  /** null if the message has no MAC address. */
+  /** The neighbour's MAC address, or null if the message contains none. */
   readonly mac: string | null;
 }
 
 export interface ClaimListener {
   /**
-   * Starts listening on an interface. This host's own messages are reported too if a network loop returns them.
+   * Starts listening for ARP messages or neighbour advertisements on an interface. This host's own messages are
+   * reported too if a network loop returns them.
    * @returns a function that stops listening, or the error
    */
   listen(interfaceName: string, family: Family, onClaim: (claim: AddressClaim) => void): (() => void) | KernelError;

@@ -1,13 +1,16 @@
 /** The agent's clocks: a monotonic clock for timers and the wall clock for timestamps. */
 
 export interface Clock {
-  /** CLOCK_MONOTONIC in fractional ms. Comparable between processes and with {@link KernelAddress.refreshedAtMs}. */
+  /**
+   * Returns the time of CLOCK_MONOTONIC in fractional ms. The value can be compared between processes and with {@link
+   * KernelAddress.refreshedAtMs}.
+   */
   now(): number;
-  /** Epoch ms. Never used for intervals. */
+  /** Returns the wall-clock time in epoch ms. This clock is never used to measure intervals. */
   wall(): number;
   /**
-   * Calls `fn` once when {@link now} reaches `atMs`, at most 1 ms early (the resolution of libuv's timers). A time in
-   * the past fires on the next event loop iteration, never synchronously.
+   * Calls `fn` once when {@link now} reaches `atMs`, at most 1 ms early (the resolution of libuv's timers). If `atMs`
+   * is in the past, `fn` is called on the next event loop iteration, never synchronously.
    * @returns a function that cancels the timer; safe to call after the timer has fired
    */
   setTimer(atMs: number, fn: () => void): () => void;

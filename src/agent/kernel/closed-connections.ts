@@ -1,8 +1,8 @@
 /**
  * Expires closed TCP connections from the IPVS connection table, where they otherwise stay for two minutes. A BACKUP
  * gets these entries through connection sync. If the BACKUP misses the start of a new connection from the same port, it
- * matches the new packets to the old entry. The kernel has no command to delete an entry, so this module sends sync
- * messages with a short timeout to the local sync daemon.
+ * wrongly matches the new packets to the old entry. The kernel has no command to delete an entry, so this module sends
+ * sync messages with a short timeout to the local sync daemon.
  */
 import { createSocket } from 'node:dgram';
 import { createReadStream } from 'node:fs';
@@ -22,17 +22,23 @@ export interface SyncEndpoint {
 
 export interface ClosedConnections {
   /**
-   * Expires the closed connections to these VIPs. Takes about a second if there are any.
+   * Expires the entries of closed connections to these VIPs. If there are such entries, the call takes about a second.
    * @throws Error
    */
   expire(vips: readonly Address[], endpoint: SyncEndpoint): Promise<void>;
 }
 
-/** The sync messages set a timeout of one second. The extra time allows for late kernel timers. */
+/**
+ * How long to wait for the connection entries to expire. The sync messages set a timeout of one second, and the extra
+ * time allows for late kernel timers.
+ */
 const EXPIRY_WAIT_MS = 1_100;
 
 const CONNECTION_TABLE_PATH = '/proc/net/ip_vs_conn';
-/** The caller cannot wait long, so only the first part of a very large table is read. */
+/**
+ * The time limit for reading the connection table, because the caller cannot wait long. Of a very large table, only the
+ * first part is read.
+ */
 const MAX_READ_MS = 500;
 
 export const systemClosedConnections: ClosedConnections = {
@@ -90,13 +96,15 @@ function parseKernelAddress(text: string): Address {
 }
 
 /**
- * Send in small bursts. The sync daemon is an ordinary kernel thread, and messages that overflow its socket buffer (208
- * KiB) are lost.
+ * The number of sync messages to send at once. The bursts are small because the sync daemon is an ordinary kernel
+ * thread, and messages that overflow its socket buffer (208 KiB) are lost.
  */
 const BURST_SIZE = 16;
 const BURST_PAUSE_MS = 4;
 
-/** Uses a multicast TTL of 0, so the messages never leave this host. */
+/**
+ * Sends sync messages to this host's IPVS sync daemon. The multicast TTL is 0, so the messages never leave this host.
+ */
 async function sendToLocalDaemon(
   messages: readonly Uint8Array[],
   { device, address, group, port }: SyncEndpoint,

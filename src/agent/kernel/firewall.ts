@@ -1,6 +1,7 @@
 /**
- * The interface for the firewall rules that mark packets for fwmark services and relays. The agent has its own nftables
- * table or iptables-legacy chain and replaces it atomically.
+ * The interface for the firewall rules that mark packets. The marks are used by fwmark services, and to forward
+ * connections to the previous MASTER during a hand-over. The agent has its own nftables table or iptables-legacy chain
+ * and replaces it atomically.
  */
 import type { Address } from '../../model/address.ts';
 import type { KernelError } from './kernel-error.ts';
@@ -10,9 +11,12 @@ export interface MarkRule {
   readonly protocol: 'tcp' | 'udp' | 'sctp';
   /** The destination port. 0 matches every port. */
   readonly port: number;
-  /** Replaces the packet's whole mark (ip_vs compares all 32 bits). */
+  /** The firewall mark to set. It replaces the packet's whole mark, because ip_vs compares all 32 bits. */
   readonly mark: number;
-  /** TCP only: match packets that do not open a connection (`! --syn`). By default every packet matches. */
+  /**
+   * If true, the rule matches only TCP packets that do not open a connection (`! --syn`). By default every packet
+   * matches.
+   */
   readonly midstream?: boolean;
 }
 
@@ -20,7 +24,7 @@ export interface Firewall {
   /** Replaces the agent's rules with these, in this order. An empty list removes the agent's table or chain. */
   apply(rules: readonly MarkRule[]): Promise<KernelError | undefined>;
   /**
-   * Returns the agent's rules, without any that another program has inserted.
+   * Returns the rules in the agent's table or chain, except those that another program has inserted.
    * @throws KernelError
    */
   read(): Promise<readonly MarkRule[]>;

@@ -3,6 +3,7 @@ import type { KernelError } from './kernel-error.ts';
 
 export interface FrameSender {
   /**
+   * Sends a raw Ethernet frame on an interface.
    * @param frame - a complete frame, including the Ethernet header
    * @returns the error, or undefined if the frame was sent
    */

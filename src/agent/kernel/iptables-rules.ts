@@ -1,5 +1,6 @@
 /**
- * Formats the agent's chain for `iptables-legacy-restore --noflush` and parses it from `iptables-legacy-save`. Does no I/O.
+ * Formats the agent's iptables chain as input for `iptables-legacy-restore --noflush`, and parses the chain from the
+ * output of `iptables-legacy-save`. Does no I/O.
  */
 import { getFamily, getHostPrefix, parseAddress } from '../../model/address.ts';
 import type { MarkRule } from './firewall.ts';
@@ -8,8 +9,9 @@ export const IPTABLES_CHAIN = 'LVS-AGENT';
 const JUMP = `PREROUTING -j ${IPTABLES_CHAIN}`;
 
 /**
- * Builds one transaction on the mangle table (iptables-restore commits a table atomically). It rewrites the agent's
- * chain and adds the jump to it if that is missing. With no rules, it removes the chain and the jump.
+ * Builds an iptables-restore script that changes the mangle table in one atomic transaction. The script rewrites the
+ * agent's chain, and adds the jump to that chain if the jump is missing. With no rules, the script removes the chain
+ * and the jump.
  * @param saved - the output of `iptables-legacy-save -t mangle`
  * @returns undefined if there is nothing to write or remove
  */
@@ -32,7 +34,7 @@ export function buildIptablesScript(rules: readonly MarkRule[], saved: string): 
   ].join('\n');
 }
 
-/** Uses the same notation as iptables-save, so that the texts can be compared. */
+/** Formats a rule in the same notation as iptables-save, so that wanted and installed rules can be compared as text. */
 function formatIptablesRule({ address, protocol, port, mark, midstream }: MarkRule): string {
   const options = [...(port === 0 ? [] : [`--dport ${port}`]), ...(midstream ? [MIDSTREAM] : [])];
   const match = options.length === 0 ? '' : ` -m ${protocol} ${options.join(' ')}`;

@@ -1,4 +1,7 @@
-/** Explains why the kernel rejected an IPVS change. IPVS returns only an errno, without an extended acknowledgement. */
+/**
+ * Explains why the kernel rejected an IPVS change. The agent supplies the explanation because IPVS returns only an
+ * errno, without a message (netlink extended acknowledgement).
+ */
 import { destinationKey, type IpvsChange, serviceKey } from '../wire/ipvs.ts';
 import type { Acknowledgement } from '../wire/netlink.ts';
 import { KernelError } from './kernel-error.ts';
@@ -15,7 +18,10 @@ const OPERATIONS: Readonly<Record<IpvsChange['op'], string>> = {
   'delete-destination': 'delete destination',
 };
 
-/** @returns undefined if the change succeeded */
+/**
+ * Converts the kernel's acknowledgement of an IPVS change to an error.
+ * @returns undefined if the change succeeded
+ */
 export function toChangeError(change: IpvsChange, ack: Acknowledgement | undefined): KernelError | undefined {
   if (ack === undefined || ack.errno === 0) return undefined;
   const detail = ack.text ?? explainErrno(change, ack.errno);

@@ -1,6 +1,7 @@
 /**
  * Reads /proc/net/ip_vs (net/netfilter/ipvs/ip_vs_ctl.c), which lists the whole table in a few system calls but omits
- * some fields. It is only used to detect changes: the name of each service is parsed, and the rest is compared as text.
+ * some fields. The file is used only to detect changes, so only the name of each service is parsed, and the rest is
+ * compared as text.
  */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { addressToBytes, getFamily } from '../../model/address.ts';
@@ -27,7 +28,10 @@ export class ListingReader {
     this.#path = path;
   }
 
-  /** Returns the previous object if the content is unchanged, and an empty listing if the file cannot be read. */
+  /**
+   * Reads and parses /proc/net/ip_vs. Returns the previous object if the content is unchanged, and an empty listing if
+   * the file cannot be read.
+   */
   read(): Listing {
     const length = this.#fill();
     const content = this.#bytes.subarray(0, length);
@@ -37,7 +41,10 @@ export class ListingReader {
     return this.#listing;
   }
 
-  /** @returns the number of bytes read */
+  /**
+   * Reads the whole file into the buffer.
+   * @returns the number of bytes read
+   */
   #fill(): number {
     let fd: number | undefined;
     let length = 0;
@@ -58,7 +65,10 @@ export class ListingReader {
   }
 }
 
-/** Each service is an unindented line followed by the indented lines of its destinations. */
+/**
+ * Splits the text of /proc/net/ip_vs by service. Each service is an unindented line followed by the indented lines of
+ * its destinations.
+ */
 export function parseListing(text: string): Listing {
   const listing = new Map<string, string>();
   for (const part of text.split(/\n(?=\S)/)) {
@@ -71,7 +81,7 @@ export function parseListing(text: string): Listing {
 }
 
 /**
- * Formats a service ID as the listing does: `TCP  0A4D0164:0050`, `UDP
+ * Formats a service ID as it appears in /proc/net/ip_vs: `TCP  0A4D0164:0050`, `UDP
  * [2001:0db8:0000:0000:0000:0000:0000:0001]:0035`, `FWM  00000005`.
  */
 export function formatListedName(id: ServiceId): string {

@@ -22,26 +22,29 @@ import { formatListedName, type Listing } from './ipvs-proc-listing.ts';
 import { type Dump, decodeDump } from './netlink-socket.ts';
 
 /**
- * Each read refreshes a few services in turn, so that all are refreshed within `readings` reads. At most `services`
- * services are refreshed per read, so a large table needs more reads.
+ * Limits for refreshing services that appear unchanged. Each read of the table refreshes a few services in turn, so
+ * that all services are refreshed within `readings` reads. At most `services` services are refreshed per read, so a
+ * large table needs more reads.
  */
 const FULL_REFRESH = { readings: 8, services: 50 } as const;
 /**
- * After a service has changed, its destinations are queried again in this many further reads. The kernel sums its
- * counters every two seconds, separately for a service and for its destinations.
+ * After a service has changed, its destinations are queried again in this many further reads. This is needed because
+ * the kernel sums its counters only every two seconds, and does so separately for a service and for its destinations.
  */
 const REREADS_AFTER_CHANGE = 6;
-/** The number of destination dumps before yielding to the event loop. */
+/** How many services have their destinations queried before the reader yields to the event loop. */
 const DUMPS_PER_TICK = 50;
 
 /**
- * The kernel queries. Each dump takes the previous result as `before` and returns that same object if nothing has
- * changed.
+ * The functions that query the kernel's IPVS table. Each dump function takes its previous result as `before`, and
+ * returns that same object if nothing has changed.
  */
 export interface TableSource {
   readonly services: (before: Dump | undefined) => Dump;
   readonly destinations: (id: ServiceId, before: Dump | undefined) => Dump;
-  /** Returns the same object while the content is unchanged. */
+  /**
+   * Returns the parsed content of /proc/net/ip_vs. The result is the same object as long as the content is unchanged.
+   */
   readonly listing: () => Listing;
 }
 
@@ -54,7 +57,7 @@ interface ServiceHeader {
 
 interface ServiceHeaders {
   readonly dump: Dump | undefined;
-  /** The decoded entries in dump order. `payloads` has the bytes of each. */
+  /** The decoded services, in the order of the kernel's dump. `payloads` contains the raw bytes of each service. */
   readonly all: readonly ServiceHeader[];
   readonly payloads: readonly Uint8Array[];
 }
@@ -129,11 +132,15 @@ export class TableReader {
   }
 }
 
-/** Reuses the previous header object for every entry whose bytes are unchanged. */
+/**
+ * Decodes a dump of the IPVS services. For every service whose bytes are unchanged, the previously decoded object is
+ * reused.
+ */
 function decodeHeaders(dump: Dump, before: ServiceHeaders): ServiceHeaders {
   if (dump === before.dump) return before;
   const payloads = decodeDump(dump).map(({ payload }) => payload);
-  // If services were added or deleted, the others have new positions.
+  // If services were added or deleted, the remaining services have new positions in the dump, so find their old
+  // positions by key.
   const positions =
     payloads.length === before.all.length ? undefined : new Map(before.all.map(({ key }, position) => [key, position]));
   const findUnchanged = (position: number | undefined, payload: Uint8Array): ServiceHeader | undefined => {
@@ -155,7 +162,10 @@ function decodeHeader(payload: Uint8Array): ServiceHeader {
   return { key: serviceKey(id), listedName: formatListedName(id), entry };
 }
 
-/** Restarts the countdown if the service's header or listing has changed, and otherwise decrements it. */
+/**
+ * Returns how many more reads must query the destinations of a service. The count restarts if the service has changed
+ * in the service dump or in /proc/net/ip_vs. Otherwise the count decreases by one.
+ */
 function countRereadsLeft(head: ServiceHeader, listed: string | undefined, before: CachedService | undefined): number {
   if (before === undefined) return 0;
   const isSame = listed !== undefined && listed === before.listed && head === before.head;

@@ -3,16 +3,19 @@ import type { DestinationEntry, IpvsChange, IpvsTimeouts, ServiceEntry, ServiceI
 import type { KernelError } from './kernel-error.ts';
 
 export interface IpvsInfo {
-  /** For example `1.2.1`. */
+  /** The IPVS version, for example `1.2.1`. */
   readonly version: string;
   /** The number of hash buckets in the connection table. */
   readonly connectionTableSize: number;
 }
 
-/** All reads reject with IpvsNotLoadedError when the module is missing, with KernelError otherwise. */
+/**
+ * Access to the kernel's IPVS table. A failed read rejects with IpvsNotLoadedError if the ip_vs module is missing, and
+ * with KernelError in all other cases.
+ */
 export interface Ipvs {
   info(): Promise<IpvsInfo>;
-  /** Returns the same object as before if the table is unchanged. */
+  /** Reads the whole IPVS table. Returns the same object as the previous call if the table is unchanged. */
   read(): Promise<readonly ServiceEntry[]>;
   /** Returns the destinations of one service, or an empty list if the service does not exist. */
   destinations(id: ServiceId): Promise<readonly DestinationEntry[]>;
@@ -23,11 +26,11 @@ export interface Ipvs {
   apply(changes: readonly IpvsChange[]): Promise<readonly (KernelError | undefined)[]>;
   flush(): Promise<void>;
   timeouts(): Promise<IpvsTimeouts>;
-  /** A null value leaves that timeout unchanged. */
+  /** Sets the IPVS connection timeouts. A null value leaves that timeout unchanged. */
   setTimeouts(timeouts: { readonly [Key in keyof IpvsTimeouts]: number | null }): Promise<void>;
   daemons(): Promise<readonly SyncDaemon[]>;
   startDaemon(daemon: SyncDaemon): Promise<void>;
-  /** Stopping a daemon that is not running is not an error. */
+  /** Stops a connection sync daemon. It is not an error if the daemon is not running. */
   stopDaemon(role: SyncDaemon['role'], id: number): Promise<void>;
   close(): void;
 }

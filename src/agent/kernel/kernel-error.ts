@@ -4,9 +4,9 @@ import { getSystemErrorName } from 'node:util';
 export interface KernelErrorDetails {
   /** The operation, as a verb and an object: `add address`, `read IPVS table`. */
   readonly operation: string;
-  /** What it was applied to: `10.77.1.100/32 dev eth1`, `tcp 10.77.1.100:80`. */
+  /** The target of the operation, such as `10.77.1.100/32 dev eth1` or `tcp 10.77.1.100:80`. */
   readonly target: string;
-  /** Positive errno, 0 when the kernel gave none. */
+  /** The errno as a positive number, or 0 if the kernel returned no errno. */
   readonly errno: number;
   /** The kernel's message (netlink extended acknowledgement), or the agent's own explanation. */
   readonly detail?: string | undefined;
@@ -34,7 +34,7 @@ export class KernelError extends Error {
   }
 }
 
-/** The kernel's IPVS family is missing: the module `ip_vs` is not loaded (or not built). */
+/** Thrown when the kernel has no netlink family for IPVS, because the module `ip_vs` is not loaded or not built. */
 export class IpvsNotLoadedError extends KernelError {
   constructor(operation: string) {
     super({ operation, target: '', errno: 0, detail: 'ip_vs is not loaded; run: modprobe ip_vs' });

@@ -1,6 +1,6 @@
 /** Constants of the Linux user-space ABI, named as in the kernel headers. They are the same on x86_64 and aarch64. */
 
-/** socket(2): include/linux/socket.h, include/linux/net.h. */
+/** Socket constants for socket(2), from include/linux/socket.h and include/linux/net.h. */
 export const AF_UNIX = 1;
 export const AF_INET = 2;
 export const AF_INET6 = 10;
@@ -9,7 +9,7 @@ export const AF_PACKET = 17;
 export const SOCK_STREAM = 1;
 export const SOCK_DGRAM = 2;
 export const SOCK_RAW = 3;
-/** uapi/linux/if_ether.h. */
+/** The EtherType of ARP, from uapi/linux/if_ether.h. */
 export const ETH_P_ARP = 0x0806;
 
 export const SOL_SOCKET = 1;
@@ -20,7 +20,7 @@ export const SO_BINDTODEVICE = 25;
 export const SO_RCVBUFFORCE = 33;
 export const SO_MARK = 36;
 
-/** uapi/linux/in.h, in6.h. */
+/** IP protocol numbers and socket options, from uapi/linux/in.h and in6.h. */
 export const IPPROTO_IP = 0;
 export const IPPROTO_ICMP = 1;
 export const IPPROTO_IPV6 = 41;
@@ -48,13 +48,13 @@ export const IPV6_RECVPKTINFO = 49;
 export const IPV6_RECVHOPLIMIT = 51;
 export const IPV6_TCLASS = 67;
 export const IPV6_FREEBIND = 78;
-/** linux/socket.h, uapi/linux/icmp.h. */
+/** Socket options for filtering ICMP, from linux/socket.h and uapi/linux/icmp.h. */
 export const SOL_RAW = 255;
 export const ICMP_FILTER = 1;
-/** uapi/linux/icmpv6.h. */
+/** The socket option for filtering ICMPv6, from uapi/linux/icmpv6.h. */
 export const ICMPV6_FILTER = 1;
 
-/** uapi/linux/netlink.h. */
+/** Netlink constants, from uapi/linux/netlink.h. */
 export const NETLINK_ROUTE = 0;
 export const NETLINK_GENERIC = 16;
 export const SOL_NETLINK = 270;
@@ -63,7 +63,7 @@ export const NETLINK_EXT_ACK = 11;
 export const NETLINK_CAP_ACK = 10;
 export const NETLINK_GET_STRICT_CHK = 12;
 
-/** asm-generic/errno-base.h, errno.h. */
+/** Error numbers, from asm-generic/errno-base.h and errno.h. */
 export const ENOENT = 2;
 export const ESRCH = 3;
 export const EINTR = 4;

@@ -14,25 +14,31 @@ import {
 } from './linux-abi.ts';
 import { type Rawio, READABLE } from './rawio.ts';
 
-/** uapi/linux/rtnetlink.h, enum rtnetlink_groups. */
+/** The rtnetlink multicast groups to join, from enum rtnetlink_groups in uapi/linux/rtnetlink.h. */
 const GROUPS = { link: 1, ipv4Address: 5, ipv6Address: 9 } as const;
 
 /**
- * Large enough for bursts: 10,000 events were tested without loss. An overflow triggers {@link
- * NetlinkEventHandlers.onLost}.
+ * The size of the socket's receive buffer. In tests, a burst of 10,000 events caused no loss at this size. An overflow
+ * triggers {@link NetlinkEventHandlers.onLost}.
  */
 const RECEIVE_BUFFER_BYTES = 4 * 1024 * 1024;
-/** Limits the work per wake-up, so that an event storm does not delay timers. */
+/**
+ * The maximum number of reads each time the socket becomes readable, so that a flood of events does not delay timers.
+ */
 const MAX_READS_PER_WAKEUP = 64;
 
 export interface NetlinkEventHandlers {
-  /** The message's payload is overwritten by the next read. */
+  /**
+   * Called for each event from the kernel. The message's payload is valid only until the next read, which overwrites
+   * it.
+   */
   onMessage(message: NetlinkMessage): void;
-  /** The kernel dropped events (ENOBUFS). */
+  /** Called when the kernel has dropped events (ENOBUFS). */
   onLost(): void;
 }
 
 /**
+ * Starts listening for link and address events from the kernel.
  * @returns a function that stops listening
  * @throws KernelError
  */
@@ -55,12 +61,15 @@ export function watchRtnetlink(rawio: Rawio, handlers: NetlinkEventHandlers): ()
   };
 }
 
-/** @returns 0 or −errno. */
+/**
+ * Binds the socket and joins the multicast groups for link and address events.
+ * @returns 0 on success, or −errno
+ */
 function subscribe(rawio: Rawio, fd: number): number {
   const encodeU32 = (value: number): Uint8Array => new Uint8Array(Uint32Array.of(value).buffer);
   rawio.setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, encodeU32(RECEIVE_BUFFER_BYTES));
-  // Bind to a port that the kernel chooses. An unbound socket has port 0, which broadcasts skip because it is the
-  // kernel's own port.
+  // Bind to a netlink port that the kernel chooses. An unbound socket has port 0, which is the kernel's own port, so it
+  // would receive no broadcasts.
   const bound = rawio.bind(fd, new Writer(12).u16Host(AF_NETLINK).zeros(10).done());
   if (bound < 0) return bound;
   const joined = Object.values(GROUPS).map((group) =>
@@ -73,14 +82,17 @@ const receiveBuffer = new Uint8Array(65_536);
 
 interface Watch {
   open: boolean;
-  /** The kernel has dropped events. It keeps dropping them silently until the queue is empty. */
+  /**
+   * True if the kernel has dropped events. The kernel then keeps dropping events without notice until the socket's
+   * queue is empty.
+   */
   overrun: boolean;
 }
 
 /**
- * After an overrun, {@link NetlinkEventHandlers.onLost} is called only when the queue is empty. A listener that
- * reloaded earlier would miss the events dropped in the meantime (net/netlink/af_netlink.c, NETLINK_S_CONGESTED). The
- * queued events are stale and are skipped.
+ * Reads the queued events and passes them to the handlers. After a buffer overrun, the queued events are stale and are
+ * skipped. {@link NetlinkEventHandlers.onLost} is then called only when the queue is empty. A listener that reloaded
+ * earlier would miss the events dropped in the meantime (net/netlink/af_netlink.c, NETLINK_S_CONGESTED).
  */
 function read(rawio: Rawio, fd: number, watch: Watch, handlers: NetlinkEventHandlers): void {
   for (let count = 0; watch.open && count < MAX_READS_PER_WAKEUP; count++) {
@@ -97,7 +109,10 @@ function read(rawio: Rawio, fd: number, watch: Watch, handlers: NetlinkEventHand
   }
 }
 
-/** A malformed datagram counts as lost events, so the listener reloads everything. */
+/**
+ * Decodes a datagram and passes its messages to the handlers. A malformed datagram counts as lost events, so the
+ * listener reloads all interfaces and addresses.
+ */
 function deliver(datagram: Uint8Array, handlers: NetlinkEventHandlers): void {
   let messages: NetlinkMessage[];
   try {

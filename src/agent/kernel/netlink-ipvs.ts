@@ -24,7 +24,10 @@ import type { Rawio } from './rawio.ts';
 import { withRaisedBufferLimit } from './sync-socket-buffer.ts';
 import { systemSysctls } from './sysctls.ts';
 
-/** The maximum size of one sendmsg. The kernel processes it synchronously, which blocks the event loop. */
+/**
+ * The maximum size of one sendmsg call. The size is limited because the kernel processes the call synchronously, which
+ * blocks the event loop.
+ */
 const CHUNK_BYTES = 32 * 1024;
 
 /**
@@ -68,7 +71,10 @@ export function openIpvs(rawio: Rawio): Ipvs {
 
 interface IpvsChannel {
   readonly socket: NetlinkSocket;
-  /** @throws IpvsNotLoadedError */
+  /**
+   * Returns the ID of the generic netlink family of IPVS.
+   * @throws IpvsNotLoadedError
+   */
   getFamilyId(operation: string): number;
   resetFamilyId(): void;
 }
@@ -115,7 +121,10 @@ function stopDaemon(channel: IpvsChannel, role: 'master' | 'backup', id: number)
   }
 }
 
-/** Reloading the module changes its family ID. If the cached ID is no longer valid, look it up again. */
+/**
+ * Reads the list of IPVS services from the kernel. Reloading the ip_vs module changes its netlink family ID, so the ID
+ * is looked up again if the cached ID is no longer valid.
+ */
 function dumpServices(channel: IpvsChannel, before: Dump | undefined): Dump {
   const operation = 'read IPVS table';
   const read = (): Dump => {
@@ -162,7 +171,10 @@ interface EncodedChange {
   readonly payload: Uint8Array;
 }
 
-/** Encodes lazily, so that the first chunk can be sent before the rest is encoded. */
+/**
+ * Encodes IPVS changes as netlink requests, in chunks of limited size. Encoding is lazy, so that the first chunk can be
+ * sent before the rest is encoded.
+ */
 function* encodeInChunks(changes: readonly IpvsChange[]): Generator<readonly EncodedChange[]> {
   let chunk: EncodedChange[] = [];
   let bytes = 0;

@@ -33,16 +33,19 @@ import {
 } from './linux-abi.ts';
 import type { Rawio } from './rawio.ts';
 
-/** The kernel fills dump datagrams up to 32 KiB. No other reply is longer. */
+/**
+ * The size of the buffer for one received datagram. It is large enough because dump datagrams have at most 32 KiB, and
+ * no other reply is longer.
+ */
 const RECEIVE_BYTES = 65_536;
 /**
- * The socket buffer must fit all replies to one batch. Each reply is about 100 bytes long but uses about 1 KiB of the
- * buffer.
+ * The size of the socket's receive buffer, which must hold all replies to one batch. Each reply is about 100 bytes long
+ * but uses about 1 KiB of the buffer.
  */
 const RECEIVE_BUFFER_BYTES = 8 * 1024 * 1024;
 /** How many times to try a dump if the table changes while it is being read. */
 const MAX_DUMP_ATTEMPTS = 5;
-/** Sequence numbers wrap before they exceed 31 bits, but never within a batch. */
+/** The highest netlink sequence number. Numbering restarts before it exceeds 31 bits, but never within a batch. */
 const MAX_SEQUENCE = 0x7fff_ffff;
 
 export interface NetlinkRequest {
@@ -63,7 +66,7 @@ export interface Dump {
 }
 
 /**
- * Returns the messages in order. Their payloads are views of the datagrams.
+ * Returns the netlink messages of a dump, in order. The payloads share their memory with the datagrams.
  * @throws MalformedError
  */
 export function decodeDump({ datagrams }: Dump): NetlinkMessage[] {
@@ -76,7 +79,10 @@ export class NetlinkSocket {
   readonly #receiveBuffer = new Uint8Array(RECEIVE_BYTES);
   #sequence = 0;
 
-  /** @throws KernelError */
+  /**
+   * Opens a netlink socket for the given protocol.
+   * @throws KernelError
+   */
   constructor(rawio: Rawio, protocol: number) {
     this.#rawio = rawio;
     this.#fd = rawio.socket(AF_NETLINK, SOCK_RAW, protocol);
@@ -110,6 +116,7 @@ export class NetlinkSocket {
   }
 
   /**
+   * Sends a dump request and returns the complete reply.
    * @param before - the previous result of the same request
    * @returns `before` itself if the reply is byte-identical
    * @throws KernelError, with EINTR if the table changed during every attempt
@@ -128,8 +135,8 @@ export class NetlinkSocket {
   }
 
   /**
-   * Sends many requests in one system call. Only the last one asks for an acknowledgement, but the kernel reports each
-   * failure and continues.
+   * Sends many requests in one system call. Only the last request asks for an acknowledgement, but the kernel still
+   * reports each failed request and continues with the next.
    * @returns one acknowledgement per request, with errno 0 on success
    * @throws KernelError if the socket itself fails
    */
@@ -154,7 +161,7 @@ export class NetlinkSocket {
     this.#rawio.close(this.#fd);
   }
 
-  /** Returns null if the table changed during the dump. */
+  /** Makes one attempt to read a dump. Returns null if the table changed during the dump. */
   #dumpOnce(request: NetlinkRequest, context: RequestContext, before: Dump | undefined): Dump | null {
     const sequence = this.#send([{ ...request, flags: request.flags | NLM_F_REQUEST | NLM_F_DUMP }], context);
     const datagrams: Uint8Array[] = [];
@@ -176,7 +183,10 @@ export class NetlinkSocket {
     }
   }
 
-  /** @returns the sequence number of the last request; the requests are numbered consecutively */
+  /**
+   * Sends the requests, with consecutive sequence numbers.
+   * @returns the sequence number of the last request
+   */
   #send(requests: readonly NetlinkRequest[], context: RequestContext): number {
     if (this.#sequence + requests.length >= MAX_SEQUENCE) this.#sequence = 0;
     const messages = requests.map(({ type, flags, payload }) => {
@@ -188,7 +198,10 @@ export class NetlinkSocket {
     return this.#sequence;
   }
 
-  /** The payloads are views of the receive buffer and are overwritten by the next datagram. */
+  /**
+   * Yields the kernel's replies one at a time. The payloads share their memory with the receive buffer, so the next
+   * datagram overwrites them.
+   */
   *#readReplies(context: RequestContext): Generator<NetlinkMessage, void> {
     for (;;) yield* decodeMessages(this.#receive(context));
   }

@@ -1,5 +1,6 @@
 /**
- * Formats the agent's nftables table for `nft -f -` and parses it from `nft -j list table` (libnftables-json(5)). Does no I/O.
+ * Formats the agent's nftables table as input for `nft -f -`, and parses the table from the output of `nft -j list
+ * table` (libnftables-json(5)). Does no I/O.
  */
 import { getFamily, parseAddress } from '../../model/address.ts';
 import type { MarkRule } from './firewall.ts';
@@ -7,8 +8,9 @@ import type { MarkRule } from './firewall.ts';
 export const NFT_TABLE = ['inet', 'lvs_agent'] as const;
 
 /**
- * Replaces the table in one transaction: add it (so that the delete cannot fail), delete it, then define it again. The
- * chain runs in prerouting at mangle priority, because IPVS reads the mark in the input hook.
+ * Builds an nft script that replaces the agent's table in one transaction. The script adds the table (so that the
+ * deletion cannot fail), deletes it, and then defines it again. The chain runs in prerouting at mangle priority,
+ * because IPVS reads the mark later, in the input hook.
  */
 export function buildNftScript(rules: readonly MarkRule[]): string {
   const table = `table ${NFT_TABLE.join(' ')}`;
@@ -20,7 +22,8 @@ export function buildNftScript(rules: readonly MarkRule[]): string {
 
 function formatNftRule({ address, protocol, port, mark, midstream }: MarkRule): string {
   const destination = `${getFamily(address) === 4 ? 'ip' : 'ip6'} daddr ${address}`;
-  // A TCP flags match implies the protocol, and nft would omit the redundant match from its listing.
+  // Leave out the protocol match if the rule matches TCP flags. A flags match implies the protocol, so nft would omit
+  // the redundant match from its listing.
   const anyPort = midstream ? [] : [`meta l4proto ${protocol}`];
   const ports = port === 0 ? anyPort : [`${protocol} dport ${port}`];
   const flags = midstream ? [`tcp flags & (${FLAGS.join(' | ')}) != syn`] : [];
@@ -56,7 +59,7 @@ function parseRule(expressions: unknown): MarkRule | undefined {
   return rule.protocol === 'tcp' ? { ...rule, midstream } : undefined;
 }
 
-/** The protocol match that a TCP flags match implies. */
+/** The JSON form of `meta l4proto tcp`. A match on TCP flags implies this protocol match. */
 const ANY_TCP = { match: { op: '==', left: { meta: { key: 'l4proto' } }, right: 'tcp' } };
 
 /**
@@ -96,7 +99,7 @@ function toMarkRule(destination: unknown, ports: unknown, mangle: unknown): Mark
   return { address: parsed, protocol, port: typeof port === 'number' ? port : 0, mark };
 }
 
-/** Returns the value that an equality match compares with the named header field. */
+/** If the expression tests the named header field for equality, returns the value that the field must have. */
 function getMatchedValue(expression: unknown, name: string): unknown {
   const match = getField(expression, 'match');
   const isThis = getField(match, 'left', 'payload', 'field') === name && getField(match, 'op') === '==';

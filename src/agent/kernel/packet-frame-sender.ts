@@ -5,9 +5,12 @@ import { AF_PACKET, SOCK_RAW } from './linux-abi.ts';
 import type { Rawio } from './rawio.ts';
 import { encodePacketSockaddr } from './socket-address.ts';
 
-/** @throws KernelError */
+/**
+ * Opens a packet socket for sending raw Ethernet frames.
+ * @throws KernelError
+ */
 export function openFrameSender(rawio: Rawio): FrameSender {
-  // With protocol 0 the socket receives nothing, however busy the interfaces are.
+  // With protocol 0 the socket receives no packets, so traffic on the interfaces causes no load.
   const fd = rawio.socket(AF_PACKET, SOCK_RAW, 0);
   if (fd < 0) throw new KernelError({ operation: 'open packet socket', target: '', errno: -fd });
   return {

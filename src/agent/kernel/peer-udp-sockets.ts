@@ -10,13 +10,15 @@ export interface DatagramHandlers {
 }
 
 export interface DatagramSocket {
-  /** Failures are reported through {@link DatagramHandlers.onError}. */
+  /** Sends a datagram to the given address. Failures are reported through {@link DatagramHandlers.onError}. */
   send(bytes: Uint8Array, to: Address): void;
   close(): void;
 }
 
 export interface Datagrams {
-  /** Binds to `address` and `port`, and accepts datagrams from any source port. Never throws. */
+  /**
+   * Opens a UDP socket that is bound to `address` and `port` and accepts datagrams from any source port. Never throws.
+   */
   open(at: { readonly address: Address; readonly port: number }, handlers: DatagramHandlers): DatagramSocket;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Connected datagram sockets for UDP and ping probes. The kernel drops datagrams from other hosts and reports every
- * ICMP error (IP_RECVERR, ip(7)). Node's own sockets report a closed port but not an unreachable host.
+ * Connected datagram sockets for UDP and ping probes. On these sockets, the kernel drops datagrams from other hosts and
+ * reports every ICMP error (IP_RECVERR, ip(7)). Node's own sockets are not used because they report a closed port but
+ * not an unreachable host.
  */
 import { type Address, type Family, getFamily } from '../../model/address.ts';
 import { ECHO_REPLY } from '../wire/icmp-echo.ts';
@@ -32,19 +33,25 @@ export interface ProbePeer {
   readonly address: Address;
   /** The destination port, or 0 for ICMP echo. */
   readonly port: number;
-  /** The source address and port. The kernel chooses the address if it is null, and the port if it is 0. */
+  /**
+   * The source address and port. If `address` is null, the kernel chooses the address. If `port` is 0, the kernel
+   * chooses the port.
+   */
   readonly from: { readonly address: Address | null; readonly port: number } | null;
   /** The firewall mark for outgoing packets (SO_MARK, socket(7)), or null for none. */
   readonly mark: number | null;
 }
 
 export interface ProbeSocketHandlers {
-  /** Receives a datagram from the peer. For echo, it is the ICMP message without the IP header. */
+  /**
+   * Called for each datagram from the probed host. For an ICMP echo probe, `bytes` is the ICMP message without the IP
+   * header.
+   */
   onData(bytes: Uint8Array): void;
   /**
-   * Called once if opening or sending fails or an ICMP error arrives. The socket is closed by then.
+   * Called once if opening or sending fails or an ICMP error arrives. The socket is already closed at that point.
    * @param code - for example `ECONNREFUSED`
-   * @param isUnsent - whether it failed locally, before anything was sent
+   * @param isUnsent - whether the failure was local, before anything was sent
    */
   onError(code: string, isUnsent: boolean): void;
 }
@@ -55,13 +62,19 @@ export interface ProbeSocket {
 }
 
 export interface ProbeSockets {
-  /** Never throws; may call `onError` before it returns. */
+  /** Opens a socket that is connected to the probed host. Never throws, but may call `onError` before it returns. */
   open(peer: ProbePeer, handlers: ProbeSocketHandlers): ProbeSocket;
 }
 
-/** Larger than any datagram. Shared by all sockets, because data is copied out immediately. */
+/**
+ * The receive buffer, which is larger than any datagram. All sockets can share it, because received data is copied
+ * immediately.
+ */
 const receiveBuffer = new Uint8Array(65_536);
-/** Limits the reads per socket and wake-up, so that a flood does not starve other sockets. */
+/**
+ * The maximum number of reads each time a socket becomes readable, so that a flood on one socket does not delay other
+ * sockets.
+ */
 const MAX_READS_PER_WAKEUP = 16;
 const ON = new Uint8Array(Int32Array.of(1).buffer);
 const CLOSED: ProbeSocket = { send: () => {}, close: () => {} };
@@ -111,12 +124,18 @@ export function openProbeSockets(rawio: Rawio): ProbeSockets {
   };
 }
 
-/** A raw IPv4 socket delivers the IP header and a raw IPv6 socket does not (raw(7)). */
+/**
+ * Removes the IP header from a received ICMP packet. Only a raw IPv4 socket delivers that header; a raw IPv6 socket
+ * does not (raw(7)).
+ */
 function stripIpHeader(bytes: Uint8Array, kind: ProbePeer['kind'], family: Family): Uint8Array {
   return kind === 'echo' && family === 4 ? bytes.subarray(((bytes[0] ?? 0) & 15) * 4) : bytes;
 }
 
-/** @returns the file descriptor, or −errno */
+/**
+ * Opens a UDP or raw ICMP socket and connects it to the probed host.
+ * @returns the file descriptor, or −errno
+ */
 function openConnectedSocket(rawio: Rawio, { kind, address, port, from, mark }: ProbePeer, family: Family): number {
   const domain = family === 4 ? AF_INET : AF_INET6;
   const fd =
@@ -147,8 +166,8 @@ function openConnectedSocket(rawio: Rawio, { kind, address, port, from, mark }: 
 }
 
 /**
- * Lets only echo replies pass. A set bit blocks an ICMP type (RFC 3542 section 3.2). Errors still arrive through
- * IP_RECVERR.
+ * Sets a socket filter that lets only ICMP echo replies pass. Each bit that is set in the filter blocks one ICMP type
+ * (RFC 3542 section 3.2). ICMP errors still arrive through IP_RECVERR.
  */
 function setEchoReplyFilter(rawio: Rawio, fd: number, family: Family): number {
   const type = ECHO_REPLY[family];

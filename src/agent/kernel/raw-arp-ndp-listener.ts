@@ -22,9 +22,12 @@ import {
 import { META, type Rawio, READABLE } from './rawio.ts';
 import { encodePacketSockaddr } from './socket-address.ts';
 
-/** Larger than any relevant message. */
+/** The size of the receive buffer. It is larger than any ARP message or neighbour advertisement. */
 const RECEIVE_BYTES = 2048;
-/** Limits the work per wake-up, so that an ARP storm does not delay the advertisement timers. */
+/**
+ * The maximum number of reads each time the socket becomes readable, so that an ARP storm does not delay the
+ * advertisement timers.
+ */
 const MAX_READS_PER_WAKEUP = 64;
 const NEIGHBOUR_ADVERTISEMENT = 136;
 /** RFC 4861 section 7.1.2: this hop limit proves that no router forwarded the packet. */
@@ -57,7 +60,10 @@ export function openClaimListener(rawio: Rawio): ClaimListener {
 
 type ParsedClaim = Omit<AddressClaim, 'interface'>;
 
-/** An ARP probe has sender address 0.0.0.0 and claims nothing (RFC 5227 section 1.1). */
+/**
+ * Returns the address that the sender of an ARP message claims to have. An ARP probe has sender address 0.0.0.0 and
+ * claims no address (RFC 5227 section 1.1), so it is ignored.
+ */
 function parseArpClaim(frame: Uint8Array): ParsedClaim | undefined {
   const sender = parseArpSender(frame);
   return sender?.address === '0.0.0.0' ? undefined : sender;
@@ -76,7 +82,10 @@ function read(rawio: Rawio, fd: number, onPacket: (bytes: Uint8Array, hopLimit: 
   }
 }
 
-/** @returns the file descriptor, or the error */
+/**
+ * Opens a socket that receives ARP messages (IPv4) or neighbour advertisements (IPv6) on an interface.
+ * @returns the file descriptor, or the error
+ */
 function openSocket(rawio: Rawio, interfaceName: string, family: Family): number | KernelError {
   const ifindex = rawio.ifIndex(interfaceName);
   if (ifindex < 0) return toListenError(interfaceName, ifindex);
@@ -91,8 +100,8 @@ function openSocket(rawio: Rawio, interfaceName: string, family: Family): number
 }
 
 /**
- * Restricts the socket to one interface and to neighbour advertisements. A set bit blocks an ICMP type (RFC 3542
- * section 3.2).
+ * Restricts the socket to one interface and to neighbour advertisements. Each bit that is set in the filter blocks one
+ * ICMP type (RFC 3542 section 3.2).
  */
 function restrictSocket(rawio: Rawio, fd: number, interfaceName: string): number {
   const filter = new Uint32Array(8).fill(0xffff_ffff);

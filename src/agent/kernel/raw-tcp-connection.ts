@@ -1,6 +1,6 @@
 /**
- * A minimal TCP connection on a bare file descriptor, for request-response probes. A Node stream uses three times the
- * CPU, mostly for features that probes do not need.
+ * A minimal TCP connection on a bare file descriptor, for request-response probes. It is used because a Node stream
+ * needs three times the CPU, mostly for features that probes do not use.
  */
 
 import { getErrnoName } from './kernel-error.ts';
@@ -8,17 +8,19 @@ import { EAGAIN } from './linux-abi.ts';
 import type { Rawio } from './rawio.ts';
 import { EPOLLERR, EPOLLHUP, EPOLLIN, EPOLLOUT, EPOLLRDHUP } from './socket-poller.ts';
 
-/** The part of a connection that probes use. Node's sockets also implement it. */
+/** The methods of a TCP connection that probes use. Node's sockets also implement this interface. */
 export interface ProbeConnection {
   on(event: 'data', listener: (data: Buffer) => void): unknown;
-  /** The peer has closed its side of the connection. */
+  /** The 'end' event means that the peer has closed its side of the connection. */
   on(event: 'end', listener: () => void): unknown;
   on(event: 'error', listener: (error: NodeJS.ErrnoException) => void): unknown;
   write(data: string | Uint8Array): unknown;
 }
 
 const RECEIVE_BYTES = 65_536;
-/** Shared by all connections. Data is copied out before it is passed to a listener. */
+/**
+ * The receive buffer. All connections can share it, because received data is copied before it is passed to a listener.
+ */
 const receiveBuffer = new Uint8Array(RECEIVE_BYTES);
 
 type Listener = (value?: unknown) => void;
@@ -35,7 +37,7 @@ export class RawConnection implements ProbeConnection {
     this.#fd = fd;
   }
 
-  /** Each event has only one listener. */
+  /** Sets the listener for an event. Each event has only one listener, so any previous listener is replaced. */
   on(event: 'data' | 'end' | 'error', listener: (value: never) => void): this {
     this.#listeners[event] = listener as Listener;
     return this;
@@ -47,7 +49,7 @@ export class RawConnection implements ProbeConnection {
     this.#flush();
   }
 
-  /** Handles edge-triggered events from the poller. */
+  /** Handles the edge-triggered epoll events of this connection. */
   handleEvents(events: number): void {
     if ((events & EPOLLOUT) !== 0 && this.#unsent !== undefined) this.#flush();
     if ((events & ~EPOLLOUT) !== 0) this.#read(events);
@@ -69,14 +71,15 @@ export class RawConnection implements ProbeConnection {
   }
 
   /**
-   * Reads the available data. A FIN after the data is visible in the event flags and needs no extra read. A reset needs
-   * an extra read, to get the errno.
+   * Reads the available data. A FIN after the data is visible in the event flags, so it needs no extra read. After a
+   * TCP reset, one extra read is needed to get the errno.
    */
   #read(events: number): void {
     const isPeerClosed = (events & (EPOLLRDHUP | EPOLLHUP)) !== 0;
     const hasFailed = (events & EPOLLERR) !== 0;
     let length = RECEIVE_BYTES;
-    // A short read means that the socket has no more data (see edge-triggered events in epoll(7)).
+    // Stop when a read does not fill the buffer, because the socket then has no more data (see edge-triggered events in
+    // epoll(7)).
     while ((length === RECEIVE_BYTES || (hasFailed && length > 0)) && !this.#isClosed) {
       length = this.#rawio.recvmsg(this.#fd, receiveBuffer, null, null, 0);
       if (length > 0) this.#listeners.data?.(Buffer.from(receiveBuffer.subarray(0, length)));

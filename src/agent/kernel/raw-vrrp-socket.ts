@@ -12,9 +12,15 @@ import { decodeSockaddr, encodeInetSockaddr, encodePacketInfo } from './socket-a
 import type { VrrpHandlers, VrrpNetwork, VrrpPacket, VrrpSocket, VrrpSocketOptions } from './vrrp-socket.ts';
 import { listVrrpSocketOptions } from './vrrp-socket-options.ts';
 
-/** Larger than the longest VRRP packet: 60 (IPv4 header) + 8 + 255 addresses of 16 bytes + trailer. */
+/**
+ * The size of the receive buffer. It is larger than the longest VRRP packet: 60 bytes (IPv4 header) + 8 bytes (VRRP
+ * header) + 255 addresses of 16 bytes + the HMAC trailer.
+ */
 const RECEIVE_BYTES = 8192;
-/** Limits the work per wake-up, so that a flood does not delay the advertisement timers. */
+/**
+ * The maximum number of reads each time the socket becomes readable, so that a flood of packets does not delay the
+ * advertisement timers.
+ */
 const MAX_READS_PER_WAKEUP = 64;
 
 interface Dependencies {
@@ -23,7 +29,10 @@ interface Dependencies {
   readonly addresses: Addresses;
 }
 
-/** @param dependencies - `addresses` reports when interfaces are created and deleted */
+/**
+ * Returns a {@link VrrpNetwork} that opens raw sockets for VRRP.
+ * @param dependencies - `addresses` reports when interfaces are created and deleted
+ */
 export function openVrrpNetwork(dependencies: Dependencies): VrrpNetwork {
   return { open: (options, handlers) => new RawVrrpSocket(dependencies, options, handlers) };
 }
@@ -73,7 +82,10 @@ class RawVrrpSocket implements VrrpSocket {
     this.#release();
   }
 
-  /** A socket stays bound to its interface index, so reopen it if the name now refers to another interface. */
+  /**
+   * Reopens the socket if the interface name now refers to another interface. This is needed because a socket stays
+   * bound to the old interface index.
+   */
   #reopenIfReplaced(): void {
     const ifindex = this.#dependencies.rawio.ifIndex(this.#options.interface);
     if (this.#closed || ifindex === this.#open?.ifindex) return;
@@ -115,7 +127,10 @@ class RawVrrpSocket implements VrrpSocket {
     this.#open = undefined;
   }
 
-  /** A handler may close the socket, so check before each read. */
+  /**
+   * Reads the queued packets. A handler may close the socket, so the loop checks before each read that the socket is
+   * still open.
+   */
   #read(): void {
     for (let count = 0; this.#open !== undefined && count < MAX_READS_PER_WAKEUP; count++) {
       const length = this.#dependencies.rawio.recvmsg(this.#open.fd, this.#receiveBuffer, this.#from, this.#meta, 0);
@@ -129,14 +144,19 @@ class RawVrrpSocket implements VrrpSocket {
     }
   }
 
-  /** Ignores ENETDOWN: it occurs once when the link goes down, and the link event reports the same thing. */
+  /**
+   * Reports a read error. ENETDOWN is ignored: it occurs once when the link goes down, and the kernel's link event
+   * already reports that.
+   */
   #onReadError(errno: number): void {
     if (errno === ENETDOWN) return;
     const target = `dev ${this.#options.interface}`;
     this.#handlers.onError(new KernelError({ operation: 'receive VRRP packets', target, errno }));
   }
 
-  /** A raw IPv4 socket delivers the IP header, a raw IPv6 socket does not. */
+  /**
+   * Parses the packet in the receive buffer. A raw IPv4 socket delivers the IP header, but a raw IPv6 socket does not.
+   */
   #parsePacket(length: number): VrrpPacket | undefined {
     const { family } = this.#options;
     const header = family === 4 ? ((this.#receiveBuffer[0] ?? 0) & 0x0f) * 4 : 0;

@@ -1,6 +1,7 @@
 /**
- * Types and loader for the native addon (native/rawio.c). In a release the addon is next to the bundle. In a clone or
- * an installed package it is in dist/native/<arch>/. Calls return a number ≥ 0 or −errno, and never throw for an errno.
+ * Types and loader for the native addon (native/rawio.c). In a release the addon is next to the JavaScript bundle. In a
+ * Git clone or an installed package it is in dist/native/<arch>/. The addon's functions return a number ≥ 0 on success
+ * and −errno on failure. They never throw for an errno.
  */
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -10,7 +11,7 @@ import { resolve } from 'node:path';
 export type PollHandle = { readonly __pollHandle: never };
 
 export interface Rawio {
-  /** SOCK_CLOEXEC and SOCK_NONBLOCK are always added. */
+  /** Creates a socket with socket(2). The flags SOCK_CLOEXEC and SOCK_NONBLOCK are always added. */
   socket(domain: number, type: number, protocol: number): number;
   bind(fd: number, address: Uint8Array): number;
   connect(fd: number, address: Uint8Array): number;
@@ -18,40 +19,44 @@ export interface Rawio {
   setsockopt(fd: number, level: number, name: number, value: Uint8Array): number;
   getsockopt(fd: number, level: number, name: number, into: Uint8Array): number;
   sendmsg(fd: number, data: Uint8Array, address: Uint8Array | null, control: Uint8Array | null, flags: number): number;
-  /** @param meta - receives the fields listed in {@link META} */
+  /**
+   * Receives data with recvmsg(2).
+   * @param meta - receives the fields listed in {@link META}
+   */
   recvmsg(fd: number, into: Uint8Array, address: Uint8Array | null, meta: Int32Array | null, flags: number): number;
   close(fd: number): number;
   ifIndex(name: string): number;
   /**
-   * Reads the MAC address of an Ethernet interface through any socket (netdevice(7), SIOCGIFHWADDR). Returns −EINVAL
-   * for other interface types.
+   * Reads the MAC address of an Ethernet interface (netdevice(7), SIOCGIFHWADDR). `fd` can be any socket. Returns
+   * −EINVAL for other interface types.
    */
   ifMac(fd: number, name: string, into: Uint8Array): number;
   /**
-   * Calls back with UV_READABLE (1) or UV_WRITABLE (2). A pending socket error counts as readable. An exception in the
-   * callback becomes an uncaughtException. Call {@link pollStop} before closing the descriptor.
+   * Watches a file descriptor, and calls `callback` with UV_READABLE (1) or UV_WRITABLE (2) when the descriptor is
+   * ready. A pending socket error counts as readable. An exception in the callback becomes an uncaughtException. Call
+   * {@link pollStop} before closing the descriptor.
    */
   poll(fd: number, events: number, callback: (events: number) => void): PollHandle | number;
   pollUpdate(handle: PollHandle, events: number): number;
-  /** Call this only once. The handle is invalid afterwards. */
+  /** Stops watching a file descriptor. Call this only once, because the handle is invalid afterwards. */
   pollStop(handle: PollHandle): number;
-  /** Sets whether the watch keeps the process alive. By default it does. */
+  /** Sets whether a watched descriptor keeps the process from exiting. By default it does. */
   pollRef(handle: PollHandle, keepsAlive: 0 | 1): number;
   /** Creates an epoll(7) descriptor. */
   epoll(): number;
   /**
-   * Watches `fd` until it is closed.
+   * Adds `fd` to an epoll descriptor, which watches `fd` until `fd` is closed.
    * @param events - EPOLLIN and similar flags
-   * @param token - identifies this watch in the results
+   * @param token - identifies `fd` in the results of {@link epollWait}
    */
   epollAdd(epoll: number, fd: number, events: number, token: number): number;
   /**
-   * Never blocks.
+   * Reads the pending events of an epoll descriptor without blocking.
    * @param into - receives pairs of token and events
    * @returns the number of pairs
    */
   epollWait(epoll: number, into: Int32Array): number;
-  /** Returns free pages of the C heap to the kernel. The result is 1 if any were returned, otherwise 0. */
+  /** Releases free pages of the C heap to the kernel. The result is 1 if any pages were released, otherwise 0. */
   trimHeap(): number;
 }
 
@@ -62,9 +67,9 @@ export const META = {
   ttl: 2,
   ifindex: 3,
   tos: 4,
-  /** The length of the destination address in bytes: 0, 4 or 16. */
+  /** The index of the field that contains the length of the destination address in bytes: 0, 4 or 16. */
   destinationLength: 5,
-  /** Four words holding the destination's bytes in network order. */
+  /** The index of the first of four 32-bit words that contain the destination address in network byte order. */
   destination: 6,
   size: 10,
 } as const;
@@ -73,7 +78,10 @@ export const READABLE = 1;
 
 let loaded: Rawio | undefined;
 
-/** @throws Error if the addon is not found (the message lists the paths tried) or cannot be loaded */
+/**
+ * Loads the native addon on the first call, and returns it.
+ * @throws Error if the addon is not found (the message lists the paths tried) or cannot be loaded
+ */
 export function loadRawio(): Rawio {
   loaded ??= load();
   return loaded;

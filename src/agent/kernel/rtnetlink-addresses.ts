@@ -20,7 +20,10 @@ import { watchRtnetlink } from './netlink-events.ts';
 import { decodeDump, NetlinkSocket, type RequestContext } from './netlink-socket.ts';
 import type { Rawio } from './rawio.ts';
 
-/** @throws KernelError */
+/**
+ * Opens a netlink socket and returns the functions that manage the host's addresses through that socket.
+ * @throws KernelError
+ */
 export function openAddresses(rawio: Rawio): Addresses {
   const socket = new NetlinkSocket(rawio, NETLINK_ROUTE);
   const watches = new Set<() => void>();
@@ -69,12 +72,15 @@ function listAddresses(socket: NetlinkSocket): KernelAddress[] {
 }
 
 /**
- * Count sleeps instead of measuring time: while a virtual machine is paused, its clock advances but the kernel's work
- * queue does not run.
+ * The wait for new IPv6 addresses to become usable is limited by a number of sleeps, not by elapsed time. The reason is
+ * that while a virtual machine is paused, its clock advances but the kernel's work queue does not run.
  */
 const MAX_SLEEPS = 50;
 const SLEEP_MS = 1;
-/** Never notified, so Atomics.wait on it is a plain blocking sleep. */
+/**
+ * A shared memory cell that is used only for sleeping. Nothing calls Atomics.notify on the cell, so Atomics.wait blocks
+ * until its timeout.
+ */
 const SLEEP_CELL = new Int32Array(new SharedArrayBuffer(4));
 
 function awaitUsable(socket: NetlinkSocket, added: readonly Pick<AddressRequest, 'address'>[]): boolean {
@@ -106,7 +112,10 @@ function haveLocalRoutes(socket: NetlinkSocket, addresses: readonly KernelAddres
   );
 }
 
-/** The kernel's timestamps count from boot, like CLOCK_MONOTONIC. */
+/**
+ * Converts a netlink address message, changing its timestamps from centiseconds to milliseconds. The kernel's
+ * timestamps count from boot, like CLOCK_MONOTONIC.
+ */
 function toKernelAddress({ createdCs, updatedCs, ...rest }: AddressMessage): KernelAddress {
   return { ...rest, createdAtMs: createdCs * 10, refreshedAtMs: updatedCs * 10 };
 }

@@ -16,7 +16,10 @@ import type { Macvlan, Macvlans } from './macvlans.ts';
 import { type NetlinkRequest, NetlinkSocket, type RequestContext } from './netlink-socket.ts';
 import type { Rawio } from './rawio.ts';
 
-/** @throws KernelError */
+/**
+ * Opens a netlink socket and returns the functions that manage macvlan interfaces through that socket.
+ * @throws KernelError
+ */
 export function openMacvlans(rawio: Rawio): Macvlans {
   const socket = new NetlinkSocket(rawio, NETLINK_ROUTE);
   return {
@@ -31,9 +34,9 @@ export function openMacvlans(rawio: Rawio): Macvlans {
 }
 
 /**
- * Creates the link first and configures it afterwards. Only a successful create proves that the name belongs to the
- * agent, and the kernel accepts the other settings only for existing links (net/core/rtnetlink.c: compare
- * rtnl_newlink_create with do_setlink).
+ * Creates a macvlan interface, and then configures it in separate requests. There are two reasons for this order. Only
+ * a successful creation proves that no other program owns the interface name. Also, the kernel accepts the other
+ * settings only for an existing interface (net/core/rtnetlink.c: compare rtnl_newlink_create with do_setlink).
  */
 function add(rawio: Rawio, socket: NetlinkSocket, macvlan: Macvlan): KernelError | undefined {
   const { name, base, mac } = macvlan;

@@ -1,4 +1,7 @@
-/** Runs a system program without a shell, for the few operations that have no kernel API here. */
+/**
+ * Runs a system program without a shell. The agent uses this for the few operations that it does not perform through a
+ * kernel API.
+ */
 import { spawn } from 'node:child_process';
 
 export interface ProgramResult {
@@ -12,7 +15,10 @@ const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 /** The timeout is long because listing firewall rules has been seen to take 11 s on a busy host. */
 const TIMEOUT_MS = 30_000;
 
-/** Never rejects. Failures are reported in the result. */
+/**
+ * Runs a program and returns its exit code and output. The promise never rejects, because failures are reported in the
+ * result.
+ */
 export function runProgram(file: string, args: readonly string[], input = ''): Promise<ProgramResult> {
   return new Promise((resolve) => {
     const child = spawn(file, args, { env: { PATH, LC_ALL: 'C' }, timeout: TIMEOUT_MS, killSignal: 'SIGKILL' });

@@ -10,7 +10,10 @@ const IPV6_PKTINFO = 50;
 /** sizeof(struct cmsghdr): length u64 | level i32 | type i32. */
 const CMSG_HEADER = 16;
 
-/** @param scopeId - the interface index for a link-local IPv6 address, otherwise 0 */
+/**
+ * Encodes an IP address and a port as a sockaddr_in or sockaddr_in6.
+ * @param scopeId - the interface index for a link-local IPv6 address, otherwise 0
+ */
 export function encodeInetSockaddr(address: Address, port: number, scopeId: number): Uint8Array {
   const bytes = addressToBytes(address);
   const out = new Writer(28).u16Host(bytes.length === 4 ? AF_INET : AF_INET6).u16(port);
@@ -24,14 +27,18 @@ export function decodeSockaddr(sockaddr: Uint8Array, family: Family): Address {
 }
 
 /**
- * Encodes a sockaddr_ll with only the interface set, because an outgoing frame contains everything else.
- * @param etherType - the EtherType to receive, or 0 for none
+ * Encodes a sockaddr_ll for a packet socket. No MAC address is set, because an outgoing frame already contains its own
+ * Ethernet header.
+ * @param etherType - the EtherType to receive, or 0 to receive nothing
  */
 export function encodePacketSockaddr(ifindex: number, etherType = 0): Uint8Array {
   return new Writer(20).u16Host(AF_PACKET).u16(etherType).u32Host(ifindex).zeros(12).done();
 }
 
-/** @param path - a file path, or an abstract socket name with a leading `@` */
+/**
+ * Encodes the address of a Unix socket as a sockaddr_un.
+ * @param path - a file path, or an abstract socket name with a leading `@`
+ */
 export function encodeUnixSockaddr(path: string): Uint8Array {
   const name = new TextEncoder().encode(path);
   if (path.startsWith('@')) name[0] = 0;

@@ -1,12 +1,13 @@
 /**
- * Watches many short-lived file descriptors with a private epoll instance. The event loop watches only the descriptor
- * of that instance. Each watch costs one system call and ends when its descriptor is closed. A libuv watch costs six
- * system calls (four epoll_ctl, an ioctl and a deferred close).
+ * Watches many short-lived file descriptors with a private epoll instance. Node's event loop watches only the
+ * descriptor of that instance. Watching a descriptor this way costs one system call, and the watch ends when the
+ * descriptor is closed. Watching it with libuv would cost six system calls (four epoll_ctl, an ioctl and a deferred
+ * close).
  */
 import { KernelError } from './kernel-error.ts';
 import { type PollHandle, type Rawio, READABLE } from './rawio.ts';
 
-/** epoll_ctl(2). */
+/** The event flags of epoll_ctl(2). */
 export const EPOLLIN = 0x1;
 export const EPOLLOUT = 0x4;
 export const EPOLLERR = 0x8;
@@ -32,7 +33,10 @@ export class Poller {
     this.#rawio = rawio;
   }
 
-  /** @returns a token for {@link unwatch}, or −errno */
+  /**
+   * Starts watching a file descriptor, and calls `handler` when one of the events occurs.
+   * @returns a token for {@link unwatch}, or −errno
+   */
   watch(fd: number, events: number, handler: (events: number) => void): number {
     const watch = this.#open();
     do this.#token = this.#token === MAX_TOKEN ? 1 : this.#token + 1;
@@ -44,13 +48,19 @@ export class Poller {
     return this.#token;
   }
 
-  /** The caller must also close the descriptor, which removes it from the epoll set. */
+  /**
+   * Stops calling the handler of a watched descriptor. The caller must also close the descriptor, because only closing
+   * removes it from the epoll set.
+   */
   unwatch(token: number): void {
     if (this.#handlers.delete(token) && this.#handlers.size === 0 && this.#watch !== undefined)
       this.#rawio.pollRef(this.#watch, 0);
   }
 
-  /** @throws KernelError */
+  /**
+   * Creates the epoll instance on first use, and returns the handle with which Node's event loop watches that instance.
+   * @throws KernelError
+   */
   #open(): PollHandle {
     if (this.#watch !== undefined) return this.#watch;
     this.#epoll = this.#rawio.epoll();
@@ -62,8 +72,8 @@ export class Poller {
   }
 
   /**
-   * Events that do not fit in one batch are handled on the next event loop iteration, because the epoll descriptor
-   * stays readable.
+   * Calls the handlers of one batch of ready descriptors. Events that do not fit in the batch are handled on the next
+   * event loop iteration, because the epoll descriptor stays readable.
    */
   #dispatch(): void {
     const count = this.#rawio.epollWait(this.#epoll, this.#ready);

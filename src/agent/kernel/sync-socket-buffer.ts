@@ -8,7 +8,10 @@ import type { Sysctls } from './sysctls.ts';
 const SYNC_SOCK_SIZE = 'net.ipv4.vs.sync_sock_size';
 const RMEM_MAX = 'net.core.rmem_max';
 
-/** @param start - must be synchronous, so that the limit is raised as briefly as possible */
+/**
+ * Calls `start` while net.core.rmem_max is temporarily raised.
+ * @param start - starts the sync daemon. It must be synchronous, so that the limit is raised as briefly as possible.
+ */
 export function withRaisedBufferLimit(sysctls: Sysctls, start: () => void): void {
   const [wanted, limit] = [sysctls.read(SYNC_SOCK_SIZE), sysctls.read(RMEM_MAX)];
   const isRaised =

@@ -1,13 +1,16 @@
 /**
- * Reads and writes sysctls by their sysctl(8) names, such as `net.ipv4.vs.sloppy_tcp`. The words of a value are
- * separated by one space.
+ * Reads and writes sysctls by their sysctl(8) names, such as `net.ipv4.vs.sloppy_tcp`. If a value has several fields,
+ * they are separated by single spaces.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { KernelError } from './kernel-error.ts';
 
 export interface Sysctls {
-  /** Returns undefined if the sysctl does not exist, for example because its module is not loaded. */
+  /**
+   * Returns the value of a sysctl. Returns undefined if the sysctl does not exist, for example because its module is
+   * not loaded.
+   */
   read(name: string): string | undefined;
   write(name: string, value: string): KernelError | undefined;
 }
@@ -31,7 +34,10 @@ export const systemSysctls: Sysctls = {
   },
 };
 
-/** As in sysctl(8), a slash in the name stands for a dot in an interface name. */
+/**
+ * Converts a sysctl name to its path under /proc/sys. As in sysctl(8), a slash in the name stands for a dot in an
+ * interface name.
+ */
 function toProcPath(name: string): string {
   return resolve('/proc/sys', name.replaceAll('.', '\0').replaceAll('/', '.').replaceAll('\0', '/'));
 }

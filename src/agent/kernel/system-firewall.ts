@@ -38,7 +38,8 @@ function sortByFamily(rules: readonly MarkRule[]): readonly MarkRule[] {
 }
 
 /**
- * Tests the kernel with a dry run instead of checking versions, because nf_tables can be built without the inet family.
+ * Returns whether the kernel supports nftables. The test is a dry run of `nft` and not a version check, because
+ * nf_tables can be built without the inet family.
  */
 async function hasNftables(): Promise<boolean> {
   return (await runProgram('nft', ['-c', '-f', '-'], `add table ${NFT_TABLE.join(' ')}\n`)).status === 0;
@@ -100,7 +101,8 @@ function openIptables(): Backend {
 
 async function replaceRules(program: string, wanted: readonly MarkRule[]): Promise<KernelError | undefined> {
   const saved = await readMangleTable(program);
-  // A host without IPv6 has no IPv6 table, which is fine if no rules are needed.
+  // A host without IPv6 has no IPv6 table, so reading that table fails. Ignore the failure if no rules are needed for
+  // this address family.
   if (saved instanceof KernelError) return wanted.length === 0 ? undefined : saved;
   const script = buildIptablesScript(wanted, saved);
   if (script === undefined) return undefined;

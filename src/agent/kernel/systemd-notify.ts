@@ -4,21 +4,22 @@ import type { Rawio } from './rawio.ts';
 import { encodeUnixSockaddr } from './socket-address.ts';
 
 export interface ServiceManager {
-  /** READY=1: start-up is complete. */
+  /** Tells systemd that start-up is complete (READY=1). */
   ready(): void;
-  /** WATCHDOG=1: still alive. */
+  /** Tells systemd that the process is still alive (WATCHDOG=1). */
   watchdog(): void;
-  /** STATUS=: one line for `systemctl status`. */
+  /** Sets the line of text that `systemctl status` shows (STATUS=). */
   status(line: string): void;
-  /** STOPPING=1. */
+  /** Tells systemd that the process is stopping (STOPPING=1). */
   stopping(): void;
   /** How often to call {@link watchdog}, in ms (half of $WATCHDOG_USEC), or null if the watchdog is disabled. */
   readonly watchdogIntervalMs: number | null;
 }
 
 /**
- * Does nothing if $NOTIFY_SOCKET is unset (not started by systemd). Send errors are ignored; systemd's watchdog detects
- * missing notifications.
+ * Returns the functions that send notifications to systemd. They do nothing if $NOTIFY_SOCKET is unset, which means
+ * that systemd did not start this process. Send errors are ignored, because systemd's watchdog detects missing
+ * notifications.
  */
 export function openServiceManager(rawio: Rawio, environment: NodeJS.ProcessEnv): ServiceManager {
   const path = environment['NOTIFY_SOCKET'];

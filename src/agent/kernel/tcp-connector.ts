@@ -1,7 +1,7 @@
 /**
- * Opens TCP connections for probes on native sockets, for two reasons. First, Node's sockets cannot set a firewall mark
- * (SO_MARK, socket(7)), so a marked socket is connected here and then handed to Node. Second, Node's streams use
- * several times more CPU for probes that only connect or read a single response.
+ * Opens TCP connections for health checks. It uses native sockets instead of Node's sockets, for two reasons. First,
+ * Node's sockets cannot set a firewall mark (SO_MARK, socket(7)), so a marked socket is connected here and then handed
+ * to Node. Second, Node's streams use several times more CPU for checks that only connect or read a single response.
  */
 import { Socket } from 'node:net';
 import { type Address, getFamily } from '../../model/address.ts';
@@ -35,9 +35,9 @@ export interface SocketHandlers {
   /** Called when connected. The handler must close the socket. */
   onOpen(socket: Socket): void;
   /**
-   * Called at most once, and no other handler follows.
-   * @param code - for example `ECONNREFUSED`
-   * @param isUnsent - whether it failed locally, before anything was sent
+   * Called if the connection attempt fails. It is called at most once, and no other handler is called afterwards.
+   * @param code - the error code, for example `ECONNREFUSED`
+   * @param isUnsent - whether the attempt failed on this host, before any packet was sent
    */
   onError(code: string, isUnsent: boolean): void;
 }
@@ -60,14 +60,17 @@ export interface RawConnectionHandlers {
 /** A connection attempt in progress. */
 export interface PendingConnection {
   /**
-   * Cancels the connection attempt. After a handler has been called, this method does nothing, unless the connection
-   * was opened with `openRaw`.
+   * Cancels the connection attempt. If the attempt has already ended, this method does nothing. The exception is a
+   * connection opened with `openRaw`, which this method closes at any stage.
    */
   close(): void;
 }
 
 export interface TcpConnector {
-  /** Never throws; may call `onError` before it returns. */
+  /**
+   * Opens a TCP connection and passes it to `onOpen` as a Node socket. This method never throws, but it may call
+   * `onError` before it returns.
+   */
   open(target: TcpTarget, handlers: SocketHandlers): PendingConnection;
   /** Only tests whether the connection is accepted. Reports errors like `open`. */
   connectOnly(target: TcpTarget, handlers: ConnectOnlyHandlers): PendingConnection;
@@ -98,7 +101,10 @@ interface Dependencies {
   readonly poller: Poller;
 }
 
-/** @param onConnected - receives the descriptor and must close it */
+/**
+ * Starts a TCP connection and waits in the background until it is established or fails.
+ * @param onConnected - receives the file descriptor and must close it
+ */
 function connectAndWait(
   { rawio, poller }: Dependencies,
   target: TcpTarget,
@@ -168,16 +174,22 @@ function reportUnsent(result: number, onError: SocketHandlers['onError']): Pendi
   return NOTHING_PENDING;
 }
 
-/** Returns 0 if the socket is connected. */
+/** Returns the errno of a finished connection attempt, or 0 if the socket is connected. */
 function getConnectErrno(events: number, rawio: Rawio, fd: number): number {
   return (events & (EPOLLERR | EPOLLHUP)) === 0 ? 0 : readSocketError(rawio, fd);
 }
 
 const ON = encodeInt(1);
-/** struct linger: on, for 0 seconds. */
+/**
+ * The SO_LINGER value (struct linger) that enables lingering for 0 seconds. With this value, closing a socket sends a
+ * reset.
+ */
 const NO_LINGER = new Uint8Array(Uint32Array.of(1, 0).buffer);
 
-/** @returns the file descriptor, or −errno */
+/**
+ * Creates a socket and starts a non-blocking connect.
+ * @returns the file descriptor, or −errno
+ */
 function startConnect(rawio: Rawio, { address, port, from, mark }: TcpTarget): number {
   const family = getFamily(address);
   const fd = rawio.socket(family === 4 ? AF_INET : AF_INET6, SOCK_STREAM, 0);

@@ -1,6 +1,6 @@
 /**
- * The interface for VRRP raw sockets (IP protocol 112). Each instance has one, bound to its interface, with TTL 255 and
- * TOS 0xC0.
+ * The TypeScript interface for VRRP raw sockets (IP protocol 112). Each VRRP instance uses a socket that is bound to
+ * the instance's network interface and sends with TTL 255 and TOS 0xC0.
  */
 import type { Address, Family } from '../../model/address.ts';
 import type { KernelError } from './kernel-error.ts';
@@ -29,19 +29,25 @@ export interface VrrpSocketOptions {
 }
 
 export interface VrrpHandlers {
-  /** Never called for this host's own packets on this interface. */
+  /** Called for each received VRRP packet. It is never called for packets that this host sent on the same interface. */
   onPacket(packet: VrrpPacket): void;
   /** Called when the socket cannot be opened, reopened or read. Opening is retried when the interface changes. */
   onError(error: KernelError): void;
 }
 
 export interface VrrpSocket {
-  /** @returns the error (ENETDOWN, or ENODEV while the interface is missing), or undefined if the packet was sent */
+  /**
+   * Sends a VRRP message.
+   * @returns the error (ENETDOWN, or ENODEV while the interface is missing), or undefined if the packet was sent
+   */
   send(payload: Uint8Array, destination: Address): KernelError | undefined;
   close(): void;
 }
 
 export interface VrrpNetwork {
-  /** Never throws. If the interface does not exist yet, the socket is opened when it appears. */
+  /**
+   * Opens a VRRP socket. This method never throws. If the interface does not exist yet, the socket is opened when the
+   * interface appears.
+   */
   open(options: VrrpSocketOptions, handlers: VrrpHandlers): VrrpSocket;
 }

@@ -25,7 +25,10 @@ static void fail(int status, const char *what, const char *target) {
   exit(status);
 }
 
-/* Must run while still privileged. See capabilities(7), "Transformation of capabilities during execve". */
+/*
+ * Empties the capability bounding set. This function must run before the process gives up its privileges. See
+ * capabilities(7), "Transformation of capabilities during execve".
+ */
 static void drop_bounding_set(void) {
   for (unsigned long capability = 0; prctl(PR_CAPBSET_READ, capability, 0, 0, 0) >= 0; capability++)
     if (prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) < 0 && errno != EPERM) fail(125, "cannot drop", "the bounding set");

@@ -163,7 +163,7 @@ CALL(rawio_close)
   return syscall_result(env, close(INT(0)));
 END
 
-/* ifIndex(name) */
+/* ifIndex(name): returns the index of the network interface */
 CALL(rawio_if_index)
   char name[IF_NAMESIZE + 1];
   size_t length = 0;
@@ -173,7 +173,7 @@ CALL(rawio_if_index)
   return to_number(env, index == 0 ? -errno : (int64_t)index);
 END
 
-/* ifMac(fd, name, into) */
+/* ifMac(fd, name, into): writes the MAC address of the network interface to `into` */
 CALL(rawio_if_mac)
   char name[IF_NAMESIZE + 1];
   size_t length = 0;
@@ -220,9 +220,9 @@ static void on_cleanup(napi_async_cleanup_hook_handle hook, void *data) {
 static void on_ready(uv_poll_t *handle, int status, int events);
 
 /*
- * On any POLLERR, libuv stops polling and reports UV_EBADF, for example after a netlink overrun or when an interface
- * goes down. The socket is still usable, so restart polling and report it as readable. recvmsg then returns the real
- * errno.
+ * Called by libuv when a watched descriptor is ready. On any POLLERR, libuv stops polling and reports UV_EBADF. This
+ * happens, for example, after a netlink overrun or when an interface goes down. The socket is still usable, so this
+ * function restarts polling and reports the socket as readable. recvmsg then returns the real errno.
  */
 static void on_ready(uv_poll_t *handle, int status, int events) {
   watch *self = handle->data;
@@ -268,7 +268,7 @@ CALL(rawio_poll)
   return result;
 END
 
-/* pollUpdate(watch, events) */
+/* pollUpdate(watch, events): changes the events that the watch waits for */
 CALL(rawio_poll_update)
   watch *self;
   if (napi_get_value_external(env, args[0], (void **)&self) != napi_ok) return to_number(env, -EINVAL);
@@ -276,7 +276,7 @@ CALL(rawio_poll_update)
   return to_number(env, uv_poll_start(&self->handle, self->events, on_ready));
 END
 
-/* pollStop(watch): call only once; the watch is invalid afterwards */
+/* pollStop(watch): ends the watch. Call it only once, because the watch is invalid afterwards. */
 CALL(rawio_poll_stop)
   watch *self;
   if (napi_get_value_external(env, args[0], (void **)&self) != napi_ok) return to_number(env, -EINVAL);
@@ -303,7 +303,10 @@ CALL(rawio_epoll_add)
   return syscall_result(env, epoll_ctl(INT(0), EPOLL_CTL_ADD, INT(1), &event));
 END
 
-/* epollWait(epoll, into Int32Array): writes a token and events for each ready descriptor, and returns their number */
+/*
+ * epollWait(epoll, into Int32Array): writes the token and the events of each ready descriptor to `into`, and returns
+ * the number of ready descriptors
+ */
 CALL(rawio_epoll_wait)
   struct epoll_event ready[MAX_READY];
   bytes into = MEM(1);
@@ -319,7 +322,7 @@ END
 /* Only glibc has malloc_trim(3). The weak symbol is null with any other libc. */
 extern int malloc_trim(size_t pad) __attribute__((weak));
 
-/* trimHeap(): returns the C heap's free pages to the kernel */
+/* trimHeap(): gives the unused pages of the C heap back to the kernel */
 CALL(rawio_trim_heap)
   return to_number(env, malloc_trim ? malloc_trim(0) : 0);
 END

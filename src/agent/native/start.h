@@ -1,7 +1,7 @@
 /*
- * The entry point for the small C programs, replacing the compiler's crt1.o. That file needs the __libc_start_main
- * version of the build host (glibc 2.34 or later on Debian 12), so the programs would not start on older hosts. The
- * dynamic loader initializes libc before _start runs. Link with -nostartfiles.
+ * The entry point for the small C programs. It replaces the compiler's crt1.o, because crt1.o requires the
+ * __libc_start_main version of the build host (glibc 2.34 or later on Debian 12). With crt1.o, the programs would not
+ * start on older hosts. The dynamic loader initializes libc before _start runs. Link with -nostartfiles.
  */
 #include <stdlib.h>
 
@@ -15,7 +15,10 @@ __asm__(".globl _start\n_start:\n mov x29, #0\n mov x30, #0\n mov x0, sp\n bl st
 #error "only x86_64 and aarch64"
 #endif
 
-/* The kernel leaves argc, argv, NULL, environment, NULL on the stack. */
+/*
+ * Reads the program's arguments from the initial stack and runs main. The kernel puts these values on the stack, in
+ * order: argc, argv, NULL, the environment, NULL.
+ */
 __attribute__((used)) static void start_c(long *stack) {
   int argc = (int)stack[0];
   char **argv = (char **)(stack + 1);

@@ -44,7 +44,7 @@ static short poll_events(const pump *self, int side) {
   return self->end == self->start && !self->ended ? POLLIN : 0;
 }
 
-/* Returns -1 on a fatal error. */
+/* Reads the available input into the buffer. Returns -1 on a fatal error. */
 static int fill(pump *self) {
   ssize_t count = read(self->from, self->data, sizeof self->data);
   if (count < 0) return errno == EINTR || errno == EAGAIN ? 0 : -1;
@@ -65,7 +65,10 @@ static int copy(int agent) {
   to_agent.from = 0, to_agent.to = agent;
   from_agent.from = agent, from_agent.to = 1;
   for (;;) {
-    /* Exclude idle descriptors (-1). Otherwise poll would report a hung-up descriptor forever. */
+    /*
+     * Replace each descriptor that has nothing to wait for with -1, which poll ignores. Otherwise poll would return
+     * immediately every time after that descriptor has hung up.
+     */
     struct pollfd ready[] = {
         {poll_events(&to_agent, 0) ? 0 : -1, POLLIN, 0},
         {poll_events(&to_agent, agent) || poll_events(&from_agent, agent) ? agent : -1, poll_events(&to_agent, agent) | poll_events(&from_agent, agent), 0},

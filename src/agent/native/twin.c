@@ -35,7 +35,9 @@
 /* The delay between the exit of a process and the next start. It doubles each time a process dies while loading. */
 enum { RESTART_DELAY_MS = 100, MAX_RESTART_DELAY_MS = 5000 };
 
-/* KILLED: killed by twin, but not reaped yet. */
+/*
+ * The life cycle stages of a child process. KILLED means that twin has killed the process but has not reaped it yet.
+ */
 typedef enum { NONE, LOADING, STANDBY, ACTIVE, KILLED } stage;
 
 typedef struct {
@@ -70,7 +72,10 @@ static process *find_process(stage wanted) {
 static void exec_child(int link, bool is_standby, const sigset_t *old_mask) {
   struct sched_param normal = {0};
   if (is_standby) sched_setscheduler(0, SCHED_OTHER, &normal);
-  /* Die with the parent, because without twin nothing ensures that only one process is active. */
+  /*
+   * Make the kernel kill this child when its parent (the twin program) dies. Without the parent, nothing ensures that
+   * only one process is active.
+   */
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   sigprocmask(SIG_SETMASK, old_mask, NULL);
   dup2(link, 0);
@@ -93,7 +98,10 @@ static void start_process(process *self, const sigset_t *old_mask) {
   *self = (process){pid, ends[0], LOADING};
 }
 
-/* Sets the priority of every thread, because threads that V8 has already created do not inherit the change. */
+/*
+ * Sets the scheduling priority of every thread of a process. Each thread is set separately, because threads that V8 has
+ * already created do not inherit the change.
+ */
 static void set_priority(pid_t pid) {
   char path[32];
   snprintf(path, sizeof path, "/proc/%d/task", pid);
@@ -166,7 +174,10 @@ static void on_signal(int number) {
   process *active = find_process(ACTIVE);
   switch (number) {
     case SIGHUP:
-      /* Without an active process there is nothing to replace: the next one to load is already the new version. */
+      /*
+       * An upgrade replaces the active process. If no process is active, no replacement is needed, because the next
+       * process that starts already runs the new version.
+       */
       is_upgrading = active != NULL && !is_stopping;
       kill_standby();
       start_at = 0;
@@ -189,7 +200,7 @@ static int reconcile(const sigset_t *old_mask) {
     return 0;
   }
   if (is_upgrading && standby != NULL) {
-    /* The standby is activated when this process has exited. */
+    /* Stop the active process. The standby is activated after the active process has exited. */
     kill(active->pid, SIGTERM);
     is_upgrading = false;
     return -1;

@@ -40,7 +40,10 @@ export class NotificationDispatcher {
   readonly #notifier: Notifier;
   readonly #alerter: Alerter;
   readonly #unknownRouters: UnknownRouterEvents;
-  /** Health statuses at the last comparison. If null, the next call only records a baseline. */
+  /**
+   * The health statuses at the last call of {@link checkHealthChanges}. If null, the next call only stores the statuses
+   * and raises no alerts.
+   */
   #health: HealthSnapshot | null = null;
   #isScheduled = false;
 
@@ -108,8 +111,8 @@ export class NotificationDispatcher {
   }
 
   /**
-   * Runs {@link checkHealthChanges} once at the end of this event loop iteration, in which a thousand statuses may
-   * change.
+   * Schedules one call of {@link checkHealthChanges} for the end of this event loop iteration. A thousand statuses may
+   * change in one iteration, and one call handles them all.
    */
   scheduleHealthChanges(): void {
     if (this.#isScheduled) return;

@@ -11,7 +11,7 @@ import type { NotifiedState } from './vrrp-subject.ts';
 
 export interface LastNotified {
   readonly state: NotifiedState;
-  /** Names of the commands that have not finished yet for this state. */
+  /** The names of the notify commands for this state that have not finished yet. */
   readonly left: readonly string[];
 }
 
@@ -27,8 +27,8 @@ export class LastNotifiedStore {
   #isDirty = false;
 
   /**
-   * @param scheduleWrite - decides when the file is written. The default writes immediately; pass a timer to batch many
-   * changes.
+   * @param scheduleWrite - decides when the file is written. By default, the file is written immediately. Pass a
+   * function that delays the write to save many changes at once.
    */
   constructor(path: string, journal: Journal, scheduleWrite: (write: () => void) => void = (write) => write()) {
     this.#path = path;
@@ -41,7 +41,10 @@ export class LastNotifiedStore {
     return this.#entries.get(key);
   }
 
-  /** @param entry - undefined deletes the entry */
+  /**
+   * Stores the last notified state under a key.
+   * @param entry - the new entry, or undefined to delete the entry
+   */
   set(key: string, entry: LastNotified | undefined): void {
     const before = this.#entries.get(key);
     if (JSON.stringify(before) === JSON.stringify(entry)) return;
@@ -84,7 +87,7 @@ export class LastNotifiedStore {
     }
   }
 
-  /** A write error is only logged, so that a full disk does not block notifications. */
+  /** Writes all entries to the file. A write error is only logged, so that a full disk does not block notifications. */
   #write(): void {
     try {
       writeJson(this.#path, Object.fromEntries(this.#entries));

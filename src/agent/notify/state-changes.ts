@@ -12,9 +12,12 @@ export interface StateChange<S = VrrpSubject> {
   readonly cause: string;
   /** The instance's advertised priority. It is 0 for a sync group, as in keepalived. */
   readonly priority: number;
-  /** Epoch ms. */
+  /** The time of the state change, in epoch ms. */
   readonly at: number;
-  /** `found` means that the state comes from the first report of a connection, and the transition itself was missed. */
+  /**
+   * How the change was detected. `transition`: the VRRP process reported the change when it happened. `found`: the
+   * change itself was missed, and the new state comes from the first report after connecting to the VRRP process.
+   */
   readonly seen: 'transition' | 'found';
 }
 
@@ -53,7 +56,7 @@ export class StateChangeTracker {
     if (state === 'STOP') this.#forget(instance);
   }
 
-  /** Handles the first report of a connection. */
+  /** Handles the first report after connecting to the VRRP process. */
   onConnected(instances: readonly InstanceReport[], now: number): void {
     const reports = new Map(instances.map((instance) => [instance.name, instance]));
     const expected = [...this.#subjects, ...this.#removed].flatMap(({ members }) => members);

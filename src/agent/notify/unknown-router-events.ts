@@ -12,7 +12,10 @@ export class UnknownRouterEvents {
     this.#journal = journal;
   }
 
-  /** @param instances - the latest report of the VRRP process */
+  /**
+   * Logs the unknown routers that have appeared or disappeared since the previous report.
+   * @param instances - the latest report of the VRRP process
+   */
   onReport(instances: readonly InstanceReport[]): void {
     const current = new Map<string, string>();
     for (const instance of instances)

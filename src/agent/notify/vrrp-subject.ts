@@ -14,7 +14,7 @@ export type NotifiedState = 'MASTER' | 'BACKUP' | 'FAULT' | 'STOP' | 'UP' | 'DOW
 export interface VrrpSubject {
   readonly type: 'INSTANCE' | 'GROUP';
   readonly name: string;
-  /** The instances whose states determine this subject's state. */
+  /** The VRRP instances that determine the state: the instance itself, or the members of the sync group. */
   readonly members: readonly string[];
   readonly vips: readonly string[];
   readonly notify: NotifyConfig;
@@ -43,7 +43,10 @@ export function listVrrpSubjects({ instances, syncGroups }: Config, self: string
   return [...instanceSubjects, ...groups];
 }
 
-/** Returns undefined for a transient state, or for an unknown state from another release. */
+/**
+ * Converts the state of a VRRP instance to the state that notifications report. Returns undefined for a transient
+ * state, or for an unknown state from another release.
+ */
 export function toNotifiedState(state: string): NotifiedState | undefined {
   if (state === 'INIT') return 'STOP';
   return state === 'MASTER' || state === 'BACKUP' || state === 'FAULT' ? state : undefined;

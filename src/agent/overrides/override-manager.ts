@@ -19,7 +19,9 @@ export interface OverrideManagerOptions {
   readonly journal: Journal;
   readonly wall: () => number;
   readonly config: () => Config | null;
-  /** Reconciles the IPVS table and waits for the result. */
+  /**
+   * Updates the kernel's IPVS table to match the configuration and the overrides, and resolves when the update is done.
+   */
   readonly apply: (cause: string) => Promise<void>;
   /** True if a peer may have an override that this director has not received. */
   readonly isAnyPeerOutOfSync: () => boolean;
@@ -49,6 +51,7 @@ export class OverrideManager {
   }
 
   /**
+   * Stores and applies drains or weight overrides.
    * @throws HttpError if a realserver or service is not in the configuration; Error if the overrides cannot be saved
    */
   async add(overrides: readonly Override[]): Promise<void> {
@@ -60,6 +63,7 @@ export class OverrideManager {
   }
 
   /**
+   * Removes the overrides of the given realservers in the given services.
    * @returns the number of overrides removed
    * @throws if the overrides cannot be saved
    */
@@ -96,12 +100,16 @@ export class OverrideManager {
     }
   }
 
-  /** Removes expired overrides from the store. The desired table already ignores them. */
+  /**
+   * Removes expired overrides from the store. The IPVS table needs no update, because expired overrides are already
+   * ignored when it is computed.
+   */
   expire(): void {
     try {
       this.#logEnded('override.expired', this.#options.store.expire(this.#options.wall()), 'has expired');
     } catch {
-      // The disk is probably full. Expired overrides have no effect, and the next call tries again.
+      // Ignore the write error, which probably means that the disk is full. This is safe because expired overrides have
+      // no effect, and the next call tries again.
     }
   }
 

@@ -29,7 +29,7 @@ export interface OverrideStoreOptions {
    */
   readonly folder: string;
   readonly journal: Journal;
-  /** Epoch ms. */
+  /** Returns the current wall-clock time in epoch ms. */
   readonly wall: () => number;
 }
 
@@ -37,8 +37,8 @@ export interface MergeResult {
   readonly added: readonly Override[];
   readonly removed: readonly Override[];
   /**
-   * True if the merge changed anything. This includes adding only a tombstone for an override that this director never
-   * had.
+   * True if the merge changed the stored data. It is also true if the merge only added a tombstone (a marker for a
+   * removed override) for an override that this director never had.
    */
   readonly hasChanged: boolean;
 }
@@ -61,7 +61,8 @@ export class OverrideStore {
       removalsSchema,
       'a peer may restore drains that were already removed',
     );
-    // Merge on load: a crash between the two writes can leave both an override and its tombstone.
+    // Reconcile the two files when loading them. After a crash between writing one file and the other, they can contain
+    // both an override and the marker of its removal (its tombstone).
     this.#overrideSet = mergeOverrides({ overrides, removals }, EMPTY_SET, options.wall());
   }
 
@@ -69,18 +70,22 @@ export class OverrideStore {
     return this.#overrideSet.overrides;
   }
 
-  /** The overrides together with their tombstones. */
+  /** The current overrides, together with the markers of removed overrides (tombstones). */
   get overrideSet(): OverrideSet {
     return this.#overrideSet;
   }
 
-  /** @throws if the files cannot be written; nothing changes in that case */
+  /**
+   * Adds overrides and saves them to disk.
+   * @throws if the files cannot be written; nothing changes in that case
+   */
   add(added: readonly Override[]): void {
     const overrides = withOverrides(this.all, stampOverrides(added, this.#overrideSet));
     this.#save(mergeOverrides(this.#overrideSet, { overrides, removals: [] }, this.#options.wall()));
   }
 
   /**
+   * Removes overrides and saves a removal marker (a tombstone) for each.
    * @param remoteTargets - further realserver and service pairs to write tombstones for, because a peer may have
    * overrides that this director has not received
    * @returns the removed overrides

@@ -19,7 +19,7 @@ function computeSignature(bytes: Uint8Array, key: Uint8Array): Buffer {
   return createHmac('sha256', key).update(bytes).digest();
 }
 
-/** SHA-256 in hex. */
+/** Returns the SHA-256 hash of the text, in hex. */
 export function sha256(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }

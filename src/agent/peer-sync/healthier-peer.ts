@@ -1,12 +1,15 @@
 /**
- * Finds the instances whose realservers this director cannot reach well, and a peer that can. Instances are identified
- * by their first VIP, because names and VRIDs can differ between two configurations. Does no I/O.
+ * Finds the VRRP instances that have unhealthy services on this director, and a peer on which those services are
+ * healthy. Instances are identified by their first VIP, because names and VRIDs can differ between two configurations.
+ * Does no I/O.
  */
 import type { Config } from '../../model/config/config.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import type { Peer } from './peer-state.ts';
 
-/** A peer message that is older than this is not a reason to give up the MASTER role. */
+/**
+ * The maximum age of a peer's health report. This director does not give up the MASTER role because of an older report.
+ */
 const MAX_MESSAGE_AGE_MS = 3_000;
 
 /** The names of the services that listen on each instance's VIPs, keyed by instance name. */
@@ -34,9 +37,9 @@ export function listDegradedVips(
 }
 
 export interface HealthierPeerQuery {
-  /** The first VIP of each instance that must fail over together. */
+  /** The first VIP of each instance in the set of instances that must fail over together. */
   readonly addresses: readonly string[];
-  /** The directors that take part in all of these instances. */
+  /** The directors that take part in every instance listed in `addresses`. */
   readonly directors: ReadonlySet<string>;
   /**
    * The generation of the configuration that the peer must have. With a different configuration, the peer may be
@@ -47,8 +50,8 @@ export interface HealthierPeerQuery {
 }
 
 /**
- * Returns a peer that has recently reported all these instances as healthy, or null. Older releases do not report
- * reachability and never match.
+ * Returns a peer that has recently reported all instances in the query as healthy, or null if there is none. A peer
+ * that runs an older release does not report this information, so it is never returned.
  */
 export function findHealthierPeer(peers: readonly Peer[], query: HealthierPeerQuery, nowMs: number): string | null {
   const healthier = peers.find(({ director, lastMessage }) => {

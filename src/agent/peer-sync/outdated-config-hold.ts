@@ -1,8 +1,13 @@
 /**
- * Builds the holds that keep a director with an outdated configuration from becoming MASTER. The hold for all instances
- * ends when no MASTER advertises, because an outdated MASTER is better than no MASTER. An instance has an additional
- * hold while a peer reports, in its peer sync messages, that it is MASTER of that instance. This is needed because the
- * new configuration may use VRRP parameters whose advertisements this director cannot receive. Does no I/O.
+ * Builds the holds for a director whose configuration is outdated. A hold is a rule that keeps a director from becoming
+ * MASTER.
+ *
+ * One hold covers all instances. It ends when no MASTER advertises, because an outdated MASTER is better than no
+ * MASTER.
+ *
+ * An instance gets a second hold while a peer reports, in its peer sync messages, that it is MASTER of that instance.
+ * The second hold is needed because the new configuration may use different VRRP parameters, so this director may not
+ * receive that peer's advertisements. Does no I/O.
  */
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
@@ -10,8 +15,8 @@ import type { Peer } from './peer-state.ts';
 import { findMasterPeer } from './peer-state.ts';
 
 /**
- * Lifetime of a hold that depends on a peer being MASTER. It is renewed every second, so it expires if the supervisor
- * dies.
+ * The lifetime of a hold (a rule that keeps this director from becoming MASTER) that applies while a peer is MASTER.
+ * The supervisor renews the hold every second, so the hold expires if the supervisor dies.
  */
 export const PEER_MASTER_HOLD_MS = 15_000;
 

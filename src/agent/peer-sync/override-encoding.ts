@@ -1,4 +1,7 @@
-/** Converts overrides and tombstones to and from the entries of peer sync datagrams. Does no I/O. */
+/**
+ * Converts overrides and tombstones (markers for removed overrides) to and from the entries of peer sync datagrams.
+ * Does no I/O.
+ */
 import type { Override } from '../ipvs/table/weight-override.ts';
 import type { OverrideSet } from '../ipvs/table/weight-override-set.ts';
 import { encodeEntry, type PeerOverrideEntry } from '../wire/peer-message.ts';
@@ -9,7 +12,7 @@ import { encodeEntry, type PeerOverrideEntry } from '../wire/peer-message.ts';
  */
 const MAX_ENTRIES_BYTES = 1_000;
 
-/** Longer owners and reasons are truncated to fit the datagram. */
+/** The maximum lengths of an override's owner name and reason. Longer texts are truncated to fit the datagram. */
 const [MAX_NAME_LENGTH, MAX_REASON_LENGTH] = [255, 1_000] as const;
 
 export function toEntries({ overrides, removals }: OverrideSet): PeerOverrideEntry[] {

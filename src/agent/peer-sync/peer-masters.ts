@@ -1,17 +1,20 @@
 /**
- * Tracks the VIPs for which the peers report being MASTER. Holds that have the `whileServed` field use this
- * information.
+ * Tracks the VIPs for which the peers report being MASTER. This information is used by holds (rules that keep this
+ * director from becoming MASTER) that have the `whileServed` field.
  */
 import type { Peer } from './peer-state.ts';
 
 /**
- * How long a peer's report that it is MASTER stays valid. The time must cover a restart of the peer's supervisor, which
- * sends nothing at first and then reports no MASTER role until its VRRP process responds. Ten lost messages in a row
- * indicate a real failure.
+ * How long a peer's report that it is MASTER stays valid. The time must cover a restart of the peer's supervisor. A
+ * restarting supervisor sends nothing at first, and then reports no MASTER role until its VRRP process responds. The
+ * time equals ten messages, and losing that many in a row indicates a real failure.
  */
 const CLAIM_LIFETIME_MS = 10_000;
 
-/** `unknown` means that some peer has not been reporting for long enough and could be MASTER. */
+/**
+ * Whether a peer is MASTER for a set of VIPs. `unknown` means that some peer has not been sending reports for long
+ * enough to rule out that it is MASTER.
+ */
 export type PeerMasterStatus = 'served' | 'not served' | 'unknown';
 
 export class PeerMasters {
@@ -27,6 +30,7 @@ export class PeerMasters {
   }
 
   /**
+   * Returns whether a peer is MASTER for a virtual router.
    * @param vips - all VIPs of the virtual router, because a peer reports only the first VIP in its own configuration
    */
   getStatus(vips: readonly string[], peers: readonly Peer[], nowMs: number): PeerMasterStatus {

@@ -3,7 +3,7 @@ import type { Journal } from '../runtime/journal.ts';
 import { findNewerPeer, isSilent, type Peer } from './peer-state.ts';
 
 export interface SyncTimes {
-  /** Monotonic ms. */
+  /** The current monotonic time in ms. */
   readonly nowMs: number;
   readonly wallMs: number;
   /** When this director started listening for peers. */
@@ -13,8 +13,8 @@ export interface SyncTimes {
 export class PeerMonitor {
   readonly #journal: Journal;
   /**
-   * Newer configurations up to this generation do not keep this director from becoming MASTER, because an operator has
-   * released that hold.
+   * The highest configuration generation that an operator has chosen to ignore. A peer's newer configuration up to this
+   * generation does not keep this director from becoming MASTER.
    */
   #ignoredGeneration = 0;
   #outdatedConfig: { readonly reason: string; readonly since: number } | null = null;
@@ -30,8 +30,9 @@ export class PeerMonitor {
   }
 
   /**
-   * Releases the hold for an outdated configuration, by ignoring the newer generations that are currently known.
-   * @returns true if the hold was active
+   * Allows this director to become MASTER although its configuration is outdated. The newer generations that are
+   * currently known are ignored from now on.
+   * @returns true if the outdated configuration was keeping this director from becoming MASTER
    */
   releaseOutdatedHold(generation: number, peers: readonly Peer[], times: SyncTimes): boolean {
     if (this.#outdatedConfig === null) return false;

@@ -54,8 +54,9 @@ export class PeerReceiver {
   }
 
   /**
+   * Checks a received datagram and returns its message.
    * @param bytes - the payload, or undefined if no key matches its signature
-   * @returns undefined if the message is rejected or replayed
+   * @returns the accepted message, or undefined if the message is rejected or replayed
    */
   receive(bytes: Uint8Array | undefined, source: Address, local: LocalState): AcceptedMessage | undefined {
     const peer = this.peers.find(({ address }) => address === source);

@@ -31,12 +31,13 @@ export interface LocalState {
 /** A message whose timestamp differs from the local clock by more than this is rejected as a possible replay. */
 const MAX_CLOCK_SKEW_MS = 60_000;
 /**
- * After this time any captured message is too old to replay, so a peer whose clock went backwards can be accepted
- * again.
+ * How long replay protection remembers a peer's last message. After this time, any captured message is too old to be
+ * accepted. The last message can then be forgotten, so that a peer whose clock went backwards is accepted again.
  */
 const REPLAY_WINDOW_MS = 2 * MAX_CLOCK_SKEW_MS;
 /**
- * A peer counts as unreachable after this long without a message. Ten lost messages in a row indicate a real failure.
+ * A peer counts as unreachable after this long without a message. The time equals ten messages, and losing that many in
+ * a row indicates a real failure.
  */
 const PEER_TIMEOUT_MS = 10_000;
 
@@ -55,8 +56,8 @@ export function findMessageProblem(
 }
 
 /**
- * Replay protection. The counter restarts with each agent process, and messages from an older process are never
- * accepted again.
+ * Returns whether a message is newer than the peer's last accepted message, and is therefore not a replay. The message
+ * counter restarts with each agent process, and messages from an older process are never accepted again.
  */
 export function isNewMessage(message: PeerSyncMessage, lastMessage: PeerMessage | null, nowMs: number): boolean {
   if (lastMessage === null || nowMs - lastMessage.atMs > REPLAY_WINDOW_MS) return true;
@@ -93,7 +94,7 @@ export function findMasterPeer(
   );
 }
 
-/** True if the peer has the same configuration and the same overrides. */
+/** True if the peer has the same configuration and the same overrides as this director. */
 export function isInSync({ lastMessage }: Peer, local: LocalState): boolean {
   return (
     lastMessage !== null &&

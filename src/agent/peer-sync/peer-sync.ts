@@ -27,11 +27,17 @@ import { SignedTransport } from './signed-transport.ts';
 const BROADCAST_INTERVAL_MS = 1_000;
 /** Rate limit for replies to a peer whose overrides differ. */
 const MIN_REPLY_INTERVAL_MS = 200;
-/** A long override list arrives in many datagrams. Collect them, so that the list is written to disk once. */
+/**
+ * How long to collect received overrides before merging them. A long override list arrives in many datagrams, and this
+ * delay lets it be written to disk once.
+ */
 const MERGE_DELAY_MS = 20;
-/** Datagrams per peer in one broadcast. A longer list continues in the next broadcast. */
+/**
+ * The maximum number of datagrams sent to each peer in one broadcast. If the override list needs more, the next
+ * broadcast sends the rest.
+ */
 const MAX_BATCHES = 64;
-/** How many hex digits of the hash are used. This is enough to rule out an accidental collision. */
+/** The number of hex digits kept from the hash of the overrides. This is enough to rule out an accidental collision. */
 const DIGEST_LENGTH = 32;
 
 export interface PeerSyncOptions {
@@ -44,7 +50,9 @@ export interface PeerSyncOptions {
   readonly masters: () => readonly string[];
   /** Returns the first VIP of each instance whose realservers this director cannot reach well. */
   readonly degradedVips: () => readonly string[];
-  /** Merges the overrides received from a peer. It must call {@link PeerSync.broadcast} if anything changed. */
+  /**
+   * Merges the overrides received from a peer. This callback must call {@link PeerSync.broadcast} if anything changed.
+   */
   readonly mergeOverrides: (remote: OverrideSet, from: string) => void;
   /** Called when the holds, which keep this director from becoming MASTER, may have changed. */
   readonly onChange: () => void;
@@ -110,7 +118,7 @@ export class PeerSync {
     this.#evaluate();
   }
 
-  /** Returns the holds that keep this director from becoming MASTER. */
+  /** Returns the current holds. Each hold is a reason why this director may not become MASTER. */
   holds(): Hold[] {
     const startupReason = this.#getStartupHoldReason();
     if (startupReason === null || this.#startMs === null) return this.#getOutdatedHolds();
@@ -157,8 +165,8 @@ export class PeerSync {
   }
 
   /**
-   * Releases the hold for an outdated configuration until an even newer generation appears.
-   * @returns true if the hold was active
+   * Allows this director to become MASTER despite its outdated configuration, until an even newer generation appears.
+   * @returns true if the outdated configuration was keeping this director from becoming MASTER
    */
   releaseOutdatedHold(): boolean {
     const wasHeld = this.#monitor.releaseOutdatedHold(

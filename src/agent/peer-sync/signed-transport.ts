@@ -9,14 +9,17 @@ import type { DatagramSocket, Datagrams } from '../kernel/peer-udp-sockets.ts';
 import { signDatagram, verifyDatagram } from './datagram-signature.ts';
 import { PeerSyncKeys } from './shared-keys.ts';
 
-/** No valid message is longer. */
+/** The maximum size of a valid peer sync datagram. */
 const MAX_DATAGRAM_BYTES = 16_384;
 
 export interface SignedTransportOptions {
   readonly datagrams: Datagrams;
   readonly keyPath: string;
   readonly wall: () => number;
-  /** @param bytes - the payload, or undefined if no key matches its signature */
+  /**
+   * Called for each received datagram.
+   * @param bytes - the payload, or undefined if no key matches its signature
+   */
   readonly onMessage: (bytes: Uint8Array | undefined, source: Address) => void;
 }
 
@@ -56,8 +59,8 @@ export class SignedTransport {
   }
 
   /**
-   * Sends one copy per key, oldest key first. A peer with only the old key accepts the first copy and then ignores the
-   * second.
+   * Sends a message once for each key, starting with the oldest key. A peer that has only the old key accepts the first
+   * copy and then ignores the second.
    */
   send(bytes: Uint8Array, to: Address): void {
     for (const key of this.#keys.all.toReversed()) this.#open?.socket.send(signDatagram(bytes, key), to);
@@ -73,7 +76,7 @@ export class SignedTransport {
     return this.#keys.id;
   }
 
-  /** Why nothing can be sent, or null. */
+  /** The reason why no datagram can be sent, or null if sending is possible. */
   get problem(): string | null {
     return this.hasKey ? this.#problem : this.#keys.error;
   }

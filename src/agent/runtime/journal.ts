@@ -7,7 +7,7 @@ import { toSingleLine } from '../../model/single-line-text.ts';
 import type { AgentEvent } from '../../model/status/event.ts';
 import { type EventCode, getEventKind } from '../../model/status/event-code.ts';
 
-/** sd-daemon(3), SD_ERR … SD_INFO. */
+/** The log priorities of sd-daemon(3), from SD_ERR to SD_INFO. */
 const PRIORITY = { error: 3, warning: 4, notice: 5, info: 6 } as const;
 
 /** Number of events kept in memory for later readers. */
@@ -71,7 +71,10 @@ export class Journal {
     return seq > this.#seq ? [...this.#events] : this.#events.filter((event) => event.seq > seq);
   }
 
-  /** @returns a function that unsubscribes */
+  /**
+   * Calls `subscriber` for each new event.
+   * @returns a function that unsubscribes
+   */
   subscribe(subscriber: (event: AgentEvent) => void): () => void {
     this.#subscribers.add(subscriber);
     return () => this.#subscribers.delete(subscriber);

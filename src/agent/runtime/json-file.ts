@@ -19,7 +19,7 @@ export function readJson(path: string): unknown {
 }
 
 /**
- * Writes with mode 0600, because a configuration contains keys.
+ * Writes a value to a JSON file. The file gets mode 0600, because a configuration contains secret keys.
  * @throws the I/O error, for example when the disk is full
  */
 export function writeJson(path: string, value: unknown): void {

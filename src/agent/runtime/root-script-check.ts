@@ -6,12 +6,15 @@ import { lstatSync, readlinkSync, type Stats } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { listExecutedFiles } from '../../model/config/files-executed-by-command.ts';
 
-/** The kernel's limit for one path lookup (path_resolution(7)). */
+/** The maximum number of symlinks that the kernel follows in one path lookup (path_resolution(7)). */
 const MAX_SYMLINKS = 40;
 const GROUP_OR_OTHER_WRITE = 0o022;
 const STICKY = 0o1000;
 
-/** @returns why the command must not run as root, or undefined if it is safe */
+/**
+ * Checks that only root can modify the files that a command executes.
+ * @returns why the command must not run as root, or undefined if it is safe
+ */
 export function findRootScriptProblem(command: readonly string[]): string | undefined {
   return listExecutedFiles(command)
     .map(findFileProblem)
@@ -58,8 +61,8 @@ function findWritableComponent(program: string): string | undefined {
 }
 
 /**
- * In a sticky folder, other users cannot replace root's files. For a symlink only the owner matters, because its mode
- * is ignored.
+ * Returns whether only root can modify a path component. A sticky folder is safe even if others can write to it,
+ * because they cannot replace root's files there. For a symlink only the owner matters, because its mode is ignored.
  */
 function isSafe(path: string, isProgram: boolean): boolean {
   const stats: Stats = lstatSync(path);

@@ -10,7 +10,10 @@ export interface RunningRelease {
   readonly version: string;
 }
 
-/** Both fields are `development` when running from a source checkout. */
+/**
+ * Returns the hash and version of the running release. Both are `development` when the agent runs from a source
+ * checkout.
+ */
 export function readRunningRelease(bundleFolder: string): RunningRelease {
   try {
     const folder = realpathSync(bundleFolder);

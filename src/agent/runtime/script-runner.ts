@@ -18,15 +18,15 @@ export interface Program {
 }
 
 export interface ProgramResult {
-  /** Why the program failed, or undefined. */
+  /** Why the program failed, or undefined if it succeeded. */
   readonly problem: string | undefined;
-  /** null if the program did not start, was killed or timed out. */
+  /** The program's exit code, or null if the program did not start, was killed or timed out. */
   readonly exitCode: number | null;
   /** The last part of the program's output. */
   readonly output: string;
 }
 
-/** Never rejects. Aborting the signal terminates the program. */
+/** Runs a program and returns its result. The promise never rejects. Aborting the signal terminates the program. */
 export type RunProgram = (program: Program, signal: AbortSignal) => Promise<ProgramResult>;
 
 /** Delay between SIGTERM and SIGKILL. */
@@ -34,12 +34,15 @@ const KILL_GRACE_MS = 1_000;
 /** How long to wait for output that is still in the pipes after the program has exited. */
 const OUTPUT_TIMEOUT_MS = 250;
 const MAX_OUTPUT_CHARS = 4_000;
-/** How much of the output fits in a journal line. */
+/** The maximum number of characters of a program's output that are logged. */
 const MAX_LOGGED_CHARS = 400;
 
 const ENVIRONMENT = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', LANG: 'C.UTF-8' };
 
-/** @param helper - path of lvs-run */
+/**
+ * Returns a function that runs a program as its configured user.
+ * @param helper - the path of the lvs-run program
+ */
 export function createProgramRunner(helper: string): RunProgram {
   return (program, signal) => {
     const unsafe = program.user === 'root' ? findRootScriptProblem(program.run) : undefined;
@@ -48,7 +51,10 @@ export function createProgramRunner(helper: string): RunProgram {
   };
 }
 
-/** @param helper - path of lvs-run */
+/**
+ * Returns a function that runs a script and reports only why it failed, or undefined on success.
+ * @param helper - the path of the lvs-run program
+ */
 export function createScriptRunner(helper: string): RunScript {
   const runProgram = createProgramRunner(helper);
   return async (script, signal) => (await runProgram(script, signal)).problem;

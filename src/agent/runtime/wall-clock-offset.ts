@@ -4,7 +4,10 @@
  */
 import type { Clock } from '../kernel/clock.ts';
 
-/** A smaller change in the offset is measurement jitter. A larger one means that the wall clock was stepped. */
+/**
+ * The threshold for detecting a step of the wall clock. If the offset between the two clocks changes by less than this,
+ * the change is treated as measurement jitter.
+ */
 const CLOCK_STEP_MS = 100;
 
 export class WallClockOffset {
@@ -15,7 +18,7 @@ export class WallClockOffset {
     this.#clock = clock;
   }
 
-  /** @returns a function that converts monotonic ms to epoch ms using the current offset */
+  /** Returns a function that converts monotonic ms to epoch ms, using the current offset between the two clocks. */
   getConverter(): (ms: number) => number {
     const now = this.#clock.wall() - this.#clock.now();
     if (Math.abs(now - this.#offsetMs) > CLOCK_STEP_MS) this.#offsetMs = now;

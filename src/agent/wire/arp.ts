@@ -13,7 +13,7 @@ import { formatMac } from './mac-address.ts';
 
 const BROADCAST = [0xff, 0xff, 0xff, 0xff, 0xff, 0xff];
 const ETHERTYPE_ARP = [0x08, 0x06];
-/** Ethernet, IPv4, address lengths 6 and 4. */
+/** The fixed start of an ARP message: hardware type Ethernet, protocol type IPv4, and the address lengths 6 and 4. */
 const HARDWARE_AND_PROTOCOL = [0x00, 0x01, 0x08, 0x00, 0x06, 0x04];
 const REQUEST = [0x00, 0x01];
 const NO_MAC = [0, 0, 0, 0, 0, 0];
@@ -25,9 +25,9 @@ const NO_ADDRESS = [0, 0, 0, 0];
 const FRAME_BYTES = 42;
 
 /**
- * Encodes a gratuitous ARP (RFC 5227 section 3, RFC 9568 section 8.1.2): a request with the VIP as both sender and
- * target, and the broadcast address as target MAC. keepalived sends the same bytes (vrrp_arp.c), so any switch or host
- * that works with keepalived accepts it.
+ * Encodes a gratuitous ARP (RFC 5227 section 3, RFC 9568 section 8.1.2). This is a request with the VIP as both sender
+ * and target, and with the broadcast address as target MAC. keepalived sends the same bytes (vrrp_arp.c), so any switch
+ * or host that works with keepalived accepts this frame.
  * @param mac - the MAC of the sending interface, or the virtual MAC
  * @throws RangeError if `mac` is not 6 bytes long or `address` is not IPv4
  */
@@ -37,8 +37,8 @@ export function encodeGratuitousArp(mac: Uint8Array, address: Address): Uint8Arr
 }
 
 /**
- * Encodes an ARP probe (RFC 5227 section 2.1.1). It asks who has an address without claiming it, so no neighbour table
- * changes.
+ * Encodes an ARP probe (RFC 5227 section 2.1.1). The probe asks who has an address but does not claim that address, so
+ * other hosts do not update their neighbour tables.
  * @param mac - the MAC of the sending interface
  * @throws RangeError if `mac` is not 6 bytes long or `address` is not IPv4
  */

@@ -3,7 +3,9 @@
  * kernel structures (little-endian on all supported CPUs).
  */
 
-/** The input is truncated or invalid. The cause is the peer or the network, not a bug in this program. */
+/**
+ * Thrown when received data is truncated or invalid. The cause is the peer or the network, not a bug in this program.
+ */
 export class MalformedError extends Error {
   constructor(message: string) {
     super(message);
@@ -11,7 +13,7 @@ export class MalformedError extends Error {
   }
 }
 
-/** Reads sequentially. Reading past the end throws MalformedError. */
+/** Reads values sequentially from a byte array. Reading past the end throws MalformedError. */
 export class Reader {
   readonly #view: DataView;
   readonly #bytes: Uint8Array;
@@ -42,7 +44,7 @@ export class Reader {
     return this.#view.getUint32(this.#advance(4));
   }
 
-  /** Exact up to 2^53. */
+  /** Reads a 64-bit unsigned integer in network byte order. The result is exact up to 2^53. */
   u64(): number {
     return Number(this.#view.getBigUint64(this.#advance(8)));
   }
@@ -59,12 +61,12 @@ export class Reader {
     return this.#view.getInt32(this.#advance(4), true);
   }
 
-  /** Exact up to 2^53. */
+  /** Reads a 64-bit unsigned integer in host byte order. The result is exact up to 2^53. */
   u64Host(): number {
     return Number(this.#view.getBigUint64(this.#advance(8), true));
   }
 
-  /** Returns a view of the input, not a copy. */
+  /** Reads the next `length` bytes. The result is a view of the input, not a copy. */
   bytes(length: number): Uint8Array {
     const start = this.#advance(length);
     return this.#bytes.subarray(start, start + length);
@@ -90,7 +92,7 @@ export class Reader {
   }
 }
 
-/** Appends to a buffer that grows as needed. */
+/** Appends binary values to a buffer that grows as needed. */
 export class Writer {
   #bytes: Uint8Array;
   #view: DataView;
@@ -123,7 +125,7 @@ export class Writer {
     return this;
   }
 
-  /** Exact up to 2^53. */
+  /** Writes a 64-bit unsigned integer in network byte order. Values are exact up to 2^53. */
   u64(value: number): this {
     const at = this.#extend(8);
     this.#view.setBigUint64(at, BigInt(value));
@@ -175,8 +177,8 @@ export class Writer {
   }
 
   /**
-   * Reserves `count` zero bytes and returns their offset. This method may replace the buffer and its DataView, so call
-   * it before you access either of them.
+   * Reserves `count` zero-filled bytes and returns their offset. This method may replace the buffer and its DataView,
+   * so call this method before you access the buffer or the DataView.
    */
   #extend(count: number): number {
     const start = this.#length;

@@ -7,15 +7,19 @@ import { parseAddress } from '../../model/address.ts';
 import { MalformedError, Reader } from './byte-cursor.ts';
 import { decodeBuffer } from './npm-decoder-adapter.ts';
 
-/** A decoder that reports the number of bytes it last consumed in `decode.bytes`. */
+/**
+ * A decoder of the `dns-packet` package. After each call, `decode.bytes` is the number of bytes that the call consumed.
+ */
 interface Codec<Value> {
   readonly decode: ((buffer: Buffer, offset: number) => Value) & { readonly bytes: number };
 }
 
 /**
- * The `dns-packet` decoders for names and records, which the package's type definitions omit. The package's decoder for
- * whole messages is not suitable. It ignores the declared length of most records, and it rejects a truncated response
- * that declares more records than are present.
+ * The `dns-packet` decoders for names and records. The cast is needed because the package's type definitions omit these
+ * decoders.
+ *
+ * The package's decoder for whole messages is not used, for two reasons. It ignores the declared length of most
+ * records, and it rejects a truncated response that declares more records than are present.
  */
 const codecs = dnsPacket as unknown as { name: Codec<string>; record(type: RecordType): Codec<unknown> };
 
@@ -31,7 +35,9 @@ export interface DnsQuestion {
 export interface DnsAnswer {
   readonly id: number;
   readonly isResponse: boolean;
-  /** The TC flag: the response did not fit, so records may be missing. */
+  /**
+   * Whether the TC flag is set. The flag means that the response did not fit in the message, so records may be missing.
+   */
   readonly isTruncated: boolean;
   readonly rcode: number;
   /** The question, with its name in lower case and without the trailing dot. null if the response has none. */
@@ -42,13 +48,16 @@ export interface DnsAnswer {
 
 export interface DnsRecord {
   readonly type: number;
-  /** Addresses are canonical, and names are in lower case without the trailing dot. Empty for unknown types. */
+  /**
+   * The data of the record as text fields, or an empty list for unknown record types. Addresses are in canonical form,
+   * and names are in lower case without the trailing dot.
+   */
   readonly fields: readonly string[];
 }
 
 const CLASS_IN = 1;
 const RESPONSE = 0x8000;
-/** RFC 1035 section 2.3.4. */
+/** The size limits for a label and for a whole domain name (RFC 1035 section 2.3.4). */
 const MAX_LABEL_BYTES = 63;
 const MAX_NAME_BYTES = 255;
 
@@ -68,7 +77,10 @@ export function encodeQuery(id: number, { name, type }: DnsQuestion): Uint8Array
   return Uint8Array.from(dnsPacket.encode({ id, flags: dnsPacket.RECURSION_DESIRED, questions: [{ name, type }] }));
 }
 
-/** @throws MalformedError */
+/**
+ * Decodes the header, the question and the answer section of a DNS response.
+ * @throws MalformedError
+ */
 export function decodeAnswer(bytes: Uint8Array): DnsAnswer {
   return decodeBuffer(bytes, (message) => {
     const reader = new Reader(message);
@@ -78,7 +90,7 @@ export function decodeAnswer(bytes: Uint8Array): DnsAnswer {
     const isTruncated = (flags & dnsPacket.TRUNCATED_RESPONSE) !== 0;
     const question = questions === 0 ? null : readEntryHeader(message, reader);
     const records: DnsRecord[] = [];
-    // A truncated response may declare the record count of the complete response.
+    // A truncated response may declare more records than it contains, so stop at the end of its data.
     for (let index = 0; index < answers && !(isTruncated && reader.remaining === 0); index++) {
       const record = readRecord(message, reader);
       if (record !== undefined) records.push(record);
@@ -134,8 +146,8 @@ function toFields(type: RecordType, data: unknown): string[] {
     }
     case 'SOA': {
       const { mname, rname, serial, refresh, retry, expire, minimum } = data as SoaData;
-      // The package escapes dots within a label, but only in the mailbox name. Remove that escaping, so that all names
-      // have the same format.
+      // The `dns-packet` package escapes dots within a label, but only in the mailbox name (`rname`). Remove that
+      // escaping, so that all names have the same format.
       const names = [mname, rname.replaceAll('\\.', '.')].map(formatName);
       return [...names, ...[serial, refresh, retry, expire, minimum].map(String)];
     }

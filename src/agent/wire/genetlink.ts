@@ -15,14 +15,20 @@ const SLAB_BYTES = 64 * 1024;
  */
 const scratch = new AttributeWriter(SLAB_BYTES);
 
-/** genlmsghdr: command u8 | version u8 | reserved u16, then attributes. */
+/**
+ * Encodes a generic netlink payload: the header genlmsghdr (`command u8 | version u8 | reserved u16`), followed by the
+ * attributes that `build` writes.
+ */
 export function encodeGeneric(command: number, version: number, build: (out: AttributeWriter) => void): Uint8Array {
   scratch.prefix(command, version, 0, 0);
   build(scratch);
   return scratch.done();
 }
 
-/** @throws MalformedError */
+/**
+ * Decodes the command and the attributes of a generic netlink payload.
+ * @throws MalformedError
+ */
 export function decodeGeneric(payload: Uint8Array): { readonly command: number; readonly attributes: Attributes } {
   const [command] = payload;
   if (command === undefined || payload.length < 4)
@@ -35,7 +41,10 @@ export function encodeFamilyRequest(name: string): Uint8Array {
   return encodeGeneric(CTRL_CMD_GETFAMILY, 1, (out) => out.text(CTRL_ATTR_FAMILY_NAME, name));
 }
 
-/** @throws MalformedError */
+/**
+ * Decodes the family ID from the kernel's reply to a lookup by name.
+ * @throws MalformedError
+ */
 export function decodeFamilyId(payload: Uint8Array): number {
   return decodeGeneric(payload).attributes.u16(CTRL_ATTR_FAMILY_ID);
 }

@@ -4,19 +4,22 @@ import { Writer } from './byte-cursor.ts';
 import { internetChecksum } from './checksum.ts';
 
 export interface Echo {
-  /** `id` and `sequence` are 16 bits each. */
+  /** The identifier of the echo message. This field and `sequence` are 16 bits each. */
   readonly id: number;
   readonly sequence: number;
-  /** The reply echoes the payload unchanged. */
+  /** The data of the echo request. The reply returns this data unchanged. */
   readonly payload: Uint8Array;
 }
 
 const REQUEST = { 4: 8, 6: 128 } as const;
 export const ECHO_REPLY = { 4: 0, 6: 129 } as const;
-/** Type, code, checksum, id and sequence. */
+/** The size in bytes of the ICMP echo header: type, code, checksum, identifier and sequence number. */
 const HEADER = 8;
 
-/** For ICMPv6 the kernel fills in the checksum, because it covers addresses that only the kernel knows. */
+/**
+ * Encodes an echo request. For ICMPv6 the kernel fills in the checksum, because the checksum covers addresses that only
+ * the kernel knows.
+ */
 export function encodeEchoRequest(family: Family, { id, sequence, payload }: Echo): Uint8Array {
   const out = new Writer(HEADER + payload.length).u8(REQUEST[family]).u8(0).u16(0).u16(id).u16(sequence).bytes(payload);
   if (family === 4) out.patchU16(2, internetChecksum(out.done()));
@@ -24,6 +27,7 @@ export function encodeEchoRequest(family: Family, { id, sequence, payload }: Ech
 }
 
 /**
+ * Parses an echo reply.
  * @param message - the ICMP message without the IP header; for ICMPv6 the kernel has already verified the checksum
  * @returns undefined if the message is not an echo reply or is corrupt
  */

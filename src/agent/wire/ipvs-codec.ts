@@ -46,7 +46,7 @@ const INET_ADDRESS_BYTES = 16;
 const PROTOCOLS = { tcp: 6, udp: 17, sctp: 132 } as const;
 const FAMILIES = { 4: 2, 6: 10 } as const;
 
-/** Encodes a change as a generic netlink payload. */
+/** Encodes a change to the IPVS table as a generic netlink payload. */
 export function encodeChange(change: IpvsChange): Uint8Array {
   return encodeCommand(COMMANDS[change.op], (out) => {
     if ('service' in change) {
@@ -104,7 +104,10 @@ function putService(out: AttributeWriter, service: IpvsService): void {
     .raw(SERVICE_ATTR.netmask, encodeNetmask(family, persistence?.prefixLength ?? (family === 4 ? 32 : 128)));
 }
 
-/** The attribute is a mask in network order for IPv4, but a prefix length in host order for IPv6. */
+/**
+ * Encodes the netmask attribute of an IPVS service. For IPv4 the value is a mask in network byte order. For IPv6 the
+ * value is a prefix length in host byte order.
+ */
 function encodeNetmask(family: Family, prefixLength: number): Uint8Array {
   if (family === 6) return new Writer(4).u32Host(prefixLength).done();
   return new Writer(4).u32(prefixLength === 0 ? 0 : (0xffff_ffff << (32 - prefixLength)) >>> 0).done();
@@ -173,7 +176,10 @@ function putDestination(out: AttributeWriter, destination: IpvsDestination): voi
     .u16(DESTINATION_ATTR.tunnelFlags, TUNNEL_CHECKSUMS.indexOf(tunnel.checksum));
 }
 
-/** @throws MalformedError */
+/**
+ * Decodes an IPVS destination and its counters.
+ * @throws MalformedError
+ */
 export function decodeDestination(payload: Uint8Array, serviceFamily: Family): DestinationEntry {
   const attributes = decodeGeneric(payload).attributes.nested(CMD_ATTR.destination);
   const familyNumber =
@@ -198,7 +204,10 @@ export function decodeDestination(payload: Uint8Array, serviceFamily: Family): D
   };
 }
 
-/** Kernels before 5.2 support only IPIP and omit the tunnel attributes. */
+/**
+ * Decodes the tunnel settings of a destination. If the tunnel attributes are missing, the type is IPIP, because kernels
+ * before 5.2 support only IPIP and omit these attributes.
+ */
 function decodeTunnel(attributes: Attributes): Tunnel {
   if (attributes.get(DESTINATION_ATTR.tunnelType) === undefined) return { type: 'ipip', port: 0, checksum: 'none' };
   const flags =

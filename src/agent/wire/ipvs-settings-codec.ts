@@ -23,7 +23,10 @@ export function decodeInfo(payload: Uint8Array): { readonly version: string; rea
   };
 }
 
-/** A null timeout is omitted, so the kernel leaves it unchanged. */
+/**
+ * Encodes a request to set the IPVS connection timeouts. A timeout that is null is omitted, so the kernel leaves that
+ * timeout unchanged.
+ */
 export function encodeTimeouts(timeouts: { readonly [Key in keyof IpvsTimeouts]: number | null }): Uint8Array {
   return encodeCommand(CMD.setConfig, (out) => {
     const put = (type: number, ms: number | null): void => {
@@ -35,7 +38,10 @@ export function encodeTimeouts(timeouts: { readonly [Key in keyof IpvsTimeouts]:
   });
 }
 
-/** @throws MalformedError */
+/**
+ * Decodes the IPVS connection timeouts.
+ * @throws MalformedError
+ */
 export function decodeTimeouts(payload: Uint8Array): IpvsTimeouts {
   const { attributes } = decodeGeneric(payload);
   return {
@@ -69,7 +75,10 @@ function encodeDaemonCommand(command: number, build: (out: AttributeWriter) => v
   return encodeCommand(command, (out) => out.nested(CMD_ATTR.daemon, build));
 }
 
-/** @throws MalformedError */
+/**
+ * Decodes the settings of an IPVS connection sync daemon.
+ * @throws MalformedError
+ */
 export function decodeDaemon(payload: Uint8Array): SyncDaemon {
   const attributes = decodeGeneric(payload).attributes.nested(CMD_ATTR.daemon);
   return {

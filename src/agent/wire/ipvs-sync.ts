@@ -24,16 +24,22 @@ const VERSION = 1;
 const HEADER_LENGTH = 8;
 const [TYPE_4, TYPE_6] = [0, 1];
 const TCP = 6;
-/** IP_VS_TCP_S_CLOSE */
+/** The IPVS state of a closed TCP connection (IP_VS_TCP_S_CLOSE). */
 const CLOSED = 6;
 /**
  * The connection flags IP_VS_CONN_F_INACTIVE, IP_VS_CONN_F_NOOUTPUT and IP_VS_CONN_F_DROUTE. With INACTIVE, the kernel
  * ignores the message if the connection now has another destination.
  */
 const FLAGS = 0x0100 | 0x0080 | 0x0003;
-/** The shortest possible timeout. 0 would select the default for the state. */
+/**
+ * The timeout for the closed connections. One second is the shortest possible value, because 0 would select the default
+ * timeout of the connection state.
+ */
 const TIMEOUT_SECONDS = 1;
-/** Every receiving daemon accepts this size, however low its configured maxlen is (start_sync_thread, min_mtu). */
+/**
+ * The maximum size of a sync message. Every receiving sync daemon accepts this size, even if its `maxlen` option is
+ * lower (see min_mtu in the kernel function start_sync_thread).
+ */
 const MAX_MESSAGE_BYTES = 1024;
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Value types for IPVS: services, destinations, counters and table changes. A kernel service is one listener or one
- * firewall mark (ipvsadm(8)). The netlink encoding is in ipvs-codec.ts.
+ * Value types for IPVS: services, destinations, counters and table changes. A service in the kernel is identified
+ * either by protocol, address and port, or by a firewall mark (ipvsadm(8)). The netlink encoding is in ipvs-codec.ts.
  */
 import { type Address, type Family, formatEndpoint, getFamily } from '../../model/address.ts';
 
@@ -21,11 +21,14 @@ export interface IpvsService {
   readonly schedulerFallback: boolean;
   /** Scheduler flag 2. For the sh and mh schedulers, this is the `port` option. */
   readonly schedulerPort: boolean;
-  /** Clients are grouped by `prefixLength` (32 or 128 for single clients). `timeoutMs` is a multiple of 1000. */
+  /**
+   * The persistence settings, or null if the service is not persistent. Clients whose addresses share the first
+   * `prefixLength` bits count as one client (use 32 or 128 for single addresses). `timeoutMs` is a multiple of 1000.
+   */
   readonly persistence: { readonly timeoutMs: number; readonly prefixLength: number } | null;
 }
 
-/** Only the kernel itself sets `local` and `bypass`. */
+/** The forwarding method of a destination. Only the kernel itself sets `local` and `bypass`. */
 export type Forwarding = 'dr' | 'nat' | 'tun' | 'local' | 'bypass';
 
 export interface Tunnel {
@@ -46,11 +49,11 @@ export interface IpvsDestination extends DestinationId {
   /** The connection limit, or 0 for no limit. */
   readonly upperThreshold: number;
   readonly lowerThreshold: number;
-  /** null unless `forward` is `tun`. */
+  /** The tunnel settings if `forward` is `tun`, otherwise null. */
   readonly tunnel: Tunnel | null;
 }
 
-/** Totals since the entry was created. Exact up to 2^53. */
+/** The traffic counters of an IPVS service or destination since it was created. The values are exact up to 2^53. */
 export interface IpvsStats {
   readonly connections: number;
   readonly inPackets: number;
@@ -61,8 +64,8 @@ export interface IpvsStats {
 
 export interface DestinationEntry {
   /**
-   * Rates per second, as the kernel estimates them over the last 8 s (net/netfilter/ipvs/ip_vs_est.c). Absent if all
-   * are 0.
+   * The traffic rates per second, as the kernel estimates them over the last 8 s (net/netfilter/ipvs/ip_vs_est.c).
+   * Absent if all rates are 0.
    */
   readonly rates?: IpvsStats;
   readonly destination: IpvsDestination;
@@ -88,7 +91,7 @@ export type IpvsChange =
     }
   | { readonly op: 'delete-destination'; readonly id: ServiceId; readonly destination: DestinationId };
 
-/** Kernel-wide connection timeouts, ms, multiples of 1000. */
+/** The connection timeouts that apply to all IPVS services, in milliseconds. Each value is a multiple of 1000. */
 export interface IpvsTimeouts {
   readonly tcpMs: number;
   readonly tcpFinMs: number;

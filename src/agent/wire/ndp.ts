@@ -30,7 +30,10 @@ const ROUTER = 0x8000_0000;
 const OVERRIDE = 0x2000_0000;
 /** The type of the target link-layer address option. Option lengths are in units of 8 bytes. */
 const TARGET_LINK_LAYER_ADDRESS = 2;
-/** Receivers drop a packet with a lower hop limit, because a router may have forwarded it (RFC 4861 section 7.1.2). */
+/**
+ * The hop limit of neighbour discovery packets. Receivers drop a packet with a lower hop limit, because a router may
+ * have forwarded that packet (RFC 4861 section 7.1.2).
+ */
 const HOP_LIMIT = 255;
 /** The size of a solicitation or advertisement without options. */
 const MESSAGE_BYTES = 24;
@@ -38,7 +41,7 @@ const MESSAGE_BYTES = 24;
 /**
  * Encodes an unsolicited neighbour advertisement. The Router and Override flags are set, and the Solicited flag is
  * clear. The source address is the VIP, which is already on the interface. keepalived sends the same bytes on a host
- * that forwards packets (vrrp_ndisc.c). On other hosts it clears the Router flag.
+ * that forwards packets (vrrp_ndisc.c). On other hosts, keepalived clears the Router flag.
  * @param mac - the MAC of the sending interface, or the virtual MAC
  * @returns the complete frame of 86 bytes
  * @throws RangeError if `mac` is not 6 bytes long or `address` is not IPv6
@@ -58,9 +61,9 @@ export function encodeNeighbourAdvertisement(mac: Uint8Array, address: Address):
 }
 
 /**
- * Encodes a duplicate address detection probe (RFC 4862 section 5.4.2). It asks who has an address without claiming it,
- * and the owner replies to all nodes. It has no options, so that neighbours do not update their caches (RFC 4861
- * section 4.3).
+ * Encodes a duplicate address detection probe (RFC 4862 section 5.4.2). The probe asks who has an address but does not
+ * claim that address. The host that has the address replies to all nodes. The probe has no options, so that neighbours
+ * do not update their caches (RFC 4861 section 4.3).
  * @param mac - the MAC of the sending interface
  * @returns the complete frame of 78 bytes
  * @throws RangeError if `mac` is not 6 bytes long or `address` is not IPv6
@@ -78,7 +81,7 @@ export function encodeDadSolicitation(mac: Uint8Array, address: Address): Uint8A
 
 export interface NeighbourClaim {
   readonly address: Address;
-  /** null if the advertisement has no link-layer address option. */
+  /** The MAC address from the advertisement's link-layer address option, or null if that option is missing. */
   readonly mac: string | null;
 }
 
@@ -97,7 +100,10 @@ export function parseNeighbourAdvertisement(message: Uint8Array): NeighbourClaim
   return { address: addressFromBytes(target), mac: mac === undefined ? null : formatMac(mac) };
 }
 
-/** Returns undefined if an option has length 0 or extends past the end. */
+/**
+ * Parses the options of a neighbour discovery message. Returns undefined if an option has length 0 or extends past the
+ * end of the message.
+ */
 function parseOptions(reader: Reader): { readonly type: number; readonly bytes: Uint8Array }[] | undefined {
   const options = [];
   while (reader.remaining > 0) {
@@ -118,8 +124,8 @@ function validateAndGetIp(mac: Uint8Array, address: Address): Uint8Array {
 }
 
 /**
- * Fills in the checksum over the pseudo-header (RFC 8200 section 8.1) and adds the IPv6 header and the Ethernet
- * multicast header (RFC 2464 section 7).
+ * Builds the Ethernet frame for an ICMPv6 message. Fills in the checksum, which includes the pseudo-header (RFC 8200
+ * section 8.1). Then adds the IPv6 header and the Ethernet multicast header (RFC 2464 section 7).
  */
 function buildFrame(mac: Uint8Array, source: Uint8Array, destination: Uint8Array, message: Writer): Uint8Array {
   const pseudoHeader = new Writer(40).bytes(source).bytes(destination).u32(message.length).u32(ICMPV6).done();

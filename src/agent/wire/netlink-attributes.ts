@@ -6,13 +6,13 @@ import { MalformedError } from './byte-cursor.ts';
 import { align, getU16, getU32, putU16, putU32 } from './host-byte-order.ts';
 
 const NLA_F_NESTED = 0x8000;
-/** Masks out NLA_F_NESTED and NLA_F_NET_BYTEORDER. */
+/** The mask that removes the flags NLA_F_NESTED and NLA_F_NET_BYTEORDER from an attribute type. */
 const NLA_TYPE_MASK = 0x3fff;
 
 /**
- * Writes attributes in order, including nested ones. Consecutive payloads share one large buffer (the slab). A batch
- * has tens of thousands of attributes, and allocating a buffer for each payload would cost more than writing the
- * payload.
+ * Writes netlink attributes in order, including nested attributes. Consecutive payloads share one large buffer, called
+ * the slab. The buffer is shared because a batch of requests has tens of thousands of attributes, and allocating a
+ * buffer for each payload would cost more than writing the payload.
  */
 export class AttributeWriter {
   readonly #slabBytes: number;
@@ -39,7 +39,7 @@ export class AttributeWriter {
     return this;
   }
 
-  /** Writes in network byte order, for ports. */
+  /** Writes a 16-bit attribute in network byte order. Port numbers use this order. */
   u16Network(type: number, value: number): this {
     const at = this.#header(type, 2);
     this.#bytes[at] = value >>> 8;
@@ -58,7 +58,10 @@ export class AttributeWriter {
     return this.raw(type, new TextEncoder().encode(`${value}\0`));
   }
 
-  /** @param size - pad the payload with zeros to this many bytes */
+  /**
+   * Writes an attribute whose value is the given bytes.
+   * @param size - pad the payload with zeros to this many bytes
+   */
   raw(type: number, payload: Uint8Array, size = payload.length): this {
     const at = this.#header(type, size);
     this.#bytes.set(payload, at);
@@ -66,7 +69,7 @@ export class AttributeWriter {
   }
 
   nested(type: number, build: (inner: AttributeWriter) => void): this {
-    // Keep the offset relative to the payload's start, because `build` may switch to a new slab.
+    // Store the offset relative to the start of the payload, because `build` may move the payload to a new buffer.
     const offset = this.#header(type | NLA_F_NESTED, 0) - 4 - this.#start;
     build(this);
     putU16(this.#bytes, this.#start + offset, this.#length - this.#start - offset);
@@ -87,7 +90,10 @@ export class AttributeWriter {
     return written;
   }
 
-  /** @returns the offset of the attribute's zero-filled value */
+  /**
+   * Writes an attribute header and reserves space for the value.
+   * @returns the offset of the attribute's zero-filled value
+   */
   #header(type: number, payloadLength: number): number {
     const at = this.#extend(4 + align(payloadLength));
     putU16(this.#bytes, at, 4 + payloadLength);
@@ -95,7 +101,10 @@ export class AttributeWriter {
     return at + 4;
   }
 
-  /** Slab bytes are never reused, so unwritten bytes are always zero. */
+  /**
+   * Reserves `count` bytes and returns their offset. The reserved bytes are always zero, because no part of the buffer
+   * is ever reused.
+   */
   #extend(count: number): number {
     if (this.#length + count > this.#bytes.length) {
       const partial = this.#bytes.subarray(this.#start, this.#length);
@@ -111,16 +120,19 @@ export class AttributeWriter {
 }
 
 /**
- * Looks up attributes by type, ignoring the flag bits. If a type is repeated the last one wins, as in the kernel. Only
- * offsets are stored: a table of 10,000 destinations has about 250,000 attributes, and creating a view of each would
- * cost more than reading them.
+ * Looks up netlink attributes by type, ignoring the flag bits. If a type is repeated, the last attribute is used, as in
+ * the kernel. The class stores only offsets, because creating a view of each attribute would cost more than reading it.
+ * A table of 10,000 destinations has about 250,000 attributes.
  */
 export class Attributes {
   readonly #bytes: Uint8Array;
   readonly #starts: number[] = [];
   readonly #ends: number[] = [];
 
-  /** @throws MalformedError */
+  /**
+   * Finds the position of each attribute in `bytes`.
+   * @throws MalformedError
+   */
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes;
     for (let at = 0; at < bytes.length; ) {
@@ -137,7 +149,10 @@ export class Attributes {
     }
   }
 
-  /** Returns a view, not a copy. */
+  /**
+   * Returns the value of an attribute, or undefined if the attribute is missing. The result is a view of the input, not
+   * a copy.
+   */
   get(type: number): Uint8Array | undefined {
     const start = this.#starts[type];
     return start === undefined ? undefined : this.#bytes.subarray(start, this.#ends[type]);
@@ -160,7 +175,7 @@ export class Attributes {
     return getU16(this.#bytes, this.#locate(type, 2));
   }
 
-  /** Reads in network byte order, for ports. */
+  /** Reads a 16-bit attribute in network byte order. Port numbers use this order. */
   u16Network(type: number): number {
     const host = this.u16(type);
     return ((host & 0xff) << 8) | (host >>> 8);
@@ -170,7 +185,7 @@ export class Attributes {
     return getU32(this.#bytes, this.#locate(type, 4));
   }
 
-  /** Exact up to 2^53. */
+  /** Reads a 64-bit unsigned attribute. The result is exact up to 2^53. */
   u64(type: number): number {
     const at = this.#locate(type, 8);
     return getU32(this.#bytes, at) + getU32(this.#bytes, at + 4) * 0x1_0000_0000;
@@ -192,7 +207,10 @@ export class Attributes {
   }
 }
 
-/** @throws MalformedError */
+/**
+ * Decodes a sequence of netlink attributes.
+ * @throws MalformedError
+ */
 export function decodeAttributes(bytes: Uint8Array): Attributes {
   return new Attributes(bytes);
 }

@@ -16,7 +16,10 @@ export const NLM_F_REPLACE = 0x100;
 export const NLM_F_EXCL = 0x200;
 export const NLM_F_DUMP = 0x300;
 export const NLM_F_CREATE = 0x400;
-/** Acknowledgement flags. CAPPED: the request is not echoed in full. ACK_TLVS: attributes follow. */
+/**
+ * The flags of an acknowledgement. NLM_F_CAPPED means that the request is not echoed in full. NLM_F_ACK_TLVS means that
+ * attributes follow.
+ */
 const NLM_F_CAPPED = 0x100;
 const NLM_F_ACK_TLVS = 0x200;
 
@@ -33,7 +36,10 @@ export interface NetlinkMessage {
   readonly payload: Uint8Array;
 }
 
-/** Encodes requests as one datagram. The port field stays 0, and the kernel fills it in. */
+/**
+ * Encodes netlink requests as one datagram. The port field of each header is left at 0, because the kernel fills in
+ * that field.
+ */
 export function encodeMessages(messages: readonly NetlinkMessage[]): Uint8Array {
   const total = messages.reduce((sum, { payload }) => sum + NLMSG_HEADER + align(payload.length), 0);
   const out = new Uint8Array(total);
@@ -69,14 +75,14 @@ export function decodeMessages(datagram: Uint8Array): NetlinkMessage[] {
 
 /** The content of an NLMSG_ERROR message. errno 0 means success. */
 export interface Acknowledgement {
-  /** Positive errno or 0. */
+  /** The error number as a positive value, or 0 on success. */
   readonly errno: number;
   /** The kernel's error message, if it sent one. */
   readonly text: string | undefined;
 }
 
 /**
- * Decodes NLMSG_ERROR, or NLMSG_DONE, which ends a dump and also carries an errno.
+ * Decodes the errno and the error text of an NLMSG_ERROR or NLMSG_DONE message. NLMSG_DONE ends a dump.
  * @throws MalformedError
  */
 export function decodeAcknowledgement({ type, flags, payload }: NetlinkMessage): Acknowledgement {

@@ -23,7 +23,9 @@ export interface PeerOverrideEntry {
   readonly realserver: string;
   /** The service that the override applies to, or null for every service. */
   readonly service: string | null;
-  /** null marks a tombstone: the override was removed. */
+  /**
+   * The weight that overrides the configured weight. null means that this entry records the removal of the override.
+   */
   readonly weight: number | null;
   readonly owner: string;
   readonly reason: string | null;
@@ -34,13 +36,13 @@ export interface PeerOverrideEntry {
 export interface PeerSyncMessage {
   readonly cluster: string;
   readonly director: string;
-  /** When the sender's process started, in epoch ms. Together with `counter` it identifies the message uniquely. */
+  /** When the sender's process started, in epoch ms. This time and `counter` together identify the message uniquely. */
   readonly startedAt: number;
   readonly counter: number;
   readonly sentAt: number;
   readonly generation: number;
   readonly hash: string;
-  /** A digest of the sender's override set. It is equal on directors that are in sync. */
+  /** A hash of all weight overrides that the sender has. Directors that have the same overrides send the same hash. */
   readonly digest: string;
   /**
    * The first address of each virtual router for which the sender is MASTER. Addresses are used because instance names
@@ -60,7 +62,7 @@ const VERSION = 1;
 const FIXED_BYTES = 40;
 /** The type code of the optional message part that carries `degradedVips`. */
 const PART_DEGRADED = 1;
-/** Entry flags. A cleared bit means that the field is null. */
+/** The flags of a weight override entry. If a flag is not set, the corresponding field of the entry is null. */
 const [HAS_SERVICE, HAS_WEIGHT, HAS_REASON, HAS_UNTIL] = [1, 2, 4, 8] as const;
 
 /**
@@ -82,7 +84,7 @@ export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
   return writer.done();
 }
 
-/** Encodes a single entry. Callers also use it to measure the entry's size. */
+/** Encodes one weight override entry. Callers also use this function to measure the size of an entry. */
 export function encodeEntry(entry: PeerOverrideEntry): Uint8Array {
   const { service, weight, reason, until } = entry;
   const flags =
@@ -100,7 +102,8 @@ export function encodeEntry(entry: PeerOverrideEntry): Uint8Array {
 }
 
 /**
- * Unknown parts after the entries come from a newer release and are skipped.
+ * Decodes a message from another director, without its HMAC. Unknown optional parts at the end are skipped, because
+ * they come from a newer release.
  * @throws MalformedError if the message is truncated, has another protocol or version, or contains invalid UTF-8
  */
 export function decodePeerMessage(bytes: Uint8Array): PeerSyncMessage {

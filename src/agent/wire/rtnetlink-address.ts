@@ -49,7 +49,7 @@ export interface AddressMessage {
   readonly updatedCs: number;
 }
 
-/** A request to add an address. A request to delete one uses only the first three fields. */
+/** A request to add or delete an address. A request to delete an address uses only the first three fields. */
 export interface AddressRequestMessage {
   readonly ifindex: number;
   readonly address: Address;
@@ -60,7 +60,7 @@ export interface AddressRequestMessage {
   readonly validSeconds: number | null;
 }
 
-/** Encodes a request for the addresses of all families. */
+/** Encodes a request that lists the interface addresses of all address families. */
 export function encodeAddressDump(): Uint8Array {
   return formatAddress({});
 }
@@ -79,8 +79,8 @@ export function encodeAddress(request: AddressRequestMessage): Uint8Array {
     // Skip duplicate address detection (RFC 4862). The VIP would be unusable during the detection, and VRRP has already
     // decided which router gets the address.
     ...(isIpv6 ? { flags: { nodad: true } as const } : {}),
-    // Deprecate an IPv6 VIP, so that the host does not use it as a source address (RFC 6724 rule 3). For IPv4 the
-    // source is the interface's first address, which is not a VIP.
+    // Mark an IPv6 VIP as deprecated, so that the host does not use the VIP as a source address (RFC 6724 rule 3). IPv4
+    // does not need this, because the host uses the interface's first address, which is not a VIP.
     cacheInfo: { ifaPrefered: isIpv6 ? 0 : valid, ifaValid: valid },
   };
   const out = new AttrStream();
@@ -88,7 +88,10 @@ export function encodeAddress(request: AddressRequestMessage): Uint8Array {
   return Uint8Array.from(Buffer.concat(out.bufs));
 }
 
-/** @throws MalformedError, also if the family is neither IPv4 nor IPv6 */
+/**
+ * Decodes an interface address from an rtnetlink message.
+ * @throws MalformedError if the message is invalid, or if the family is neither IPv4 nor IPv6
+ */
 export function decodeAddress(payload: Uint8Array): AddressMessage {
   const { data, attrs } = decodeBuffer(payload, parseAddressMessage);
   const family = decodeFamily(data.family);

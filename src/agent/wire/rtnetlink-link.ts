@@ -33,7 +33,7 @@ const AF_INET6 = 10;
 /** The size of struct ifinfomsg. */
 const HEADER_BYTES = 16;
 
-/** uapi/linux/if_link.h. */
+/** The types of link attributes (IFLA_* in uapi/linux/if_link.h). */
 const IFLA = { address: 1, ifname: 3, mtu: 4, link: 5, linkinfo: 18, ifalias: 20 } as const;
 const IFLA_INET_CONF = 1;
 const MACVLAN_MODE_VEPA = 2;
@@ -46,13 +46,13 @@ export type Ipv4Settings = Readonly<Partial<Record<keyof typeof IPV4_SETTINGS, n
 export interface LinkMessage {
   readonly index: number;
   readonly name: string;
-  /** Administratively up (IFF_UP). */
+  /** Whether the link is administratively up (IFF_UP). */
   readonly up: boolean;
-  /** Operational: up, with a carrier, and not dormant (IFF_RUNNING). */
+  /** Whether the link is operational: it is up, has a carrier, and is not dormant (IFF_RUNNING). */
   readonly running: boolean;
-  /** IFF_LOWER_UP. */
+  /** Whether the link has a carrier (IFF_LOWER_UP). */
   readonly carrier: boolean;
-  /** For example `02:00:00:00:00:01`. Empty if the link has no Ethernet address. */
+  /** The MAC address, such as `02:00:00:00:00:01`. Empty if the link has no Ethernet address. */
   readonly mac: string;
   readonly mtu: number;
   /** The link's description (IFLA_IFALIAS), or an empty string. */
@@ -61,12 +61,18 @@ export interface LinkMessage {
   readonly macvlan: { readonly baseIndex: number; readonly isVepa: boolean } | null;
 }
 
-/** Encodes a request for all links. The kernel's strict check requires the complete, zeroed header. */
+/**
+ * Encodes a request that lists all links. The request has a complete header filled with zeros, because the kernel's
+ * strict checking requires this header.
+ */
 export function encodeLinkDump(): Uint8Array {
   return encodeLink({}, {});
 }
 
-/** @throws MalformedError */
+/**
+ * Decodes a link from an rtnetlink message.
+ * @throws MalformedError
+ */
 export function decodeLink(payload: Uint8Array): LinkMessage {
   return decodeBuffer(payload, (buffer) => {
     const { index = 0, flags = {} } = parseLink(buffer.subarray(0, HEADER_BYTES));
@@ -87,8 +93,9 @@ export function decodeLink(payload: Uint8Array): LinkMessage {
 }
 
 /**
- * Parses only the link attributes that the agent uses. The package's parseLinkAttrs also validates statistics, SR-IOV
- * and XDP attributes. An unexpected layout in any of them, on any link of the host, would fail the whole dump.
+ * Parses only the link attributes that the agent uses. The function parseLinkAttrs of the `netlink` package is not
+ * used, because it also validates statistics, SR-IOV and XDP attributes. An unexpected layout in one of those
+ * attributes, on any link of the host, would make the listing of all links fail.
  */
 function parseUsedAttributes(buffer: Buffer): LinkAttrs {
   return getObject<LinkAttrs>(buffer, {
@@ -101,13 +108,19 @@ function parseUsedAttributes(buffer: Buffer): LinkAttrs {
   });
 }
 
-/** Accepts only Ethernet addresses. A tunnel has an IP address in this attribute, and the loopback has zeros. */
+/**
+ * Returns the MAC address of a link, or an empty string if the link has no Ethernet address. For example, the address
+ * attribute of a tunnel contains an IP address, and that of the loopback contains zeros.
+ */
 function decodeMac(bytes: Uint8Array | undefined): string {
   if (bytes?.length !== 6 || bytes.every((byte) => byte === 0)) return '';
   return formatMac(bytes);
 }
 
-/** The event for a deleted link may lack the mode and the parent. */
+/**
+ * Returns the parent interface and the mode of a macvlan, or null for other links. The kernel's message about a deleted
+ * link may lack the mode and the parent.
+ */
 function decodeMacvlan({ linkinfo, link }: LinkAttrs): LinkMessage['macvlan'] {
   const info = linkinfo === undefined ? undefined : parseInfo(linkinfo);
   if (info?.kind !== 'macvlan') return null;
@@ -118,7 +131,7 @@ function decodeMacvlan({ linkinfo, link }: LinkAttrs): LinkMessage['macvlan'] {
 export interface MacvlanRequest {
   readonly name: string;
   readonly baseIndex: number;
-  /** For example `00:00:5e:00:01:33`. */
+  /** The MAC address of the new interface, such as `00:00:5e:00:01:33`. */
   readonly mac: string;
 }
 
@@ -135,7 +148,10 @@ export function encodeMacvlan({ name, baseIndex, mac }: MacvlanRequest): Uint8Ar
   return encodeLink({}, { ifname: name, link: putU32(baseIndex), address, linkinfo });
 }
 
-/** This request and the next three identify the link by name, because the index of a new link is not known yet. */
+/**
+ * Encodes a request to set the description (alias) of a link. This request and the next three identify the link by
+ * name, because the index of a new link is not known yet.
+ */
 export function encodeAlias(name: string, alias: string): Uint8Array {
   return encodeLink({}, { ifname: name, ifalias: alias });
 }
@@ -145,7 +161,8 @@ export function encodeIpv4Settings(name: string, settings: Ipv4Settings): Uint8A
     Object.entries(settings).map(([key, value]) => [IPV4_SETTINGS[key as keyof Ipv4Settings], value]),
   );
   const data = concatenate(putMap(values, putU32));
-  // The package's typed formatters never set NLA_F_NESTED, which strict validation in the kernel requires.
+  // Format this attribute explicitly as nested. Strict validation in the kernel requires NLA_F_NESTED, but the typed
+  // formatters of the `netlink` package never set this flag.
   const conf = concatenate(formatAttribute({ type: IFLA_INET_CONF, nested: true, data }));
   return encodeLink({}, { ifname: name, afSpec: new Map([[AF_INET, conf]]) });
 }
@@ -160,7 +177,10 @@ export function encodeUp(name: string, up: boolean): Uint8Array {
   return encodeLink({ flags: up ? { up } : {}, change: { up: true } }, { ifname: name });
 }
 
-/** Identifies the link by index, so that a newer link with the same name is not deleted. */
+/**
+ * Encodes a request to delete a link. The request identifies the link by index, so that a newer link with the same name
+ * is not deleted.
+ */
 export function encodeLinkRemoval(index: number): Uint8Array {
   return encodeLink({ index }, {});
 }
@@ -170,8 +190,8 @@ function encodeLink(data: Link, attrs: LinkAttrs): Uint8Array {
 }
 
 /**
- * Serializes the output of one of the package's formatters and pads it to a multiple of 4 bytes. The package omits the
- * padding after the last attribute.
+ * Serializes the output of a formatter of the `netlink` package, and pads the result to a multiple of 4 bytes. The
+ * padding is needed because the package omits it after the last attribute.
  */
 function concatenate(data: StreamData): Buffer {
   const out = new AttrStream();

@@ -30,15 +30,18 @@ const MAC_BYTES = 16;
 const PSEUDO_HEADER_BYTES = 20;
 const CHECKSUM_OFFSET = 6;
 
-/** Computes HMAC-SHA256 (RFC 2104, 32 bytes). It is passed in because this folder does not import Node modules. */
+/**
+ * A function that computes HMAC-SHA256 (RFC 2104, 32 bytes). Callers supply this function, because the code in this
+ * folder does not import Node modules.
+ */
 export type HmacSha256 = (key: Uint8Array, bytes: Uint8Array) => Uint8Array;
 
 export interface Trailer {
   /** The key ID. A valid sender uses 1 to 255. */
   readonly keyId: number;
-  /** 64 bits: seconds, fraction, counter. */
+  /** The 64-bit sequence number. It consists of the seconds since 1970, the fraction of a second, and a counter. */
   readonly sequence: bigint;
-  /** 16 bytes. */
+  /** The first 16 bytes of the HMAC. */
   readonly mac: Uint8Array;
 }
 

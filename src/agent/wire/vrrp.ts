@@ -27,7 +27,10 @@ export const VRRP_PROTOCOL = 112;
 
 const TYPE_ADVERTISEMENT = 1;
 const FIXED_BYTES = 8;
-/** Present in every version 2 packet, authenticated or not (RFC 3768 section 5.3.10). */
+/**
+ * The size of the authentication data. Every version 2 packet has this field, even if it does not use authentication
+ * (RFC 3768 section 5.3.10).
+ */
 const AUTHENTICATION_BYTES = 8;
 const NO_TRAILER: Uint8Array = new Uint8Array(0);
 const MS_PER_SECOND = 1000;
@@ -36,23 +39,31 @@ const MS_PER_CENTISECOND = 10;
 export interface Advertisement {
   readonly version: 2 | 3;
   readonly vrid: number;
-  /** 0 means that the sender is giving up the MASTER role; 255 means that it owns the addresses. */
+  /**
+   * The priority of the sender. 0 means that the sender is giving up the MASTER role. 255 means that the sender is the
+   * address owner.
+   */
   readonly priority: number;
-  /** A valid packet has at least one address. */
+  /** The advertised VIPs. A valid packet has at least one address. */
   readonly addresses: readonly Address[];
   /**
    * The advertisement interval. In version 2 it is a multiple of 1000, up to 255,000. In version 3 it is a multiple of
    * 10, up to 40,950.
    */
   readonly advertIntervalMs: number;
-  /** Version 2 only, null in version 3. */
+  /** The authentication type and data in version 2. Always null in version 3. */
   readonly authentication: Authentication | null;
 }
 
-/** RFC 2338 section 5.3.6: 0 none, 1 simple text password. */
+/**
+ * The authentication fields of a version 2 packet. Type 0 means no authentication, and type 1 means a simple text
+ * password (RFC 2338 section 5.3.6).
+ */
 export interface Authentication {
   readonly type: number;
-  /** At most 8 bytes as Latin-1 characters, without trailing zeros. */
+  /**
+   * The authentication data, such as the password: at most 8 bytes as Latin-1 characters, without trailing zero bytes.
+   */
   readonly data: string;
 }
 
@@ -68,10 +79,14 @@ export type ParseProblem = 'truncated' | 'version' | 'type' | 'no-addresses' | '
 
 export type ParseResult =
   | { readonly ok: true; readonly advertisement: Advertisement; readonly checksum: ChecksumForm }
-  /** `vrid` and `version` are set if they could be read, so that the error is counted for the right instance. */
+  /**
+   * The result for an invalid packet. `vrid` and `version` are set if they could be read, so that the error is counted
+   * for the right instance.
+   */
   | { readonly ok: false; readonly problem: ParseProblem; readonly vrid?: number; readonly version?: number };
 
 /**
+ * Encodes a VRRP advertisement.
  * @param makeTrailer - builds the HMAC trailer (vrrp-hmac.ts) from the message, before the checksum is filled in
  * @throws RangeError if a field is out of range, which is a bug in the caller
  */
@@ -108,8 +123,8 @@ export function encodeAdvertisement(
 }
 
 /**
- * Never throws, whatever the input.
- * @param bytes - the message without its trailer
+ * Parses a VRRP advertisement. Never throws, even if the input is invalid.
+ * @param bytes - the message without its HMAC trailer
  * @param trailer - the bytes that followed the message
  */
 export function parseAdvertisement(bytes: Uint8Array, endpoints: Endpoints, trailer = NO_TRAILER): ParseResult {
@@ -155,7 +170,10 @@ function readAddresses(bytes: Uint8Array, family: Family, count: number): Addres
   });
 }
 
-/** Returns the checksum form that matches the packet, or undefined if none does. */
+/**
+ * Returns the form of the packet's checksum (with or without the pseudo-header), or undefined if the checksum is wrong
+ * in both forms.
+ */
 function findChecksumForm(
   bytes: Uint8Array,
   trailer: Uint8Array,
@@ -168,12 +186,18 @@ function findChecksumForm(
   return forms.find((form) => isSameChecksum(messageChecksum(bytes, trailer, form, endpoints), stored));
 }
 
-/** 0x0000 and 0xffff are the same number in ones' complement (RFC 1071 section 1). */
+/**
+ * Whether two checksums are equal. 0x0000 and 0xffff count as equal, because they are the same number in ones'
+ * complement (RFC 1071 section 1).
+ */
 function isSameChecksum(computed: number, stored: number): boolean {
   return computed === stored || (computed % 0xffff === 0 && stored % 0xffff === 0);
 }
 
-/** Version 2 never uses a pseudo-header, and IPv6 always does (RFC 9568 section 5.2.8). */
+/**
+ * Returns whether the checksum is computed with or without the pseudo-header. Version 2 never uses the pseudo-header,
+ * and IPv6 always uses it (RFC 9568 section 5.2.8). `form` therefore applies only to version 3 over IPv4.
+ */
 function selectChecksumForm(version: 2 | 3, form: ChecksumForm, endpoints: Endpoints): ChecksumForm {
   if (version === 2) return 'plain';
   return getFamily(endpoints.source) === 6 ? 'pseudo-header' : form;
@@ -181,7 +205,7 @@ function selectChecksumForm(version: 2 | 3, form: ChecksumForm, endpoints: Endpo
 
 /**
  * Computes the VRRP checksum. Over IPv6 the checksum includes the HMAC trailer, because the kernel computes the
- * checksum. Over IPv4 it does not, as in keepalived 2.4.2.
+ * checksum. Over IPv4 the checksum excludes the trailer, as in keepalived 2.4.2.
  */
 function messageChecksum(bytes: Uint8Array, trailer: Uint8Array, form: ChecksumForm, endpoints: Endpoints): number {
   const message = bytes.slice();

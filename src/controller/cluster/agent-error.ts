@@ -17,7 +17,7 @@ function extractErrorMessage(body: string): string {
     const value: unknown = JSON.parse(body);
     if (typeof value === 'object' && value !== null && 'error' in value) return String(value.error);
   } catch {
-    // The body is not JSON, so show it as text.
+    // The body is not JSON, so return it as plain text.
   }
   return body.trim().slice(0, 300);
 }

@@ -4,10 +4,16 @@
  */
 import type { Connect, Connection } from '../transport/ssh/connection.ts';
 
-/** A handshake with a healthy host takes at most a second, even over a long distance. */
+/**
+ * How long the other hosts may take to connect after the first host has connected. An SSH handshake with a healthy host
+ * takes at most a second, even over a long distance.
+ */
 const GRACE_MS = 5_000;
 
-/** @param graceMs - how long the other hosts may take after the first one has connected */
+/**
+ * Wraps `connect` so that the remaining connection attempts fail shortly after the first host has connected.
+ * @param graceMs - how long the other hosts may take after the first host has connected
+ */
 export function withConnectDeadline(connect: Connect, graceMs = GRACE_MS): Connect {
   const first = Promise.withResolvers<void>();
   return async (host, options = {}) => {

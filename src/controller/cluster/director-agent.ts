@@ -10,7 +10,7 @@ import type { Connection } from '../transport/ssh/connection.ts';
 import { parseAgentError } from './agent-error.ts';
 import { HostError } from './host-failure.ts';
 
-/** Every method can throw HostError or a transport error. */
+/** A client for the agent on one director. Every method can throw HostError or an SSH transport error. */
 export interface DirectorAgent {
   readonly name: string;
   state(): Promise<AgentState>;

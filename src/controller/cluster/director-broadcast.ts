@@ -14,7 +14,10 @@ const AGENT_TIMEOUT_MS = 30_000;
 
 /** A director that rejected the request or stopped responding later. */
 export interface DirectorFailure extends HostFailure {
-  /** Whether the director acknowledged the request, so that it stays in effect there. */
+  /**
+   * Whether the director acknowledged the request. If so, the request stays in effect on that director despite the
+   * failure.
+   */
   readonly knows: boolean;
 }
 
@@ -40,7 +43,7 @@ export class DirectorBroadcast {
     return [...this.#unresponsiveSince.keys()];
   }
 
-  /** Whether every remaining director responded to the last poll. */
+  /** Whether every director that has not failed responded to the last poll. */
   get isComplete(): boolean {
     return this.#unresponsiveSince.size === 0;
   }
@@ -81,7 +84,7 @@ export class DirectorBroadcast {
     );
   }
 
-  /** Records a failure. Several failures of one director are merged into one entry. */
+  /** Records that a director has failed. Several failures of one director are merged into one entry. */
   fail(director: string, error: unknown, knows = true): void {
     const failure = toHostFailure(director, error);
     const index = this.failures.findIndex(({ host }) => host === director);
@@ -106,8 +109,8 @@ export class DirectorBroadcast {
   }
 
   /**
-   * Tolerates an agent error for a while, because the agent may be restarting. If the connection is broken, the
-   * director counts as failed immediately.
+   * Handles an error from polling a director. An error from the agent is tolerated for a while, because the agent may
+   * be restarting. If the connection is broken, the director counts as failed immediately.
    */
   #handlePollError(director: string, error: unknown): void {
     const nowMs = this.#time.now();

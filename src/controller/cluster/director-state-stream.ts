@@ -14,7 +14,7 @@ import type { Target } from './read-hosts.ts';
 
 export type LiveUpdate =
   | { readonly type: 'state'; readonly director: string; readonly state: AgentState }
-  /** No state is available. `view.silence` gives the reason, unless the director runs keepalived. */
+  /** The director's state is not available. `view.silence` gives the reason, unless the director runs keepalived. */
   | { readonly type: 'silent'; readonly view: DirectorView }
   | { readonly type: 'event'; readonly event: AgentEvent };
 
@@ -23,7 +23,10 @@ export interface LiveOptions {
   readonly onUpdate: (update: LiveUpdate) => void;
 }
 
-/** An agent is considered unreachable if it sends nothing for the update interval plus this time. */
+/**
+ * The time to wait for data from an agent, in addition to the update interval. An agent that sends nothing for longer
+ * is considered unreachable.
+ */
 const STREAM_TIMEOUT_MS = 5_000;
 const CONNECT_TIMEOUT_MS = 8_000;
 const MIN_RETRY_MS = 500;
@@ -50,19 +53,22 @@ export class LiveDirector {
     this.#everyMs = options.everyMs;
   }
 
-  /** The connection for other requests, or null while the director is unreachable. */
+  /**
+   * The SSH connection to the director, which callers can use for their own requests. null while the director is
+   * unreachable.
+   */
   get connection(): Connection | null {
     return this.#connection;
   }
 
-  /** Changes the update interval, which restarts the stream. */
+  /** Changes the interval at which the agent sends its state. A change restarts the state stream. */
   setUpdateInterval(everyMs: number): void {
     if (everyMs === this.#everyMs) return;
     this.#everyMs = everyMs;
     this.#streaming.abort();
   }
 
-  /** Follows the director until {@link end} is called. Never rejects. */
+  /** Receives the director's state and events until {@link end} is called. The returned promise never rejects. */
   async follow(): Promise<void> {
     const { signal } = this.#ended;
     while (!signal.aborted) {
@@ -92,7 +98,9 @@ export class LiveDirector {
     await connection?.close().catch(() => undefined);
   }
 
-  /** Streams the state until the agent stops sending. A change of interval restarts the stream. */
+  /**
+   * Receives the agent's state until the agent stops sending. If the update interval changes, the stream is restarted.
+   */
   async #streamState(connection: Connection): Promise<void> {
     const client = createAgentClient(this.name, createDialer(connection));
     while (!this.#ended.signal.aborted) {
@@ -118,7 +126,7 @@ export class LiveDirector {
     }
   }
 
-  /** Streams events in parallel with the state. */
+  /** Receives the agent's events. This stream runs in parallel with the state stream. */
   async #streamEvents(client: ReturnType<typeof createAgentClient>, signal: AbortSignal): Promise<void> {
     try {
       for await (const line of client.stream(`/v1/events?follow&since=${this.#seq}`, { signal })) {

@@ -14,7 +14,10 @@ const MAX_RETRY_DELAY_MS = 15_000;
 
 export interface EventListener {
   readonly onEvent: (event: AgentEvent) => void;
-  /** Called once when the event stream is lost. It is not called again until the stream has been restored. */
+  /**
+   * Called when the event stream is lost. The callback is not called again until the stream has been restored and is
+   * lost once more.
+   */
   readonly onLost: (failure: HostFailure) => void;
   readonly onBack: () => void;
 }
@@ -34,7 +37,9 @@ export async function fetchStoredEvents(target: Target, connect: Connect, signal
   }
 }
 
-/** Delivers the stored events and then new ones, until the signal is aborted. Never throws. */
+/**
+ * Delivers the events that a director has stored, and then its new events, until the signal is aborted. Never throws.
+ */
 export async function followEvents(
   target: Target,
   connect: Connect,
@@ -69,7 +74,10 @@ export async function followEvents(
   }
 }
 
-/** Skips lines that do not match the event schema, since a newer agent may send unknown events. */
+/**
+ * Yields the events that an agent sends. Lines that do not match the event schema are skipped, because a newer agent
+ * may send unknown events.
+ */
 async function* streamEvents(
   connection: Connection,
   { wanted }: Target,

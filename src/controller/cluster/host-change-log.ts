@@ -13,7 +13,10 @@ export const HOST_LOG = '/var/log/lvsctl.log';
 /** The log is rotated when it exceeds this size. One old file is kept. */
 const MAX_LOG_BYTES = 1_048_576;
 
-/** @param signature - the user and the operation, such as `ops@desk: apply of shop` */
+/**
+ * Builds the steps that append the changes to the log file on the host.
+ * @param signature - the user and the operation, such as `ops@desk: apply of shop`
+ */
 export function buildLogSteps(signature: string, changes: readonly Change[], now = new Date()): Step[] {
   if (changes.length === 0) return [];
   const at = `${now.toISOString().slice(0, 19)}Z`;

@@ -15,7 +15,7 @@ export interface HostFailure {
   readonly hints: readonly string[];
 }
 
-/** An operation failed on a host. `hints` suggest fixes, and `code` is the exit code. */
+/** Thrown when an operation fails on a host. `hints` suggest fixes, and `code` is the exit code. */
 export class HostError extends Error {
   readonly code = 2;
   readonly hints: readonly string[];
@@ -43,8 +43,8 @@ export class FatalHostError extends Error {
 }
 
 /**
- * Converts an error to a failure. Transport errors are classified by their exit code; any other error has the kind
- * `failed`.
+ * Converts an error to a HostFailure. For an SSH transport error, the exit code determines the kind of failure. Any
+ * other error gets the kind `failed`.
  */
 export function toHostFailure(host: string, error: unknown): HostFailure {
   const { code, hints } = error as { readonly code?: unknown; readonly hints?: unknown };

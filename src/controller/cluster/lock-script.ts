@@ -1,14 +1,15 @@
 /** POSIX sh scripts that acquire, inspect and release the cluster lock. */
 
 /**
- * A connection that has received nothing for this long is considered dead. lvsctl sends a keepalive after 5 idle
- * seconds and disconnects after four unanswered ones.
+ * The time without received data after which an SSH connection is considered dead. A live connection is never idle for
+ * this long: lvsctl sends a keepalive after 5 idle seconds, and disconnects after four unanswered keepalives.
  */
 const IDLE_TIMEOUT_MS = 30_000;
 
 /**
- * `start_time PID` sets `at` to the process start time, field 22 of /proc/PID/stat (proc(5)). A shell's name has no
- * spaces that would shift the fields.
+ * Defines the shell function `start_time PID`, which sets the variable `at` to the start time of the process. The start
+ * time is field 22 of /proc/PID/stat (proc(5)). Splitting that line at spaces is safe, because the process is a shell,
+ * whose name contains no spaces.
  */
 const START_TIME_FUNCTION = `start_time() {
   at=
@@ -19,9 +20,9 @@ const START_TIME_FUNCTION = `start_time() {
 
 /**
  * Defines the shell function `dead_connection_pids PID`. If the SSH connection of the shell with that PID is dead, the
- * function prints the ancestor processes that have the connection open. The kernel would detect a dead connection only
- * after two hours (TCP keepalive). The function uses ss(8), which shows the milliseconds since the last data and the
- * last ACK.
+ * function prints the ancestor processes that have the connection open. The function uses ss(8), which shows the
+ * milliseconds since the last data and the last ACK. This check is needed because the kernel would detect a dead
+ * connection only after two hours (TCP keepalive).
  */
 const DEAD_CONNECTION_FUNCTION = `dead_connection_pids() {
   ancestors=
@@ -57,9 +58,10 @@ const DEAD_CONNECTION_FUNCTION = `dead_connection_pids() {
 }`;
 
 /**
- * Builds a script that removes a stale lock and first kills the remaining processes of its holder. A lock is stale if
- * the shell that holds it has exited or has a dead SSH connection. If several runs find the stale lock, only the run
- * that manages to create a marker folder removes the lock. That run first checks that the lock has not changed.
+ * Builds a script that kills the remaining processes of a stale lock's holder and then removes the lock. A lock is
+ * stale if the shell that holds it has exited or has a dead SSH connection. If several lvsctl runs find the stale lock,
+ * only the run that succeeds in creating a marker folder removes the lock. That run first checks that the lock has not
+ * changed.
  */
 export function buildSweepScript(folder: string): string {
   return `${START_TIME_FUNCTION}
@@ -96,8 +98,8 @@ else mkdir ${folder}; fi`;
 }
 
 /**
- * States of the shell that holds a lock. `deaf` means that the shell is running but its connection is dead, so the next
- * run takes over the lock.
+ * The possible states of the shell that holds a lock: running (`lives`), running with a dead SSH connection (`deaf`),
+ * or exited (`gone`). In the last two states, the next lvsctl run takes over the lock.
  */
 export const HOLDER_STATES = ['lives', 'deaf', 'gone'] as const;
 
@@ -121,7 +123,10 @@ fi
 :`;
 }
 
-/** Kills the shell that holds the lock, so that its run can make no more changes on this host, and removes the lock. */
+/**
+ * Builds a script that kills the shell that holds the lock, and removes the lock. The lvsctl run that owned the lock
+ * can then make no more changes on this host.
+ */
 export function buildBreakScript(folder: string): string {
   return `${START_TIME_FUNCTION}
 if [ -r ${folder}/shell ]; then
@@ -132,7 +137,7 @@ fi
 rm -rf ${folder}`;
 }
 
-/** Removes the lock if it belongs to the run with this token. */
+/** Builds a script that removes the lock if the lock belongs to the lvsctl run with this token. */
 export function buildReleaseScript(folder: string, token: string): string {
   return `v=
 [ ! -r ${folder}/holder ] || read -r v <${folder}/holder

@@ -25,9 +25,9 @@ const POLL_MS = 1_000;
 export interface LockHolder {
   /** Uniquely identifies the run. */
   readonly token: string;
-  /** The user, as user@machine. */
+  /** The user who holds the lock, as user@machine. */
   readonly who: string;
-  /** ISO 8601. */
+  /** Since when the lock has been held, in ISO 8601 format. */
   readonly since: string;
   readonly why: string;
 }
@@ -47,7 +47,10 @@ export class LockHeldError extends Error {
 }
 
 export interface Lock {
-  /** Releases the acquired locks. An unreachable host keeps its lock until it reboots or a later run finds it stale. */
+  /**
+   * Releases the acquired locks. On an unreachable host, the lock remains until the host reboots or a later run detects
+   * that the lock is stale.
+   */
   release(): Promise<void>;
 }
 
@@ -102,7 +105,7 @@ async function acquireOnHost(connection: Connection, holder: LockHolder, options
   }
 }
 
-/** Returns null if the lock was acquired, otherwise its holder. */
+/** Tries once to acquire the lock on a director. Returns null on success, otherwise the current holder of the lock. */
 async function tryAcquire(
   connection: Connection,
   holder: LockHolder,
@@ -128,7 +131,7 @@ export interface LockStatus {
 }
 
 /**
- * Returns null if the director is not locked.
+ * Returns the state of the lock on a director, or null if the director is not locked.
  * @throws HostError, ConnectionFailure
  */
 export async function inspectLock(connection: Connection): Promise<LockStatus | null> {
@@ -149,8 +152,8 @@ export async function breakLock(connection: Connection): Promise<void> {
 }
 
 /**
- * Removes stale locks from the hosts whose facts show a lock. Errors are ignored, because acquiring a lock also removes
- * a stale one.
+ * Removes stale locks from the hosts that had a lock when their state was read. Errors are ignored, because the next
+ * attempt to acquire the lock also removes a stale lock.
  */
 export async function removeStaleLocks(snapshots: readonly HostSnapshot[]): Promise<void> {
   const locked = snapshots.flatMap((snapshot) =>

@@ -1,4 +1,4 @@
-/** The clock of polling loops. Tests replace it so that they do not have to wait. */
+/** The clock that polling loops use. Tests replace this clock to avoid real delays. */
 import { setTimeout as pause } from 'node:timers/promises';
 
 export interface PollClock {

@@ -16,7 +16,7 @@ export interface PolledDirector {
   isConnecting?: boolean;
 }
 
-/** Connection failures are recorded in the result, not thrown. */
+/** Opens an SSH connection to each director. Connection failures are recorded in the result, not thrown. */
 export async function openDirectors(targets: readonly Target[], connect: Connect): Promise<PolledDirector[]> {
   return Promise.all(
     targets.map(async (target): Promise<PolledDirector> => {
@@ -29,7 +29,10 @@ export async function openDirectors(targets: readonly Target[], connect: Connect
   );
 }
 
-/** Reconnects lost directors in the background. A later poll uses the new connection or reports the failure. */
+/**
+ * Reconnects in the background to the directors whose connection was lost. A later poll uses the new connection or
+ * reports the failure.
+ */
 export function reconnectDirectors(directors: readonly PolledDirector[], connect: Connect, signal: AbortSignal): void {
   for (const polled of directors.filter(({ connection, isConnecting }) => connection === null && !isConnecting)) {
     polled.isConnecting = true;

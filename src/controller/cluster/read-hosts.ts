@@ -1,4 +1,4 @@
-/** Connects to the hosts of a run and reads their facts. */
+/** Connects to the hosts that a command works on, and reads their current state (called "facts", as in Ansible). */
 import type { DesiredHost } from '../host/desired/desired-host.ts';
 import { buildFactSteps, type HostFacts, parseFacts } from '../host/facts/host-facts.ts';
 import { buildHostQuery } from '../host/operations/facts-query.ts';
@@ -12,7 +12,7 @@ export interface Target {
   readonly connection: HostConnection;
 }
 
-/** The result of reading one host: its facts, or the failure. */
+/** The result of reading one host: its current state (`facts`), or the reason why it could not be read. */
 export type HostSnapshot =
   | {
       readonly target: Target;
@@ -27,15 +27,15 @@ export interface ReadOptions {
   readonly connect: Connect;
   readonly signal?: AbortSignal;
   /**
-   * The hash of the agent release for this machine's architecture. If a director already has that release, the facts
-   * that only an upload needs are not read.
+   * The hash of the agent release for this machine's architecture. If a director already has that release, lvsctl does
+   * not read the host information that is needed only for an upload.
    */
   readonly release: Promise<string | null>;
 }
 
 /**
- * Connects to all hosts in parallel (the transport limits concurrent handshakes) and reads their facts. Host errors are
- * returned, not thrown.
+ * Connects to all hosts in parallel and reads their current state. The SSH transport limits the number of concurrent
+ * handshakes. Host errors are returned, not thrown.
  */
 export async function readHosts(targets: readonly Target[], options: ReadOptions): Promise<HostSnapshot[]> {
   return Promise.all(targets.map((target) => readHost(target, options)));
@@ -55,7 +55,10 @@ async function readHost(target: Target, { connect, signal, release }: ReadOption
   }
 }
 
-/** Reads the facts again, since they may have changed. Hosts that failed the first time are not retried. */
+/**
+ * Reads the current state of the hosts again, because it may have changed. Hosts that failed the first time are not
+ * retried.
+ */
 export async function rereadHosts(snapshots: readonly HostSnapshot[], release: string | null): Promise<HostSnapshot[]> {
   return Promise.all(
     snapshots.map(async (snapshot) => {
@@ -72,7 +75,10 @@ export function buildReadSteps(wanted: DesiredHost, release: string | null): Ste
   return buildFactSteps(buildHostQuery(wanted, release));
 }
 
-/** @throws HostError if a fact script failed, which does not happen on a healthy host */
+/**
+ * Parses the output of the scripts that read a host's current state.
+ * @throws HostError if one of the scripts failed, which does not happen on a healthy host
+ */
 export function parseHostFacts({ wanted }: Target, { steps, failed }: ScriptResult): HostFacts {
   if (failed)
     throw new HostError(

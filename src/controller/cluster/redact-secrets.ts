@@ -3,7 +3,7 @@ import type { SecretSource } from '../../model/config/secret-source.ts';
 
 const MASK = '***';
 
-/** Shorter secrets are not redacted, because they would match parts of ordinary words. */
+/** The minimum length of a secret that is redacted. Shorter secrets would match parts of ordinary words. */
 const MIN_SECRET_LENGTH = 3;
 
 /** Whether a Config value is a secret: an object with only the members `source` and `value`. */

@@ -10,16 +10,19 @@ import { getStateFolder } from '../state-folder.ts';
 import type { RunEvent } from './run-event.ts';
 
 const MAX_HISTORY_FILES = 200;
-/** File names are limited to 255 bytes. */
+/**
+ * The maximum length of the cluster or playbook name in a history file name. The limit is needed because file names can
+ * have at most 255 bytes.
+ */
 const MAX_NAME_LENGTH = 100;
 const HISTORY_FILE_PATTERN = /^\d{8}T\d{9}Z-.*\.ndjson$/;
 
 export interface RunHeader {
-  /** The cluster name, or the playbook for a playbook run. */
+  /** The name of the cluster. For a playbook run, this field names the playbook instead. */
   readonly cluster: string;
   /** The operation, such as `apply of shop`. */
   readonly why: string;
-  /** The user, as user@machine. */
+  /** The user who started the run, as user@machine. */
   readonly who: string;
   readonly hosts: readonly string[];
 }
@@ -58,7 +61,8 @@ export function openRunHistory(
       0o600,
     );
   } catch {
-    // The home directory may be read-only or missing. Run without a history file.
+    // The history file could not be created, for example because the home directory is read-only or missing. Continue
+    // without the file.
   }
   write({ type: 'begin', schema: 1, ...header });
   return {
@@ -95,7 +99,7 @@ interface Entry {
   readonly host?: unknown;
 }
 
-/** Ignores a truncated line. */
+/** Parses one line of a history file. Returns an empty list for a truncated line. */
 function parseEntry(line: string): Entry[] {
   try {
     const value: unknown = JSON.parse(line);

@@ -81,7 +81,8 @@ function isClean(plans: readonly HostPlan[]): boolean {
 }
 
 /**
- * Prints the plan without executing it: with --check, when there is nothing to remove, or when hosts could not be read.
+ * Prints the removal plan without executing it. This function is used with --check, when there is nothing to remove,
+ * and when some hosts could not be read.
  */
 function printPlanOnly(
   snapshot: RefreshableSnapshot,
@@ -107,7 +108,10 @@ interface DestroyPlan {
   readonly only: readonly string[] | null;
 }
 
-/** @param isSelected - tests whether a host is selected; if null, all hosts are selected */
+/**
+ * Computes what `lvsctl destroy` must remove from each selected host.
+ * @param isSelected - tests whether a host is selected; if null, all hosts are selected
+ */
 function buildDestroyPlan(snapshot: RefreshableSnapshot, isSelected: LoadedCluster['isSelected'] | null): DestroyPlan {
   const { config, hostSnapshots } = snapshot;
   const selected = hostSnapshots.filter(({ target }) => isSelected?.(target.wanted.host) ?? true);

@@ -19,7 +19,7 @@ interface Page {
 }
 
 const TIMEOUT_MS = 10_000;
-/** The same limit that a health check applies. */
+/** The maximum size of the response body. HTTP health checks have the same limit. */
 const MAX_BODY_BYTES = 16_777_216;
 
 const EXAMPLES = `

@@ -85,8 +85,8 @@ async function readText(path: string): Promise<string> {
 }
 
 /**
- * Resolves `include` as keepalived does: relative to the including file, with wildcards. Unlike keepalived, reports a
- * missing file.
+ * Resolves `include` as keepalived does: the pattern is relative to the including file and may contain wildcards.
+ * Unlike keepalived, this resolver reports a missing file.
  */
 const include: IncludeResolver = (pattern, from) => {
   const folder = dirname(resolve(from));

@@ -1,5 +1,6 @@
 /**
- * `lvsctl schema`: prints the JSON Schema of the topology, for editors, or of a JSON output of lvsctl or its agents.
+ * `lvsctl schema`: prints a JSON Schema. The schema describes either the topology file (for use in editors) or one of
+ * the JSON outputs of lvsctl and its agents.
  */
 import { Argument, Command } from 'commander';
 import { buildTopologyJsonSchema } from '../../model/config/json-schema.ts';

@@ -42,7 +42,10 @@ function buildGroup(name: string, hosts: readonly Entry[]): Entry | null {
   return hosts.length === 0 ? null : entry(name, map(entry('hosts', map(...hosts))));
 }
 
-/** Sets `ansible_host`, because Ansible would otherwise have to resolve the host's name. */
+/**
+ * Builds the inventory entry of a host. The entry sets `ansible_host`, because Ansible would otherwise have to resolve
+ * the host's name.
+ */
 function buildHostEntry(name: string, ssh: SshConfig, address: Address | undefined): Entry {
   const host = ssh.host ?? address;
   return entry(name, map(host === undefined ? null : entry('ansible_host', host), ...buildSshVariables(ssh)));

@@ -6,7 +6,10 @@
 import { getFamily } from '../../model/address.ts';
 import type { Config } from '../../model/config/config.ts';
 
-/** @param ttlSeconds how long resolvers may cache the records */
+/**
+ * Formats the topology's `dns` section as zone file records.
+ * @param ttlSeconds how long resolvers may cache the records
+ */
 export function formatDnsZone({ dns }: Pick<Config, 'dns'>, ttlSeconds: number): string {
   return Object.entries(dns)
     .flatMap(([name, addresses]) =>

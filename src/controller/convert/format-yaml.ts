@@ -1,6 +1,6 @@
 /**
- * Formats a draft as YAML in the style of the example topologies: block style for sections, and flow style for values
- * that fit on one line.
+ * Formats a generated document tree (a `Draft`) as YAML in the style of the example topologies. Sections use block
+ * style, and values that fit on one line use flow style.
  */
 import { stringify } from 'yaml';
 import type { Draft, Entry } from './topology-draft.ts';

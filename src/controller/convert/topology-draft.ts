@@ -1,9 +1,12 @@
-/** An editable tree for generating YAML. Each node records its source line and may carry a comment for the user. */
+/**
+ * Defines `Draft`, an editable tree from which a YAML file is generated. Each node stores the source line that it was
+ * converted from, and may have a comment for the user.
+ */
 
 /** The source file and line of a node. */
 export interface Origin {
   readonly file: string;
-  /** Starts at 1. */
+  /** The line number. The first line is 1. */
   readonly line: number;
 }
 
@@ -27,7 +30,7 @@ export function value(content: string | number | boolean): Draft {
   return { kind: 'value', value: content };
 }
 
-/** Creates a list of scalars that share one origin. */
+/** Creates a list of scalar values that all come from the same source line. */
 export function values(content: readonly (string | number)[], at: Origin | null): Draft {
   return { kind: 'list', items: content.map((item) => ({ draft: value(item), at })) };
 }
@@ -45,7 +48,7 @@ export function entry(
   return { key, draft: typeof content === 'object' ? content : value(content), at, comment };
 }
 
-/** Converts a draft to plain JSON values, without origins and comments, for comparison. */
+/** Converts the tree to plain JSON values, without source positions and comments, so that two trees can be compared. */
 export function toPlainValue(draft: Draft): unknown {
   if (draft.kind === 'value') return draft.value;
   if (draft.kind === 'list') return draft.items.map((item) => toPlainValue(item.draft));

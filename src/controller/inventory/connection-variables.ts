@@ -29,7 +29,9 @@ const sshArgumentsSchema: ValueParser<string> = {
   },
 };
 
-/** Accepts quoted numbers, because they are common in inventories and Ansible accepts them. */
+/**
+ * Parses a port number. Quoted numbers are accepted, because they are common in inventories and Ansible accepts them.
+ */
 const portSchema: ValueParser<number> = scalar<number>(
   'a port from 1 to 65535',
   { type: ['integer', 'string'] },
@@ -39,7 +41,7 @@ const portSchema: ValueParser<number> = scalar<number>(
   },
 );
 
-/** Accepts `yes` and `no`, because Ansible reads YAML 1.1. */
+/** Parses a boolean. `yes` and `no` are accepted too, because Ansible reads YAML 1.1. */
 const booleanSchema: ValueParser<boolean> = scalar<boolean>('true or false', { type: 'boolean' }, ({ value }) => {
   if (typeof value === 'boolean') return value;
   const word = typeof value === 'string' ? value.toLowerCase() : '';

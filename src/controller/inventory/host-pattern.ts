@@ -24,6 +24,7 @@ export interface PatternProblem {
 export type HostMatch = { readonly hosts: readonly string[] } | { readonly problems: readonly PatternProblem[] };
 
 /**
+ * Finds the hosts that match an Ansible host pattern.
  * @param sets the host sets that `@name` can refer to
  * @returns the matching hosts without duplicates, in the order of the pattern and its groups. An empty result is not an
  * error if every term is valid.
@@ -154,7 +155,10 @@ function reportUnknownName(text: string, { groups, hosts }: KnownNames): TermMat
   };
 }
 
-/** Like Python's `re.match`, the regex is anchored at the start but not at the end. */
+/**
+ * Compiles the regex of a `~regex` term. As with Python's `re.match`, the regex is anchored at the start but not at the
+ * end.
+ */
 function compileRegex(text: string): RegExp | undefined {
   try {
     return new RegExp(`^(?:${text.replaceAll('(?P<', '(?<')})`);
@@ -164,7 +168,8 @@ function compileRegex(text: string): RegExp | undefined {
 }
 
 /**
- * Supports the syntax of Python's `fnmatch`: `*`, `?`, `[abc]`, `[!a-c]`. An unclosed bracket is a literal character.
+ * Converts a glob to a regex. Supports the syntax of Python's `fnmatch`: `*`, `?`, `[abc]`, `[!a-c]`. An unclosed
+ * bracket is a literal character.
  */
 function compileGlob(text: string): RegExp | undefined {
   const source = text.replace(/\[(!?)(\]?[^\]]*)\]|[\s\S]/g, (piece, not?: string, inside?: string) => {

@@ -55,7 +55,7 @@ function parseRange(text: string): readonly string[] | { readonly because: strin
   return { because: `has an invalid range [${text}]: use two numbers, or two single letters of the same case` };
 }
 
-/** A leading zero sets the width: [01:10] expands to 01 … 10. */
+/** Expands a numeric range. A leading zero sets the width, so [01:10] expands to 01 … 10. */
 function expandNumbers(first: string, last: string, step: number, text: string) {
   const [low, high] = [Number(first), Number(last)];
   if (low > high) return { because: `has an invalid range [${text}]: the end is lower than the start` };

@@ -7,7 +7,7 @@ export interface Host {
   readonly address: string;
   readonly port: number | null;
   readonly user: string | null;
-  /** Private key file; ~ is not expanded. */
+  /** The path of the private key file. A leading ~ is not expanded yet. */
   readonly identity: string | null;
   /** Login password (ansible_password). */
   readonly password: string | null;
@@ -29,7 +29,10 @@ export interface Host {
    * host.
    */
   readonly vars: Readonly<Record<string, unknown>>;
-  /** Inventory groups (`all` included), then `directors`, `realservers` and the topology's groups. */
+  /**
+   * The groups that the host belongs to: first the inventory groups, including `all`, then `directors`, `realservers`
+   * and the topology's groups.
+   */
   readonly groups: readonly string[];
 }
 
@@ -43,6 +46,9 @@ export interface InventoryHost {
 export interface Inventory {
   readonly file: string;
   readonly hosts: readonly InventoryHost[];
-  /** Includes `all` and `ungrouped`. Each group lists its hosts in the same order as Ansible. */
+  /**
+   * All groups of the inventory, including `all` and `ungrouped`. Each group lists its hosts in the same order as
+   * Ansible.
+   */
   readonly groups: Groups;
 }

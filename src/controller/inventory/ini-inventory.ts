@@ -30,7 +30,10 @@ interface ParseContext {
   readonly declared: Set<string>;
 }
 
-/** @returns the errors found in the file */
+/**
+ * Parses an INI inventory file, and adds its hosts, groups and variables to `inventory`.
+ * @returns the errors found in the file
+ */
 export function parseIniInventory(text: string, file: string, inventory: ParsedInventory): readonly Finding[] {
   const context: ParseContext = {
     file,
@@ -157,7 +160,10 @@ function parseHostVariable({ text, at: offset }: IniWord, line: Line, context: P
   return [[name, value]];
 }
 
-/** Wraps the value as a YAML node with its position, so that the same validation applies to both formats. */
+/**
+ * Validates a variable from an INI inventory. The value is wrapped as a YAML node with its position, so that INI and
+ * YAML inventories use the same validation.
+ */
 function checkIniVariable(name: string, value: unknown, line: Line, offset: number, { findings }: ParseContext): void {
   const position = { line: line.line, column: line.column + offset };
   const isScalar = value === null || ['string', 'number', 'boolean'].includes(typeof value);

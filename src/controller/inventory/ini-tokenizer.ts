@@ -5,13 +5,16 @@
 
 export interface IniWord {
   readonly text: string;
-  /** Zero-based offset in the line. */
+  /** The zero-based offset of the word in the line. */
   readonly at: number;
 }
 
 const TOKEN = /(\s+)|(#.*)|'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s#'"\\]+)|(.)/g;
 
-/** @returns the words, or the offset of an unclosed quote or a trailing backslash */
+/**
+ * Splits a line of an INI inventory into words.
+ * @returns the words; if the line has an unclosed quote or a trailing backslash, the offset of that character instead
+ */
 export function splitIniWords(line: string): readonly IniWord[] | { readonly openAt: number } {
   const words: IniWord[] = [];
   let word = null as IniWord | null;

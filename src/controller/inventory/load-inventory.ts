@@ -42,7 +42,10 @@ export function loadInventories(
   return problems.length > 0 ? { problems } : assembleInventory(parsed, indexVarsFiles(vars), name);
 }
 
-/** Detects the format from the file extension, or else from the first line that is not blank or a comment. */
+/**
+ * Whether an inventory file is YAML and not INI. The file extension decides. If the extension is unknown, the first
+ * line that is neither blank nor a comment decides.
+ */
 function isYaml(text: string, path: string): boolean {
   if (/\.(?:ya?ml|json)$/.test(path)) return true;
   if (/\.(?:ini|cfg)$/.test(path)) return false;

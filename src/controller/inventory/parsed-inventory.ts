@@ -10,7 +10,7 @@ export interface FilePosition extends Position {
 export interface InventoryGroup {
   readonly vars: Map<string, unknown>;
   readonly hosts: Set<string>;
-  /** The child groups, each with the position where it is declared. */
+  /** The child groups by name, each with the file position where the child group is declared. */
   readonly children: Map<string, FilePosition>;
   /**
    * The value of ansible_group_priority. If two groups of equal depth define a variable, the group with the higher
@@ -52,7 +52,10 @@ export function addHost(
   hostVars.set(name, existing);
 }
 
-/** ansible_group_priority is stored as the group's priority, so hosts do not inherit it as a variable. */
+/**
+ * Sets a variable of a group. `ansible_group_priority` is a special case: it is stored as the group's priority, so
+ * hosts do not inherit it as a variable.
+ */
 export function setGroupVariable(group: InventoryGroup, name: string, value: unknown): void {
   if (name === 'ansible_group_priority') group.priority = Number(value);
   else group.vars.set(name, value);

@@ -10,7 +10,7 @@ const NUMBER =
 const STRING = /[bBuUrR]?(?:'((?:[^'\\\n]|\\[\s\S])*)'|"((?:[^"\\\n]|\\[\s\S])*)")/y;
 const CONSTANTS: Readonly<Record<string, boolean | null>> = { True: true, False: false, None: null };
 
-/** Signals that the text is not a Python literal. Caught within this file. */
+/** Thrown when the text is not a Python literal. This error is always caught within this file. */
 class NotALiteralError extends Error {}
 
 export function parseIniValue(text: string): unknown {
@@ -33,7 +33,7 @@ class LiteralParser {
     this.#text = text;
   }
 
-  /** A trailing comment counts as the end of the input. */
+  /** Returns true if the rest of the input is empty or contains only whitespace and a comment. */
   isAtEnd(): boolean {
     return /^\s*(?:#.*)?$/.test(this.#text.slice(this.#position));
   }
@@ -50,7 +50,7 @@ class LiteralParser {
     return parseNumber(this.#match(NUMBER)?.[0]);
   }
 
-  /** Adjacent string literals are concatenated, as in Python. */
+  /** Parses one or more adjacent string literals and concatenates them, as Python does. */
   #parseStrings(first: RegExpExecArray): string {
     let all = '';
     for (let match: RegExpExecArray | null = first; match !== null; match = this.#match(STRING)) {
@@ -104,7 +104,8 @@ class LiteralParser {
 
 function parseNumber(text: string | undefined): number {
   const digits = text?.replaceAll('_', '');
-  // Python rejects leading zeros such as 0644, because they could be mistaken for octal.
+  // Reject integers with a leading zero, such as 0644. Python rejects them too, because they could be mistaken for
+  // octal numbers.
   if (digits === undefined || /^[-+]?0\d*[1-9]\d*$/.test(digits)) throw new NotALiteralError();
   const value = Number(digits.replace(/^[-+]/, ''));
   if (Number.isNaN(value)) throw new NotALiteralError();

@@ -68,7 +68,10 @@ const UNSET: Omit<Host, 'name' | 'address' | 'vars' | 'groups'> = {
   becomePassword: null,
 };
 
-/** For each setting, the first entry of `settings` that has a value wins. */
+/**
+ * Builds a host from several sources of connection settings. For each setting, the first entry of `settings` that has a
+ * value is used.
+ */
 function mergeHostSettings(
   name: string,
   groups: readonly string[],
@@ -165,8 +168,8 @@ function toHostKeyPolicy(value: string | undefined): Host['hostKeyPolicy'] {
 }
 
 /**
- * Returns the privilege escalation method. lvsctl always needs root, so `ansible_become: false` does not disable
- * escalation. It only leaves the method unset.
+ * Returns the host's privilege escalation method (sudo or doas), or null if the inventory sets none. `ansible_become:
+ * false` only leaves the method unset. It does not disable escalation, because lvsctl always needs root.
  */
 function getBecomeMethod(host: InventoryHost): Host['become'] {
   const method = getVariable(host, 'becomeMethod');

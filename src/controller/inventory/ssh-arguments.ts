@@ -8,11 +8,11 @@ export interface SshArguments {
 }
 
 /**
- * The ssh(1) flags that take no value. They are ignored, because none of them affects how a host is reached. This
- * includes -4 and -6, because the host's address determines the address family.
+ * Matches the ssh(1) flags that take no value. lvsctl ignores these flags, because none of them affects how a host is
+ * reached. Even -4 and -6 are ignored, because the host's address determines the address family.
  */
 const FLAGS = /^-[1246AaCfGgKkMNnqsTtVvXxYy]+$/;
-/** Short options and their ssh_config keywords. */
+/** Maps the short options of ssh(1) to the equivalent ssh_config keywords. */
 const KEYWORDS_BY_FLAG: Readonly<Record<string, string>> = {
   J: 'proxyjump',
   i: 'identityfile',
@@ -67,7 +67,10 @@ export function splitWords(text: string): readonly string[] | undefined {
   return words;
 }
 
-/** Inside double quotes, a backslash escapes only the characters that are special there (POSIX 2.2.3). */
+/**
+ * Removes the backslash escapes from double-quoted text. Inside double quotes, a backslash escapes only the characters
+ * that are special there (POSIX 2.2.3).
+ */
 function unescapeDoubleQuoted(double: string | undefined): string | undefined {
   return double?.replace(/\\(["\\$`])/g, '$1');
 }

@@ -43,8 +43,8 @@ export function assembleInventory(
 }
 
 /**
- * Creates a problem that refers to the whole file. It is used for errors that appear only after variables are merged,
- * and therefore have no line number.
+ * Creates an error report that refers to a whole file instead of one line. Some errors appear only after variables are
+ * merged, so they have no line number.
  */
 function toFileProblem(file: string, message: string): Problem {
   return { file, line: 1, column: 1, path: '', message, expected: null, suggestion: null, severity: 'error' };
@@ -109,7 +109,8 @@ function indexGroupsByHost(members: Groups): ReadonlyMap<string, readonly string
 }
 
 /**
- * Returns each group's depth: the longest path from `all`, which determines precedence. The groups must have no cycle.
+ * Returns the depth of each group, which is the length of the longest path from `all` to the group. The depth
+ * determines variable precedence. The groups must not form a cycle.
  */
 function computeGroupDepths(groups: ReadonlyMap<string, InventoryGroup>): ReadonlyMap<string, number> {
   const depths = new Map([['all', 0]]);
@@ -133,7 +134,10 @@ function sortChildrenFirst(groups: ReadonlyMap<string, InventoryGroup>): string[
   return [...done];
 }
 
-/** Finds a group that contains itself, and reports the position of the entry that closes the cycle. */
+/**
+ * Finds a group that directly or indirectly contains itself. Returns an error at the position of the entry that closes
+ * the cycle, or null if there is no cycle.
+ */
 function findGroupCycle(groups: ReadonlyMap<string, InventoryGroup>): Problem | null {
   const done = new Set<string>();
   const visit = (name: string, ancestors: ReadonlySet<string>): Problem | null => {

@@ -37,8 +37,8 @@ export interface VarsFiles {
 const EXTENSIONS = ['', '.yml', '.yaml', '.json'];
 
 /**
- * Indexes the files and parses each one only when it is needed. Unused files may belong to other inventories and have
- * content that lvsctl cannot read.
+ * Indexes the group_vars and host_vars files. A file is parsed only when its variables are needed, because unused files
+ * may belong to other inventories and have content that lvsctl cannot read.
  */
 export function indexVarsFiles(files: readonly VarsFile[]): VarsFiles {
   const entries = Map.groupBy(files, ({ kind, folder, entry }) => JSON.stringify([kind, folder, entry]));

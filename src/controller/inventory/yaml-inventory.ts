@@ -20,7 +20,10 @@ interface ParseContext {
   readonly findings: Finding[];
 }
 
-/** @returns the errors found in the file */
+/**
+ * Parses a YAML inventory file and adds its groups and hosts to `inventory`.
+ * @returns the errors found in the file
+ */
 export function parseYamlInventory(text: string, file: string, inventory: ParsedInventory): readonly Finding[] {
   const { root, findings } = parseYamlDocument(text, 'ansible');
   const context: ParseContext = { file, inventory, findings: [...findings] };
@@ -70,7 +73,10 @@ function parseGroup(name: string, raw: Raw, context: ParseContext): void {
   }
 }
 
-/** Parses a section whose value is a scalar instead of a mapping. `hosts: web1` is short for `hosts: { web1: }`. */
+/**
+ * Parses a section of a group (`hosts`, `vars` or `children`) whose value is a scalar instead of a mapping. For
+ * example, `hosts: web1` is short for `hosts: { web1: }`.
+ */
 function parseScalarSection(section: string, raw: Raw, group: InventoryGroup, context: ParseContext): void {
   if (section !== 'vars' && raw.kind === 'scalar' && typeof raw.value === 'string') {
     const position = raw.position;
@@ -95,7 +101,10 @@ function parseSection(section: string, raw: RawMap, group: InventoryGroup, conte
   }
 }
 
-/** Returns the node with its position moved to its key, so that errors point at the key. */
+/**
+ * Returns a copy of the YAML node that has the position of the node's key, so that errors point at the key instead of
+ * the value.
+ */
 function atKey(raw: Raw): Raw {
   return { ...raw, position: raw.keyPosition ?? raw.position };
 }
@@ -116,7 +125,7 @@ function parseHosts(raw: RawMap, group: InventoryGroup, context: ParseContext): 
 
 const NO_HOSTS = { names: [], port: null };
 
-/** Returns the hosts that an entry expands to, or no hosts if the entry is invalid. */
+/** Expands one entry of a `hosts` section into hosts. Returns no hosts if the entry is invalid. */
 function expandHostEntry(pattern: string, child: Raw, findings: Finding[]) {
   if (/[\s=]/.test(pattern)) {
     const expected = 'YAML syntax: NAME: { ansible_host: 192.0.2.1 }';

@@ -3,7 +3,7 @@
  * executing them.
  */
 
-/** Control characters other than newline and tab, and the Unicode marks that change the text direction. */
+/** Matches control characters other than newline and tab, and the Unicode marks that change the text direction. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern must match control characters
 const UNSAFE = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u202a-\u202e\u2066-\u2069]/g;
 

@@ -3,7 +3,7 @@
 export const EXIT = {
   success: 0,
   unexpected: 1,
-  /** A host failed (apply, play), or differences were found (plan). */
+  /** A host failed during `lvsctl apply` or `lvsctl play`, or `lvsctl plan` found differences. */
   failed: 2,
   /** A safety check stopped the run. */
   policy: 3,
@@ -13,7 +13,7 @@ export const EXIT = {
   badInput: 5,
   /** Another run holds the cluster lock. */
   lockHeld: 6,
-  /** A host key or the authentication was refused. */
+  /** lvsctl rejected a host key, or a host rejected the login. */
   accessDenied: 7,
   interrupted: 130,
 } as const;
@@ -66,13 +66,13 @@ export function toExitCode(outcomes: Iterable<Outcome>): ExitCode {
   return CODES.get(worst) ?? EXIT.unexpected;
 }
 
-/** Maps a failure's exit code back to its outcome. */
+/** Converts the exit code of a failure to the corresponding outcome. */
 export function exitCodeToOutcome(code: ExitCode): Outcome {
   if (code === EXIT.failed) return 'failed';
   return RANKS.find(([, other]) => other === code)?.[0] ?? 'unexpected';
 }
 
-/** Converts the final status of an apply, destroy or migration run to an outcome. */
+/** Converts the final status of `lvsctl apply`, `lvsctl destroy` or a migration to an outcome. */
 export function getRunOutcome(ended: 'done' | 'failed' | 'stopped'): Outcome {
   return ended === 'stopped' ? 'interrupted' : ended;
 }

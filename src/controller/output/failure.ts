@@ -5,7 +5,7 @@ import type { ExitCode } from './exit-code.ts';
 
 export class Failure extends Error {
   readonly code: ExitCode;
-  /** Suggested next steps, one sentence each. */
+  /** Suggestions for what the user can do next, one sentence each. */
   readonly hints: readonly string[];
 
   constructor(code: ExitCode, message: string, hints: readonly string[] = [], options?: ErrorOptions) {

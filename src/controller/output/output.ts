@@ -33,9 +33,9 @@ export interface Output {
   readonly interactive: boolean;
   /** The capabilities of the terminal on stderr. */
   readonly screen: TerminalCapabilities;
-  /** Colours for stdout. */
+  /** The functions that colour text for stdout. */
   readonly style: Style;
-  /** Colours for stderr. */
+  /** The functions that colour text for stderr. */
   readonly messageStyle: Style;
   /** Prints a line of human-readable data on stdout. Does nothing with --json. */
   text(text: string): void;
@@ -45,7 +45,10 @@ export interface Output {
   event(value: unknown): void;
   /** Prints a message on stderr, except with -q. */
   note(text: string): void;
-  /** Like `note`, for text that is already coloured. The caller must escape any text that comes from hosts. */
+  /**
+   * Prints a message that is already coloured on stderr, except with -q. The caller must escape control characters in
+   * any text that comes from hosts.
+   */
   styledNote(text: string): void;
   /** Prints a message on stderr, only with -v. */
   detail(text: string): void;
@@ -119,8 +122,8 @@ const failedSinks = new WeakSet<Sink>();
 const watchedSinks = new WeakSet<Sink>();
 
 /**
- * Returns a writer that discards output after the stream has failed (EPIPE, full disk). There is nowhere to report such
- * an error.
+ * Returns a function that writes to the stream. After the stream has failed (EPIPE, full disk), the function silently
+ * discards all output, because there is nowhere to report the error.
  */
 function createSafeWriter(sink: Sink): (text: string) => void {
   if (!watchedSinks.has(sink)) {

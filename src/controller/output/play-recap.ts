@@ -7,7 +7,7 @@ import type { Style } from './style.ts';
 
 export interface HostRecap {
   readonly host: string;
-  /** Successful operations, including those that changed something. */
+  /** The number of successful operations, including those that changed something. */
   readonly ok: number;
   readonly changed: number;
   readonly unreachable: number;
@@ -30,7 +30,7 @@ export function formatRecap(recaps: readonly HostRecap[], style: Style): string 
   return ['PLAY RECAP '.padEnd(WIDTH, '*'), ...lines].join('\n');
 }
 
-/** Maps a host's counts to an outcome for the exit code. */
+/** Converts a host's PLAY RECAP counters to the outcome that determines the exit code. */
 export function getRecapOutcome({ unreachable, failed }: HostRecap): Outcome {
   if (failed > 0) return 'failed';
   return unreachable > 0 ? 'unreachable' : 'done';

@@ -15,11 +15,11 @@ export interface Progress {
   doing(host: string, what: string): void;
   /** Reports that a host has finished. */
   done(host: string, what: string, finish: FinishStatus): void;
-  /** Prints a permanent line above the live lines. */
+  /** Prints a permanent line above the progress lines, which are redrawn in place. */
   line(text: string): void;
-  /** Erases the live lines until the next update. Call it before printing anything else. */
+  /** Erases the progress lines until the next update. Call this method before printing anything else. */
   pause(): void;
-  /** Ends the live display. Call it on failure too. */
+  /** Ends the progress display. Call this method even if the command fails. */
   end(): void;
 }
 
@@ -46,8 +46,8 @@ export function isLive({ interactive, screen }: Output): boolean {
 }
 
 /**
- * Wraps `progress` so that each update is also written to the run log. `lvsctl top` shows that log in its runs view,
- * even in another terminal.
+ * Wraps `progress` so that each update is also written to the run log file. `lvsctl top` reads that file, so it can
+ * show the progress in another terminal.
  */
 function withRunLog(progress: Progress): Progress {
   return {
@@ -68,7 +68,7 @@ function withRunLog(progress: Progress): Progress {
   };
 }
 
-/** Prints only failures. */
+/** Creates a progress display that prints only failures. */
 function createSilentProgress(output: Output): Progress {
   return {
     doing: () => {},

@@ -8,7 +8,7 @@ export function canPrompt(output: Output): boolean {
 }
 
 /**
- * Returns true only for `y` or `yes`. End of input means no.
+ * Asks a yes/no question. Returns true only if the answer is `y` or `yes`. End of input counts as no.
  * @throws AbortError on Ctrl-C
  */
 export async function confirm(question: string, signal?: AbortSignal): Promise<boolean> {

@@ -34,7 +34,10 @@ export class LiveLines {
     return this.#sink.columns || 80;
   }
 
-  /** @param above - permanent text to print above the redrawable lines, including its newline */
+  /**
+   * Replaces the redrawable lines on the screen with `lines`.
+   * @param above - permanent text to print above the redrawable lines, including its newline
+   */
   paint(lines: readonly string[], above = ''): void {
     const up = this.#lineCount > 0 ? `\x1b[${this.#lineCount}A\r` : '';
     this.#sink.write(`${up}${ERASE_BELOW}${above}${NO_WRAP}${lines.map((line) => `${line}\n`).join('')}${WRAP}`);

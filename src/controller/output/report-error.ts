@@ -1,10 +1,10 @@
-/** Prints the error that ended a command, and maps it to an exit code. */
+/** Prints the error that ended a command, and maps the error to an exit code. */
 import { EXIT, type ExitCode } from './exit-code.ts';
 import { createOutput, type Output } from './output.ts';
 
 /**
- * Any error with an exit code and hints, such as Failure or an SSH connection failure. Matched by structure, not by
- * class.
+ * Any error that has an exit code and hints, such as Failure or an SSH connection failure. Such errors are recognized
+ * by their fields, not by their class.
  */
 export interface ExpectedError extends Error {
   readonly code: ExitCode;
@@ -43,8 +43,8 @@ export function reportError(error: unknown, output: Output): ExitCode {
 }
 
 /**
- * The top-level error handler. The options may not have been parsed yet, so it reads -v and --no-color directly from
- * argv.
+ * Reports an error that reached the top level of the program, and returns the exit code. The options may not have been
+ * parsed yet, so -v and --no-color are read directly from argv.
  */
 export function reportFailure(error: unknown, argv: readonly string[]): ExitCode {
   const end = argv.indexOf('--');

@@ -1,7 +1,7 @@
 /**
- * The run log: commands write their progress to it, and `lvsctl top` reads it. Each run is one NDJSON file in
- * $XDG_STATE_HOME/lvsctl/runs. Only the command name is stored, because arguments may contain secrets. I/O errors are
- * ignored.
+ * Writes and reads the run log, in which commands store their progress for `lvsctl top`. Each run of a command has one
+ * NDJSON file in $XDG_STATE_HOME/lvsctl/runs. The command name is stored without its arguments, because arguments may
+ * contain secrets. I/O errors are ignored.
  */
 
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -14,7 +14,7 @@ export interface RunEvent {
   /** The host name, or null for an event about the whole run. */
   readonly host: string | null;
   readonly what: string;
-  /** The host's final status, or null while it is in progress. */
+  /** The host's final status, or null while the work on the host is in progress. */
   readonly finish: string | null;
 }
 
@@ -33,8 +33,8 @@ let logFile: string | null = null;
 const lastEventByHost = new Map<string, Omit<RunEvent, 'at'>>();
 
 /**
- * Appends an event to the run log. Only a built lvsctl writes the log. Only tests run the source code directly, and
- * their runs must not appear in the operator's list of runs.
+ * Appends an event to the run log. Does nothing if lvsctl runs from source code instead of a build. Only tests run
+ * lvsctl from source code, and test runs must not appear in the operator's list of runs.
  */
 export function logRun(event: Omit<RunEvent, 'at'>): void {
   if (process.env['LVSCTL_VERSION'] === undefined) return;
@@ -57,8 +57,8 @@ function createLogFile(): string {
 }
 
 /**
- * On a successful exit, logs every unfinished host as successful. This is needed because some commands do not report
- * when each host finishes.
+ * If the command exits successfully, logs every unfinished host as successful. This is needed because some commands do
+ * not report when each host finishes.
  */
 function finishAll(exitCode: number): void {
   if (exitCode !== 0) return;
@@ -81,7 +81,8 @@ export function readRuns(): RunRecord[] {
 }
 
 /**
- * Reads the events of one run. A partly written line is skipped, and is returned by a later read once it is complete.
+ * Reads the events of one run from its log file. A partly written line is skipped. A later call returns that line when
+ * it is complete.
  */
 function readEvents(file: string): RunEvent[] {
   return readFileSync(file, 'utf8')

@@ -4,7 +4,9 @@
  */
 import { styleText } from 'node:util';
 
-/** Each function returns its text unchanged if colour is disabled. */
+/**
+ * Functions that colour text according to its meaning. Each function returns the text unchanged if colour is disabled.
+ */
 export interface Style {
   added(text: string): string;
   changed(text: string): string;
@@ -33,7 +35,10 @@ export function createStyle(color: boolean): Style {
   };
 }
 
-/** Colour is used only on a terminal, and is disabled by --no-color or a non-empty NO_COLOR (no-color.org). */
+/**
+ * Returns true if output should be coloured. Colour is used only on a terminal. The --no-color option or a non-empty
+ * NO_COLOR variable (no-color.org) disables colour.
+ */
 export function shouldUseColor(
   isTty: boolean,
   allowed: boolean,

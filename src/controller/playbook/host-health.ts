@@ -6,8 +6,8 @@ import { findHealthProblem as findFailingCheck } from '../cluster/maintenance/re
 
 /**
  * Returns a short description of why the host is unhealthy, or null if it is healthy.
- * @param fromMs - the time of the first poll of each director, on that director's clock; older check results are
- * ignored
+ * @param fromMs - the time when each director was first polled, on that director's clock. Health check results from
+ * before that time are ignored.
  */
 export function findHostHealthProblem(
   config: Config,
@@ -24,7 +24,10 @@ export function findHostHealthProblem(
   return directorProblem ?? findRealserverProblem(config, states, host, fromMs);
 }
 
-/** A realserver is healthy if all its checks pass on every director. */
+/**
+ * Returns why a realserver is unhealthy, or null if it is healthy. A realserver is healthy if all its health checks
+ * pass on every director.
+ */
 function findRealserverProblem(
   config: Config,
   states: readonly AgentState[],
@@ -39,8 +42,8 @@ function findRealserverProblem(
 }
 
 /**
- * A director is healthy if it is able to become MASTER of each of its VRRP instances, and each of these instances has
- * exactly one MASTER.
+ * Returns why a director is unhealthy, or null if it is healthy. A healthy director is able to become MASTER of each of
+ * its VRRP instances. In addition, each of these instances must have exactly one MASTER.
  */
 function findDirectorProblem({ instances }: Config, states: readonly AgentState[], host: string): string | null {
   const state = states.find(({ director }) => director === host);

@@ -21,7 +21,10 @@ export const DISK_FILES: FileReader = {
   },
 };
 
-/** Like Ansible, looks in `files/` or `templates/` next to the playbook first, then in the playbook's own directory. */
+/**
+ * Creates a function that finds and reads the local files that tasks refer to. Like Ansible, the function first looks
+ * in `files/` or `templates/` next to the playbook, then in the playbook's own directory.
+ */
 export function createLocalFileFinder(playbook: string): (name: string, folders: readonly string[]) => LocalFile {
   const playbookFolder = dirname(resolve(playbook));
   return (name, folders) => {
@@ -36,7 +39,10 @@ export function createLocalFileFinder(playbook: string): (name: string, folders:
   };
 }
 
-/** @param ancestors the real paths of the enclosing directories, used to detect symbolic link loops */
+/**
+ * Reads a local file, or a directory with all its contents.
+ * @param ancestors the real paths of the enclosing directories, used to detect symbolic link loops
+ */
 function readLocalFile(path: string, ancestors: readonly string[] = []): LocalFile | null {
   try {
     const { mode, isFolder } = statLocalFile(path);
@@ -53,7 +59,7 @@ function readLocalFile(path: string, ancestors: readonly string[] = []): LocalFi
 
 function statLocalFile(path: string) {
   const stats = statSync(path);
-  // Reading a pipe that has no writer would block forever.
+  // Reject named pipes, because reading a pipe that has no writer would block forever.
   if (stats.isFIFO()) throw new Error(`${path} is a pipe`);
   return { mode: stats.mode & 0o777, isFolder: stats.isDirectory() };
 }

@@ -1,6 +1,6 @@
 /**
- * Runs a playbook on the drained hosts as the work step of `lvsctl maintain`. After an interruption, the playbook is
- * run again from its first task, because playbooks are expected to be idempotent.
+ * Runs the playbook of `lvsctl maintain`, which does the maintenance work on the drained hosts. After an interruption,
+ * the playbook is run again from its first task, because playbooks are expected to be idempotent.
  */
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Separates the drains that a playbook created from all other drains, so that the playbook leaves the others in place.
- * A playbook recognizes its drains by their `reason` text. Does no I/O.
+ * Tells the drains that a playbook created apart from all other drains, so that the playbook removes only its own
+ * drains. A playbook recognizes its drains by their `reason` text. Does no I/O.
  */
 
 import type { AgentState } from '../../model/status/agent-state.ts';
@@ -8,9 +8,9 @@ import { findActiveDrain } from '../../model/status/drain.ts';
 import type { DrainTarget } from '../cluster/drain/drain-plan.ts';
 
 /**
- * Returns the drain target without the services in which the realserver already has a drain with another reason and no
- * end time. Otherwise the playbook could create a drain for all services, and removing that drain would also remove
- * those existing drains.
+ * Removes from a drain request the services in which someone else has already drained the realserver. These are the
+ * services that have a drain with a different reason and no end time. Otherwise the playbook could create one drain for
+ * all services, and removing that drain later would also remove the existing drains.
  */
 export function excludeForeignDrains(
   states: readonly AgentState[],
@@ -34,15 +34,22 @@ export interface UndrainDecision {
    * none. A null entry in the list selects only the drain that covers all services.
    */
   readonly services: readonly (string | null)[] | null;
-  /** True if the request is refused: it names only some services, but a single drain covers all services. */
+  /**
+   * True if the request to undrain is refused. This happens if the request names only some services, but the realserver
+   * has a single drain that covers all services.
+   */
   readonly isRefused: boolean;
   /**
-   * A message about another drain that remains in place, with that drain's creator and reason. Null if there is none.
+   * A message that the realserver stays drained because of another drain. The message names the creator and the reason
+   * of that drain. Null if no other drain remains.
    */
   readonly stillDrainedMessage: string | null;
 }
 
-/** @param reason remove only drains with this reason; null matches any reason */
+/**
+ * Decides which drains of a realserver the `undrain` module removes.
+ * @param reason if set, only drains with this reason text are removed; null matches any reason
+ */
 export function decideUndrain(
   states: readonly AgentState[],
   target: DrainTarget,

@@ -1,6 +1,7 @@
 /**
- * Live progress table for a run, in the style of the runs view of `lvsctl top`: one line per host, redrawn in place.
- * Full error messages and messages about the whole run are printed above it. The table stays on the screen at the end.
+ * Shows the progress of a run as a table with one line per host, redrawn in place. The table looks like the runs view
+ * of `lvsctl top`. Full error messages and messages about the whole run are printed above the table. The table stays on
+ * the screen at the end.
  */
 
 import { escapeControlChars } from '../output/escape-control-characters.ts';
@@ -13,13 +14,16 @@ import { renderGrid } from './layout/table-renderer.ts';
 import { createTheme, type Theme } from './layout/theme.ts';
 import { formatAge } from './layout/value-format.ts';
 
-/** Redraw interval, so that elapsed times advance without new events. */
+/** The interval at which the table is redrawn, so that the elapsed times advance even without new events. */
 const TICK_MS = 1_000;
 
-/** `at` is the time of the host's latest event. */
+/** One host's row in the progress table. The inherited field `at` is the time of the host's latest event. */
 export interface HostProgressRow extends HostActivity {
   readonly beganAt: number;
-  /** The combined status and the messages of the steps that the host has finished. */
+  /**
+   * The overall status (`finish`) and the messages (`all`) of the steps that the host has finished. Null until the host
+   * finishes its first step.
+   */
   readonly ended: { readonly finish: string; readonly all: readonly string[] } | null;
 }
 
@@ -84,7 +88,10 @@ function updateRow(before: HostProgressRow | undefined, { host, what, finish, at
   return { host, what: all.join('; '), finish: overall, at, beganAt, ended: { finish: overall, all } };
 }
 
-/** Returns the host's final row, or no row if the host finished no step. */
+/**
+ * Returns a list with the row to show for the host at the end of the run. The list is empty if the host finished no
+ * step.
+ */
 function toFinalRows(hostAtWork: HostProgressRow): HostProgressRow[] {
   return hostAtWork.ended === null
     ? []
@@ -99,7 +106,7 @@ export interface Frame {
   readonly theme: Theme;
 }
 
-/** Renders one line per host, truncated to the width. */
+/** Renders one progress line per host, truncated to the given width. */
 export function renderHostLines(hosts: readonly HostProgressRow[], { width, room, nowMs, theme }: Frame): string[] {
   if (hosts.length === 0) return [];
   const fitsAll = hosts.length <= room;

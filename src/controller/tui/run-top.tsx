@@ -12,14 +12,16 @@ export interface RunTopOptions {
   readonly isAscii: boolean;
   readonly isScreenReader: boolean;
   readonly refresh: () => void;
-  /** Resolves to a one-line result message. */
+  /**
+   * Performs an operation on the cluster, such as a drain. The promise resolves to a one-line message about the result.
+   */
   readonly executeOperation: (operation: ClusterOperation) => Promise<string>;
 }
 
 const TICK_MS = 100;
 
 /**
- * Runs until the operator quits.
+ * Runs the full-screen UI until the operator quits.
  * @returns the exit code
  */
 export async function runTop({
@@ -50,11 +52,11 @@ export async function runTop({
   };
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
   for (const signal of signals) process.on(signal, end);
-  // A write error means that the terminal was closed.
+  // End the UI after a write error, because such an error means that the terminal was closed.
   const onTerminalClosed = (): void => instance.unmount();
   process.stdout.once('error', onTerminalClosed);
-  // Rethrow an uncaught exception after the terminal is restored, so that it is reported in one line like any other
-  // error.
+  // Save an uncaught exception and rethrow it after the terminal is restored. The exception is then reported in one
+  // line, like any other error.
   let uncaughtError: unknown;
   const onUncaughtException = (error: unknown): void => {
     uncaughtError ??= error;
@@ -70,7 +72,8 @@ export async function runTop({
     clearInterval(ticking);
     store.end();
     process.stdout.off('error', onTerminalClosed);
-    // After an uncaught exception, keep the handler: the same code may throw again before the process exits.
+    // If an uncaught exception occurred, keep the exception handler installed, because the same code may throw again
+    // before the process exits.
     if (uncaughtError === undefined) process.off('uncaughtException', onUncaughtException);
     for (const signal of signals) process.off(signal, end);
   }

@@ -1,8 +1,8 @@
 /** Serializes JSON deterministically, so that two configurations can be compared as text or by hash. */
 
 /**
- * Sorts keys by code unit, adds no whitespace, and omits `undefined` as JSON.stringify does. Accepts only plain JSON
- * values.
+ * Serializes a value as JSON with sorted keys (by UTF-16 code unit) and without whitespace. Like JSON.stringify, it
+ * omits fields that are `undefined`. The value must be a plain JSON value.
  */
 export function toCanonicalJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map((item) => toCanonicalJson(item ?? null)).join(',')}]`;

@@ -1,4 +1,7 @@
-/** The properties of each kind of health check, in one table. The table must list every kind, or it does not compile. */
+/**
+ * Defines the properties of each kind of health check in one table. A kind that is missing from the table causes a
+ * compile error.
+ */
 
 import type { CheckKind, HttpExpectation } from './health-check.ts';
 import type { RawCheck } from './schema/health-check.ts';
@@ -12,9 +15,12 @@ interface CheckKindProperties<Kind extends KindName> {
   readonly protocol: 'tcp' | 'udp' | null;
   /** Whether starting a probe takes so much CPU time that it would delay a batch of other probes. */
   readonly isExpensive: boolean;
-  /** Converts the keys of the topology to the options of the resolved check. */
+  /** Converts a check as written in the topology to the options that the check has in the validated configuration. */
   readonly resolve: (raw: Raw<Kind>) => Check<Kind>;
-  /** Describes a probe for messages. `endpoint` is the probed address, with the port if the kind has one. */
+  /**
+   * Describes a probe for use in messages. `endpoint` is the probed address, including the port if this kind of check
+   * uses a port.
+   */
   readonly describe: (check: Check<Kind>, endpoint: string) => string;
 }
 

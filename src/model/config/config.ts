@@ -32,7 +32,7 @@ export interface SshConfig {
   readonly host?: string;
   readonly user?: string;
   readonly port?: number;
-  /** Path of a private key. The SSH transport expands `~`. */
+  /** The path of the SSH private key. The SSH client code expands a leading `~`. */
   readonly identity?: string;
   readonly jump?: string;
   readonly transport?: 'ssh2' | 'openssh';
@@ -42,13 +42,14 @@ export interface SshConfig {
 export interface RealserverConfig {
   readonly name: string;
   /**
-   * The realserver's own IP addresses, one per family. SSH connects to the first one unless another host is configured.
+   * The realserver's own IP addresses, one per address family. SSH connects to the first address unless a different SSH
+   * host is configured.
    */
   readonly rips: readonly Address[];
   readonly weight: number;
   /**
-   * The gateway for replies in NAT mode. Scope `rip` adds a policy routing rule for packets from the RIP. Scope `host`
-   * also changes the default route.
+   * The gateway through which the realserver sends replies in NAT mode. With scope `rip`, lvsctl adds a policy routing
+   * rule for packets from the RIP. With scope `host`, lvsctl also changes the default route.
    */
   readonly gateway: { readonly via: Address; readonly scope: 'rip' | 'host' } | null;
   readonly groups: readonly string[];
@@ -73,11 +74,15 @@ export type DirectorConfig = Infer<typeof directorSchema>;
 
 const connectionSyncSchema = z.object({
   enabled: z.boolean(),
-  /** The interface for sync messages. If null, each director uses the interface of its last `dip`. */
+  /**
+   * The interface for connection sync messages. If null, each director uses the interface of the last address in its
+   * `dip` list.
+   */
   interface: z.nullable(nameSchema),
   id: integer(0, 255),
   /**
-   * net.ipv4.vs.sync_threshold: the packet number that triggers the first sync, and the period in packets after that.
+   * The two values of net.ipv4.vs.sync_threshold. The first is the number of packets after which a connection is first
+   * synchronized. The second is the number of packets between later synchronizations.
    */
   threshold: unchecked<[number, number]>(),
   /** Maximum size of a sync message, in bytes. */
@@ -86,7 +91,10 @@ const connectionSyncSchema = z.object({
   ttl: integer(0, 255),
   group: addressSchema,
 });
-/** Kernel connection sync (ipvsadm --start-daemon). Every director runs both the master and the backup daemon. */
+/**
+ * The settings of the kernel's connection sync (`ipvsadm --start-daemon`). Every director runs both the master daemon
+ * and the backup daemon.
+ */
 export type ConnectionSyncConfig = Infer<typeof connectionSyncSchema>;
 
 const ipvsSchema = z.object({
@@ -121,12 +129,20 @@ const metricsSchema = z.object({
   /** The absolute path of the metrics text file on the directors. */
   textfile: z.nullable(z.string()),
 });
-/** Metrics outputs in addition to the control socket. An output is disabled when its port or path is null. */
+/**
+ * The outputs for Prometheus metrics, in addition to the agent's control socket. An output is disabled when its port or
+ * path is null.
+ */
 export type MetricsConfig = Infer<typeof metricsSchema>;
 
-/** lvsctl resolves secrets before it sends a configuration, so the agent accepts only literal values. */
+/**
+ * Accepts only the secret source `literal`. lvsctl replaces references to secrets with their values before it sends a
+ * configuration, so the agent needs no other source.
+ */
 const literalSource = matching<SecretSource['source']>((source) => source === 'literal', 'literal');
-/** An HTTP header value must not contain line breaks or control characters (RFC 9110 section 5.5). */
+/**
+ * Accepts a valid HTTP header value, which must not contain line breaks or control characters (RFC 9110 section 5.5).
+ */
 const headerValue = matching((value) => /^[\t\u0020-\u007e\u0080-\u00ff]*$/.test(value), 'a valid HTTP header value');
 const mailbox = matching((value) => /^[^\s@<>,]+@[^\s@<>,]+$/.test(value), 'a mail address');
 const url = matching((value) => /^https?:\/\//.test(value) && URL.canParse(value), 'an http or https URL');
@@ -153,7 +169,7 @@ export const configSchema = z.object({
   cluster: z.string(),
   /** SSH defaults for all hosts. A host's own `ssh` settings and the inventory override them. */
   ssh: unchecked<SshConfig>(),
-  /** Absolute path of an inventory file, or null. */
+  /** The absolute path of the inventory file, or null if the topology names none. */
   inventory: unchecked<string | null>(),
   firewall: unchecked<'manage' | 'check' | 'ignore'>(),
   directors: z.array(directorSchema),

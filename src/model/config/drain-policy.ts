@@ -1,6 +1,6 @@
 /**
- * Finds reasons why draining realservers (setting weight 0) would harm a service. Based on the kernel's schedulers
- * (ip_vs_sh.c, ip_vs_mh.c, ip_vs_dh.c) and confirmed by measurement.
+ * Finds reasons why draining realservers (setting weight 0) would harm a service. The rules are based on the source of
+ * the kernel's schedulers (ip_vs_sh.c, ip_vs_mh.c, ip_vs_dh.c) and were confirmed by measurement.
  */
 import type { ServiceConfig } from './virtual-service.ts';
 
@@ -12,7 +12,10 @@ export function waitsForPersistentClients({ persistence, drain }: PersistenceSet
   return persistence != null && drain.persistent === 'wait';
 }
 
-/** The fields that a service has both as parsed from the topology and after it is resolved. */
+/**
+ * The persistence and drain settings of a service. These fields exist both in a service as parsed from the topology and
+ * in the validated configuration.
+ */
 interface PersistenceSettings {
   readonly persistence?: object | null | undefined;
   readonly drain: Pick<ServiceConfig['drain'], 'persistent'>;

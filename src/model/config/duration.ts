@@ -1,4 +1,7 @@
-/** Parses durations such as `5s`. Separate from the YAML parser, because the agent needs it but does not load YAML. */
+/**
+ * Parses durations such as `5s`. This module is separate from the YAML parser, because the agent parses durations but
+ * does not load the YAML library.
+ */
 
 const MS_PER_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 export const DURATION_PATTERN = /^(\d{1,12}(?:\.\d{1,3})?)(ms|s|m|h|d)$/;

@@ -5,7 +5,7 @@ import { topology } from './schema/topology.ts';
 import { suggestName } from './suggest-name.ts';
 
 export interface KeyDoc {
-  /** The paths at which the key may appear. `*` stands for a user-defined name. */
+  /** The key paths at which this key may appear in the topology. `*` stands for a user-defined name. */
   readonly paths: readonly string[];
   readonly meaning: string;
   readonly required: boolean;
@@ -13,11 +13,11 @@ export interface KeyDoc {
   readonly default: string | null;
   readonly reason: string | null;
   readonly example: string;
-  /** The direct child keys. */
+  /** The names of the keys that are nested directly under this key. */
   readonly keys: readonly string[];
 }
 
-/** Lists all keys in schema order. */
+/** Returns the documentation of all topology keys, in the order in which the schema defines them. */
 export function listKeyDocs(): KeyDoc[] {
   const paths = new Map<Field<unknown>, string[]>();
   collectFieldPaths(topology, [], paths);

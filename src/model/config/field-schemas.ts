@@ -34,8 +34,8 @@ export function nonEmptyList<Entry extends z.ZodMiniType>(entry: Entry) {
 }
 
 /**
- * An object with arbitrary keys. `z.record` is not suitable: it skips the key `__proto__`, which JSON can contain, and
- * it does not stop at the first invalid entry.
+ * Returns the schema of an object with arbitrary keys. `z.record` is not suitable for two reasons. It skips the key
+ * `__proto__`, which JSON can contain, and it does not stop at the first invalid entry.
  */
 export function dictionary<Entry extends z.ZodMiniType>(entry: Entry) {
   const isObject = (value: unknown) => typeof value === 'object' && value !== null && !Array.isArray(value);
@@ -57,12 +57,18 @@ export function addedLater<Field extends z.ZodMiniType>(field: Field) {
   return z.pipe(z.optional(field), z.custom<z.output<Field>>());
 }
 
-/** A field that has a type but is not validated. The agent accepts any value for it, or none. */
+/**
+ * Returns the schema of a field that has a TypeScript type but is not validated. The agent accepts any value in this
+ * field, and also accepts a missing field.
+ */
 export function unchecked<T>() {
   return addedLater(z.custom<T>());
 }
 
-/** The longest allowed duration: one year. A longer duration is a mistake, and timer values have only 53 bits. */
+/**
+ * The longest allowed duration: one year. A longer duration is assumed to be a mistake. A limit is also needed because
+ * timer values have only 53 bits.
+ */
 export const MAX_DURATION_MS = 31_622_400_000;
 
 export const nameSchema = matching((value) => value !== '' && value.length <= 255, 'a name');

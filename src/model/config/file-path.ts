@@ -1,6 +1,9 @@
 /** Resolves file paths in the topology with string operations only, so that the result is the same on every system. */
 
-/** Resolves `path` relative to `base`. Absolute paths and `~` paths are returned unchanged; `..` stops at the root. */
+/**
+ * Resolves `path` relative to `base`. Absolute paths and `~` paths are returned unchanged. `..` never goes above the
+ * root directory.
+ */
 export function resolveFilePath(base: string, path: string): string {
   if (path.startsWith('/') || path === '~' || path.startsWith('~/')) return path;
   return normalizePath(`${base}/${path}`);

@@ -4,8 +4,8 @@ import type { Argv } from './vrrp-instance.ts';
 const INTERPRETER = /^((ba|da|a|k|z)?sh|python[\d.]*|perl[\d.]*|ruby[\d.]*|lua[\d.]*|php[\d.]*|node|tclsh[\d.]*)$/;
 
 /**
- * Returns the path of the program. If the program is an interpreter, also returns the script, provided that the
- * script's path is absolute.
+ * Returns the paths of the files that a command executes. The first is the program. If the program is an interpreter
+ * and its script has an absolute path, the script is also included.
  */
 export function listExecutedFiles([program = '', ...rest]: Argv): string[] {
   const script = INTERPRETER.test(program.slice(program.lastIndexOf('/') + 1))

@@ -1,4 +1,4 @@
-/** The resolved form of a health check: its kind, options, timing and target. */
+/** Defines a health check in the validated configuration: its kind, options, timing and target. */
 import * as z from 'zod/mini';
 import {
   addressSchema,
@@ -21,15 +21,15 @@ const httpStatus = integer(100, 599);
 const timingSchema = z.object({
   intervalMs: decimal(10, MAX_DURATION_MS),
   timeoutMs: decimal(1, MAX_DURATION_MS),
-  /** Retries after a failed probe before the realserver is marked down. */
+  /** The number of retries after a failed probe before the realserver is marked down. */
   retries: integer(0, 1_000),
   retryDelayMs: durationSchema,
-  /** Consecutive successes before a failed realserver is marked up. */
+  /** The number of consecutive successful probes before a failed realserver is marked up. */
   rise: integer(0, 1_000),
   /** The first probe is delayed by a random time up to this value. */
   warmupMs: durationSchema,
 });
-/** The schedule of a check and its rise and retry counts. */
+/** The timing of a health check: when probes run, and how many probes are needed to mark a realserver up or down. */
 export type CheckTiming = Infer<typeof timingSchema>;
 
 const targetSchema = z.object({
@@ -39,7 +39,10 @@ const targetSchema = z.object({
   mark: z.nullable(markSchema),
   via: z.literal(['rip', 'vip']),
 });
-/** The target and source of a probe. A null address or port means that the realserver's is used. */
+/**
+ * The destination and source of a probe. If the destination address or port is null, the probe uses the address or port
+ * of the realserver.
+ */
 export type CheckTarget = Infer<typeof targetSchema>;
 
 const httpSchema = z.object({
@@ -51,7 +54,7 @@ const httpSchema = z.object({
   status: z.array(z.tuple([httpStatus, httpStatus], httpStatus, 'a list of two HTTP statuses')),
   md5: z.nullable(z.string()),
   sha256: z.nullable(z.string()),
-  /** A regular expression that the body must match. */
+  /** A regular expression that the HTTP response body must match. */
   body: z.nullable(matching(isRegex, 'a regular expression')),
 });
 export type HttpExpectation = Infer<typeof httpSchema>;
@@ -60,7 +63,10 @@ function checkOfKind<const Kind extends string, Options extends z.core.$ZodShape
   return z.object({ kind: z.literal(kind), ...options, timing: timingSchema, target: targetSchema });
 }
 
-/** After adding a kind here, the compiler lists the other places that must handle it, starting with check-kinds.ts. */
+/**
+ * The schema of a health check of any kind. When you add a kind here, compile errors show the other places that must
+ * handle the new kind, starting with check-kinds.ts.
+ */
 export const anyCheckSchema = z.discriminatedUnion('kind', [
   checkOfKind('tcp', {}),
   checkOfKind('ping', {}),
@@ -96,7 +102,10 @@ function isRegex(source: string): boolean {
   }
 }
 
-/** RFC 1035 section 2.3.4: a label has 1 to 63 bytes, and the encoded name has at most 255. */
+/**
+ * Whether `name` is a valid DNS name. Each label must have 1 to 63 bytes, and the encoded name at most 255 bytes (RFC
+ * 1035 section 2.3.4).
+ */
 function isDomainName(name: string): boolean {
   if (name === '.') return true;
   const relativeName = name.replace(/\.$/, '');

@@ -4,7 +4,10 @@
  */
 
 export interface HmacKey {
-  /** Key ID, 1–255. Every advertisement carries it, so that the receiver knows which key to verify with. */
+  /**
+   * The key ID, from 1 to 255. Every advertisement contains this ID, so that the receiver knows which key to use for
+   * verification.
+   */
   readonly id: number;
   readonly bytes: Uint8Array;
 }
@@ -17,11 +20,15 @@ const [MIN_KEY_BYTES, MAX_KEY_BYTES] = [32, 64] as const;
 
 const HEX = /^(?:(\d{1,3})[ \t]+)?hex:([0-9a-f]*)$/i;
 
-/** Describes the valid key formats in error messages. */
+/** The description of the valid key formats that error messages use. */
 export const HMAC_KEY_FORMAT =
   'a key of 32 to 64 bytes: a passphrase, or hex:DIGITS, or ID hex:DIGITS with a key ID from 1 to 255';
 
-/** @returns the key, or a problem text that completes the sentence "the key …" without revealing the key */
+/**
+ * Parses an HMAC key.
+ * @returns the key, or a description of the problem. The description completes the sentence "the key …" and never
+ * reveals the key.
+ */
 export function parseHmacKey(text: string): HmacKey | { readonly problem: string } {
   const [, number, digits] = HEX.exec(text.trim()) ?? [];
   if (digits !== undefined && digits.length % 2 === 1) return { problem: 'has an odd number of hex digits' };
@@ -37,7 +44,8 @@ function decodeHex(digits: string): Uint8Array {
 }
 
 /**
- * Derives the ID from the key with FNV-1a (draft-eastlake-fnv), so that a new key usually gets a new ID automatically.
+ * Computes a key ID by hashing the key with FNV-1a (draft-eastlake-fnv), so that a new key usually gets a new ID
+ * automatically.
  */
 function deriveKeyId(bytes: Uint8Array): number {
   let hash = 0x811c_9dc5;

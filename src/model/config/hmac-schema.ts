@@ -1,4 +1,7 @@
-/** Schemas of the HMAC settings. They are separate so that the VRRP process does not load all configuration schemas. */
+/**
+ * Schemas of the HMAC settings. They are in a separate module so that the VRRP process does not have to load all
+ * configuration schemas.
+ */
 import * as z from 'zod/mini';
 import { matching, unchecked } from './field-schemas.ts';
 import { HMAC_KEY_FORMAT, parseHmacKey } from './hmac-key.ts';

@@ -4,8 +4,8 @@ import type { Json } from './parser/combinators.ts';
 import { topology } from './schema/topology.ts';
 
 /**
- * Uses draft 2020-12. The schema covers structure only; `lvsctl validate` also checks references and conflicting
- * settings.
+ * Returns the JSON Schema (draft 2020-12) of the topology. The schema covers only the structure, whereas `lvsctl
+ * validate` also checks references and conflicting settings.
  */
 export function buildTopologyJsonSchema(): Json {
   return {

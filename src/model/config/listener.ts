@@ -7,7 +7,7 @@ export type Protocol = Infer<typeof protocolSchema>;
 
 export const listenerSchema = z.object({
   address: addressSchema,
-  /** 0 means any port, and is allowed only for persistent services. */
+  /** The port on which the service listens. 0 means any port, and is allowed only for persistent services. */
   port: portSchema,
   protocol: protocolSchema,
 });

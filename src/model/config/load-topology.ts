@@ -19,8 +19,9 @@ export interface LoadedTopology {
 }
 
 /**
- * @param file The file name shown in problems.
- * @param base The folder that relative paths are resolved against; defaults to the folder of the file.
+ * Parses and validates the text of a topology.
+ * @param file - the file name that is shown in errors and warnings
+ * @param base - the folder against which relative paths are resolved; defaults to the folder of the file
  */
 export function loadTopology(
   text: string,
@@ -31,7 +32,8 @@ export function loadTopology(
   const findings: Finding[] = [...syntaxErrors];
   const toProblems = (found: readonly Finding[]): Problem[] =>
     sortFindings(found).map((finding) => ({ file, ...finding }));
-  // Stop after a syntax error: the tree is unreliable, so further messages could be misleading.
+  // Stop after a syntax error, because the parsed YAML tree is then unreliable and further messages could be
+  // misleading.
   if (root === null || syntaxErrors.length > 0) return { problems: toProblems(findings) };
   const nameErrors = findNameErrors(root);
   const rawTopology = topology.parse(root, findings);

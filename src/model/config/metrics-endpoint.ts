@@ -10,7 +10,10 @@ export interface MetricsEndpoint {
   readonly port: number;
 }
 
-/** Returns null if the agent should not listen. */
+/**
+ * Returns the address and port on which the agent of director `self` serves metrics. Returns null if the agent should
+ * not listen for metrics requests.
+ */
 export function getMetricsEndpoint(
   { metrics, directors }: Pick<Config, 'metrics' | 'directors'>,
   self: string,

@@ -6,8 +6,8 @@ import type { Address } from '../address.ts';
 import type { Config } from './config.ts';
 
 /**
- * The UDP port on each director's first `dip`. The number 8112 was chosen to resemble the IP protocol number of VRRP,
- * 112.
+ * The UDP port for messages between the agents. Each agent listens on the first of its director's own addresses
+ * (`dip`). The number 8112 was chosen to resemble the IP protocol number of VRRP, 112.
  */
 export const PEER_SYNC_PORT = 8112;
 
@@ -22,7 +22,10 @@ export interface PeerSyncEndpoint {
   readonly address: Address;
 }
 
-/** Returns the address on which each director sends and receives. Directors without a `dip` are skipped. */
+/**
+ * Returns the address on which each director exchanges messages with the other agents. Directors without an address of
+ * their own (`dip`) are skipped.
+ */
 export function listPeerSyncEndpoints({ directors }: Config): PeerSyncEndpoint[] {
   return directors.flatMap(({ name, dips }) =>
     dips.slice(0, 1).map(({ address }): PeerSyncEndpoint => ({ director: name, address })),
@@ -30,15 +33,15 @@ export function listPeerSyncEndpoints({ directors }: Config): PeerSyncEndpoint[]
 }
 
 /**
- * Formats the file for the key that all directors of a cluster share. The first line is the fingerprint, which is safe
- * to show. The second line is the secret key, 32 bytes in hex.
- * @param digest computes SHA-256 in hex; injected because this folder may not import node:crypto
+ * Formats the file for the key that all directors of a cluster share. The first line is the key's fingerprint, which is
+ * safe to show. The second line is the secret key, 32 bytes in hex.
+ * @param digest - computes SHA-256 in hex. It is a parameter because code in this folder may not import node:crypto.
  */
 export function formatKeyFile(hex: string, digest: (text: string) => string): string {
   return `${computeFingerprint(hex, digest)}\n${hex}\n`;
 }
 
-/** Returns the key, or undefined if the file is corrupt. */
+/** Parses the key file that `formatKeyFile` produces. Returns undefined if the file is corrupt. */
 export function parseKeyFile(text: string, digest: (text: string) => string): { id: string; hex: string } | undefined {
   const [id, hex = ''] = text.split('\n');
   return /^[0-9a-f]{64}$/.test(hex) && id === computeFingerprint(hex, digest) ? { id, hex } : undefined;

@@ -1,6 +1,6 @@
 /**
- * Lets validation rules and resolvers report a problem by key path. The problem gets the file position of the deepest
- * key in that path that exists.
+ * Lets the code that validates a topology report a problem by key path. The problem is given the file position of that
+ * key. If the key is not in the file, the position of its closest ancestor is used.
  */
 
 import { findClosestNode, type PathStep, type Raw } from './parser/yaml-node-tree.ts';
@@ -36,8 +36,8 @@ export function formatKeyPath(steps: readonly PathStep[]): string {
 }
 
 /**
- * Whether a single value stands for a list. `listen: X` means `listen: [X]`, but its errors are reported at `listen`,
- * not at `listen[0]`.
+ * Whether the key path refers to the first item of a list that is written as a single value. For example, `listen: X`
+ * means `listen: [X]`. Errors in such a value are reported at `listen`, not at `listen[0]`.
  */
 function isImplicitList(raw: Raw, steps: readonly PathStep[]): boolean {
   return raw.kind !== 'list' && steps.at(-1) === 0 && raw.path === formatKeyPath(steps.slice(0, -1));

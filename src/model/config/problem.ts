@@ -1,7 +1,7 @@
 /** Errors and warnings about an input file, with their position. {@link formatProblem} formats them for display. */
 
 export interface Position {
-  /** Line and column start at 1. */
+  /** The line number in the file. Lines and columns are both counted from 1. */
   readonly line: number;
   readonly column: number;
 }
@@ -14,7 +14,7 @@ export interface Problem extends Position {
   readonly message: string;
   /** What would be valid, or null if the message is enough. */
   readonly expected: string | null;
-  /** A known name that is similar to the one in the file. */
+  /** A known name that is similar to a misspelled name in the file. It is shown as a suggestion ("did you mean"). */
   readonly suggestion: string | null;
   readonly severity: 'error' | 'warning';
 }

@@ -3,13 +3,13 @@ import * as z from 'zod/mini';
 
 export interface Mismatch {
   readonly path: readonly PropertyKey[];
-  /** Completes the sentence "expected …". */
+  /** A description of the valid values. It completes the sentence "expected …". */
   readonly expected: string;
 }
 
 /**
- * `abortEarly` stops at the first problem. Otherwise zod would collect one issue for every invalid entry, even in a
- * very long list.
+ * The options for parsing with zod. `abortEarly` stops at the first problem. Otherwise zod would collect one issue for
+ * every invalid entry, even in a very long list.
  */
 const PARSE_OPTIONS = { error: describeExpected, abortEarly: true };
 

@@ -1,8 +1,11 @@
-/** A secret in the resolved configuration, and where its value comes from. */
+/** Defines how the configuration represents a secret and the source of its value. */
 
 /** A secret, which must never be printed: either a reference to it (such as `${env:X}`) or its literal value. */
 export interface SecretSource {
   readonly source: 'env' | 'file' | 'cmd' | 'literal';
-  /** Variable name, absolute path, command line, or the literal. */
+  /**
+   * Depending on `source`: the name of an environment variable, an absolute file path, a command line, or the secret
+   * itself.
+   */
   readonly value: string;
 }

@@ -1,6 +1,9 @@
 /** Suggests the closest known name for a misspelled one ("did you mean"). */
 
-/** Edit distance with transpositions (optimal string alignment), the usual measure for typing errors. */
+/**
+ * Returns the edit distance between two strings. Swapping two adjacent characters counts as one edit (optimal string
+ * alignment), as is usual for typing errors.
+ */
 export function editDistance(left: string, right: string): number {
   let before: number[] = [];
   let previous = Array.from({ length: right.length + 1 }, (_, index) => index);
@@ -22,7 +25,10 @@ export function editDistance(left: string, right: string): number {
   return previous[right.length] ?? 0;
 }
 
-/** Longer names are not compared, because the cost grows with the product of both lengths. */
+/**
+ * The maximum length of a name for which a suggestion is searched. The limit exists because the cost of comparing two
+ * names grows with the product of their lengths.
+ */
 const MAX_NAME_LENGTH = 64;
 
 /**

@@ -1,14 +1,14 @@
 /**
  * Applies the settings of a sync group to one of its VRRP instances. All members fail over together, so the tracker
- * weights of one member apply to all members. The group preempts if any member is configured to preempt. FAULT needs no
- * handling here, because it already spreads to all members.
+ * weights of one member apply to all members. The group preempts if any member is configured to preempt. The FAULT
+ * state needs no handling here, because a FAULT of one member already spreads to all members.
  */
 import type { Config } from './config.ts';
 import type { InstanceConfig } from './vrrp-instance.ts';
 
 type SyncGroupsConfig = Pick<Config, 'instances' | 'syncGroups'>;
 
-/** Returns the other members of the instance's sync group, or an empty list if it is not in a group. */
+/** Returns the other members of the instance's sync group, or an empty list if the instance is not in a group. */
 export function findOtherGroupMembers(
   { instances, syncGroups }: SyncGroupsConfig,
   { name }: InstanceConfig,
@@ -27,7 +27,7 @@ export function applySyncGroupSettings(config: SyncGroupsConfig, instance: Insta
   return {
     ...instance,
     preempt: preempting.length > 0,
-    // The longest delay among the preempting members applies.
+    // Use the longest preemption delay of all members that have preemption enabled.
     preemptDelayMs: Math.max(
       0,
       ...(preempting.length > 0 ? preempting : [instance]).map((member) => member.preemptDelayMs),

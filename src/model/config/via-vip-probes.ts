@@ -1,7 +1,7 @@
 /**
- * Lists the in-path probes and selects their source addresses. An in-path probe is a health check with `via: vip`,
- * which connects to the VIP like a client. A dedicated firewall mark makes IPVS on this director forward the probe to
- * one specific realserver.
+ * Lists the probes of health checks with `via: vip`, and selects their source addresses. Such a probe, called an
+ * in-path probe in the code, connects to the VIP like a client. A dedicated firewall mark makes IPVS on this director
+ * forward the probe to one specific realserver.
  */
 
 import { type Address, commonPrefixLength, type Family, getFamily } from '../address.ts';
@@ -76,7 +76,10 @@ export function formatPathKey({ family, address, port, mode, tunnel }: ProbePath
   return `${via} ${address}${port === 0 ? '' : ` ${port}`}${familySuffix}`;
 }
 
-/** A probe path and the listener that is probed through it. IPVS connection entries depend on both. */
+/**
+ * A probe through the VIP: the listener that it connects to, and the way in which IPVS forwards it to a realserver
+ * (`path`). The probe's IPVS connection entry depends on both.
+ */
 export interface InPathProbe {
   readonly path: ProbePath;
   readonly endpoint: ProbeEndpoint;
@@ -105,9 +108,10 @@ export function listInPathProbes(services: readonly ServiceConfig[]): InPathProb
 type Dip = DirectorConfig['dips'][number];
 
 /**
- * Selects the source address of a probe. Among the director's own addresses (`dip`) in the VIP's family, it picks the
- * one that shares the longest prefix with the realserver. Without an explicit source, the kernel on the MASTER would
- * use the VIP, and the replies would never leave the realserver.
+ * Selects the source address of a probe through the VIP. Among the director's own addresses (`dip`) in the VIP's
+ * family, the function picks the address that shares the longest prefix with the realserver. Without an explicit
+ * source, the kernel on the MASTER would use the VIP as the source. In DR and TUN mode, the realserver also has the
+ * VIP, so its replies would never leave the realserver.
  */
 export function selectProbeSource(
   { dips }: Pick<DirectorConfig, 'dips'>,
@@ -117,7 +121,7 @@ export function selectProbeSource(
   return dips.filter((dip) => getFamily(dip.address) === family).toSorted((a, b) => sharedBits(b) - sharedBits(a))[0];
 }
 
-/** Returns the range of marks reserved for the agent. It excludes 0, which means "no mark". */
+/** Returns the range of firewall marks that is reserved for the agent. The range excludes 0, which means "no mark". */
 export function getReservedMarks({ probeMarks: { base, prefixLength } }: Config['ipvs']): {
   first: number;
   last: number;
@@ -126,9 +130,9 @@ export function getReservedMarks({ probeMarks: { base, prefixLength } }: Config[
 }
 
 /**
- * Counts the firewall marks that are available for probes. The last marks of the range, one per VRRP instance, are not
- * available. During a planned failover, the new MASTER uses them to forward existing connections to the previous
- * MASTER.
+ * Counts the reserved firewall marks that are available for probes. The last marks of the reserved range, one per VRRP
+ * instance, are not available. During a planned failover, the new MASTER uses those last marks to forward existing
+ * connections to the previous MASTER.
  */
 export function countProbeMarks({ ipvs, instances }: Pick<Config, 'ipvs' | 'instances'>): number {
   const { first, last } = getReservedMarks(ipvs);
@@ -142,8 +146,8 @@ export function countProbeMarks({ ipvs, instances }: Pick<Config, 'ipvs' | 'inst
 export const PROBE_PORTS = { first: 61_000, last: 65_535 } as const;
 
 /**
- * The number of source ports reserved for each probe path on each listener. A port is never used for another path, so a
- * leftover IPVS connection entry always leads to the same realserver.
+ * The number of source ports that are reserved for probing one realserver through one listener. A port is never used
+ * for another realserver or forwarding method, so a leftover IPVS connection entry always leads to the same realserver.
  */
 export const PORTS_PER_PATH = 4;
 

@@ -1,7 +1,10 @@
 /** The virtual router MAC address (RFC 9568 section 7.3), and the name and sysctls of the interface that carries it. */
 import type { Family } from '../address.ts';
 
-/** The first five bytes are assigned to VRRP (RFC 9568 sections 7.3 and 12); the last byte is the VRID. */
+/**
+ * The first five bytes of the virtual router MAC address, by address family. They are assigned to VRRP (RFC 9568
+ * sections 7.3 and 12). The sixth byte is the VRID.
+ */
 const PREFIX = { 4: '00:00:5e:00:01', 6: '00:00:5e:00:02' } as const;
 
 export function getVirtualMac(family: Family, vrid: number): string {
@@ -9,19 +12,19 @@ export function getVirtualMac(family: Family, vrid: number): string {
 }
 
 /**
- * Returns `vrrp.51`, or `vrrp6.51` for IPv6. The name depends only on family and VRID, so other changes never rename
- * the interface.
+ * Returns the name of the virtual MAC interface, such as `vrrp.51` for VRID 51, or `vrrp6.51` for IPv6. The name
+ * depends only on the address family and the VRID, so other configuration changes never rename the interface.
  */
 export function getVirtualInterfaceName(family: Family, vrid: number): string {
   return `${family === 4 ? 'vrrp' : 'vrrp6'}.${vrid}`;
 }
 
 /**
- * The IPv4 sysctls of the virtual MAC interface. The route to the interface's network goes through the base interface,
- * which affects the first two settings:
+ * The IPv4 sysctls of the virtual MAC interface. The route to the interface's network goes through the underlying
+ * interface, which is the reason for the first two settings:
  * - rp_filter is 2, because strict reverse path filtering (1) would drop incoming packets. The kernel uses the higher
  * of the `all` value and the interface's value.
- * - arp_filter is 0, because it would suppress all ARP replies.
+ * - arp_filter is 0, because enabling it would suppress all ARP replies.
  * - arp_ignore is 1, so that the interface does not answer ARP requests for the director's own address.
  */
 export const VIRTUAL_INTERFACE_IPV4_SYSCTLS = { rp_filter: 2, arp_filter: 0, arp_ignore: 1 } as const;

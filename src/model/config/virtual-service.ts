@@ -1,4 +1,4 @@
-/** Virtual services, their realservers and checks. */
+/** The schemas of virtual services, their realservers and their health checks in the validated configuration. */
 import * as z from 'zod/mini';
 import { CHECK_KINDS } from './check-kinds.ts';
 import {
@@ -56,10 +56,13 @@ const destinationSchema = z.object({
    */
   port: z.nullable(portSchema),
   weight: weightSchema,
-  /** Connection limits; 0 means no limit. */
+  /** The upper and lower connection thresholds of the realserver. 0 means no limit. */
   upperThreshold: integer(0, 0xffff_ffff),
   lowerThreshold: integer(0, 0xffff_ffff),
-  /** The service's checks followed by the realserver's own. All must pass. */
+  /**
+   * The health checks of the service, followed by the realserver's own checks. The realserver is healthy only if all
+   * checks pass.
+   */
   checks: z.array(checkSchema),
 });
 /** A realserver with its settings in one service. */
@@ -81,14 +84,21 @@ export type SorryConfig = Infer<typeof sorrySchema>;
 export const serviceSchema = z.object({
   name: nameSchema,
   listen: nonEmptyList(listenerSchema),
-  /** If set, all listeners form one IPVS service on this firewall mark. `auto` is already resolved to a number. */
+  /**
+   * The firewall mark of the service, or null if it uses none. With a mark, all listeners form a single IPVS service.
+   * The topology value `auto` has already been replaced with a number.
+   */
   mark: z.nullable(markSchema),
   mode: modeSchema,
   tunnel: z.object({ type: z.literal(['ipip', 'gue', 'gre']), port: portSchema, checksum: z.boolean() }),
   scheduler: matching<SchedulerName>((value) => /^[a-z]{1,15}$/.test(value), 'a scheduler name'),
-  /** The `port` flag of sh and mh. */
+  /**
+   * Whether the `port` flag of the sh or mh scheduler is set. The flag includes the client's source port in the hash.
+   */
   schedulerPort: z.boolean(),
-  /** The fallback flag of sh and mh. Enabled unless the topology sets `fallback: false`. */
+  /**
+   * Whether the fallback flag of the sh or mh scheduler is set. It is set unless the topology has `fallback: false`.
+   */
   schedulerFallback: z.boolean(),
   onePacket: z.boolean(),
   persistence: z.nullable(z.object({ timeoutMs: decimal(1, MAX_DURATION_MS), netmask: integer(0, 128) })),

@@ -19,8 +19,9 @@ export interface VrrpParameters {
   /** A 16-bit hash of the version 2 password: enough to detect a change, too short to reveal the password. */
   readonly secret: string | null;
   /**
-   * A 16-bit hash of the HMAC key and mode. During a key rotation, the existing directors still accept the previous
-   * key, but a newly added director does not know that key. Agents of older releases omit this field.
+   * A 16-bit hash of the HMAC key and mode. It is needed to detect a director that is added during a key rotation: the
+   * existing directors still accept the previous key, but the new director does not know that key. Agents of older
+   * releases omit this field.
    */
   readonly hmac?: string | null | undefined;
   /**
@@ -31,8 +32,8 @@ export interface VrrpParameters {
 }
 
 /**
- * Returns the parameters that all directors of the instance must share. The secrets of the instance must already be
- * resolved.
+ * Returns the VRRP parameters that all directors of the instance must share. References to secrets in the instance must
+ * already have been replaced with their values.
  */
 export function getVrrpParameters(instance: InstanceConfig): VrrpParameters {
   const { vrid, version, family, transport, multicastGroup, advertIntervalMs, speakers } = instance;
@@ -97,7 +98,7 @@ function fingerprintHmac({ hmac }: InstanceConfig): string | null {
   return hmac === null ? null : hash16(`${hmac.mode}\n${hmac.key.value}`);
 }
 
-/** FNV-1a (draft-eastlake-fnv), folded to 16 bits. */
+/** Returns a 16-bit hash of the text. It is the 32-bit FNV-1a hash (draft-eastlake-fnv), folded to 16 bits. */
 function hash16(text: string): string {
   let hash = 0x811c_9dc5;
   for (const byte of new TextEncoder().encode(text)) hash = Math.imul(hash ^ byte, 0x0100_0193);

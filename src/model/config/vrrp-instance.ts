@@ -1,7 +1,7 @@
 /**
- * The schemas of VRRP instances (virtual routers), their trackers and sync groups. The agent validates them because a
- * bad value can cause a failover. For example, an instance without a version would stop advertising, and its peer would
- * take over.
+ * The schemas of VRRP instances (virtual routers), their trackers and sync groups. The agent validates these settings
+ * because a bad value can cause a failover. For example, an instance without a VRRP version would stop advertising, and
+ * its peer would take over.
  */
 import * as z from 'zod/mini';
 import {
@@ -29,7 +29,7 @@ const absolutePath = matching((value) => value.startsWith('/') && !value.include
 
 export const vipSchema = z.object({
   address: addressSchema,
-  /** Defaults to 32 (IPv4) or 128 (IPv6). */
+  /** The prefix length of the VIP. Defaults to 32 (IPv4) or 128 (IPv6). */
   prefixLength: integer(0, 128),
   /**
    * The interface for the VIP. If null, the director uses the interface whose network contains the address. If there is
@@ -46,8 +46,8 @@ const routerSchema = z.object({
   director: nameSchema,
   interface: nameSchema,
   /**
-   * Source address of advertisements: the `dip` of the interface. If null, the director uses its IPv6 link-local
-   * address.
+   * The source address of advertisements: the director's own address (`dip`) on the interface. If null, the director
+   * uses its IPv6 link-local address.
    */
   source: z.nullable(addressSchema),
   /** The priority, from 1 to 255. Priority 255 marks the address owner. */
@@ -63,17 +63,23 @@ const garpSchema = z.object({
   count,
   againAfterMs: durationSchema,
   again: count,
-  /** 0 disables the periodic refresh. */
+  /** The interval at which gratuitous ARP is repeated periodically. 0 disables the repetition. */
   refreshMs: durationSchema,
   refreshCount: count,
-  /** Gratuitous ARP sent after receiving an advertisement from a lower-priority MASTER. */
+  /**
+   * The settings for the gratuitous ARP that a MASTER sends after it receives an advertisement from another MASTER with
+   * a lower priority.
+   */
   lowerPriority: z.object({ count, afterMs: durationSchema }),
-  /** Minimum time between two announcements. */
+  /** The minimum time between two gratuitous ARP packets. */
   intervalMs: durationSchema,
 });
 export type GarpConfig = Infer<typeof garpSchema>;
 
-/** Commands are not restricted here. The permissions of `user` limit what they can do. */
+/**
+ * The schema of the commands that run when the VRRP state changes. The schema accepts any command, so only the
+ * permissions of the account in `user` limit what a command can do.
+ */
 const notifySchema = z.object({
   master: z.nullable(argvSchema),
   backup: z.nullable(argvSchema),
@@ -100,12 +106,12 @@ export const instanceSchema = z.object({
   transport: z.literal(['unicast', 'multicast']),
   multicastGroup: addressSchema,
   /**
-   * The advertisement interval. For version 2 it is a multiple of 1000, because the packet holds whole seconds in 8
-   * bits. For version 3 it is a multiple of 10, because the packet holds centiseconds in 12 bits.
+   * The advertisement interval in milliseconds. For VRRP version 2 it is a multiple of 1000, because the packet holds
+   * whole seconds in 8 bits. For version 3 it is a multiple of 10, because the packet holds centiseconds in 12 bits.
    */
   advertIntervalMs: decimal(10, 255_000),
   checksum: z.literal(['pseudo-header', 'plain']),
-  /** Version 2 simple password, at most 8 bytes. */
+  /** The plain-text password for VRRP version 2 authentication, at most 8 bytes long. */
   authentication: z.nullable(
     z.object({ pass: z.object({ source: unchecked<SecretSource['source']>(), value: z.string() }) }),
   ),
@@ -132,8 +138,9 @@ export const trackScriptSchema = z.object({
   intervalMs: decimal(10, MAX_DURATION_MS),
   timeoutMs: decimal(1, MAX_DURATION_MS),
   /**
-   * With weight 0, a failure of the script puts the instance into FAULT. A positive weight is added to the priority
-   * while the script is up. A negative weight is added while the script is down.
+   * The effect of the script on the VRRP priority. A positive weight is added to the priority while the script is up. A
+   * negative weight is added while the script is down. With weight 0, a failure of the script puts the instance into
+   * FAULT.
    */
   weight: unchecked<number>(),
   reverse: z.boolean(),

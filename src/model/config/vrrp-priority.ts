@@ -12,7 +12,10 @@ export interface WeightedTracker {
 
 /** The priority of the address owner (RFC 9568 section 5.2.4). Trackers never change it. */
 export const OWNER_PRIORITY = 255;
-/** 0 and 255 are reserved: 0 means that the MASTER is shutting down, and 255 marks the address owner. */
+/**
+ * The range of normal VRRP priorities. It excludes 0, which means that the MASTER is shutting down, and 255, which
+ * marks the address owner.
+ */
 const [MIN_PRIORITY, MAX_PRIORITY] = [1, 254];
 
 /**
@@ -23,7 +26,7 @@ export function computeEffectivePriority(base: number, trackers: readonly Weight
   return base === OWNER_PRIORITY ? base : clampPriority(addTrackerWeights(base, trackers));
 }
 
-/** Returns the priority before clamping. */
+/** Returns the base priority plus the tracker weights that currently apply. The result is not yet limited to 1–254. */
 export function addTrackerWeights(base: number, trackers: readonly WeightedTracker[]): number {
   return trackers.reduce((sum, { weight, isDown }) => sum + (isDown === weight < 0 ? weight : 0), base);
 }

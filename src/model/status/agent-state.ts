@@ -10,7 +10,7 @@ import { type destinationState, serviceState } from './ipvs-state.ts';
 
 const overrideState = z.object({
   realserver: z.string(),
-  /** The service that the override applies to. null means all services. */
+  /** The service to which this weight override applies. null means all services. */
   service: z.string().nullable(),
   weight: z.number().int(),
   owner: z.string(),
@@ -20,19 +20,28 @@ const overrideState = z.object({
 });
 
 const holdState = z.object({
-  /** The VRRP instance in which the hold keeps this director from becoming MASTER. null means all instances. */
+  /** The VRRP instance in which this director is temporarily blocked from becoming MASTER. null means all instances. */
   instance: z.string().nullable(),
   owner: z.string(),
   reason: z.string().nullable(),
   since: z.number(),
-  /** When the hold ends. If null, the hold has no end time and lasts as long as its condition is true. */
+  /**
+   * The time at which the block on becoming MASTER ends. If null, there is no fixed end time, and the block lasts as
+   * long as its condition (such as `whileServed`) is true.
+   */
   until: z.number().nullable(),
-  /** The hold lasts as long as another director reports that it is MASTER of one of these VIPs. */
+  /**
+   * A list of VIPs. This director stays blocked from becoming MASTER as long as another director reports that it is
+   * MASTER for one of these VIPs.
+   */
   whileServed: z.array(z.string()).optional(),
 });
 
 const exchangeState = z.object({
-  /** Fingerprint of the peer sync key that all directors share, or null if there is none. */
+  /**
+   * The fingerprint of the shared key that protects the messages between the agents. null if this director has no such
+   * key.
+   */
   key: z.string().nullable(),
   peers: z.array(
     z.object({
@@ -53,7 +62,7 @@ export const agentState = z.object({
   cluster: z.string(),
   director: z.string(),
   at: z.number(),
-  /** Content hash of the running release. `version` is its package version. */
+  /** The content hash of the agent release that is running. `version` is the package version of that release. */
   release: z.string(),
   version: z.string(),
   startedAt: z.number(),
@@ -61,32 +70,37 @@ export const agentState = z.object({
     /** SHA-256 of the active configuration. */
     hash: z.string(),
     generation: z.number().int(),
-    /** Why the last configuration was rejected or rolled back, or null. */
+    /** The reason why the last configuration was rejected or rolled back. null if there was no such error. */
     error: z.string().nullable(),
   }),
   vrrp: z.object({
     /** Whether the VRRP process responds. */
     alive: z.boolean(),
-    /** The release that the VRRP process runs. After an upgrade, it changes shortly after the agent's release. */
+    /**
+     * The release that the VRRP process runs. After an upgrade, the VRRP process switches to the new release shortly
+     * after the rest of the agent.
+     */
     release: z.string().optional(),
     latenessMs: z.object({ last: z.number(), worst: z.number() }),
     instances: z.array(instanceState),
   }),
   ipvs: z.object({
-    /** Whether the kernel's table matches the desired one. */
+    /** Whether the kernel's IPVS table matches the table that the agent wants. */
     inSync: z.boolean(),
     error: z.string().nullable(),
     /** Realservers that were removed from the configuration and are still draining. */
     leaving: z.array(z.string()),
     services: z.array(serviceState),
   }),
-  /** The planned failovers after which this director still forwards existing connections to the previous MASTER. */
+  /**
+   * One entry for each planned failover whose existing connections this director still forwards to the previous MASTER.
+   */
   relays: z
     .array(
       z.object({
         instance: z.string(),
         director: z.string(),
-        /** The previous MASTER's advertisement source address. */
+        /** The address from which the previous MASTER sends its advertisements. */
         to: z.string(),
         since: z.number(),
         connections: z.number().int(),
@@ -94,8 +108,8 @@ export const agentState = z.object({
     )
     .optional(),
   /**
-   * The sysctls that the agent has changed temporarily for a planned failover or a drain. Also includes those that it
-   * has just restored.
+   * The sysctls that the agent has changed temporarily for a planned failover or a drain. Sysctls that the agent has
+   * just restored are also included.
    */
   lent: z.record(z.string(), z.object({ before: z.string(), now: z.string() })).optional(),
   /**
@@ -106,7 +120,10 @@ export const agentState = z.object({
     .object({
       interface: z.string(),
       id: z.number().int(),
-      /** Whether the sending sync daemon is running. `hears` is the same for the receiving daemon. */
+      /**
+       * Whether the kernel daemon that sends connection sync messages is running. `hears` tells whether the daemon that
+       * receives them is running.
+       */
       sends: z.boolean(),
       hears: z.boolean(),
     })
@@ -115,7 +132,8 @@ export const agentState = z.object({
   /** Quorum, fail-open and slow start state of each service. Older agents do not report it. */
   policies: z.array(policyState).optional(),
   /**
-   * Services that are neither checked nor in the IPVS table because this director is not MASTER (`only_when_master`).
+   * The services that are inactive because they have `only_when_master` and this director is not MASTER. They have no
+   * running health checks and are not in the IPVS table.
    */
   waiting: z.array(z.string()).optional(),
   overrides: z.array(overrideState),
@@ -124,9 +142,12 @@ export const agentState = z.object({
    * report holds.
    */
   holds: z.array(holdState).optional(),
-  /** The state of peer sync with the other directors. Older agents do not have peer sync. */
+  /**
+   * The state of peer sync, the protocol with which the agents share their configuration version and their drains.
+   * Older agents do not report it.
+   */
   exchange: exchangeState.optional(),
-  /** One sentence per alarm. */
+  /** The agent's current alarms, each as one sentence. */
   alarms: z.array(z.string()),
 });
 

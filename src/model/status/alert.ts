@@ -1,14 +1,14 @@
 /**
- * The schema of an alert, used for webhook bodies, mail and the agent's spool files. Fields may be added, but a change
- * in meaning requires a new `schema` number.
+ * The schema of an alert. It is used for webhook bodies, for mail, and for the files in which the agent queues alerts.
+ * Fields may be added, but a change in meaning requires a new `schema` number.
  */
 import { z } from 'zod';
 
 export const alert = z.object({
   schema: z.literal(1),
-  /** Stays the same across retries, so that receivers can drop duplicates. */
+  /** The unique ID of the alert. It stays the same when delivery is retried, so that receivers can drop duplicates. */
   id: z.string(),
-  /** When it happened, epoch ms. */
+  /** The time of the state change, in milliseconds since the Unix epoch. */
   at: z.number(),
   cluster: z.string(),
   /** The director that sent the alert. */
@@ -25,7 +25,7 @@ export const alert = z.object({
    * service.
    */
   to: z.string(),
-  /** The cause, in one sentence. */
+  /** The cause of the state change, in one sentence. */
   cause: z.string(),
   /** Whether the change was detected late, because it happened while the agent's supervisor process was not running. */
   late: z.boolean(),

@@ -1,6 +1,6 @@
 /**
- * The response of `GET /v1/connections`: a director's connections, grouped, with the busiest first. A very large table
- * is only sampled.
+ * The response of `GET /v1/connections`: a director's connections in groups, with the largest group first. If the
+ * connection table is very large, only a part of it is read.
  */
 import { z } from 'zod';
 
@@ -20,9 +20,9 @@ export const connectionReport = z.object({
   schema: z.literal(1),
   /** The time of the report, in milliseconds since the Unix epoch. */
   at: z.number(),
-  /** Number of table entries that were read. */
+  /** The number of entries that were read from the IPVS connection table. */
   read: z.number().int(),
-  /** Whether the whole table was read. */
+  /** Whether the whole IPVS connection table was read. */
   isWhole: z.boolean(),
   states: z.record(z.string(), z.number().int()),
   groups: z.array(connectionGroup),

@@ -2,8 +2,8 @@
 import type { CheckState } from './agent-state.ts';
 
 /**
- * A service gets an alarm if a smaller fraction of its realservers is healthy. Only realservers that have checks are
- * counted.
+ * The alarm threshold. A service gets an alarm if the fraction of its realservers that are healthy is below this value.
+ * Only realservers that have health checks are counted.
  */
 const MIN_HEALTHY_FRACTION = 0.5;
 

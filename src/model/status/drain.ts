@@ -2,8 +2,8 @@
 import type { AgentState, DestinationState, OverrideState } from './agent-state.ts';
 
 /**
- * Entries in the connection table. `persistent` counts persistence templates, one for each client that is bound to the
- * realserver.
+ * The numbers of a realserver's entries in the IPVS connection table. `persistent` counts persistence templates. There
+ * is one template for each client that is bound to the realserver.
  */
 export interface ConnectionCounts {
   readonly active: number;
@@ -39,8 +39,8 @@ export function findServingRealservers({ ipvs }: AgentState, service: string): S
 }
 
 /**
- * Returns the active drain of a realserver in a service. A drain for this service takes precedence over one for all
- * services.
+ * Returns the active drain of a realserver in a service. A drain for this specific service takes precedence over a
+ * drain for all services.
  */
 export function findActiveDrain(
   { overrides, at }: AgentState,
@@ -61,7 +61,10 @@ interface View {
   readonly state: AgentState | null;
 }
 
-/** Builds the drain table, header first. Each row lists the directors that have that drain. */
+/**
+ * Builds the rows of the drain table, starting with the header row. Each row describes one drain and lists the
+ * directors on which it is set.
+ */
 export function buildDrainRows(views: readonly View[]): string[][] {
   const states = views.flatMap(({ state }) => (state === null ? [] : [state]));
   const known = states.flatMap(({ director, overrides }) => overrides.map((override) => ({ director, override })));

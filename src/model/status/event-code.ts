@@ -127,7 +127,7 @@ export const EVENT_CODES = {
 
 export type EventCode = keyof typeof EVENT_CODES;
 
-/** Returns the part of the code before the dot. */
+/** Returns the kind of an event, which is the part of the event code before the dot. */
 export function getEventKind(code: EventCode): EventKind {
   return code.slice(0, code.indexOf('.')) as EventKind;
 }

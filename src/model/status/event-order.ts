@@ -37,7 +37,10 @@ export class EventQueue {
     this.#held.push({ event, since: nowMs });
   }
 
-  /** Removes and returns the events that have been buffered long enough, together with all older events. */
+  /**
+   * Removes and returns the events that have been buffered long enough. Buffered events with an earlier timestamp than
+   * those events are also removed and returned.
+   */
   take(nowMs: number): AgentEvent[] {
     const due = this.#held.filter(({ since }) => nowMs - since >= this.#holdMs).map(({ event }) => event.at);
     const last = Math.max(-1, ...due);

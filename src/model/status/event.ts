@@ -5,14 +5,20 @@
 import { z } from 'zod';
 
 export const agentEvent = z.object({
-  /** Increases by one per event, also across agent restarts. Used by `?since=`. */
+  /**
+   * The sequence number of the event. It increases by one per event and continues after an agent restart. The `?since=`
+   * query parameter refers to this number.
+   */
   seq: z.number().int(),
   /** The time of the event, in milliseconds since the Unix epoch. */
   at: z.number(),
   director: z.string(),
   level: z.enum(['error', 'warning', 'notice', 'info']),
   kind: z.enum(['agent', 'alert', 'check', 'config', 'ipvs', 'notify', 'override', 'tracker', 'vrrp']),
-  /** Stable identifier of the event type, such as `ipvs.external_change`. Events of release 0.1.0 have none. */
+  /**
+   * The stable identifier of the event type, such as `ipvs.external_change`. Agents of release 0.1.0 do not send this
+   * field.
+   */
   code: z.string().optional(),
   /** One sentence that describes the event and its cause. */
   message: z.string(),

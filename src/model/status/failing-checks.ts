@@ -11,7 +11,10 @@ interface View {
   readonly state: AgentState | null;
 }
 
-/** Builds the table, header first: each failing check, the directors on which it fails, and since when. */
+/**
+ * Builds the rows of the table, starting with the header row. Each row shows a failing health check, the directors on
+ * which it fails, and when the failure began.
+ */
 export function buildFailingCheckRows(views: readonly View[]): string[][] {
   const responding = views.flatMap(({ director, state }) =>
     state === null ? [] : [{ director, checks: state.checks }],

@@ -1,9 +1,9 @@
-/** Formats the alarm for a flapping check. */
+/** Formats the alarm for a flapping health check, which repeatedly changes between up and down. */
 import type { CheckState } from './agent-state.ts';
 
 /**
- * Returns at most one alarm. The alarm does not name the service, so that services that share a check produce the same
- * text.
+ * Returns an alarm if the health check is flapping, and otherwise an empty list. The alarm does not name the service,
+ * so that services that share a check produce the same text.
  */
 export function formatFlappingAlarm({ realserver, check, flapping }: CheckState): string[] {
   if (flapping === undefined) return [];

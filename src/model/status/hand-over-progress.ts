@@ -10,12 +10,18 @@ export interface HandOverProgress {
   readonly outcome: 'waiting' | 'given' | 'kept';
 }
 
-/** If the agent has not started the hand-over within this time, it is assumed to keep the MASTER role. */
+/**
+ * The time limit for the agent to start a requested hand-over (planned failover). After this time, lvsctl assumes that
+ * the director stays MASTER.
+ */
 const START_TIMEOUT_MS = 3_000;
 
 export const NEW_HAND_OVER: HandOverProgress = { hasBegun: false, outcome: 'waiting' };
 
-/** @param elapsedMs - time since the hand-over was requested */
+/**
+ * Returns the new progress of a hand-over (planned failover), based on the latest state that the old MASTER reported.
+ * @param elapsedMs - the time since the hand-over was requested
+ */
 export function updateHandOverProgress(
   before: HandOverProgress,
   instance: InstanceState,

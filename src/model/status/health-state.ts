@@ -4,7 +4,7 @@ import { z } from 'zod';
 export const checkState = z.object({
   service: z.string(),
   realserver: z.string(),
-  /** A readable description, such as `http 10.77.1.21:80 /index.html`. */
+  /** A readable description of the health check, such as `http 10.77.1.21:80 /index.html`. */
   check: z.string(),
   verdict: z.enum(['up', 'down', 'unknown']),
   since: z.number(),
@@ -13,16 +13,22 @@ export const checkState = z.object({
   latencyMs: z.number().nullable(),
   /** The weight that the check sets for the realserver (`sets_weight`). If absent, the configured weight applies. */
   weight: z.number().int().optional(),
-  /** Expiry time of the realserver's certificate, in epoch ms. Absent if it presented none. */
+  /**
+   * The expiry time of the realserver's certificate, in milliseconds since the Unix epoch. Absent if the realserver
+   * presented no certificate.
+   */
   certificateUntil: z.number().optional(),
   /**
-   * Present while the check is flapping. `falls` counts its recent failures; `rise` is the number of consecutive
-   * successes it needs to recover.
+   * Details about flapping, present only while the check repeatedly changes between up and down. `falls` is the number
+   * of recent failures. `rise` is the number of consecutive successes that the check needs to recover.
    */
   flapping: z.object({ falls: z.number().int(), rise: z.number().int() }).optional(),
 });
 
-/** The state of a service that follows from the health of its realservers. */
+/**
+ * The parts of a service's state that depend on the health of its realservers: quorum, sorry server, fail-open and slow
+ * start.
+ */
 export const policyState = z.object({
   /** The service name. */
   name: z.string(),
@@ -36,9 +42,15 @@ export const policyState = z.object({
     needed: z.number().int(),
     hysteresis: z.number().int(),
   }),
-  /** Whether the sorry server is serving in place of the realservers, on standby, or down. null if there is none. */
+  /**
+   * The state of the sorry server: serving in place of the realservers (`serves`), on standby (`ready`), or `down`.
+   * null if the service has no sorry server.
+   */
   sorry: z.enum(['serves', 'ready', 'down']).nullable(),
-  /** Realservers that fail their checks but still get traffic, because nearly all failed at once. */
+  /**
+   * The realservers that fail their health checks but still get traffic, because nearly all realservers failed at once
+   * (fail-open).
+   */
   failOpen: z.object({ since: z.number(), realservers: z.array(z.string()) }).nullable(),
   /** Realservers in slow start, with their target weight and the time when they reach it. */
   rising: z.array(z.object({ realserver: z.string(), weight: z.number().int(), until: z.number() })),

@@ -1,12 +1,15 @@
 /** Formats the alarm for a hold, which is a temporary block that keeps a director from becoming MASTER. */
 import type { HoldState } from './agent-state.ts';
 
-/** The `owner` value of the holds that an agent places on its own director when its configuration is out of date. */
+/**
+ * The `owner` value of a hold (a temporary block on becoming MASTER) that an agent places on its own director. The
+ * agent does this when its configuration is out of date.
+ */
 export const AGENT_HOLD_OWNER = 'lvs-agent';
 
 /**
- * Returns the alarm for a hold. Holds that the agent placed itself are skipped, because the agent already reports
- * alarms for them.
+ * Returns the alarm for a hold, which is a temporary block on becoming MASTER. Holds that the agent placed itself are
+ * skipped, because the agent already reports alarms for them.
  */
 export function formatHoldAlarm({ instance, owner, reason, until, whileServed }: HoldState): string[] {
   if (owner === AGENT_HOLD_OWNER) return [];

@@ -12,7 +12,7 @@ export const trackerState = z.object({
   state: z.enum(['up', 'down', 'unknown']),
   /** Whether the tracker counts as down. A script with `reverse` counts as down while it succeeds. */
   isDown: z.boolean(),
-  /** The script's last error, or why the file cannot be checked. */
+  /** The last error of a tracked script, or the reason why a tracked file cannot be checked. */
   error: z.string().nullable(),
 });
 
@@ -33,17 +33,26 @@ const protocolParameters = z.object({
 });
 
 const hmacState = z.object({
-  /** The configured mode. `off` means that signing is being disabled, while other directors may still sign. */
+  /**
+   * The configured HMAC mode. `off` means that signing is being disabled, but other directors may still sign their
+   * advertisements.
+   */
   mode: z.enum(['receive', 'permissive', 'enforce', 'off']),
-  /** ID of the configured key. */
+  /** The ID of the HMAC key in the configuration. */
   keyId: z.number().int().nullable(),
-  /** ID of the key in use, or null if advertisements are sent unsigned. */
+  /** The ID of the HMAC key that currently signs advertisements, or null if advertisements are sent unsigned. */
   signsWith: z.number().int().nullable(),
-  /** Whether all directors have these HMAC settings. Only then are the settings used to send advertisements. */
+  /**
+   * Whether all directors have the same HMAC settings as this director. New settings are used for sending
+   * advertisements only after all directors have them.
+   */
   agreed: z.boolean(),
-  /** Whether the rotation is complete: the previous settings are no longer accepted. */
+  /**
+   * Whether the last change of the HMAC settings is complete, so that advertisements with the previous settings are no
+   * longer accepted.
+   */
   settled: z.boolean(),
-  /** When an advertisement with the previous settings was last accepted, or null if never. */
+  /** When an advertisement with the previous HMAC settings was last accepted, or null if this never happened. */
   formerAt: z.number().nullable(),
 });
 
@@ -53,16 +62,16 @@ export const instanceState = z.object({
   version: z.literal([2, 3]),
   interface: z.string(),
   state: z.enum(VRRP_STATES),
-  /** When the instance entered this state. */
+  /** When the instance entered its current VRRP state. */
   since: z.number(),
   /** The cause of the last transition, one sentence. */
   cause: z.string(),
-  /** The effective priority. `basePriority` is the configured one. */
+  /** The effective priority, which includes tracker weights. `basePriority` is the configured priority. */
   priority: z.number().int(),
   basePriority: z.number().int(),
   /** The instance's virtual addresses. */
   vips: z.array(z.string()),
-  /** Source of the last accepted advertisement of another MASTER, or null. */
+  /** The source address of the last accepted advertisement from another MASTER. null if no other MASTER is known. */
   master: z.string().nullable(),
   advertIntervalMs: z.number(),
   advertsSent: z.number().int(),
@@ -71,9 +80,11 @@ export const instanceState = z.object({
   dropped: z.record(z.string(), z.number().int()),
   /** The start-up condition that must be met before the instance may become MASTER, or null if there is none. */
   waitingFor: z.string().nullable(),
-  /** Number of state changes since the VRRP process started. Older agents report neither this nor `trackers`. */
+  /**
+   * The number of state changes since the VRRP process started. Older agents report neither this field nor `trackers`.
+   */
   transitions: z.number().int().default(0),
-  /** Trackers other than the instance's own interface. */
+  /** The states of the instance's trackers. The interface that the instance runs on is not included. */
   trackers: z.array(trackerState).default([]),
   /** The interface that carries the VIPs with the virtual router MAC address. Absent if no virtual MAC is used. */
   virtualMac: z.object({ interface: z.string(), mac: z.string() }).optional(),
@@ -84,19 +95,22 @@ export const instanceState = z.object({
   source: z.string().optional(),
   /** The last accepted advertisement from another router, or null if none was received. */
   lastAdvert: z.object({ source: z.string(), priority: z.number().int(), at: z.number() }).nullable().optional(),
-  /** Source and time of the last rejected packet, by reason. */
+  /** The source address and time of the last rejected packet, for each rejection reason. */
   lastDropped: z.record(z.string(), z.object({ source: z.string(), at: z.number() })).optional(),
   /**
    * Other hosts that were already using the instance's VIPs before the instance first became MASTER. Such a conflict
    * puts the instance into FAULT. Absent if an older VRRP process is running.
    */
   owners: z.array(z.object({ address: z.string(), interface: z.string(), mac: z.string().nullable() })).optional(),
-  /** The VRRP routers that advertised this VRID in the last minute and that are unknown or have different settings. */
+  /**
+   * The conflicting VRRP routers that advertised this VRID in the last minute. A router conflicts if it is unknown or
+   * has different settings.
+   */
   strangers: z
     .array(
       z.object({
         source: z.string(),
-        /** Whether the source is a director in the topology or a configured peer. */
+        /** Whether the sender of the advertisements is a director in the topology or a configured peer. */
         isKnown: z.boolean(),
         version: z.literal([2, 3]),
         priority: z.number().int(),
@@ -114,13 +128,13 @@ export const instanceState = z.object({
    */
   hmac: hmacState.nullable().optional(),
   /**
-   * Present during a hand-over (planned failover). The MASTER keeps serving until another director takes over or the
-   * deadline passes.
+   * Details of a hand-over (planned failover), present only while it is in progress. The MASTER keeps serving until
+   * another director takes over or the deadline passes.
    */
   handingOver: z.object({ since: z.number(), deadline: z.number(), cause: z.string() }).optional(),
   /**
-   * Present after a hand-over. Until this time, the old MASTER still serves its existing connections, which the new
-   * MASTER forwards to it.
+   * The time until which this director, as the old MASTER, still serves its existing connections. The new MASTER
+   * forwards the packets of these connections to this director. Present only after a hand-over (planned failover).
    */
   lameDuckUntil: z.number().optional(),
 });

@@ -20,8 +20,8 @@ function isTree(value: unknown): value is Tree {
 }
 
 /**
- * Both values must be representable as JSON. Fields that are `undefined` count as absent.
- * @returns undefined if nothing has changed
+ * Returns the patch that changes `before` into `after`, or undefined if nothing has changed. Both values must be
+ * representable as JSON. Fields that are `undefined` count as absent.
  */
 export function createPatch(before: unknown, after: unknown): Patch | undefined {
   if (before === after) return undefined;
@@ -31,7 +31,10 @@ export function createPatch(before: unknown, after: unknown): Patch | undefined 
   return diffObjects(before, after);
 }
 
-/** Iterates by numeric index, because converting thousands of indexes to strings would dominate the cost. */
+/**
+ * Returns the patch between two arrays. The loop uses numeric indexes, because converting thousands of indexes to
+ * strings would take most of the time.
+ */
 function diffArrays(before: readonly unknown[], after: readonly unknown[]): Patch | undefined {
   let patch: Record<string, Patch> | undefined;
   for (let index = 0; index < after.length; index++) {
@@ -70,7 +73,10 @@ export class PatchError extends Error {
   override name = 'PatchError';
 }
 
-/** @throws PatchError if the patch does not match the value */
+/**
+ * Returns the result of applying `patch` to the value `before`.
+ * @throws PatchError if the patch does not match the value
+ */
 export function applyPatch(before: unknown, patch: unknown): unknown {
   if (Array.isArray(patch)) {
     if (patch.length !== 1) throw new PatchError('invalid patch: only an object field can be deleted');

@@ -1,6 +1,6 @@
 /**
- * Generates JSON Schemas for the output of lvsctl and its agents. They are derived from the zod schemas that lvsctl
- * uses to parse this output.
+ * Generates JSON Schemas for the output of lvsctl and its agents. The JSON Schemas are derived from the zod schemas
+ * that lvsctl uses to parse this output.
  */
 import { z } from 'zod';
 import { agentState } from './agent-state.ts';
@@ -17,7 +17,10 @@ const SOURCES = {
   alert: [alert, 'one alert'],
 } as const satisfies Record<(typeof SCHEMAS)[number], readonly [z.ZodType, string]>;
 
-/** Uses zod's input mode, which allows unknown fields, because later versions may add some. */
+/**
+ * Returns the JSON Schema of the named output document. The schema allows unknown fields (zod's input mode), because
+ * later versions may add fields.
+ */
 export function buildDocumentSchema(name: (typeof SCHEMAS)[number]): unknown {
   const [source, title] = SOURCES[name];
   return { title, ...z.toJSONSchema(source, { io: 'input' }) };

@@ -14,7 +14,7 @@ import { VRRP_STATES } from './vrrp-state.ts';
 
 /**
  * The resource usage of the agent. The metric names do not use the usual `process_` prefix. Such names would collide
- * with the metrics of node_exporter itself when it reads the agent's metrics from a text file.
+ * with node_exporter's own metrics when node_exporter reads the agent's metrics from a text file.
  */
 export interface ProcessUsage {
   readonly cpuSeconds: number;
@@ -23,8 +23,9 @@ export interface ProcessUsage {
 }
 
 /**
- * With more destinations than this, IPVS metrics are summed per service and the `destination` label is empty. The
- * number of series depends only on the topology, never on the clients.
+ * The maximum number of IPVS destinations that get their own metrics. With more destinations, IPVS metrics are summed
+ * per service and the `destination` label is empty. In both cases, the number of series depends only on the topology,
+ * never on the clients.
  */
 export const MAX_DESTINATIONS = 2_000;
 
@@ -33,8 +34,8 @@ export function formatMetrics(state: AgentState, usage?: ProcessUsage): string {
 }
 
 /**
- * Formats the metrics of several directors. Each series gets a `director` label, and `lvs_director_up` is 0 for those
- * that did not respond.
+ * Formats the metrics of several directors. Each series gets a `director` label. The metric `lvs_director_up` is 0 for
+ * directors that did not respond.
  */
 export function formatClusterMetrics(
   views: readonly { readonly director: string; readonly state: AgentState | null }[],
@@ -167,8 +168,8 @@ function gauge(name: string, help: string, samples: readonly Sample[]): MetricFa
 }
 
 /**
- * Returns one series per possible state. The series of the current state has the value 1, so a single query finds the
- * current state.
+ * Returns one series per possible state. The series of the current state has the value 1 and all other series have 0,
+ * so a single query finds the current state.
  */
 function buildStateSamples<State extends string>(
   all: readonly State[],
@@ -281,8 +282,8 @@ function buildCheckFamilies(checks: readonly CheckState[]): MetricFamily[] {
 }
 
 /**
- * Combines check results like the agent does. The result is `down` if any check is down. Otherwise it is `unknown` if
- * any check is unknown, and `up` if all checks are up.
+ * Combines the results of several health checks in the same way as the agent. The result is `down` if any check is
+ * down. Otherwise it is `unknown` if any check is unknown, and `up` if all checks are up.
  */
 function combineVerdicts(checks: readonly CheckState[]): CheckState['verdict'] {
   const has = (verdict: CheckState['verdict']): boolean => checks.some((check) => check.verdict === verdict);

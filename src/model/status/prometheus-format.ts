@@ -8,7 +8,7 @@ export interface Sample {
 }
 
 export interface MetricFamily {
-  /** A counter's name ends with `_total`. Units are base units (seconds, bytes). */
+  /** The metric name. The name of a counter ends with `_total`. Names use base units (seconds, bytes). */
   readonly name: string;
   readonly type: 'counter' | 'gauge';
   readonly help: string;

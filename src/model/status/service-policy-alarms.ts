@@ -32,7 +32,7 @@ const SORRY_SERVER_SUFFIXES = {
   down: '; the sorry server is also down',
 } as const;
 
-/** Returns notes about normal states that affect the IPVS table. */
+/** Returns notes about conditions that affect the IPVS table but are not problems, such as slow start. */
 export function formatPolicyNotes({ policies = [], waiting = [] }: AgentState): string[] {
   return [
     ...policies.flatMap(formatSlowStartNotes),

@@ -1,6 +1,6 @@
 /**
- * Explains a split brain (several MASTERs of one instance): which director receives whose advertisements, and what to
- * check.
+ * Explains a split brain (several MASTERs of one VRRP instance). The explanation says which MASTERs receive each
+ * other's advertisements, and what the operator should check.
  */
 import type { AgentState, InstanceState } from './agent-state.ts';
 
@@ -18,12 +18,16 @@ export function findMasterInstance(name: string, director: string, state: AgentS
 }
 
 /**
- * If a director became MASTER within this time, the split brain may not be real. The takeover may have happened between
- * the responses of two directors to the same poll.
+ * The period in which a takeover counts as recent. After a recent takeover, a reported split brain may not be real. The
+ * directors do not answer a status request at the same moment, so the takeover may have happened between their
+ * responses.
  */
 const RECENT_TAKEOVER_MS = 3_000;
 
-/** @param masters - at least two directors */
+/**
+ * Formats the alarm for a VRRP instance that has several MASTERs.
+ * @param masters - the directors that are MASTER; at least two
+ */
 export function formatSplitBrainAlarm(name: string, masters: readonly Master[]): string {
   const names = masters.map(({ director }) => director).join(' and ');
   const pairs = masters.flatMap((master) =>
@@ -57,8 +61,8 @@ interface AdvertReception {
 }
 
 /**
- * Describes how `receiver` handles the advertisements of `sender`. Returns undefined if an older agent does not report
- * this.
+ * Describes whether `receiver` accepts, rejects or does not receive the advertisements of `sender`. Returns undefined
+ * if an agent is too old to report this information.
  */
 function describeReception(receiver: Master, sender: Master): AdvertReception | undefined {
   const { lastAdvert, lastDropped = {}, advertIntervalMs } = receiver.instance;

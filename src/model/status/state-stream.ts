@@ -1,7 +1,7 @@
 /**
- * Decodes `GET /v1/state/stream?every=MS` (NDJSON). The first line is the full state, and each later line is a patch
- * (json-patch.ts). A patch is sent even if only the time has changed, so a pause in the stream indicates a failure.
- * Does no I/O.
+ * Decodes the NDJSON response of `GET /v1/state/stream?every=MS`. The first line is the agent's full state, and each
+ * later line is a patch (json-patch.ts). The agent sends a patch even if only the time has changed, so a pause in the
+ * stream indicates a failure. This module does no I/O.
  */
 
 import { type AgentState, agentState } from './agent-state.ts';
@@ -12,14 +12,16 @@ export type StreamLine =
   | { readonly patch: Patch };
 
 /**
+ * Applies one line of the state stream and returns the agent's new state.
  * @param before - the state after the previous line
- * @throws Error if the line does not apply or the result is not a valid state
+ * @throws Error if the line cannot be applied, or if the result is not a valid state
  */
 export function applyStreamLine(before: AgentState | null, line: unknown): AgentState {
   if (typeof line !== 'object' || line === null) throw new Error('the line is not a JSON object');
   const value =
     'state' in line ? line.state : 'patch' in line && before !== null ? applyPatch(before, line.patch) : null;
-  // Return `value` itself: the parsed result would lose unknown fields and the identity of unchanged objects.
+  // Return `value` itself rather than the result of zod. That result is a copy, so it would lack unknown fields, and
+  // unchanged objects could no longer be recognized with `===`.
   if (agentState.safeParse(omitValidatedItems(before, value)).success) return value as AgentState;
   const [issue] = agentState.safeParse(value).error?.issues ?? [];
   throw new Error(
@@ -34,8 +36,9 @@ function isFields(value: unknown): value is Fields {
 }
 
 /**
- * Removes the list items that were already validated in the previous state. Even with ten thousand realservers, only a
- * few then need validation. A value with an unexpected structure is kept, so that the schema rejects it.
+ * Returns `value` without the list items that were already validated in the previous state. Even with ten thousand
+ * realservers, only a few items then need validation. A value with an unexpected structure is kept, so that the schema
+ * rejects it.
  */
 function omitValidatedItems(before: AgentState | null, value: unknown): unknown {
   if (before === null || !isFields(value) || !isFields(value['ipvs'])) return value;
@@ -64,8 +67,8 @@ function filterChangedItems(
 }
 
 /**
- * Whether only numbers have changed and integers are still integers. If so, a value that was valid before is still
- * valid.
+ * Whether `before` and `after` differ only in their numbers, and every integer is still an integer. In that case,
+ * `after` is valid if `before` was valid.
  */
 function hasSameStructure(before: unknown, after: unknown): boolean {
   if (before === after) return true;

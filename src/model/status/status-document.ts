@@ -1,6 +1,6 @@
 /**
- * The output of `lvsctl status --json`: one document, or one per line with `--watch`. Fields may be added, but a change
- * in meaning requires a new `schema` number.
+ * The output of `lvsctl status --json`. It is a single JSON document, or one document per line with `--watch`. Fields
+ * may be added, but a change in meaning requires a new `schema` number.
  */
 import { z } from 'zod';
 import { agentState } from './agent-state.ts';
@@ -12,17 +12,20 @@ export const statusDocument = z.object({
   directors: z.array(
     z.object({
       director: z.string(),
-      /** The state that the agent reported, or null. */
+      /** The state that the director's agent reported, or null if it could not be read. */
       state: agentState.nullable(),
-      /** Why there is no state, or null. */
+      /** The reason why the agent's state could not be read. null if there was no error. */
       unreadable: z.string().nullable(),
       /** The daemon that runs VRRP on this director, or null if unknown. */
       speaks: z.string().nullable(),
-      /** With `--rates`: rates per second for each service and realserver, in the order of `state.ipvs.services`. */
+      /**
+       * The traffic rates per second of each service and realserver, in the order of `state.ipvs.services`. Present
+       * only with `--rates`.
+       */
       rates: z.array(z.object({ total: rates, destinations: z.array(rates) })).optional(),
     }),
   ),
-  /** One sentence per alarm. */
+  /** The current alarms of the cluster, each as one sentence. */
   alarms: z.array(z.string()),
 });
 

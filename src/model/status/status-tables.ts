@@ -12,7 +12,7 @@ import { describePriorityAdjustments } from './vrrp-tracker-status.ts';
 
 export const FORWARD_LABELS = { dr: 'Route', nat: 'Masq', tun: 'Tunnel', local: 'Local' } as const;
 
-/** Uses the same columns, order and widths as ipvsadm(8). */
+/** Formats the IPVS table with the same columns, order and widths as ipvsadm(8). */
 export function formatIpvsTable(services: readonly ServiceState[]): string {
   return [
     'Prot LocalAddress:Port Scheduler Flags',
@@ -50,13 +50,16 @@ function formatDestinationLine({ address, port, forward, weight, active, inactiv
 export interface DirectorView {
   readonly director: string;
   readonly state: AgentState | null;
-  /** The reason why there is no state, or null. */
+  /** The reason why the director's state could not be read. null if there was no error. */
   readonly silence: string | null;
-  /** Set if the director runs keepalived instead of an agent. */
+  /** Details about a director that runs keepalived instead of an agent. Absent for other directors. */
   readonly foreign?: UnmanagedDirector;
 }
 
-/** Builds the VRRP table, header first, with one row for each instance and director. */
+/**
+ * Builds the rows of the VRRP table, starting with the header row. There is one row for each combination of instance
+ * and director.
+ */
 export function buildVrrpRows(views: readonly DirectorView[]): string[][] {
   const names = [...new Set(views.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []))];
   const rows = names.flatMap((name) => views.map((view) => buildVrrpRow(name, view, views)));
@@ -89,9 +92,9 @@ function formatHeldVips({ vips, virtualMac }: InstanceState): string {
 }
 
 /**
- * Returns text such as `MASTER (handing over)` or `BACKUP (lame duck, 12 connections)`. A lame duck is a previous
- * MASTER that still serves the connections that the new MASTER forwards to it. The text shows the number of these
- * connections.
+ * Formats the VRRP role of a director, such as `MASTER (handing over)` or `BACKUP (lame duck, 12 connections)`. A lame
+ * duck is a previous MASTER that still serves its existing connections, which the new MASTER forwards to it. The text
+ * shows the number of these connections.
  */
 function formatRole(
   { name, state, handingOver, lameDuckUntil }: InstanceState,
@@ -111,8 +114,8 @@ export function collectClusterAlarms(views: readonly DirectorView[]): string[] {
   );
   const names = [...new Set(views.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []))];
   const instances = names.flatMap((name) => findMasterAlarm(name, views));
-  // A director that runs keepalived sends no peer sync messages, so suppress the alarms about the missing messages.
-  // Alarms have no code and are matched by their text, which is the same in all agent releases.
+  // A director that runs keepalived sends no messages to the agents, so suppress the alarms about these missing
+  // messages. Alarms have no code, so they are matched by their text, which is the same in all agent releases.
   const expectedAlarms = views.flatMap(({ director, foreign }) =>
     foreign ? [`: ${formatSilentPeer(director)} `] : [],
   );
@@ -124,7 +127,8 @@ export function collectClusterAlarms(views: readonly DirectorView[]): string[] {
 
 function findMasterAlarm(name: string, views: readonly DirectorView[]): string[] {
   const all = views.flatMap(({ director, state }) => findMasterInstance(name, director, state));
-  // A MASTER that is handing over keeps serving until its successor advertises. That is not a split brain.
+  // During a planned failover, the old MASTER keeps serving until the new MASTER advertises. This is not a split brain,
+  // so do not count the old MASTER.
   const staying = all.filter(({ instance }) => instance.handingOver === undefined);
   const masters = staying.length > 0 ? staying : all;
   if (masters.length > 1) return [formatSplitBrainAlarm(name, masters)];
@@ -150,7 +154,10 @@ function collectDirectorAlarms(
   return [...new Set(found)].map((alarm) => `${director}: ${alarm}`);
 }
 
-/** Adds the host name to the start of a sentence, unless it is already there, as in transport errors. */
+/**
+ * Adds the host name to the start of a sentence, unless the sentence already starts with that name. For example, SSH
+ * connection errors already start with it.
+ */
 function prefixWithHost(host: string, sentence: string): string {
   return sentence.startsWith(`${host}:`) || sentence.startsWith(`${host} (`) ? sentence : `${host}: ${sentence}`;
 }

@@ -1,12 +1,12 @@
 /**
- * Traffic rates from the kernel's estimator, as in `ipvsadm -Ln --rate`. Rates are not computed from the counters,
- * because the kernel updates the counters only every two seconds. Differences over one second would alternate between
- * zero and twice the real rate. Does no I/O.
+ * Collects and formats the traffic rates from the kernel's estimator, as in `ipvsadm -Ln --rate`. Rates are not
+ * computed from the counters, because the kernel updates the counters only every two seconds. Differences over one
+ * second would therefore alternate between zero and twice the real rate. This module does no I/O.
  */
 import { formatEndpoint } from '../address.ts';
 import type { DestinationState, ServiceState } from './agent-state.ts';
 
-/** All values are per second. */
+/** The traffic rates of a service or realserver. All values are per second. */
 export interface Rates {
   readonly connections: number;
   readonly inPackets: number;
@@ -23,7 +23,7 @@ export interface RatedService {
 
 const COUNTERS = ['connections', 'inPackets', 'outPackets', 'inBytes', 'outBytes'] as const;
 
-/** Returns the rates of each destination and their sum for each service. */
+/** Returns the traffic rates of each IPVS destination, and the total rates of each service. */
 export function collectRates(services: readonly ServiceState[]): RatedService[] {
   return services.map((service) => {
     const destinations = service.destinations.map((destination) => ({
@@ -47,7 +47,7 @@ function buildRates(of: (counter: (typeof COUNTERS)[number]) => number): Rates {
   return { connections, inPackets, outPackets, inBytes, outBytes };
 }
 
-/** Uses the columns and widths of ipvsadm(8). */
+/** Formats the table of traffic rates with the same columns and widths as ipvsadm(8). */
 export function formatRates(services: readonly RatedService[]): string {
   const line = (name: string, { connections, inPackets, outPackets, inBytes, outBytes }: Rates): string =>
     `${name.padEnd(33)} ${[connections, inPackets, outPackets, inBytes, outBytes].map((item) => String(item).padStart(8)).join(' ')}`;

@@ -1,7 +1,10 @@
-/** Infers the VRRP state of a director that runs keepalived from the advertisements that other agents receive. */
+/**
+ * Determines the VRRP state of a director that runs keepalived instead of an agent. The state is inferred from the
+ * advertisements that the agents on other directors receive.
+ */
 import type { AgentState, InstanceState } from './agent-state.ts';
 
-/** The daemon that runs instead of an agent. */
+/** A director that runs another VRRP daemon instead of an agent. */
 export interface UnmanagedDirector {
   readonly program: 'keepalived';
   /** The director's own addresses, which are the sources of its advertisements. */
@@ -28,7 +31,7 @@ export function findAdvertReceiver(
   return undefined;
 }
 
-/** Builds the director's row in the VRRP table. */
+/** Builds the row of the VRRP table for a director that runs keepalived. */
 export function buildUnmanagedRow(
   name: string,
   director: string,

@@ -1,7 +1,7 @@
 /** Describes the HMAC state of VRRP instances and formats alarms for recently rejected advertisements. */
 import type { InstanceState } from './agent-state.ts';
 
-/** How long an alarm stays after the last dropped advertisement. */
+/** How long the alarm remains active after the last rejected advertisement. */
 const ALARM_DURATION_MS = 60_000;
 
 const DROP_DESCRIPTIONS: Readonly<Record<string, string>> = {
@@ -13,7 +13,10 @@ const DROP_DESCRIPTIONS: Readonly<Record<string, string>> = {
   'hmac-replayed': 'that are replays of earlier ones',
 };
 
-/** Describes the HMAC settings and any key rotation in progress. Empty if the instance does not use HMAC. */
+/**
+ * Describes the HMAC settings of an instance and any key rotation in progress. Returns an empty list if the instance
+ * does not use HMAC.
+ */
 export function describeHmacState({ hmac }: Pick<InstanceState, 'hmac'>): string[] {
   if (!hmac) return [];
   const { mode, keyId, signsWith, agreed, settled } = hmac;
@@ -24,8 +27,9 @@ export function describeHmacState({ hmac }: Pick<InstanceState, 'hmac'>): string
 }
 
 /**
- * Returns one alarm for each instance and drop reason.
- * @param at - the current time in epoch ms
+ * Returns alarms for advertisements that recently failed HMAC verification: one alarm for each instance and rejection
+ * reason.
+ * @param at - the current time in milliseconds since the Unix epoch
  */
 export function formatHmacAlarms(
   instances: readonly Pick<InstanceState, 'name' | 'dropped' | 'lastDropped'>[],

@@ -1,2 +1,5 @@
-/** The VRRP states of an instance. They are kept apart from the schema so that the agent does not load zod. */
+/**
+ * The VRRP states of an instance. They are defined separately from the zod schemas, so that the agent can import the
+ * states without loading zod.
+ */
 export const VRRP_STATES = ['INIT', 'BACKUP', 'MASTER', 'FAULT'] as const;

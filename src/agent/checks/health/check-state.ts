@@ -25,11 +25,13 @@ export type ProbeResult =
       readonly ok: false;
       readonly latencyMs: number;
       readonly error: string;
-      /** The probe failed locally, before anything was sent. */
+      /** True if the probe failed locally, before anything was sent. */
       readonly isUnsent?: true;
     };
 
-/** A probe that the director could not run, with the reason. It does not affect the realserver's status. */
+/**
+ * A probe that the director could not run, with the reason. A skipped probe does not affect the realserver's status.
+ */
 export interface SkippedProbe {
   readonly skipReason: string;
 }
@@ -38,7 +40,9 @@ export interface CheckState {
   readonly verdict: HealthStatus;
   /** When the status last changed. */
   readonly sinceMs: number;
-  /** The number of consecutive results that contradict the status. */
+  /**
+   * The number of consecutive probe results that contradict the current status, such as failures while the check is up.
+   */
   readonly contraryResults: number;
   /** When the next probe starts. */
   readonly nextMs: number;
@@ -47,7 +51,8 @@ export interface CheckState {
   /** The latency of the last successful probe. */
   readonly latencyMs: number | null;
   /**
-   * The flap count: how often the check has gone down without staying up for five minutes in between (flap-damping.ts).
+   * The flap count: the number of times that the check has gone down. Counting restarts after the check has stayed up
+   * for five minutes (flap-damping.ts).
    */
   readonly falls: number;
   /** The weight set by the last successful probe (`sets_weight`), or null to use the configured weight. */
@@ -82,9 +87,9 @@ export function createCheckState(
 }
 
 /**
- * Returns the state after a probe that ran from `startedMs` to `endedMs`.
- * @param useDamping - whether a flapping check needs more than `rise` successes to come up. It is false when the
- * service has no healthier realserver.
+ * Returns the check state after a probe that ran from `startedMs` to `endedMs`.
+ * @param useDamping - whether a flapping check needs more than `rise` successes to come up. The caller passes false
+ * when the service has no healthier realserver.
  */
 export function updateCheckState(
   state: CheckState,
@@ -100,7 +105,7 @@ export function updateCheckState(
   if (confirmsStatus) return { ...updated, contraryResults: 0, lastError: result.ok ? null : result.error };
   const contraryResults = state.contraryResults + 1;
   if (contraryResults < countResultsNeeded(state, timing, useDamping)) {
-    // Only failures are retried early. A recovery is confirmed at the normal interval.
+    // After a failure, the next probe runs after the retry delay. After a success, it runs at the normal interval.
     return { ...updated, contraryResults, nextMs: result.ok ? regularMs : endedMs + timing.retryDelayMs };
   }
   const lastError = result.ok ? null : result.error;
@@ -108,14 +113,17 @@ export function updateCheckState(
   return { ...updated, verdict: result.ok ? 'up' : 'down', sinceMs: endedMs, contraryResults: 0, lastError, falls };
 }
 
-/** Returns the fields that a result updates regardless of the status. */
+/** Returns the fields of the check state that a probe result always updates, even if the status does not change. */
 function getResultFields(result: ProbeResult): Partial<CheckState> {
   if (!result.ok) return { lastError: result.error };
   const { latencyMs, weight = null, certificateUntil } = result;
   return { latencyMs, weight, ...(certificateUntil === undefined ? {} : { certificateUntil }) };
 }
 
-/** Returns how many consecutive results change the status. From `unknown`, one result is enough. */
+/**
+ * Returns how many consecutive probe results are needed to change the status. If the status is `unknown`, one result is
+ * enough.
+ */
 function countResultsNeeded({ verdict, falls }: CheckState, timing: CheckTiming, useDamping: boolean): number {
   if (verdict === 'unknown') return 1;
   return verdict === 'up' ? 1 + timing.retries : computeDampedRise(timing, useDamping ? falls : 0);

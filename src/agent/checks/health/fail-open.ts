@@ -1,11 +1,12 @@
 /**
- * Fail-open. When nearly all realservers of a service fail at once, the check or the network is probably broken. The
- * realservers that were healthy just before therefore keep serving. Pure: each update returns the next state.
+ * Fail-open: keeps realservers in service when nearly all realservers of a service fail their checks at once. In that
+ * case the check or the network is probably broken, so the realservers that were healthy just before keep serving. Does
+ * no I/O: each update returns the next state.
  *
  * Fail-open starts when at least two realservers go down within `windowMs`, and they make up at least the fraction
- * `share` of the healthy realservers. It ends when none of them is failing any more. It also ends when the failing
- * fraction has been below `share` for `settleMs`. In that case the recovered realservers prove that the check works,
- * and the realservers that still fail are taken out of service.
+ * `share` of the healthy realservers. Fail-open ends when none of these realservers is failing any more. It also ends
+ * when the failing fraction has been below `share` for `settleMs`. In that case the recovered realservers prove that
+ * the check works, so the realservers that still fail are taken out of service.
  */
 
 import type { CheckTiming } from '../../../model/config/health-check.ts';
@@ -18,9 +19,12 @@ export interface FailOpenRules {
    * fail-open.
    */
   readonly share: number;
-  /** Failures within this window count as simultaneous. */
+  /** The time window within which realserver failures count as simultaneous. */
   readonly windowMs: number;
-  /** Realservers that recover together are all detected as up within this time. */
+  /**
+   * The longest time that the checks need to report all realservers as up, when the realservers recover at the same
+   * moment.
+   */
   readonly settleMs: number;
 }
 
@@ -35,13 +39,19 @@ export interface FailOpenState {
 
 interface ActiveFailOpen {
   readonly sinceMs: number;
-  /** Failed realservers that stay in service. */
+  /** The realservers that fail their checks but that fail-open keeps in service. */
   readonly held: ReadonlySet<string>;
-  /** When the failing fraction dropped below `share`, or null if it has not. */
+  /**
+   * When the fraction of failing realservers dropped below the threshold `share`. null while the fraction is at or
+   * above the threshold.
+   */
   readonly belowShareSinceMs: number | null;
 }
 
-/** The status of a realserver that is not drained. Drained realservers count as neither healthy nor failed. */
+/**
+ * The health status of one realserver, as input for fail-open. Drained realservers are left out, because they count as
+ * neither healthy nor failed.
+ */
 export interface RealserverSample {
   readonly name: string;
   readonly verdict: HealthStatus;
@@ -52,9 +62,10 @@ export interface RealserverSample {
 export const INITIAL_FAIL_OPEN_STATE: FailOpenState = { up: new Set(), failedAtMs: new Map(), open: null };
 
 /**
- * Derives the fail-open times from the check timings. Probes are spread over their interval. A failure of all
- * realservers is therefore first seen within one interval, and each failed probe is then retried `retries` times. A
- * realserver that refuses connections goes down earlier than one that times out.
+ * Computes the fail-open rules of a service from the timing of its checks. Probes are spread over their interval. If
+ * all realservers fail, each failure is therefore first seen within one interval, and the failed probe is then retried
+ * `retries` times. The time window also allows for timeouts, because a realserver that times out goes down later than
+ * one that refuses connections.
  */
 export function computeFailOpenRules({ failOpenShare, realservers }: ServiceConfig): FailOpenRules {
   const timings = realservers.flatMap(({ checks }) => checks.map(({ timing }) => timing));
@@ -69,7 +80,7 @@ export function computeFailOpenRules({ failOpenShare, realservers }: ServiceConf
   };
 }
 
-/** The longest time from a failure until the check reports down. */
+/** Returns the longest time from the failure of a realserver until the check reports it as down. */
 function maxDetectionMs({ intervalMs, timeoutMs, retries, retryDelayMs }: CheckTiming): number {
   return intervalMs + (1 + retries) * timeoutMs + retries * retryDelayMs;
 }
@@ -95,7 +106,8 @@ export function updateFailOpen(
     before.open === null
       ? tryStartFailOpen(rules, up, failedAtMs, nowMs)
       : continueFailOpen(before.open, rules, up, failedAtMs, nowMs);
-  // Realservers that still fail when fail-open ends have failed individually. They must not start a new fail-open.
+  // Realservers that still fail when fail-open ends have failed individually. Forget their failure times, so that they
+  // cannot start a new fail-open.
   const hasEnded = before.open !== null && open === null;
   return { up, failedAtMs: hasEnded ? new Map() : failedAtMs, open };
 }
@@ -111,7 +123,10 @@ function tryStartFailOpen(
   return { sinceMs: nowMs, held: new Set(recent), belowShareSinceMs: null };
 }
 
-/** Realservers that fail while fail-open is active also stay in service. */
+/**
+ * Returns the next state of a fail-open that is already active. Realservers that fail while fail-open is active also
+ * stay in service.
+ */
 function continueFailOpen(
   { sinceMs, held, belowShareSinceMs }: ActiveFailOpen,
   { share, settleMs }: FailOpenRules,

@@ -1,16 +1,22 @@
 /**
  * Flap damping. Each time a realserver fails soon after it came up, it needs twice as many consecutive successes to
- * come up again. The count resets after five minutes of being up, and the wait never exceeds five minutes. The prober
- * skips damping when the service has no healthier realserver left. Does no I/O.
+ * come up again. The count of such failures resets when the realserver has been up for five minutes. Damping never
+ * makes a realserver wait longer than five minutes. The prober skips damping when the service has no healthier
+ * realserver left. Does no I/O.
  */
 import type { CheckTiming } from '../../../model/config/health-check.ts';
 
 /** A realserver that has been up for this long is no longer flapping. */
 const STABLE_AFTER_MS = 300_000;
-/** The longest wait for consecutive successes, unless `rise` itself needs longer. */
+/**
+ * The longest time for which a flapping realserver must pass its check before it comes up. The time can be longer only
+ * if the configured `rise` alone takes longer.
+ */
 const MAX_DAMPING_MS = 300_000;
 
-/** Returns the flap count after a failure. It restarts at 1 if the realserver was up for five minutes or more. */
+/**
+ * Returns the flap count after a failure. The count restarts at 1 if the realserver was up for five minutes or more.
+ */
 export function nextFlapCount(falls: number, upForMs: number): number {
   return upForMs < STABLE_AFTER_MS ? falls + 1 : 1;
 }

@@ -1,6 +1,7 @@
 /**
- * Runs probes in batches. Waking the process costs more CPU than a probe, so a probe that is almost due runs together
- * with the probes that are due. These probes then stay synchronised, although each keeps its own interval. Does no I/O.
+ * Decides which probes run together in a batch. Waking the process costs more CPU than a probe, so a probe that is
+ * almost due runs together with the probes that are due. These probes then stay synchronised, although each keeps its
+ * own interval. Does no I/O.
  */
 
 import { CHECK_KINDS } from '../../../model/config/check-kinds.ts';
@@ -16,8 +17,9 @@ export const COALESCING = { aheadMs: 50, size: 32 } as const;
 const MAX_EARLY_SHARE = 1 / 20;
 
 /**
- * Whether a probe may run early, in a batch with other probes. A check that is about to change status may not, because
- * its retry delay must be respected. Scripts and TLS handshakes may not either, because they would delay the batch.
+ * Whether a probe may run early, in a batch with other probes. A check that is about to change status may not run
+ * early, because its retry delay must be respected. Script probes and TLS probes may not run early either, because they
+ * would delay the batch.
  */
 export function canCoalesce(
   { check, timing }: ProbeSpec,

@@ -18,7 +18,8 @@ export interface ProbeSpec {
   readonly port: number;
   readonly timing: CheckTiming;
   /**
-   * Set for a probe that goes through IPVS (`via: vip`). `address` and `port` are then the VIP and port of a listener.
+   * The route through IPVS to one realserver. It is set only for `via: vip` probes. For these probes, `address` and
+   * `port` are a VIP and port on which the service listens.
    */
   readonly path?: ProbePath;
 }
@@ -43,7 +44,10 @@ export interface ProbePlan {
 
 export const NO_PROBES: ProbePlan = { probes: new Map(), destinations: [], users: new Map() };
 
-/** @param self - the name of the director that runs the probes */
+/**
+ * Lists the probes that a configuration needs, and the destinations that use each probe.
+ * @param self - the name of the director that runs the probes
+ */
 export function buildProbePlan(config: Config, self: string): ProbePlan {
   const probes = new Map<string, ProbeSpec>();
   const destinations = config.services.flatMap((service) =>
@@ -84,12 +88,18 @@ function groupByProbe(destinations: readonly CheckedDestination[]): ReadonlyMap<
   return users;
 }
 
-/** An SMTP check sends the director's name in HELO unless `helo` is configured. */
+/**
+ * Returns the check with a default HELO name. An SMTP check sends the director's name in HELO unless `helo` is
+ * configured.
+ */
 function withDefaultHelo(check: CheckConfig, self: string): CheckConfig {
   return check.kind === 'smtp' && check.helo === null ? { ...check, helo: self } : check;
 }
 
-/** A check without its own port probes every port that the destination serves. */
+/**
+ * Builds the probes for one check of a destination. If the check has no port of its own, there is one probe for each
+ * port that the destination serves.
+ */
 function buildSpecs(check: CheckConfig, destination: ProbeTarget, service: ServiceConfig): ProbeSpec[] {
   if (check.target.via === 'vip') return buildInPathSpecs(check, destination, service);
   // A file check runs on the director, so all realservers share one probe.
@@ -101,8 +111,8 @@ function buildSpecs(check: CheckConfig, destination: ProbeTarget, service: Servi
 }
 
 /**
- * Builds the probes for a `via: vip` check. There is one probe per listener, because a realserver can have one VIP
- * configured and lack another.
+ * Builds the probes for a `via: vip` check. There is one probe for each address and port on which the service listens,
+ * because a realserver can have one VIP configured and lack another.
  */
 function buildInPathSpecs(
   check: CheckConfig,

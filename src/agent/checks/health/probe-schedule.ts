@@ -1,6 +1,6 @@
 /**
- * A priority queue of probes by due time, so that ten thousand checks share one timer. It is a binary heap of (time,
- * key). Setting a key again leaves a stale heap entry, which is skipped later.
+ * A priority queue of probes, ordered by due time, so that ten thousand checks can share one timer. The queue is a
+ * binary heap of (time, key) pairs. When a key is scheduled again, its old pair stays in the heap and is skipped later.
  */
 export class ProbeSchedule {
   readonly #heap: Entry[] = [];

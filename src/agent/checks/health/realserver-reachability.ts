@@ -1,12 +1,14 @@
 /**
  * Rates how well this director can reach the realservers of a service. If nearly all realservers fail their checks on
- * only one director, the fault is at that director, so it should not be MASTER. Does no I/O.
+ * only one director, the fault is at that director, so that director should not be MASTER. Does no I/O.
  */
 import type { ServiceHealth, ServiceRules } from './service-health.ts';
 
 /**
+ * How well this director can reach the realservers of a service:
  * - `well`: the service has quorum, and at least half of its undrained realservers are up.
- * - `failing`: fail-open has lasted long enough for every other director to detect the same failure.
+ * - `failing`: nearly all realservers fail their checks (fail-open), and have done so for long enough that every other
+ * director could have detected the same failure.
  * - `poor`: any other case.
  */
 export type Reachability = 'well' | 'poor' | 'failing';
@@ -14,7 +16,10 @@ export type Reachability = 'well' | 'poor' | 'failing';
 /** The time for a status change to reach the other directors. */
 const PEER_SYNC_DELAY_MS = 3_000;
 
-/** @param undrainedCount - the number of realservers that should be serving */
+/**
+ * Rates how well this director can reach the realservers of one service.
+ * @param undrainedCount - the number of realservers that should be serving
+ */
 export function evaluateReachability(
   { failOpen: { up, open }, quorum }: ServiceHealth,
   { failOpen: { windowMs } }: Pick<ServiceRules, 'failOpen'>,

@@ -1,13 +1,16 @@
 /**
- * The state of a tracked script. It goes down after `fall` consecutive failures and up after `rise` consecutive
- * successes. While the state is unknown, the first result decides, as in keepalived's vrrp_script. Does no I/O.
+ * The state of a script that a VRRP instance tracks. The state changes to down after `fall` consecutive failures, and
+ * to up after `rise` consecutive successes. While the state is unknown, the first result decides, as in keepalived's
+ * vrrp_script. Does no I/O.
  */
 import type { TrackScriptConfig } from '../../../model/config/vrrp-instance.ts';
 import type { HealthStatus } from './check-state.ts';
 
 export interface ScriptTrackerState {
   readonly state: HealthStatus;
-  /** The number of consecutive results that contradict the state. */
+  /**
+   * The number of consecutive script results that contradict the current state, such as failures while the state is up.
+   */
   readonly contraryResults: number;
   /**
    * Whether script results have confirmed the state. Until then, the state is only the configured initial value and

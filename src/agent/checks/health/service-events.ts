@@ -12,7 +12,7 @@ export interface ServiceChange {
     | 'check.sorry_started'
     | 'check.sorry_ended';
   readonly level: 'warning' | 'notice';
-  /** The message includes the cause. */
+  /** The text of the event, including the cause of the change. */
   readonly message: string;
 }
 

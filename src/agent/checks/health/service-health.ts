@@ -1,7 +1,7 @@
 /**
- * Derives the health of a service from the status of its realservers: fail-open, quorum, whether the sorry server is
- * active, and when each realserver started serving (for slow start). Pure: each update returns the next state. All
- * times are milliseconds on one monotonic clock.
+ * Derives the health of a service from the status of its realservers. The result covers fail-open, quorum, whether the
+ * sorry server is active, and when each realserver started serving (for slow start). Does no I/O: each update returns
+ * the next state. All times are milliseconds on one monotonic clock.
  */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { HealthStatus } from './check-state.ts';
@@ -13,16 +13,18 @@ export interface ServiceHealth {
   readonly quorum: Quorum;
   /** When `quorum` last changed. */
   readonly quorumSinceMs: number;
-  /** The total weight of the healthy realservers, and that of the realservers without a check result. */
+  /**
+   * Two totals: the weight of the healthy realservers, and the weight of the realservers that have no check result yet.
+   */
   readonly healthyWeight: HealthyWeight;
   readonly failOpen: FailOpenState;
   /** Whether the sorry server is replacing the realservers. */
   readonly isSorryActive: boolean;
-  /** The realservers that receive connections, and when each one started. */
+  /** The realservers that receive connections, each with the time at which it started to receive them. */
   readonly servingSince: ReadonlyMap<string, number>;
 }
 
-/** The state of one realserver at an update. */
+/** The state of one realserver, as input for computing the health of its service. */
 export interface ServiceMember {
   readonly name: string;
   readonly verdict: HealthStatus;
@@ -37,9 +39,9 @@ export interface ServiceMember {
    */
   readonly isDeliberate: boolean;
   readonly sinceMs: number;
-  /** The weight while the realserver is healthy; 0 if it is drained. */
+  /** The weight that the realserver has when it is healthy. It is 0 if the realserver is drained. */
   readonly weight: number;
-  /** Why the realserver is down, or null if it is not. */
+  /** Why the realserver is down, or null if the realserver is not down. */
   readonly error: string | null;
 }
 
@@ -51,7 +53,7 @@ export interface ServiceRules {
   readonly hasSorry: boolean;
 }
 
-/** Returns the state before the first update. */
+/** Returns the initial health state of a service, before the first update. */
 export function createServiceHealth(nowMs: number, adopted: Partial<ServiceHealth> = {}): ServiceHealth {
   return {
     quorum: 'unknown',
@@ -65,6 +67,7 @@ export function createServiceHealth(nowMs: number, adopted: Partial<ServiceHealt
 }
 
 /**
+ * Returns the next health state of a service, based on the current status of its realservers.
  * @param sorry - the status of the sorry server. A sorry server that is down does not replace the remaining
  * realservers.
  */
@@ -93,7 +96,7 @@ export function updateServiceHealth(
   const canServe = sorry === 'up' || (sorry === 'unknown' && before.isSorryActive);
   const isSorryActive = rules.hasSorry && quorum === 'down' && canServe;
   const serving = isSorryActive ? [] : undrained.filter(isHealthy);
-  // Realservers kept by fail-open did not really fail, so they skip slow start.
+  // A realserver that fail-open kept in service did not really fail, so it skips slow start.
   const getServingSince = ({ name }: ServiceMember): number =>
     before.servingSince.get(name) ?? (isKeptByFailOpen({ failOpen }, name) ? Number.NEGATIVE_INFINITY : nowMs);
   return {

@@ -15,8 +15,8 @@ export interface HealthyWeight {
 }
 
 /**
- * Compares the healthy weight with the needed weight. Returns `unknown` while the realservers without a check result
- * could still supply the missing weight.
+ * Returns whether the healthy realservers reach the `needed` weight: `up` or `down`. Returns `unknown` while the
+ * realservers without a check result could still supply the missing weight.
  */
 export function evaluateHealthyWeight({ alive, undecided }: HealthyWeight, needed: number): HealthStatus {
   if (alive >= needed) return 'up';
@@ -24,6 +24,7 @@ export function evaluateHealthyWeight({ alive, undecided }: HealthyWeight, neede
 }
 
 /**
+ * Returns whether a service that a VRRP instance tracks is up, down or still unknown.
  * @param destinations - the checked destinations of this service. A realserver that is not listed yet counts as having
  * no check result.
  * @param getHealth - returns the combined status of a realserver's probes

@@ -3,7 +3,10 @@
  * clock needs a system call. Without sharing, these calls would be more than half of all system calls of a probe.
  */
 
-/** @returns a clock that gives the same time until the current code and the already queued microtasks have run */
+/**
+ * Returns a clock that caches the result of `now`. The cached time is used until the current code and the already
+ * queued microtasks have run.
+ */
 export function createCachedClock(now: () => number): () => number {
   let cached: number | undefined;
   const clear = (): void => {

@@ -6,12 +6,12 @@ import { type DnsAnswer, RECORD_TYPES, type RecordType } from '../../wire/dns.ts
 
 export type DnsCheck = Extract<CheckKind, { kind: 'dns' }>;
 
-/** RFC 1035 section 4.1.1. Other codes are reported by number. */
+/** The names of the DNS response codes (RFC 1035 section 4.1.1). Other codes are reported by number. */
 const RCODES: readonly string[] = ['NOERROR', 'FORMERR', 'SERVFAIL', 'NXDOMAIN', 'NOTIMP', 'REFUSED'];
 /** How many records an error message lists. */
 const MAX_SHOWN_RECORDS = 3;
 
-/** Whether the message is the response to this query: the ID, name and type must match. */
+/** Whether a DNS message is the response to the query that was sent. The ID, name and type must match. */
 export function isAnswerTo({ id, isResponse, question }: DnsAnswer, sentId: number, { name, type }: DnsCheck): boolean {
   if (!isResponse || id !== sentId) return false;
   // A server that did not understand the query may omit the question section.
@@ -19,6 +19,7 @@ export function isAnswerTo({ id, isResponse, question }: DnsAnswer, sentId: numb
 }
 
 /**
+ * Checks a DNS response against the expectations of the check.
  * @returns the problem, or undefined if the response passes. The text continues a sentence that starts with the
  * server's address.
  */
@@ -33,17 +34,20 @@ export function findAnswerProblem({ rcode, records }: DnsAnswer, { type, expect 
   return `answered ${type} ${shown.join(', ')}${found.length > MAX_SHOWN_RECORDS ? ', …' : ''}, expected ${expect}`;
 }
 
-/** The strings of a TXT record are parts of one long text (for example RFC 7208 section 3.3). */
+/**
+ * Joins the fields of a DNS record into one string. The strings of a TXT record are joined without spaces, because they
+ * are parts of one long text (for example RFC 7208 section 3.3).
+ */
 function formatRecord(fields: readonly string[], type: RecordType): string {
   return fields.join(type === 'TXT' ? '' : ' ');
 }
 
-/** Converts the expected value to the notation of decoded records. */
+/** Converts the check's `expect` value to the notation of decoded DNS records, so that the two can be compared. */
 function normalizeExpected(expect: string, type: RecordType): string {
   if (type === 'TXT') return expect;
   if (type === 'A' || type === 'AAAA') return parseAddress(expect) ?? expect;
   const fields = expect.trim().split(/\s+/).map(normalizeName);
-  // Zone files escape a dot or backslash within a label, but decoded names do not.
+  // Remove the escapes: zone files escape a dot or backslash within a label, but decoded names have no escapes.
   return fields.join(' ').replace(/\\([.\\])/g, '$1');
 }
 

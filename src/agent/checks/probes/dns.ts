@@ -51,7 +51,10 @@ function buildQuery(check: DnsCheck): Query {
   return { check, id, bytes: encodeQuery(id, { name: check.name, type: check.type }) };
 }
 
-/** Ignores responses to other queries, such as a late response to an earlier probe. */
+/**
+ * Evaluates a DNS response against the check. Responses to other queries, such as a late response to an earlier probe,
+ * are ignored.
+ */
 function evaluateResponse(
   spec: ProbeSpec,
   { check, id }: Query,
@@ -78,7 +81,10 @@ function evaluateResponse(
   }
 }
 
-/** Over TCP, each message has a two-byte length prefix (RFC 1035 section 4.2.2). */
+/**
+ * Sends the DNS query over TCP and reads the response. Over TCP, each message has a two-byte length prefix (RFC 1035
+ * section 4.2.2).
+ */
 function queryOverTcp(spec: ProbeSpec, query: Query, attempt: RawAttempt): void {
   const { socket } = attempt;
   const [header, parts] = [Buffer.alloc(2), [] as Buffer[]];

@@ -1,6 +1,6 @@
 /**
- * Serializes UDP probes between the same two endpoints. With a fixed source port, two sockets would be
- * indistinguishable and one could receive the other's response.
+ * Runs UDP probes between the same two endpoints one at a time. With a fixed source port, the kernel could not
+ * distinguish the sockets of two such probes, so one probe could receive the response to the other.
  */
 
 /** The last queued task for each pair of endpoints. */

@@ -1,10 +1,13 @@
-/** The file probe passes if the file exists. It fails if the path cannot be accessed. */
+/** The file probe passes if the file exists. The probe fails if the path cannot be accessed. */
 import { stat } from 'node:fs/promises';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
 import { runAttempt } from './probe-attempt.ts';
 
-/** Only one stat call runs per path at a time, so that a hung file system does not block more and more threads. */
+/**
+ * The stat calls in progress, by path. Only one call runs per path at a time, so that a hung file system does not block
+ * more and more threads.
+ */
 const pendingStats = new Map<string, Promise<string | undefined>>();
 
 export function runFileProbe(spec: ProbeSpec, path: string, signal: AbortSignal): Promise<ProbeResult> {

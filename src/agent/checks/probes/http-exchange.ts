@@ -18,7 +18,8 @@ export function exchangeHttp(
   stream: ProbeConnection,
   attempt: Attempt,
 ): void {
-  // With TLS, data and end events can still arrive after the probe has ended.
+  // True once the probe has ended. This flag is needed because, with TLS, data and end events can still arrive
+  // afterwards.
   let isSettled = false;
   const settle = (error?: string): void => {
     isSettled = true;
@@ -63,8 +64,8 @@ function findStatusProblem({ status: ranges }: HttpExpectation, { status, reason
 }
 
 /**
- * Formats the HTTP request. The `Host` header is the check's `host` setting. Without that setting, it is the target in
- * URL notation (RFC 9110 section 7.2).
+ * Formats the HTTP request. The `Host` header is the check's `host` setting. If `host` is not set, the header is the
+ * target address in URL notation (RFC 9110 section 7.2).
  */
 export function formatRequest(spec: ProbeSpec, expected: HttpExpectation): string {
   const defaultPort = spec.check.kind === 'https' ? 443 : 80;
@@ -83,7 +84,7 @@ export function formatRequest(spec: ProbeSpec, expected: HttpExpectation): strin
   return `${stripLineBreaks(expected.method)} ${stripLineBreaks(expected.path)} HTTP/1.1\r\n${lines.join('')}\r\n`;
 }
 
-/** A line break in a configured value could inject a second request. */
+/** Replaces line breaks with spaces, because a line break in a configured value could inject a second request. */
 function stripLineBreaks(text: string): string {
   return text.replace(/[\r\n]+/g, ' ');
 }
@@ -128,14 +129,14 @@ class BodyMatcher {
       return `sent a body with SHA-256 ${actualSha256}, expected ${sha256}`;
     }
     if (body === null) return undefined;
-    // Invalid patterns are rejected when the configuration is loaded. The `u` flag makes "." and classes match whole
-    // code points.
+    // The pattern is valid, because invalid patterns are rejected when the configuration is loaded. The `u` flag makes
+    // "." and character classes match whole code points.
     try {
       const matches = new RegExp(body, 'u').test(Buffer.concat(this.#parts).toString('utf8'));
       return matches ? undefined : `sent a body that does not match /${body}/`;
     } catch (error) {
-      // V8 can throw when a pattern repeats over megabytes of input. A realserver's response must not crash this
-      // process.
+      // V8 can throw when a pattern repeats over megabytes of input. Report that as a failed check, because a
+      // realserver's response must not crash this process.
       return `sent a body of ${this.#length} bytes that could not be matched against /${body}/: ${(error as Error).message}`;
     }
   }

@@ -6,7 +6,7 @@
 export interface ResponseHead {
   readonly status: number;
   readonly reason: string;
-  /** Names are in lower case. The values of a repeated header are joined by commas. */
+  /** The response headers, keyed by name in lower case. The values of a repeated header are joined by commas. */
   readonly headers: ReadonlyMap<string, string>;
 }
 
@@ -29,7 +29,10 @@ export class ResponseReader {
   readonly #onHead: (head: ResponseHead) => void;
   readonly #onBody: (part: Buffer) => void;
 
-  /** @param onBody - called once for each part of the body, without chunk framing */
+  /**
+   * Creates a parser for the response to a request with the given HTTP method.
+   * @param onBody - called once for each part of the body, without chunk framing
+   */
   constructor(method: string, onHead: (head: ResponseHead) => void, onBody: (part: Buffer) => void) {
     this.#isHeadRequest = method === 'HEAD';
     this.#onHead = onHead;
@@ -53,7 +56,7 @@ export class ResponseReader {
   }
 
   /**
-   * Call this when the server has closed the connection.
+   * Signals the end of the input. Call this when the server has closed the connection.
    * @returns an error message, or undefined if the response is complete
    */
   end(): string | undefined {
@@ -68,7 +71,11 @@ export class ResponseReader {
       : 'closed the connection in the middle of the headers';
   }
 
-  /** Returns true to continue, false if more input is needed or the response is complete, or an error message. */
+  /**
+   * Parses the next part of the buffered input.
+   * @returns true if parsing can continue; false if more input is needed or the response is complete; a message if
+   * there is an error
+   */
   #step(): boolean | string {
     switch (this.#stage) {
       case 'head':
@@ -168,7 +175,10 @@ export class ResponseReader {
 
 const EMPTY: Framing = { kind: 'length', left: 0 };
 
-/** Whether the first bytes can be the start of a status line. This detects other protocols early. */
+/**
+ * Whether the first bytes of a response can be the start of an HTTP status line. This test detects other protocols
+ * early.
+ */
 function looksLikeHttp(bytes: Buffer): boolean {
   return 'HTTP/1.'.startsWith(bytes.toString('latin1', 0, Math.min(7, bytes.length)));
 }
@@ -189,8 +199,8 @@ function parseHead(text: string): ResponseHead | string {
 }
 
 /**
- * RFC 9112 section 6.3: Transfer-Encoding takes precedence over Content-Length. Without either, the body ends when the
- * connection closes.
+ * Determines how the end of the response body is marked (RFC 9112 section 6.3). Transfer-Encoding takes precedence over
+ * Content-Length. Without either header, the body ends when the connection closes.
  */
 function getFraming({ headers }: ResponseHead): Framing | string {
   const encoding = headers.get('transfer-encoding');

@@ -7,7 +7,10 @@ import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
 import { exchangeDatagrams } from './datagram-exchange.ts';
 
-/** The same size as in ping(8). The payload is random, to tell this probe's reply from those of concurrent pings. */
+/**
+ * The payload size of an echo request, the same as in ping(8). The payload is random, so that the reply to this probe
+ * can be distinguished from the replies to concurrent pings.
+ */
 const PAYLOAD_BYTES = 56;
 
 export function runPingProbe(spec: ProbeSpec, sockets: ProbeSockets, signal: AbortSignal): Promise<ProbeResult> {

@@ -8,17 +8,18 @@ import { createCachedClock } from './cached-clock.ts';
 const now = createCachedClock(() => performance.now());
 
 export interface Attempt {
-  /** The current stage, shown in timeout messages: `while connecting`. */
+  /** The current stage of the probe, shown in timeout messages, such as `while connecting`. */
   stage: string;
   /**
-   * Ends the probe; only the first call counts.
+   * Ends the probe. Only the first call has an effect.
    * @param error - undefined if the probe passed
-   * @param isUnsent - whether it failed before anything was sent
+   * @param isUnsent - whether the probe failed before anything was sent
    */
   settle(error?: string, isUnsent?: boolean): void;
 }
 
 /**
+ * Runs a probe once, within its timeout, and returns the result.
  * @param start - starts the probe and returns a cleanup function, which is called once
  * @param onTimeout - whether a timeout counts as a failure or a success
  */

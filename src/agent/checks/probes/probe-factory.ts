@@ -14,7 +14,10 @@ import { runSmtpProbe } from './smtp.ts';
 import { runTcpProbe } from './tcp.ts';
 import { runUdpProbe } from './udp.ts';
 
-/** Runs the probe once. Never rejects: every error becomes a failed result. Ignore the result of an aborted probe. */
+/**
+ * Runs the probe once. The promise never rejects, because every error becomes a failed result. The caller must ignore
+ * the result of an aborted probe.
+ */
 export type Probe = (signal: AbortSignal) => Promise<ProbeResult>;
 
 export interface ProbeDependencies {

@@ -1,7 +1,7 @@
 /**
- * The script probe runs a command and evaluates its exit code like keepalived's MISC_CHECK: 0 is up and anything else
- * is down. With `sets_weight`, only exit code 1 is down. Exit codes 2 to 255 are then up, and set the weight to the
- * exit code minus 2.
+ * The script probe runs a command and evaluates its exit code like keepalived's MISC_CHECK: 0 means up, and any other
+ * code means down. With `sets_weight`, only exit code 1 means down. Exit codes 2 to 255 then mean up, and set the
+ * weight to the exit code minus 2.
  */
 import type { CheckKind } from '../../../model/config/health-check.ts';
 import type { ProbeResult } from '../health/check-state.ts';
@@ -11,13 +11,13 @@ type ScriptCheck = Extract<CheckKind, { kind: 'script' }>;
 
 /** The outcome of running a command. */
 export interface ScriptOutcome {
-  /** null if the command could not start, was killed or timed out. */
+  /** The command's exit code, or null if the command could not start, was killed or timed out. */
   readonly exitCode: number | null;
   /** The error message, or undefined for exit code 0. */
   readonly problem: string | undefined;
 }
 
-/** Runs a command as the given user and kills it on timeout. Never rejects. */
+/** Runs a command as the given user, and kills the command on timeout. The promise never rejects. */
 export type RunScript = (
   script: {
     readonly run: readonly string[];

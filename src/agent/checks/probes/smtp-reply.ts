@@ -6,7 +6,10 @@ export interface SmtpReply {
   readonly text: string;
 }
 
-/** RFC 5321 section 4.5.3.1.5 allows 512 bytes per line, and a greeting can have many lines. */
+/**
+ * The size limit for one SMTP reply. It is large enough for a greeting with many lines, each of up to 512 bytes (RFC
+ * 5321 section 4.5.3.1.5).
+ */
 const MAX_REPLY_BYTES = 8_192;
 const LINE = /^([2-5]\d\d)(?:([ -])(.*))?$/;
 
@@ -14,7 +17,10 @@ export class ReplyReader {
   #buffer = '';
   #length = 0;
 
-  /** @returns a complete reply, undefined if more input is needed, or an error message */
+  /**
+   * Parses more input from the server.
+   * @returns a complete reply, undefined if more input is needed, or an error message
+   */
   push(data: Buffer): SmtpReply | string | undefined {
     this.#buffer += data.toString('latin1');
     this.#length += data.length;

@@ -1,6 +1,6 @@
 /**
- * The SMTP probe: greeting, HELO, QUIT (RFC 5321 section 3). A server that closes the connection instead of replying to
- * QUIT passes.
+ * The SMTP probe waits for the greeting and then sends HELO and QUIT (RFC 5321 section 3). The probe also passes if the
+ * server closes the connection instead of replying to QUIT.
  */
 
 import type { TcpConnector } from '../../kernel/tcp-connector.ts';
@@ -22,7 +22,10 @@ interface Step {
 /** How much of a reply an error message quotes. */
 const MAX_SHOWN_CHARACTERS = 80;
 
-/** @param helo - the host name to send in HELO */
+/**
+ * Runs one SMTP probe.
+ * @param helo - the host name to send in HELO
+ */
 export function runSmtpProbe(
   spec: ProbeSpec,
   helo: string,
@@ -42,7 +45,7 @@ function runDialogue(spec: ProbeSpec, helo: string, attempt: RawAttempt): void {
       expected: 220,
       context: 'as its greeting',
     },
-    // A line break in a configured value could inject a second command.
+    // Replace white space in the name, because a line break in a configured value could inject a second command.
     { stage: 'after HELO', command: `HELO ${helo.replace(/\s+/g, ' ')}\r\n`, expected: 250, context: 'to HELO' },
     { stage: 'after QUIT', command: 'QUIT\r\n', expected: 221, context: 'to QUIT' },
   ];

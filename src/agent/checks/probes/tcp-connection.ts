@@ -1,6 +1,6 @@
 /**
- * Opens the TCP connection for one probe. The socket is always closed when the probe ends. It is closed with a TCP
- * reset, so that a thousand probes per second leave no TIME_WAIT entries.
+ * Opens the TCP connection for one probe. The socket is always closed when the probe ends. Closing uses a TCP reset, so
+ * that a thousand probes per second leave no TIME_WAIT entries.
  */
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';
 import type { Address } from '../../../model/address.ts';
@@ -10,17 +10,20 @@ import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
 import { type Attempt, describeTarget, runAttempt } from './probe-attempt.ts';
 
-/** An attempt with a Node socket. */
+/** A running probe that uses a Node socket. */
 export interface SocketAttempt extends Attempt {
   readonly socket: Socket;
 }
 
-/** An attempt with a lightweight raw connection. */
+/** A running probe that uses a lightweight TCP connection instead of a Node socket. */
 export interface RawAttempt extends Attempt {
   readonly socket: ProbeConnection;
 }
 
-/** Like {@link withSocket}, but cheaper. Use it for request-response protocols without TLS. */
+/**
+ * Connects to the probe's target like {@link withSocket}, but with a lightweight connection that uses less CPU. Use
+ * this function for request-response protocols without TLS.
+ */
 export function withRawConnection(
   spec: ProbeSpec,
   connector: TcpConnector,
@@ -45,7 +48,10 @@ export function withRawConnection(
   });
 }
 
-/** Connects and calls `onConnected`, which must eventually call {@link Attempt.settle}. */
+/**
+ * Connects to the probe's target with a Node socket and calls `onConnected`. That callback must eventually call {@link
+ * Attempt.settle}.
+ */
 export function withSocket(
   spec: ProbeSpec,
   connector: TcpConnector,
@@ -99,7 +105,8 @@ function attachSocket(spec: ProbeSpec, current: Attempt, socket: Socket): Socket
 }
 
 function resetSocket(socket: Socket): void {
-  // Keep the error listener: an unhandled late 'error' event would crash the process.
+  // Remove only the 'data' listeners. The error listener must stay, because an unhandled late 'error' event would crash
+  // the process.
   socket.removeAllListeners('data');
   if (socket.connecting) socket.destroy();
   else socket.resetAndDestroy();

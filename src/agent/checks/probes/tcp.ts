@@ -1,4 +1,4 @@
-/** The TCP probe passes if the target accepts a connection. It sends no data. */
+/** The TCP probe passes if the target accepts a connection. The probe sends no data. */
 
 import type { Address } from '../../../model/address.ts';
 import type { TcpConnector } from '../../kernel/tcp-connector.ts';

@@ -1,7 +1,7 @@
 /**
  * The CAs that HTTPS probes trust. They come from the system's store, where administrators can add their own CAs. If
- * that store is empty, Node's bundled CAs are used. They are loaded once, on first use, because loading a few hundred
- * certificates takes a tenth of a second.
+ * that store is empty, Node's bundled CAs are used. The CAs are loaded only once, on first use, because loading a few
+ * hundred certificates takes a tenth of a second.
  */
 import { createSecureContext, getCACertificates, rootCertificates, type SecureContext } from 'node:tls';
 

@@ -1,7 +1,7 @@
 /**
- * In-path probes (`via: vip`) take the same path as clients: through IPVS on this director to one realserver. A result
- * counts only if the IPVS entries for that path were correct during the whole probe. Otherwise the probe may have
- * reached another realserver, or no realserver at all.
+ * Runs `via: vip` probes, which take the same path as clients: through IPVS on this director to one realserver. A
+ * result counts only if the IPVS entries for that path were correct during the whole probe. Otherwise the probe may
+ * have reached another realserver, or no realserver at all.
  */
 
 import type { Address } from '../../../model/address.ts';
@@ -9,14 +9,14 @@ import type { ProbeResult, SkippedProbe } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probe-plan.ts';
 import type { Probe } from './probe-factory.ts';
 
-/** The mark and source port reserved for one running probe. */
+/** The firewall mark and source port that are reserved for one running probe. */
 export interface PathReservation {
   readonly mark: number;
   readonly from: { readonly address: Address; readonly port: number };
   /**
-   * Releases the reservation.
+   * Releases the reserved firewall mark and source port.
    * @param unsent - why nothing was sent, or null if the probe was sent
-   * @returns why the result must be ignored, or null if it is valid
+   * @returns why the probe's result must be ignored, or null if the result is valid
    */
   release(unsent: string | null): Promise<string | null>;
 }
@@ -26,10 +26,13 @@ export interface PathReservations {
   reserve(spec: ProbeSpec): Promise<PathReservation | SkippedProbe>;
 }
 
-/** Runs the probe once, or reports why it was skipped. Never rejects. */
+/** Runs a `via: vip` probe once, or reports why the probe was skipped. The promise never rejects. */
 export type InPathProbe = (signal: AbortSignal) => Promise<ProbeResult | SkippedProbe>;
 
-/** @param createProbe - creates a probe that uses the mark and source address in its target */
+/**
+ * Creates a `via: vip` probe, which reserves a firewall mark and a source port for each run.
+ * @param createProbe - creates a probe that uses the mark and source address in its target
+ */
 export function createInPathProbe(
   spec: ProbeSpec,
   reservations: PathReservations,

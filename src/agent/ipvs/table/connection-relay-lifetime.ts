@@ -6,9 +6,11 @@ import type { RelayRequest } from './connection-relay.ts';
 
 export interface RelayProgress {
   readonly order: RelayRequest;
-  /** Whether this director has been MASTER at any time since the relay started. */
+  /**
+   * Whether this director has been MASTER at any time since it started to forward connections to the previous MASTER.
+   */
   readonly wasMaster: boolean;
-  /** When the last relayed connection ended, or null while relayed connections exist. */
+  /** When the last connection that was forwarded to the previous MASTER ended, or null while such connections exist. */
   readonly quietSince: number | null;
 }
 
@@ -25,16 +27,16 @@ export interface RelayObservation {
 }
 
 /**
- * End the relay after this long without connections. It is longer than the keep-alive timeout of web servers (75 s in
- * nginx).
+ * Forwarding to the previous MASTER ends after this long without connections. The time is longer than the keep-alive
+ * timeout of web servers (75 s in nginx).
  */
 const IDLE_TIMEOUT_MS = 80_000;
 /**
- * The maximum lifetime of a relay. It equals the default time for which the old MASTER keeps serving relayed
- * connections.
+ * The longest time for which connections are forwarded to the previous MASTER. It equals the default time for which the
+ * previous MASTER keeps serving these connections.
  */
 const MAX_RELAY_MS = 600_000;
-/** If the clock is set back by more than this, the recorded times are meaningless. */
+/** If the system clock is set back by more than this, the stored timestamps can no longer be trusted. */
 const MAX_CLOCK_STEP_MS = 60_000;
 
 export function createRelayProgress(order: RelayRequest): RelayProgress {
@@ -52,7 +54,7 @@ export function updateRelayProgress(
   };
 }
 
-/** Returns the reason to end the relay, or null to keep it. */
+/** Returns the reason to stop forwarding connections to the previous MASTER, or null to continue. */
 export function findRelayEndReason(
   { order, wasMaster, quietSince }: RelayProgress,
   now: RelayObservation,
@@ -60,7 +62,8 @@ export function findRelayEndReason(
   const ageMs = now.wall - order.since;
   if (ageMs >= MAX_RELAY_MS || ageMs < -MAX_CLOCK_STEP_MS) return 'the time limit was reached';
   if (wasMaster && now.isMaster === false) return `this director is no longer MASTER of ${order.instance}`;
-  // Preemption waits for Master_Down_Interval, which is less than five advertisement intervals.
+  // How long this director may take to become MASTER. The timeout allows for preemption, which waits for
+  // Master_Down_Interval (less than five advertisement intervals).
   const takeoverTimeoutMs = 10_000 + 5 * now.advertIntervalMs;
   if (!wasMaster && now.isMaster === false && ageMs >= takeoverTimeoutMs)
     return `this director did not become MASTER of ${order.instance}`;

@@ -1,17 +1,18 @@
 /**
- * Builds the relay for a planned failover. The relay is an IPVS service on the new MASTER that, for a limited time,
+ * Builds the relay for a planned failover. The relay is an IPVS service on the new MASTER. For a limited time, it
  * forwards packets of unknown TCP connections to the previous MASTER. The previous MASTER still knows these connections
  * and keeps the VIPs on its loopback interface.
  *
  * A firewall rule marks the packets that do not open a connection, and a fwmark service has the previous MASTER as its
- * only destination. For connections that are already in the connection table, the kernel ignores the mark. This works
- * for DR and TUN only. In NAT mode the replies pass through the gateway address, which has moved to the new MASTER.
+ * only destination. For connections that are already in the connection table, the kernel ignores the mark. The relay
+ * works for DR and TUN only. It cannot work in NAT mode, because the replies pass through the gateway address, which
+ * has moved to the new MASTER.
  *
  * Marks belong to a VRRP instance and not to a director, so every possible successor can install the rules in advance.
- * On a busy host, running the firewall tools takes seconds, while adding a service takes a millisecond. A mark has no
- * effect without its service.
+ * This saves time: on a busy host, running the firewall tools takes seconds, while adding a service takes a
+ * millisecond. The early rules do no harm, because a mark has no effect without its service.
  *
- * The service is persistent. With `net.ipv4.vs.sync_persist_mode` set to 1, relayed connections are then not synced
+ * The service is persistent, so that relayed connections are not synced while `net.ipv4.vs.sync_persist_mode` is 1
  * (net/netfilter/ipvs/ip_vs_sync.c, in_persistence). Synced entries would overwrite the previous MASTER's own entries,
  * which point to the realservers.
  */
@@ -25,14 +26,14 @@ import { type ServiceEntry, type ServiceId, serviceKey } from '../../wire/ipvs.t
 import type { DesiredService } from './desired-table.ts';
 import type { FwmarkRule } from './fwmark-rules.ts';
 
-/** A VRRP instance that was taken over from a director that is still running. */
+/** A request to forward the existing connections of a VRRP instance to its previous MASTER, which is still running. */
 export interface RelayRequest {
   readonly instance: string;
-  /** The previous MASTER. */
+  /** The name of the director that was MASTER before. */
   readonly director: string;
   /** The source address of the previous MASTER's advertisements. */
   readonly to: Address;
-  /** Epoch ms. */
+  /** When forwarding to the previous MASTER was requested, in epoch ms. */
   readonly since: number;
 }
 
@@ -42,9 +43,9 @@ interface RelayedListener {
 }
 
 /**
- * Finds the director that sends advertisements from `source`. Link-local source addresses are not in the configuration.
- * An unknown address therefore matches only if exactly one other director has no configured source, and the address
- * does not belong to a router that lvsctl does not manage.
+ * Finds the director that sends advertisements from `source`. Link-local source addresses are not in the configuration,
+ * so `source` may be unknown. If exactly one other director has no configured source address, an unknown address is
+ * attributed to that director. The exception is an address of a router that lvsctl does not manage.
  */
 export function findDirectorBySource(config: Config, self: string, name: string, source: Address): string | undefined {
   const { speakers = [], foreignPeers = [] } = config.instances.find((instance) => instance.name === name) ?? {};
@@ -55,8 +56,8 @@ export function findDirectorBySource(config: Config, self: string, name: string,
 }
 
 /**
- * Returns the rules that mark relay packets for the named instances. Install them after all other rules, so that their
- * marks take precedence.
+ * Returns the firewall rules that mark packets of the named instances for forwarding to the previous MASTER. Install
+ * these rules after all other rules, so that their marks take precedence.
  */
 export function listRelayMarkRules(config: Config, instances: ReadonlySet<string>): readonly FwmarkRule[] {
   return config.instances
@@ -73,19 +74,19 @@ export function listRelayMarkRules(config: Config, instances: ReadonlySet<string
 }
 
 /**
- * Builds one service per instance and address family. If the VIPs are on several networks, all packets use the first
- * network.
+ * Builds the IPVS services that forward connections to the previous MASTER, one per instance and address family. If the
+ * VIPs are on several networks, all packets are forwarded over the first network.
  */
 export function buildRelayServices(config: Config, orders: readonly RelayRequest[]): readonly DesiredService[] {
   return orders.flatMap((order) => buildServicesForRelay(config, order));
 }
 
-/** Whether the instance has any listener whose connections can be forwarded to the previous MASTER. */
+/** Whether the VIPs of the instance have any service whose connections can be forwarded to the previous MASTER. */
 export function isRelayed(config: Config, order: RelayRequest): boolean {
   return buildServicesForRelay(config, order).length > 0;
 }
 
-/** Counts the connections that are being relayed. */
+/** Counts the connections that are being forwarded to the previous MASTER. */
 export function countRelayedConnections(config: Config, order: RelayRequest, entries: readonly ServiceEntry[]): number {
   const keys = new Set(buildServicesForRelay(config, order).map(({ service }) => serviceKey(service.id)));
   return entries
@@ -101,8 +102,8 @@ export function isReservedMark({ ipvs }: Config, mark: number): boolean {
 }
 
 /**
- * Returns the firewall mark for an instance's relay. These marks are allocated from the end of the reserved range.
- * `via: vip` probes use the rest of the range.
+ * Returns the firewall mark for the packets of an instance that are forwarded to the previous MASTER. These marks are
+ * allocated from the end of the reserved range. `via: vip` probes use the rest of the range.
  */
 function getRelayMark({ ipvs, instances }: Config, instance: InstanceConfig): number {
   const { first, last } = getReservedMarks(ipvs);
@@ -131,8 +132,8 @@ function listRelayedListeners(config: Config, { vips, extraVips }: InstanceConfi
 }
 
 /**
- * Picks the director's address that best matches the VIP's network. A strict reverse-path filter expects client packets
- * on that network.
+ * Returns the director's address that best matches the VIP's network. Packets are forwarded to that address, because a
+ * strict reverse-path filter expects client packets on that network.
  */
 function findDipForVip({ dips }: DirectorConfig, vip: VipConfig): Address | undefined {
   const sameFamily = dips.filter(({ address }) => getFamily(address) === getFamily(vip.address));
@@ -143,14 +144,15 @@ function findDipForVip({ dips }: DirectorConfig, vip: VipConfig): Address | unde
 }
 
 /**
- * The persistence timeout of the relay service. It is longer than any pause within a request. An expired persistence
- * template does no harm.
+ * The persistence timeout of the IPVS service that forwards connections to the previous MASTER. The timeout is longer
+ * than any pause within a request, although an expired persistence template does no harm.
  */
 const PERSISTENCE_MS = 60_000;
 /**
- * Delete the relay service immediately when the relay ends. The remaining connection entries belong to connections
- * whose last packets were relayed. If these entries stayed, they would catch new connections from the same ports for
- * minutes, and send them to a director that no longer accepts them.
+ * The drain timeout of the IPVS service that forwards connections to the previous MASTER. It is 0, so the service is
+ * deleted as soon as forwarding ends. The remaining connection entries belong to connections whose last packets were
+ * forwarded. If these entries stayed, they would match new connections from the same ports for minutes, and send them
+ * to a director that no longer accepts them.
  */
 const DRAIN_MS = 0;
 

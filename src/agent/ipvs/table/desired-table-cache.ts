@@ -16,8 +16,9 @@ export class DesiredTableCache {
   #table: readonly DesiredService[] = [];
 
   /**
-   * @param getRevision - returns a different object for a service name whenever its health, policy or overrides have
-   * changed
+   * Returns the desired IPVS table, and recomputes only the services that have changed.
+   * @param getRevision - returns an object for a service name. The object is a different one whenever the service's
+   * health, policy or overrides have changed.
    * @param extraServices - services to add to the configured ones
    */
   getTable(

@@ -23,7 +23,10 @@ export interface DesiredService {
    * remove`).
    */
   readonly removed: readonly IpvsDestination[];
-  /** Set on a fwmark service that has a UDP listener. The service ID does not show the protocol. */
+  /**
+   * True for a fwmark service that receives UDP traffic. This field is needed because the ID of a fwmark service does
+   * not show the protocol.
+   */
   readonly marksUdp?: true;
   /** How to drain a destination that is removed from the configuration. */
   readonly drain: { readonly timeoutMs: number; readonly waitForPersistent: boolean };
@@ -50,7 +53,10 @@ export interface ServicePolicy {
 
 export interface TableInputs {
   readonly getHealth: (service: string, realserver: string) => RealserverHealth;
-  /** Returns the service-wide decisions for a service. If it is absent, each health status takes effect immediately. */
+  /**
+   * Returns the service-wide decisions (fail-open, slow start, sorry server) for a service. If this function is
+   * omitted, each realserver's health status takes effect immediately.
+   */
   readonly policy?: (service: string) => ServicePolicy;
   readonly overrides: readonly Override[];
   /** The current time in epoch ms, used to expire overrides. */
@@ -63,7 +69,10 @@ export function buildDesiredTable(config: Pick<Config, 'services'>, inputs: Tabl
   );
 }
 
-/** Whether the desired state changes with time alone: during slow start, or while a delayed removal is pending. */
+/**
+ * Whether the desired state of a service can change through the passing of time alone. That is the case during slow
+ * start, and while a delayed removal is pending.
+ */
 export function isTimeDependent(service: ServiceConfig, { getHealth, policy }: TableInputs): boolean {
   const { slowStartMs, onFail, realservers } = service;
   const waitMs = onFail.action === 'remove' ? onFail.afterMs : 0;
@@ -81,8 +90,8 @@ interface KernelService {
 }
 
 /**
- * Returns one kernel service per listener. The exception is a fwmark service, which is a single kernel service. It uses
- * port 0, so packets keep their port.
+ * Returns the IPVS services for one configured service: one for each address and port on which it listens. A fwmark
+ * service is the exception and becomes a single IPVS service. That service uses port 0, so packets keep their port.
  */
 function listKernelServices(service: ServiceConfig): KernelService[] {
   const [first] = service.listen;
@@ -128,8 +137,8 @@ function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number
 
 function toIpvsService(service: ServiceConfig, id: ServiceId): IpvsService {
   const { scheduler, persistence } = service;
-  // Scheduler flags 1 and 2 apply only to sh and mh. With other schedulers, they would make the service appear to
-  // differ from the kernel's.
+  // Set scheduler flags 1 and 2 only for sh and mh. With other schedulers, these flags would make the desired service
+  // appear to differ from the service in the kernel.
   const isHashScheduler = scheduler === 'sh' || scheduler === 'mh';
   return {
     id,
@@ -176,7 +185,7 @@ function computeWeight(
   const { action, afterMs } = service.onFail;
   const shouldRemove = verdict === 'down' && (action === 'remove' ? forMs >= afterMs : isSticky);
   // Keep a drained realserver in the table, because its connections continue and the drain progress is read from the
-  // table. The exception is a service whose clients would stay on that realserver.
+  // table. The exception is a failed realserver whose clients would stay on it despite weight 0 (`isSticky`).
   if (!isAlive && shouldRemove && (overrideWeight !== 0 || isSticky)) return 'removed';
   if (isSorryActive) return quiescesRealservers(service) || overrideWeight === 0 ? 0 : 'leaving';
   if (!isAlive) return 0;
@@ -184,7 +193,8 @@ function computeWeight(
 }
 
 /**
- * The kernel ignores the destination port in DR and TUN mode. Use the listener's port, as ipvsadm and keepalived do.
+ * Converts a configured destination to an IPVS destination. The kernel ignores the destination port in DR and TUN mode.
+ * In these modes the service's listening port is used, as in ipvsadm and keepalived.
  */
 function toIpvsDestination(
   service: ServiceConfig,

@@ -1,6 +1,6 @@
 /**
- * Plans the removal of destinations: set weight 0 to stop new connections, then delete when idle or when the drain
- * times out.
+ * Plans the removal of destinations. A destination first gets weight 0, which stops new connections. It is deleted when
+ * it has no connections left or when the drain times out.
  */
 import { type DestinationEntry, destinationKey, type IpvsChange, type ServiceEntry } from '../../wire/ipvs.ts';
 import type { DesiredService } from './desired-table.ts';
@@ -14,7 +14,10 @@ export interface RemovalPlan {
 
 type RemovalInput = Pick<DesiredService, 'service' | 'destinations' | 'removed' | 'drain'>;
 
-/** @param leavingSince - start times of the drains that are already in progress, by destination key */
+/**
+ * Plans the changes that drain and delete the unwanted destinations of one service.
+ * @param leavingSince - start times of the drains that are already in progress, by destination key
+ */
 export function planDestinationRemoval(
   { service: { id }, destinations, removed, drain }: RemovalInput,
   entry: ServiceEntry | undefined,
@@ -46,8 +49,8 @@ export function planDestinationRemoval(
 }
 
 /**
- * UDP and half-closed connections count as inactive. A client can reuse its port while such an entry exists, so wait
- * for those too.
+ * Whether a destination has no connections left. Inactive entries (UDP and half-closed connections) also count as
+ * connections, because a client can reuse its port while such an entry exists.
  */
 function isIdle({ active, inactive, persistent }: DestinationEntry, waitForPersistent: boolean): boolean {
   return active === 0 && inactive === 0 && (!waitForPersistent || persistent === 0);

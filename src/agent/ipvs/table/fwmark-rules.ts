@@ -10,7 +10,7 @@ export interface FwmarkRule {
   /** The destination port. 0 matches every port. */
   readonly port: number;
   readonly mark: number;
-  /** Match only TCP packets that do not open a connection. */
+  /** If true, the rule matches only TCP packets that do not open a connection. */
   readonly midstream?: boolean;
 }
 

@@ -2,7 +2,10 @@
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceEntry } from '../../wire/ipvs.ts';
 
-/** Counts active, half-closed and UDP entries, because the director still needs all of them. */
+/**
+ * Counts the connections to the VIPs of a VRRP instance. The count includes active, half-closed and UDP entries,
+ * because the director still needs all of them.
+ */
 export function countInstanceConnections(config: Config, instance: string, entries: readonly ServiceEntry[]): number {
   const found = config.instances.find(({ name }) => name === instance);
   const vips = new Set([...(found?.vips ?? []), ...(found?.extraVips ?? [])].map(({ address }) => address));

@@ -1,10 +1,11 @@
 /**
  * Detects when clients that reuse source ports could stay on a realserver that has weight 0. Does no I/O.
  *
- * conn_reuse_mode reschedules a connection from a known source port only if the director saw the old connection end,
- * and never in a persistent service (net/netfilter/ipvs/ip_vs_core.c, is_new_conn_expected). In DR and TUN mode the
- * director does not see a realserver's reset, so refused connections stay in SYN_RECV and aborted ones in ESTABLISHED.
- * Every new connection refreshes the entry, so a proxy could stay on a drained or dead realserver forever.
+ * With conn_reuse_mode, the kernel reschedules a connection from a known source port only if the director saw the old
+ * connection end. It never does so in a persistent service (net/netfilter/ipvs/ip_vs_core.c, is_new_conn_expected). In
+ * DR and TUN mode the director does not see a realserver's TCP reset. The entry of a refused connection therefore stays
+ * in SYN_RECV, and the entry of an aborted connection stays in ESTABLISHED. Every new connection refreshes the entry,
+ * so a client such as a proxy could stay on a drained or dead realserver forever.
  */
 import { destinationKey, type ServiceEntry, serviceKey } from '../../wire/ipvs.ts';
 import type { DesiredService } from './desired-table.ts';

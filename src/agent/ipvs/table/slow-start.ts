@@ -1,19 +1,23 @@
 /**
  * Slow start: the weight of a realserver that has just started serving rises linearly during the time set in
- * `slow_start`. The weight depends only on the elapsed time. It is an integer, and the kernel is updated only when that
- * integer changes. The weight is never 0, because 0 would drain the realserver. A configured weight of 1 therefore has
- * no slow start.
+ * `slow_start`. The weight depends only on the elapsed time. The weight is an integer, and the kernel is updated only
+ * when that integer changes. The weight is never 0, because 0 would drain the realserver. A configured weight of 1
+ * therefore has no slow start.
  */
 
-/** @param servedMs - how long the realserver has been receiving connections */
+/**
+ * Returns the current weight of a realserver during slow start.
+ * @param servedMs - how long the realserver has been receiving connections
+ */
 export function computeRampedWeight(weight: number, servedMs: number, slowStartMs: number): number {
   if (servedMs >= slowStartMs || weight <= 1) return weight;
   return Math.max(1, Math.floor((weight * Math.max(0, servedMs)) / slowStartMs));
 }
 
 /**
- * Estimates from the weight in the kernel how long a slow start has been running at least, so that a restarted agent
- * can resume it. A weight at or above the configured weight means that slow start is complete.
+ * Returns the minimum time for which a slow start must have been running, based on the weight in the kernel. A
+ * restarted agent uses this time to resume the slow start. A kernel weight at or above the configured weight means that
+ * the slow start is complete.
  */
 export function estimateServedMs(kernelWeight: number, weight: number, slowStartMs: number): number {
   if (kernelWeight >= weight) return Number.POSITIVE_INFINITY;

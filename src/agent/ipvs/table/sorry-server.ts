@@ -5,8 +5,9 @@ import type { Mode, ServiceConfig } from '../../../model/config/virtual-service.
 import type { IpvsDestination, Tunnel } from '../../wire/ipvs.ts';
 
 /**
- * A sorry server on the director itself is a loopback destination that always uses direct routing, so the packet keeps
- * its VIP and port. In testing, NAT to the loopback address never got a reply.
+ * Builds the IPVS destination for the sorry server of a service. A sorry server on the director itself is a loopback
+ * destination that always uses direct routing, so the packet keeps its VIP and port. NAT is not used there because, in
+ * testing, NAT to the loopback address never got a reply.
  * @param listenerPort - the port to use in DR and TUN mode
  * @returns an empty list if the service has no sorry server
  */

@@ -4,8 +4,8 @@
  *
  * The kernel's connection table remembers a number for minutes, and its entries must keep referring to the same name. A
  * name therefore keeps its number. A number that is no longer used is reassigned only when no free number is left,
- * starting with the number that has been unused longest. Unless two names collide, a name gets the same number on every
- * director.
+ * starting with the number that has been unused longest. A name gets the same number on every director, unless two
+ * names compete for one number.
  */
 import { hashName } from '../../../model/config/name-hash.ts';
 
@@ -19,7 +19,10 @@ export interface Lease {
 /** The assigned numbers, keyed by name. */
 export type Leases = Readonly<Record<string, Lease>>;
 
-/** Returns the updated assignments. A wanted name gets no number if all `count` numbers are taken. */
+/**
+ * Assigns a number to each name in `wanted`, and returns the updated assignments. A name gets no number if all `count`
+ * numbers are taken.
+ */
 export function assignLeases(before: Leases, wanted: readonly string[], count: number, wallMs: number): Leases {
   const names = new Set(wanted);
   const leases = new Map<string, Lease>();

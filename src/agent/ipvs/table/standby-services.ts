@@ -16,9 +16,9 @@ export interface InstanceRole {
 }
 
 /**
+ * Returns the names of the `only_when_master` services that must be inactive on this director.
  * @param roles - the states of this director's instances, or null if they are unknown. With null, the services that are
  * already in the kernel stay active.
- * @returns service names
  */
 export function listStandbyServices(
   config: Config,
@@ -45,7 +45,10 @@ function createInKernelFilter(kernel: readonly ServiceEntry[]): (service: Servic
   return (service) => listServiceKeys([service]).some((key) => present.has(key));
 }
 
-/** After a planned failover, the previous MASTER keeps serving until the last relayed connection has ended. */
+/**
+ * Returns a function that tests whether this director serves a VIP of a service. After a planned failover, the previous
+ * MASTER still counts as serving the VIPs until the last connection that is forwarded to it has ended.
+ */
 function createHasVipFilter(
   config: Config,
   self: string,

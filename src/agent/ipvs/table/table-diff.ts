@@ -3,8 +3,8 @@
  *
  * Additions and edits come before deletions, so a service is never empty in between. Changing a scheduler, flag, weight
  * or forwarding method is an edit, which keeps connections. A destination that was removed from the configuration first
- * gets weight 0, and is deleted when its connections have ended or its drain timeout expires. Services created by other
- * programs are never touched.
+ * gets weight 0. It is deleted when its connections have ended or its drain timeout expires. Services created by other
+ * programs are never changed.
  */
 import {
   destinationKey,
@@ -30,8 +30,9 @@ export interface TablePlan {
 }
 
 /**
- * @param withdrawn - keys of services to delete immediately, even if they have connections. This director is not their
- * MASTER and gets none of their packets.
+ * Computes the changes that turn the kernel's IPVS table into the desired table.
+ * @param withdrawn - keys of services to delete immediately, even if they have connections. No drain is needed, because
+ * this director is not MASTER for these services and gets none of their packets.
  */
 export function planTableChanges(
   desired: readonly DesiredService[],
@@ -91,9 +92,9 @@ function diffService(service: IpvsService, entry: ServiceEntry | undefined): Ipv
 }
 
 /**
- * Fast check for an unchanged destination list, without building keys. It runs twice a second on nearly every service.
- * The kernel lists the newest destination first, so both orders are tried. Any other order falls back to {@link
- * diffDestinations}.
+ * Whether the kernel already has exactly the wanted destinations. This test runs twice a second on nearly every
+ * service, so it avoids building keys. The kernel lists the newest destination first, so the test tries both the wanted
+ * order and the reverse order. For any other order, the caller falls back to {@link diffDestinations}.
  */
 function hasSameDestinations({ destinations: found }: ServiceEntry, wanted: readonly IpvsDestination[]): boolean {
   const last = found.length - 1;

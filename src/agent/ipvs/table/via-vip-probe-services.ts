@@ -1,8 +1,8 @@
 /**
  * Builds the IPVS services that carry `via: vip` probes. Each probe path (the route to one realserver) gets a fwmark
- * service with only that realserver and with the forwarding method of the real service. The kernel looks up marks
- * before addresses (net/netfilter/ipvs/ip_vs_ctl.c, ip_vs_service_find). A marked probe to a VIP therefore reaches that
- * realserver, regardless of the scheduler and weights of the VIP's own service. Does no I/O.
+ * service. That service has only that realserver, and uses the same forwarding method as the service that clients use.
+ * The kernel looks up marks before addresses (net/netfilter/ipvs/ip_vs_ctl.c, ip_vs_service_find). A marked probe to a
+ * VIP therefore reaches that realserver, regardless of the scheduler and weights of the VIP's own service. Does no I/O.
  */
 
 import type { Config } from '../../../model/config/config.ts';
@@ -45,7 +45,7 @@ function buildInPathDestination({ address, port, mode, tunnel }: ProbePath): Ipv
   };
 }
 
-/** Whether the kernel forwards the probes of this path to the right realserver and to no other. */
+/** Whether IPVS forwards the `via: vip` probes of `path` to the intended realserver and to no other realserver. */
 export function isPathIntact(path: ProbePath, found: readonly DestinationEntry[]): boolean {
   const wanted = buildInPathDestination(path);
   const serving = found.map(({ destination }) => destination).filter(({ weight }) => weight > 0);
@@ -54,7 +54,10 @@ export function isPathIntact(path: ProbePath, found: readonly DestinationEntry[]
   return destinationKey(only) === destinationKey(wanted) && isSameDestination(only, wanted);
 }
 
-/** Returns the probe mark with this index, or undefined if the index is out of range. */
+/**
+ * Returns the firewall mark with the given index among the marks for `via: vip` probes. Returns undefined if the index
+ * is out of range.
+ */
 export function getProbeMark(config: Pick<Config, 'ipvs' | 'instances'>, number: number): number | undefined {
   return number < countProbeMarks(config) ? getReservedMarks(config.ipvs).first + number : undefined;
 }

@@ -11,7 +11,7 @@ export interface Tombstone {
   readonly realserver: string;
   /** The service of the removed override, or null if the override applied to all services. */
   readonly service: string | null;
-  /** Epoch ms. */
+  /** When the override was removed, in epoch ms. */
   readonly since: number;
 }
 
@@ -21,14 +21,17 @@ export interface OverrideSet {
 }
 
 /**
- * Tombstones are kept for 30 days. A director that was offline for longer has probably been reinstalled. There is at
- * most one tombstone per realserver and service.
+ * How long a tombstone (the marker for a removed override) is kept: 30 days. That is long enough, because a director
+ * that was offline for longer has probably been reinstalled. There is at most one tombstone per realserver and service.
  */
 export const TOMBSTONE_TTL_MS = 2_592_000_000;
 
 type Entry = Override | Tombstone;
 
-/** Keeps the newest entry for each realserver and service. Ties are broken the same way on every director. */
+/**
+ * Merges the local weight overrides with those of a peer, and keeps the newest entry for each realserver and service.
+ * Between entries of the same age, every director chooses the same one.
+ */
 export function mergeOverrides(local: OverrideSet, remote: OverrideSet, wallMs: number): OverrideSet {
   const newest = new Map<string, Entry>();
   for (const entry of [...local.overrides, ...local.removals, ...remote.overrides, ...remote.removals]) {
@@ -45,14 +48,17 @@ export function serializeOverrideSet(set: OverrideSet, wallMs: number): string {
 }
 
 /**
- * Gives each override a timestamp later than that of any known entry for the same realserver and service. The director
- * that wrote the known entry may have had a clock that was ahead.
+ * Gives each override a timestamp later than that of any known entry for the same realserver and service. The current
+ * time is not always enough, because the director that wrote the known entry may have had a clock that was ahead.
  */
 export function stampOverrides(overrides: readonly Override[], known: OverrideSet): Override[] {
   return overrides.map((override) => ({ ...override, since: findNextTimestamp(override, override.since, known) }));
 }
 
-/** Creates tombstones that are newer than the overrides they remove. */
+/**
+ * Creates a tombstone (a marker for a removed override) for each removed override. Each tombstone is newer than its
+ * override.
+ */
 export function createTombstones(removed: readonly Tombstone[], wallMs: number): Tombstone[] {
   return removed.map(({ realserver, service, since }) => ({ realserver, service, since: Math.max(wallMs, since + 1) }));
 }
@@ -63,8 +69,8 @@ function findNextTimestamp(target: Entry, since: number, { overrides, removals }
 }
 
 /**
- * Turns expired overrides into tombstones, so that an older entry cannot reappear, and drops tombstones that are too
- * old.
+ * Replaces expired overrides with tombstones (markers for removed overrides), so that an older entry cannot reappear.
+ * Also drops tombstones that are too old.
  */
 function dropExpired(entries: readonly Entry[], wallMs: number): OverrideSet {
   const overrides = entries.filter(isOverride).filter((entry) => !hasExpired(entry, wallMs));

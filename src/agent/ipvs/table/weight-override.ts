@@ -1,4 +1,7 @@
-/** Weight overrides. An operator sets one to replace the configured weight of a realserver; weight 0 is a drain. */
+/**
+ * Weight overrides. An operator sets an override to replace the configured weight of a realserver. An override with
+ * weight 0 is a drain.
+ */
 
 /** The realserver and service that an override applies to. */
 export interface OverrideTarget {
@@ -11,7 +14,7 @@ export interface Override extends OverrideTarget {
   readonly weight: number;
   readonly owner: string;
   readonly reason: string | null;
-  /** Epoch ms. */
+  /** When the override was set, in epoch ms. */
   readonly since: number;
   /** Expiry time (epoch ms), or null if the override lasts until it is removed. */
   readonly until: number | null;
@@ -56,7 +59,7 @@ export function withoutOverrides(
   return overrides.filter((override) => !isSelected(override));
 }
 
-/** Whether both refer to the same realserver and service. */
+/** Whether `left` and `right` refer to the same realserver and the same service. */
 export function isSameOverrideTarget(left: OverrideTarget, right: OverrideTarget): boolean {
   return left.realserver === right.realserver && left.service === right.service;
 }

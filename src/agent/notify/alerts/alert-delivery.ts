@@ -20,6 +20,7 @@ export interface Channel {
   readonly pauseMs: number;
   readonly maxBatchSize: number;
   /**
+   * Sends a batch of alerts.
    * @returns a warning if the delivery was only partly successful, otherwise undefined
    * @throws Error with secrets redacted from its message
    */
@@ -53,7 +54,7 @@ export class Delivery {
     this.#options = options;
   }
 
-  /** Why pending alerts are not being delivered, or null. */
+  /** The reason why pending alerts are not being delivered, or null if delivery works or no alert is pending. */
   get problem(): string | null {
     const waiting = this.#pending.length;
     if (this.#failures === 0 || waiting === 0) return null;
@@ -76,6 +77,7 @@ export class Delivery {
   }
 
   /**
+   * Stops delivering alerts.
    * @param isPermanent - if true, makes one last attempt to send pending alerts, because no new agent process will
    * start soon
    */

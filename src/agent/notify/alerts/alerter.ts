@@ -21,7 +21,10 @@ export interface AlerterOptions extends DeliveryOptions {
 
 export class Alerter {
   readonly #options: AlerterOptions;
-  /** The state in the last alert for each instance and sync group, including states not yet written to disk. */
+  /**
+   * For each instance and sync group, the state that its last alert reported. The map includes states that have not
+   * been written to disk yet.
+   */
   readonly #last = new Map<string, NotifiedState>();
   #origin: NotificationOrigin = { cluster: '', director: '' };
   #configured = '';
@@ -33,7 +36,10 @@ export class Alerter {
     this.#options = options;
   }
 
-  /** Does nothing if the alert settings are unchanged. New settings trigger an immediate retry of pending alerts. */
+  /**
+   * Applies the alert settings. Does nothing if they are unchanged. If they have changed, delivery of the pending
+   * alerts is retried immediately.
+   */
   configure(origin: NotificationOrigin, alerts: AlertsConfig): void {
     this.#origin = origin;
     const configured = JSON.stringify([origin, alerts]);
@@ -71,12 +77,14 @@ export class Alerter {
     if (from === change.to) return;
     this.#last.set(key, change.to);
     const remember = (): void => lastNotified.set(key, { state: change.to, left: [] });
-    // The first state of a new director raises an alert only if that state is MASTER or FAULT.
+    // If no earlier state is known, as on a new director, raise an alert only if the new state is MASTER or FAULT.
     const shouldAlert = change.subject.alert && (from !== null || change.to === 'MASTER' || change.to === 'FAULT');
     const event = stateChangeToEvent(change, from);
-    // The previous process may have exited after spooling the alert but before saving the state.
+    // Check whether this alert is already queued on disk. The previous process may have exited after it queued the
+    // alert but before it saved the state.
     const isSpooled = change.seen === 'found' && spool.findNewest(event)?.to === change.to;
-    // Spool the alert before saving the state: a duplicate alert is better than a lost one.
+    // Queue the alert on disk before saving the state. A crash between the two steps can then duplicate the alert, but
+    // cannot lose it.
     if (shouldAlert && !isSpooled) void this.#enqueue(event).then(remember);
     else remember();
   }

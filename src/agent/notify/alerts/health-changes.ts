@@ -59,8 +59,8 @@ export function keepKnownHealth(before: HealthSnapshot, now: HealthSnapshot): He
 }
 
 /**
- * @returns the changes, with realservers before the services that they affect. The first change from unknown to up is
- * not reported.
+ * Returns the health changes between two snapshots. Realservers are listed before the services that they affect. The
+ * first change from unknown to up is not reported.
  */
 export function findHealthChanges(before: HealthSnapshot, now: HealthSnapshot): HealthChange[] {
   return [...now].flatMap(([key, { verdict: to, ...details }]): HealthChange[] => {

@@ -10,14 +10,20 @@ import { redactSecrets } from './redact-secrets.ts';
 
 type Smtp = NonNullable<AlertsConfig['smtp']>;
 
-/** A failover produces several alerts within a second or two. They should arrive as one mail. */
+/**
+ * How long to collect alerts before sending a mail. A failover produces several alerts within a second or two, and they
+ * should arrive as one mail.
+ */
 const BATCH_DELAY_MS = 2_000;
-/** A flapping realserver or instance causes at most one mail per minute. */
+/** The minimum time between two mails, so that a flapping realserver or instance causes at most one mail per minute. */
 const MIN_MAIL_INTERVAL_MS = 60_000;
 /** Limits the number of alerts in one mail, so that the mail stays readable. */
 const MAX_ALERTS_PER_MAIL = 200;
 
-/** @param director - the HELO name, unless `helo` is set */
+/**
+ * Creates the channel that sends alerts by mail.
+ * @param director - the director's name. It is used as the SMTP HELO name unless `helo` is set.
+ */
 export function createMailChannel(
   smtp: Smtp,
   director: string,
@@ -96,7 +102,7 @@ interface MailText {
   readonly text: string;
 }
 
-/** Mail clients show the subject on one line. */
+/** The maximum length of a mail subject. It is short because mail clients show the subject on one line. */
 const MAX_SUBJECT_LENGTH = 160;
 
 /**

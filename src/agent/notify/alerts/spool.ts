@@ -17,9 +17,9 @@ import { formatAlertCount } from './alert-builder.ts';
 
 export type ChannelName = 'mail' | 'webhook';
 
-/** This many alerts use about 0.5 MB. */
+/** The maximum number of stored alerts. This many alerts use about 0.5 MB. */
 const MAX_ALERTS = 1_000;
-/** Long enough to cover a mail server outage over a weekend. */
+/** How long an undelivered alert is kept. This is long enough to cover a mail server outage over a weekend. */
 const MAX_AGE_MS = 3 * 24 * 3_600_000;
 
 interface SpoolEntry {
@@ -53,7 +53,7 @@ const spoolEntrySchema = z.object({
 export interface SpoolOptions {
   readonly folder: string;
   readonly journal: Journal;
-  /** Epoch ms. */
+  /** Returns the current wall-clock time in epoch ms. */
   readonly wall: () => number;
 }
 
@@ -82,7 +82,10 @@ export class Spool {
     return this.#entries.findLast(isSame)?.alert;
   }
 
-  /** Resolves when the alert has been written to disk, or the write has failed. */
+  /**
+   * Stores an alert for delivery over the given channels. The promise resolves when the alert has been written to disk,
+   * or the write has failed.
+   */
   add(alert: Alert, pending: readonly ChannelName[]): Promise<void> {
     this.#sequence++;
     const file = `${String(this.#sequence).padStart(12, '0')}-${alert.id}.json`;
@@ -147,7 +150,10 @@ export class Spool {
     return this.#runFileOperation(() => rm(join(this.#options.folder, file), { force: true }));
   }
 
-  /** A write error is only logged. The alert stays in memory and is still sent by this process. */
+  /**
+   * Runs a file operation after all earlier ones. A write error is only logged, because the alert stays in memory and
+   * this process can still send it.
+   */
   #runFileOperation(work: () => Promise<void>): Promise<void> {
     return this.#mutex.run(async () => {
       const problem = await work().then(
@@ -177,7 +183,7 @@ export class Spool {
     }
   }
 
-  /** Deletes the file if it is not a valid alert. */
+  /** Reads one stored alert from its file. Deletes the file if it does not contain a valid alert. */
   #read(file: string): SpoolEntry[] {
     const path = join(this.#options.folder, file);
     try {

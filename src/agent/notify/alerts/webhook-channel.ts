@@ -16,7 +16,7 @@ export function createWebhookChannel(
   trust: () => SecureContext = getSystemTrustStore,
 ): Channel {
   const target = new URL(url);
-  // Many webhook URLs contain a token.
+  // Redact the URL as well as the header values from error messages, because many webhook URLs contain a token.
   const secrets = [
     ...Object.values(headers).map(({ value }) => value),
     ...[url, target.pathname + target.search, target.password].filter((candidate) => candidate.length > 1),
@@ -46,7 +46,10 @@ export function createWebhookChannel(
  */
 const PERMANENT_FAILURE_STATUSES = [400, 413, 415, 422];
 
-/** @returns one message if the alert was rejected permanently, otherwise an empty list */
+/**
+ * Posts an alert to the webhook.
+ * @returns one message if the alert was rejected permanently, otherwise an empty list
+ */
 async function post(
   url: URL,
   customHeaders: Readonly<Record<string, string>>,
@@ -90,7 +93,7 @@ function sendRequest(
     const request = secure === null ? requestHttp(url, plain) : requestHttps(url, secure);
     request.once('response', (response) => {
       resolve(response.statusCode ?? 0);
-      // Only the status matters, and the body may be large.
+      // Discard the response body, because only the status matters and the body may be large.
       response.destroy();
     });
     request.once('error', reject);

@@ -2,7 +2,10 @@
 import { createSemaphore } from '../../../model/semaphore.ts';
 import type { RunProgram } from '../../runtime/script-runner.ts';
 
-/** @returns a runner that queues calls above the limit. A program that is aborted while queued does not start. */
+/**
+ * Wraps a program runner so that at most `limit` programs run at once. Further calls wait in a queue. A program that is
+ * aborted while queued does not start.
+ */
 export function limitConcurrency(run: RunProgram, limit: number): RunProgram {
   const semaphore = createSemaphore(limit);
   return (program, signal) => semaphore.run(() => run(program, signal));

@@ -17,11 +17,14 @@ import {
 import type { ServiceSubject } from './service-subject.ts';
 import { type AnyStateChange, collapseQueue, enqueueChange } from './state-change-queue.ts';
 
-/** How long a running command may continue when the agent stops. The unit allows 20 s in total (TimeoutStopSec). */
+/**
+ * How long a running command may continue when the agent stops. The systemd unit allows 20 s for the whole stop
+ * (TimeoutStopSec).
+ */
 const RUNNING_COMMAND_TIMEOUT_MS = 5_000;
-/** Deadline for the `stop` commands, also counted from when the agent starts to stop. */
+/** The time by which the `stop` commands must finish, counted from the moment when the agent begins to stop. */
 const STOP_COMMAND_TIMEOUT_MS = 14_000;
-/** How much of a command's output fits in a journal line. */
+/** The maximum number of lines and characters of a command's output that are logged. */
 const [MAX_LOGGED_LINES, MAX_LOGGED_CHARS] = [5, 400];
 
 export interface NotifierOptions {
@@ -60,7 +63,8 @@ export class Notifier {
     const tail = queue.waiting.at(-1)?.to ?? this.#getLastState(queue);
     if (this.#isStopping || tail === change.to) return;
     const last = this.#options.lastNotified.get(queue.key);
-    // Do not run the STOP commands for a subject whose commands have never run.
+    // Do not run the STOP commands if no notify command has ever run for this instance, sync group, quorum or
+    // realserver.
     if (tail === undefined && last === undefined && change.to === 'STOP') return;
     if (change.seen === 'found' && last !== undefined && hasCommands(change.subject)) this.#logMissed(change, last);
     const { waiting, skipped } = enqueueChange(queue.waiting, change, this.#getLastState(queue));
@@ -70,8 +74,9 @@ export class Notifier {
   }
 
   /**
-   * Stops the notifier. If the stop is permanent, the `stop` command runs for every subject that has not stopped yet.
-   * On a restart, running commands may finish, and queued changes are left to the next process.
+   * Stops the notifier. If the agent stops permanently, the `stop` command runs for every instance, sync group, quorum
+   * or realserver that has not been reported as stopped yet. If the agent restarts, running commands are allowed to
+   * finish, and the next agent process handles the queued changes.
    */
   async stop(isPermanent: boolean, at: number): Promise<void> {
     const { clock } = this.#options;
@@ -174,7 +179,10 @@ export class Notifier {
     if (subject === undefined && change.to === 'STOP') lastNotified.set(queue.key, undefined);
   }
 
-  /** @returns true if the command finished, successfully or not; false if it was aborted */
+  /**
+   * Runs one notify command.
+   * @returns true if the command finished, successfully or not; false if it was aborted
+   */
   async #run({ subject, to }: AnyStateChange, { name, program }: NotifyCommand, signal: AbortSignal): Promise<boolean> {
     const { clock, journal, run } = this.#options;
     const startedMs = clock.now();
@@ -217,8 +225,8 @@ function hasCommands(subject: VrrpSubject | ServiceSubject): boolean {
 }
 
 /**
- * Whether the subject's commands run when the agent stops. IPVS keeps working without the agent, so a service's
- * commands run only if `quorum.on_stop` is `down`.
+ * Whether notify commands run for this subject when the agent stops. They always run for a VRRP instance or sync group.
+ * IPVS keeps working without the agent, so a service's commands run only if `quorum.on_stop` is `down`.
  */
 function stopsWithAgent(subject: VrrpSubject | ServiceSubject): boolean {
   return !isServiceSubject(subject) || subject.commands.stop !== null;

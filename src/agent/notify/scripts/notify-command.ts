@@ -10,7 +10,10 @@ import type { NotifiedState, VrrpSubject } from '../vrrp-subject.ts';
 import type { ServiceSubject } from './service-subject.ts';
 import type { AnyStateChange } from './state-change-queue.ts';
 
-/** A command is assumed to hang after this time. Typical commands announce an address to a router or a cloud API. */
+/**
+ * The timeout of a notify command. A command that runs longer is assumed to hang, because typical commands only
+ * announce an address to a router or a cloud API.
+ */
 const COMMAND_TIMEOUT_MS = 30_000;
 
 export type CommandName = Exclude<keyof NotifyConfig, 'user'> | keyof ServiceSubject['commands'];
@@ -32,7 +35,10 @@ const COMMAND_BY_STATE: Readonly<Record<Exclude<NotifiedState, 'UP' | 'DOWN'>, E
   STOP: 'stop',
 };
 
-/** @param from - the last notified state, or null */
+/**
+ * Returns the notify commands to run for a state change.
+ * @param from - the last notified state, or null if no state has been notified
+ */
 export function buildNotifyCommands(
   change: AnyStateChange,
   from: NotifiedState | null,
@@ -72,7 +78,10 @@ function getVrrpCommands(
   ];
 }
 
-/** DOWN and STOP run the same command, so a change between the two runs nothing. */
+/**
+ * Returns the commands to run when a quorum or a realserver changes state. DOWN and STOP use the same command, so a
+ * change between those two states runs nothing.
+ */
 function getServiceCommands(
   { commands }: ServiceSubject,
   to: NotifiedState,
@@ -97,7 +106,8 @@ function buildEnvironment(
     LVS_STATE: to,
     LVS_FROM: from ?? '',
     LVS_PRIORITY: String(priority),
-    // execve(2) does not allow NUL bytes, and scripts expect a single line.
+    // Convert the cause to one line of plain text, because execve(2) does not allow NUL bytes and scripts expect a
+    // single line.
     LVS_CAUSE: toSingleLine(cause),
     LVS_TIME: new Date(at).toISOString(),
     LVS_VIPS: subject.vips.join(' '),

@@ -21,7 +21,7 @@ import { formatRealserverName, listServiceSubjects, type ServiceSubject } from '
 
 /** The maximum number of commands that run at once, across all services. */
 const MAX_CONCURRENT_COMMANDS = 8;
-/** Changes within this time are saved in one write. */
+/** How long to delay saving the notified states, so that all changes within this time are saved in one write. */
 const WRITE_DELAY_MS = 100;
 
 export interface ServiceNotifierOptions {
@@ -67,8 +67,9 @@ export class ServiceNotifier {
   }
 
   /**
-   * Called after a service was evaluated. Commands run only for actual check results, not for assumed states. A
-   * realserver that fail-open keeps in service is not reported as down.
+   * Runs the commands for any state changes after a service's health has been evaluated. Commands run only for actual
+   * check results, not for assumed states. A realserver that fails its checks but is kept in service by the fail-open
+   * setting is not reported as down.
    */
   onEvaluated(service: ServiceConfig, members: readonly ServiceMember[], health: ServiceHealth): void {
     if (health.quorum !== 'unknown') {

@@ -16,13 +16,18 @@ export interface ServiceSubject {
   readonly commands: {
     readonly up: Argv | null;
     readonly down: Argv | null;
-    /** Runs if the agent is stopped permanently while the subject is up. */
+    /**
+     * The command that runs if the agent is stopped permanently while the quorum or realserver is up, or null for none.
+     */
     readonly stop: Argv | null;
   };
   readonly user: string;
 }
 
-/** Returns only the subjects that have commands. Quorum commands run as the service's `notify.user`. */
+/**
+ * Returns the service quorums and realservers that have notify commands. Quorum commands run as the user set in the
+ * service's `notify.user`.
+ */
 export function listServiceSubjects({ services }: Pick<Config, 'services'>): ServiceSubject[] {
   return services.flatMap((service) => {
     const realservers = service.realservers.map(({ name }) => buildRealserverSubject(service, name));

@@ -19,8 +19,9 @@ export interface QueueResult<M> {
 }
 
 /**
- * @param last - the state whose commands are running, or else the state that was notified last. It precedes all queued
- * changes.
+ * Adds a state change to the queue.
+ * @param last - the state that precedes all queued changes. This is the state whose commands are running or, if none
+ * are running, the state that was notified last.
  */
 export function enqueueChange<M extends AnyStateChange>(
   waiting: readonly M[],
@@ -31,7 +32,7 @@ export function enqueueChange<M extends AnyStateChange>(
   return collapseQueue([...waiting, change], last);
 }
 
-/** Keeps only the final change. That change is also dropped if its state equals `last`. */
+/** Reduces the queue to its final change. That change is also dropped if its state equals `last`. */
 export function collapseQueue<M extends AnyStateChange>(
   waiting: readonly M[],
   last: NotifiedState | undefined,

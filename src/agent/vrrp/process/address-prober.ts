@@ -1,6 +1,6 @@
 /**
- * Sends duplicate address probes (ARP or neighbour solicitations) and listens for replies only while a probe round is
- * running.
+ * Sends duplicate address probes (ARP requests or neighbour solicitations). Listens for replies only while a round of
+ * probes is running.
  */
 
 import { type Address, type Family, getFamily } from '../../../model/address.ts';
@@ -17,7 +17,10 @@ export interface AddressProberOptions {
   readonly listener: ClaimListener;
   readonly addresses: Pick<Addresses, 'links'>;
   readonly log: Log;
-  /** Not called for replies from this host's own interfaces. */
+  /**
+   * Called when another host replies that it has an address. It is not called for replies from this host's own
+   * interfaces.
+   */
   readonly onClaim: (claim: AddressClaim) => void;
 }
 
@@ -38,8 +41,9 @@ export class AddressProber {
   }
 
   /**
-   * Does nothing on an interface without a MAC (the loopback, a tunnel).
-   * @param addresses - all of the same address family
+   * Sends a duplicate address probe for each address. Does nothing on an interface without a MAC, such as the loopback
+   * or a tunnel.
+   * @param addresses - the addresses to probe, which must all have the same address family
    */
   probe(interfaceName: string, addresses: readonly Address[]): void {
     const { frames } = this.#options;
@@ -80,8 +84,8 @@ export class AddressProber {
   }
 
   /**
-   * A reply can come from this host: a second interface on the same network answers for our addresses, and a network
-   * loop returns our own frames.
+   * Returns whether a reply came from this host. That can happen in two ways: a second interface on the same network
+   * answers for this host's addresses, or a network loop returns this host's own frames.
    */
   #isOwn({ mac }: AddressClaim): boolean {
     return this.#options.addresses.links().some((link) => link.mac === mac);

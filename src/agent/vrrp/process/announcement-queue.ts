@@ -26,12 +26,12 @@ interface InterfaceQueue {
 }
 
 export class AnnouncementQueue {
-  /** Keyed by interface name. */
+  /** The announcement queue of each interface, keyed by interface name. */
   readonly #queues = new Map<string, InterfaceQueue>();
 
   /**
-   * Queues announcements. If an address is already queued, it gets the larger of the two numbers of rounds. The numbers
-   * are not added, so the queue stays bounded.
+   * Queues `rounds` announcements for each address. If an address is already queued, its count becomes the larger of
+   * the remaining count and `rounds`. The two counts are not added, so the queue stays bounded.
    */
   add(addresses: readonly VirtualAddress[], rounds: number, intervalMs: number): void {
     if (rounds === 0) return;
@@ -95,7 +95,7 @@ function isDue(
   return next !== undefined && nowMs >= earliestSendMs(queue, next);
 }
 
-/** An address with rounds remaining moves to the end of the queue. */
+/** Takes one announcement from the queue. If the address must be announced again, it moves to the end of the queue. */
 function dequeue(
   queue: InterfaceQueue,
   { vip, rounds, intervalMs }: PendingAnnouncement,

@@ -9,7 +9,10 @@ export interface DeadlineTimerOptions {
   /** Runs the callback after all pending kernel input has been read. */
   readonly afterInput: (fn: () => void) => void;
   readonly onDue: () => void;
-  /** The shortest advertisement interval. A lag below this value is not logged. */
+  /**
+   * Returns the shortest advertisement interval. If the timer fires late by less than this interval, the delay is not
+   * logged.
+   */
   readonly intervalMs: () => number;
 }
 
@@ -28,7 +31,10 @@ export class DeadlineTimer {
     return this.#lag.measured;
   }
 
-  /** @param atMs - when to call `onDue`; null disables the timer */
+  /**
+   * Sets the timer.
+   * @param atMs - when to call `onDue`; null disables the timer
+   */
   arm(atMs: number | null): void {
     if (atMs === this.#atMs) return;
     this.recordLagIfOverdue();
@@ -42,8 +48,8 @@ export class DeadlineTimer {
   }
 
   /**
-   * Measures the lag if the timer is overdue. After a stall, another event can run first and reset the timer, and the
-   * lag would then go unnoticed.
+   * Records how late the timer is, if its deadline has already passed. This is needed after the process has stalled:
+   * another event can run first and reset the timer, and the delay would then go unnoticed.
    */
   recordLagIfOverdue(): void {
     if (this.#atMs !== null && this.#options.clock.now() > this.#atMs) this.#recordLag(this.#atMs);

@@ -1,6 +1,6 @@
 /**
- * Executes the actions (effects) that the router's state machine returns: sends packets, changes and announces
- * addresses, logs, and notifies the supervisor.
+ * Executes the actions that the VRRP state machine requests. These actions are called effects: sending packets,
+ * changing and announcing addresses, logging, and notifying the supervisor.
  */
 import type { Clock } from '../../kernel/clock.ts';
 import type { Effect } from '../protocol/instance-state.ts';
@@ -22,9 +22,12 @@ export interface EffectExecutorOptions {
   readonly virtual: VirtualAddresses;
   readonly prober: AddressProber;
   readonly lameDuck: LameDuckAddresses;
-  /** Returns whether a supervisor is connected. */
+  /** Sends a notification to the supervisor. Returns whether a supervisor is connected. */
   readonly notifySupervisor: (notification: SupervisorNotification) => boolean;
-  /** Queues a follow-up event, which is processed after all effects of the current step. */
+  /**
+   * Queues a follow-up event for the VRRP state machine. It is processed after all actions for the current event have
+   * been executed.
+   */
   readonly dispatch: (event: RouterEvent) => void;
 }
 
@@ -36,8 +39,9 @@ export class EffectExecutor {
   }
 
   /**
-   * @param before - the router before the step that produced the effect
-   * @param after - the router after that step
+   * Executes one action that the VRRP state machine requested while it processed an event.
+   * @param before - the state of all instances before that event
+   * @param after - the state of all instances after that event
    */
   execute(effect: Effect, before: Router, after: Router): void {
     const { virtual, prober, lameDuck, log } = this.#options;
@@ -79,8 +83,8 @@ export class EffectExecutor {
   }
 
   /**
-   * Sends an advertisement with the instance settings that produced it. A new configuration may have replaced the
-   * instance in the same step.
+   * Sends an advertisement, using the instance settings from which the advertisement was built. These may be the old
+   * settings, because the same event may have replaced the instance with a newly configured one.
    */
   #send(effect: Extract<Effect, { type: 'send' }>, before: Router, after: Router): void {
     const { instance, interface: interfaceName, advertisement } = effect;
@@ -95,7 +99,8 @@ export class EffectExecutor {
   }
 
   #prepareRelay({ instance, to }: Extract<Effect, { type: 'prepare-relay' }>): void {
-    // Without a supervisor, forwarding to the old MASTER (the relay) cannot be set up, so do not wait for it.
+    // Only the supervisor can set up the forwarding of existing connections to the old MASTER. If no supervisor is
+    // connected, report the forwarding as ready, so that the instance does not wait for it.
     if (!this.#options.notifySupervisor({ type: 'relay', instance, to }))
       this.#options.dispatch({ type: 'relay-ready', instance });
   }

@@ -1,6 +1,7 @@
 /**
- * The event loop of the VRRP process. It turns all input into router events (router.ts) and executes the resulting
- * effects in order, one event at a time. A single timer is set to the next deadline.
+ * The event loop of the VRRP process. It turns all input into events for the VRRP state machine (router.ts), and
+ * processes one event at a time. The actions (effects) that the state machine returns are executed in order. A single
+ * timer is set to the next deadline.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { Addresses } from '../../kernel/addresses.ts';
@@ -58,7 +59,10 @@ export interface LoopDependencies {
   readonly clocks?: ClockOffsetStore;
 }
 
-/** Receives every router step after its effects have been executed. */
+/**
+ * An observer of the VRRP state machine. It is called for each event, after the resulting actions (effects) have been
+ * executed.
+ */
 export interface StepObserver {
   step(event: RouterEvent, effects: readonly Effect[], nowMs: number, after: Router): void;
 }
@@ -85,10 +89,10 @@ export class VrrpLoop {
   #observer: StepObserver | undefined;
   #isDispatching = false;
   #stopped = false;
-  /** Set by `stop`; called when all instances have stopped. */
+  /** The callback to run when all instances have stopped. It is undefined until `stop` is called. */
   #onStopped: (() => void) | undefined;
 
-  /** @param notifySupervisor - returns whether a supervisor is connected */
+  /** @param notifySupervisor - sends a notification to the supervisor, and returns whether a supervisor is connected */
   constructor(dependencies: LoopDependencies, notifySupervisor: (notification: SupervisorNotification) => boolean) {
     const { clock, addresses, macvlans, network, frames, claims, log } = dependencies;
     this.#dependencies = dependencies;
@@ -135,12 +139,15 @@ export class VrrpLoop {
     });
   }
 
-  /** @throws if the configuration is invalid; the previous configuration then stays active */
+  /**
+   * Applies a new configuration to the VRRP instances.
+   * @throws if the configuration is invalid; the previous configuration then stays active
+   */
   configure(config: Config, self: string): void {
     if (this.#onStopped !== undefined) return; // Ignore configurations during shutdown.
     const found = this.#watcher.read();
     const { instances, held } = resolveSetups(config, self, listUsableAddresses(excludeVirtualMacLinks(found)));
-    // Keep the old interfaces for now: they still have VIPs.
+    // Keep the virtual MAC interfaces of the old instances for now, because they still have VIPs.
     const host = this.#updateVirtualInterfaces([...this.#setups(), ...instances], found);
     const named = listUsableAddresses(host);
     const nowMs = this.#dependencies.clock.now();
@@ -155,7 +162,8 @@ export class VrrpLoop {
     this.#dispatch({
       type: 'config',
       setups: instances,
-      // Take over existing VIPs only at start-up. Later, no address in the kernel can come from a previous process.
+      // Look for VIPs that a previous process left in the kernel only for the first configuration. After that, all VIPs
+      // in the kernel were added by this process.
       ...(isFirst ? findInheritedAddresses(instances, named, nowMs) : { found: {} }),
       probes: true,
     });
@@ -172,7 +180,7 @@ export class VrrpLoop {
     this.#authenticator.setKeyRotations(rotations);
   }
 
-  /** Passes a supervisor message to the router. */
+  /** Passes a message from the supervisor to the VRRP state machine. */
   handleMessage(message: Exclude<ToVrrp, { type: 'config' | 'record' | 'protections' }>): void {
     this.#dispatch(message);
   }
@@ -184,7 +192,8 @@ export class VrrpLoop {
   }
 
   /**
-   * Creates an observer by calling `begin`, and passes every following router step to that observer.
+   * Creates an observer by calling `begin`. From then on, every event that the VRRP state machine processes is passed
+   * to that observer.
    * @throws any error from `begin`
    */
   attachObserver<Kind extends StepObserver>(begin: (router: Router, nowMs: number) => Kind): Kind {
@@ -199,6 +208,7 @@ export class VrrpLoop {
   }
 
   /**
+   * Stops all VRRP instances.
    * @param release - true hands over every MASTER role and removes the VIPs. false leaves the roles and VIPs in place
    * for the next process.
    * @returns a promise that resolves when the hand-over is complete (at most 5 s), or immediately if `release` is false
@@ -236,7 +246,8 @@ export class VrrpLoop {
   }
 
   /**
-   * Processes one event at a time. An event raised by an effect is queued until the current step's effects are done.
+   * Passes an event to the VRRP state machine and executes the resulting actions. Events are processed one at a time.
+   * If an action raises a new event, that event waits until all actions for the current event are done.
    */
   #dispatch(event: RouterEvent): void {
     if (this.#stopped) return;
@@ -275,8 +286,8 @@ export class VrrpLoop {
     const own = listOwnAddresses(host, this.#vips);
     const hasNewAddress = [...own].some((candidate) => !this.#ownAddresses.has(candidate));
     this.#ownAddresses = own;
-    // Reconfigure if the host has a new address, because a VIP may belong on that network. Also reconfigure if a
-    // link-local source address is gone, because another one may replace it.
+    // Apply the configuration again in two cases. If the host has a new address, a VIP may now belong on the interface
+    // of that address. If a link-local source address is gone, another link-local address may replace it.
     const interfaces = this.#getInterfaceStates(host);
     const needsReconfigure = hasNewAddress || hasLostLinkLocal(interfaces, this.#setups());
     if (needsReconfigure && this.#config !== undefined) this.configure(this.#config.config, this.#config.self);
@@ -284,7 +295,10 @@ export class VrrpLoop {
     this.#restoreDeletedAddresses(host);
   }
 
-  /** @returns the snapshot after virtual MAC interfaces have been created or removed */
+  /**
+   * Creates and removes virtual MAC interfaces to match the instances, and returns the network snapshot after these
+   * changes.
+   */
   #updateVirtualInterfaces(setups: readonly InstanceSetup[], host: NetworkSnapshot): NetworkSnapshot {
     return this.#interfaces.update(setups, host, () => this.#watcher.read());
   }

@@ -1,7 +1,7 @@
 /**
- * Records the router's events and their effects in a file that only root can read (event-recording-format.ts). Disk use is
- * bounded: each file has a maximum size, and only the newest files are kept. Writes never block the event loop. If the
- * disk is too slow, the recording ends.
+ * Records the events of the VRRP state machine, and the actions that they cause, in a file that only root can read
+ * (event-recording-format.ts). Disk use is bounded: each file has a maximum size, and only the newest files are kept.
+ * Writes never block the event loop. If the disk is too slow, the recording ends.
  */
 import { createWriteStream, mkdirSync, openSync, readdirSync, rmSync, type WriteStream } from 'node:fs';
 import { join } from 'node:path';
@@ -20,7 +20,10 @@ const MAX_RECORDING_BYTES = 16 * 1024 * 1024;
 const MAX_BACKLOG_BYTES = 1024 * 1024;
 /** How many recording files are kept, including the current one. */
 const MAX_RECORDINGS = 8;
-/** Maximum wait for the disk at exit. The next process must start before the peers' master_down timers expire. */
+/**
+ * How long an exiting process waits for the file to be written. The wait is short because the next process must start
+ * before the peers' master_down timers expire.
+ */
 const FLUSH_TIMEOUT_MS = 200;
 
 const RECORDING_FILE_NAME = /^\d{4}-[\dTZ-]+\.jsonl$/;
@@ -28,7 +31,7 @@ const RECORDING_FILE_NAME = /^\d{4}-[\dTZ-]+\.jsonl$/;
 export interface RecorderOptions {
   readonly folder: string;
   readonly log: Log;
-  /** Start time, used as the file name. */
+  /** The wall-clock time at which the recording starts. It is used as the file name. */
   readonly wallMs: number;
   readonly longestBytes?: number;
 }
@@ -43,7 +46,10 @@ export class Recorder {
   #bytes = 0;
   #isEnded = false;
 
-  /** @throws if the folder or the file cannot be created */
+  /**
+   * Creates the file and starts recording VRRP events to it.
+   * @throws if the folder or the file cannot be created
+   */
   constructor(
     { folder, log, wallMs, longestBytes = MAX_RECORDING_BYTES }: RecorderOptions,
     router: Router,
@@ -74,7 +80,10 @@ export class Recorder {
     return this.#isEnded;
   }
 
-  /** @param router - the state after the step */
+  /**
+   * Writes one event and the actions that it caused to the file.
+   * @param router - the state of all instances after the event
+   */
   step(event: RouterEvent, effects: readonly Effect[], atMs: number, router: Router): void {
     if (this.#isEnded) return;
     this.#writeLine({ type: 'step', atMs, event, effects });
@@ -82,7 +91,7 @@ export class Recorder {
     else if (this.#stream.writableLength > MAX_BACKLOG_BYTES) this.#end('behind', atMs, router);
   }
 
-  /** Resolves when all data is written, or after {@link FLUSH_TIMEOUT_MS}. */
+  /** Ends the recording. The promise resolves when all data is written, or after {@link FLUSH_TIMEOUT_MS}. */
   async end(reason: RecordingEnd['reason'], atMs: number, router: Router): Promise<void> {
     if (!this.#isEnded) this.#end(reason, atMs, router);
     const { promise, resolve } = Promise.withResolvers<void>();

@@ -34,7 +34,10 @@ export class RecordingControl {
     }
   }
 
-  /** @param reason - `asked` on request, `stopped` when the process exits */
+  /**
+   * Ends the running recording of VRRP events.
+   * @param reason - `asked` if the end was requested, `stopped` if the process is exiting
+   */
   async end(reason: 'asked' | 'stopped'): Promise<RecordingReply> {
     const recorder = this.#recorder;
     if (recorder === undefined) return buildReply(undefined, 'no recording is running');

@@ -14,8 +14,8 @@ export interface AnnouncerOptions {
   readonly clock: Clock;
   readonly log: Log;
   /**
-   * Called before each delayed batch, so that an instance that lost its role during a stall can cancel its
-   * announcements.
+   * Called before each delayed batch of announcements. If the process has stalled and an instance is no longer MASTER,
+   * that instance can then cancel its announcements.
    */
   readonly beforeBatch: () => void;
 }
@@ -31,7 +31,7 @@ export class Announcer {
     this.#logChange = createChangeLogger(options.log);
   }
 
-  /** The first batch is sent before this method returns. */
+  /** Announces each address `rounds` times. The first batch of announcements is sent before this method returns. */
   announce(addresses: readonly VirtualAddress[], rounds: number, intervalMs: number): void {
     this.#queue.add(addresses, rounds, intervalMs);
     this.#sendBatch();

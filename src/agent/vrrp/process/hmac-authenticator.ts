@@ -1,6 +1,6 @@
 /**
- * Signs outgoing advertisements and verifies incoming ones, for all instances. This class holds the keys, clocks and
- * per-sender state. The pure logic is in key-rotation.ts, hmac-verification.ts, replay-protection.ts and
+ * Signs outgoing advertisements and verifies incoming ones, for all instances. This class stores the keys, clocks and
+ * per-sender state. The algorithms themselves are in key-rotation.ts, hmac-verification.ts, replay-protection.ts and
  * hmac-signing-clock.ts.
  */
 import { createHmac } from 'node:crypto';
@@ -72,7 +72,10 @@ export class HmacAuthenticator {
     this.#offsetStore = offsetStore;
   }
 
-  /** Removed instances stay until {@link retainOnly} is called, so that their final advertisement is still signed. */
+  /**
+   * Updates the HMAC settings of each instance from the configuration. An instance that was removed keeps its state
+   * until {@link retainOnly} is called, so that its final advertisement is still signed.
+   */
   configure(config: Config, self: string): void {
     for (const instance of config.instances) {
       if (!instance.speakers.some(({ director }) => director === self)) continue;
@@ -139,7 +142,7 @@ export class HmacAuthenticator {
   };
 
   /**
-   * Returns null if the instance does not use HMAC.
+   * Returns the HMAC status of an instance, or null if the instance does not use HMAC.
    * @param offsetMs - wall-clock time minus monotonic time
    */
   report(instance: string, offsetMs: number): HmacReport | null {
@@ -176,7 +179,10 @@ export class HmacAuthenticator {
     state.keys = listAcceptedSettings(rotation).flatMap((settings) => getHmacKey(settings) ?? []);
   }
 
-  /** Continues from the clock offsets that a previous process saved, if any. */
+  /**
+   * Creates the HMAC state of an instance. If a previous process saved clock offsets, the state starts from those
+   * offsets.
+   */
   #createState(name: string): InstanceHmacState {
     const saved = this.#offsetStore?.read(this.#clock.now());
     const own = saved?.signing[name];

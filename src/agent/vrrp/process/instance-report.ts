@@ -9,7 +9,10 @@ import type { InstanceLastPackets } from './last-packets.ts';
 import type { PacketReceiver } from './packet-receiver.ts';
 import type { UnknownRouterEntry } from './unknown-router-table.ts';
 
-/** @param clock - used to convert monotonic times to epoch times */
+/**
+ * Returns a status report for each VRRP instance.
+ * @param clock - used to convert monotonic times to epoch times
+ */
 export function buildInstanceReports(
   router: Router,
   { lastPackets, unknownRouters }: Pick<PacketReceiver, 'lastPackets' | 'unknownRouters'>,

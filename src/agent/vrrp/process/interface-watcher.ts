@@ -8,8 +8,8 @@ export interface InterfaceWatcherOptions {
   readonly log: Log;
   readonly afterInput: (fn: () => void) => void;
   /**
-   * Whether the address is a VIP. A new-address event for a VIP does not trigger a read, because this process added or
-   * renewed the address.
+   * Returns whether an address is a VIP. When the kernel reports a new VIP, the interfaces are not read again, because
+   * this process added or renewed that address itself.
    */
   readonly isVip: (address: string) => boolean;
   readonly onChange: (host: NetworkSnapshot) => void;
@@ -34,7 +34,10 @@ export class InterfaceWatcher {
     });
   }
 
-  /** @throws KernelError */
+  /**
+   * Reads the host's current interfaces and addresses from the kernel.
+   * @throws KernelError
+   */
   read(): NetworkSnapshot {
     const { addresses } = this.#options;
     return { links: addresses.links(), addresses: addresses.addresses() };
@@ -54,7 +57,10 @@ export class InterfaceWatcher {
     });
   }
 
-  /** A failed read is logged and retried at the next kernel event. The VIPs stay in place. */
+  /**
+   * Reads the interfaces and addresses and passes them to `onChange`. A failed read is logged and retried at the next
+   * kernel event, and it does not remove any VIP.
+   */
   #readAndNotify(): void {
     try {
       this.#options.onChange(this.read());

@@ -7,7 +7,7 @@ export type Fields = Readonly<Record<string, string | number | boolean | null>>;
 
 export type Log = (level: Level, message: string, fields?: Fields) => void;
 
-/** syslog(3). */
+/** The numeric log priorities of syslog(3). */
 const PRIORITIES: Readonly<Record<Level, number>> = { error: 3, warning: 4, notice: 5, info: 6, debug: 7 };
 
 export function formatLogLine(level: Level, message: string, fields: Fields = {}): string {
@@ -20,8 +20,8 @@ function quoteIfNeeded(value: string): string {
 }
 
 /**
- * Limits the memory of {@link createChangeLogger}. Keys can contain packet source addresses, which any sender can
- * choose.
+ * The maximum number of keys that {@link createChangeLogger} remembers. The limit is needed because keys can contain
+ * packet source addresses, so a sender could create any number of keys.
  */
 const MAX_LOG_KEYS = 256;
 

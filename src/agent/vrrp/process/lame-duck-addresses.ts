@@ -65,7 +65,10 @@ export class LameDuckAddresses {
   }
 }
 
-/** With host scope, the address is never chosen as the source of outgoing traffic. */
+/**
+ * Returns the settings of a VIP on the loopback. The address gets host scope, so that it is never chosen as the source
+ * of outgoing traffic.
+ */
 function toLoopbackAddress({ address }: VirtualAddress) {
   return { interface: LOOPBACK, address, prefixLength: getHostPrefix(address), scope: 'host' } as const;
 }

@@ -8,7 +8,7 @@ import type { DropReason } from '../protocol/packet-validation.ts';
 
 interface PacketInfo {
   readonly source: Address;
-  /** Monotonic clock. */
+  /** When the packet was received, in monotonic ms. */
   readonly atMs: number;
 }
 

@@ -12,12 +12,15 @@ import { RecordingControl } from './event-recording-control.ts';
 import { LinkServer } from './supervisor-socket.ts';
 
 export interface VrrpProcessPaths {
-  /** `{generation, hash, self, config}`, written by the supervisor. */
+  /**
+   * The path of the configuration file. The supervisor writes this file, which contains `{generation, hash, self,
+   * config}`.
+   */
   readonly config: string;
   readonly socket: string;
   /** Path of a marker file. The file exists when systemd stops the process permanently, but not during a restart. */
   readonly handover: string;
-  /** HMAC key rotation state, written by the supervisor. */
+  /** The path of the file in which the supervisor stores the HMAC key rotation state. */
   readonly protections: string;
   /** Whether to record the VRRP events to a file from start-up. */
   readonly record?: boolean;
@@ -31,8 +34,9 @@ interface AgentConfigFile {
 const REPORT_INTERVAL_MS = 1_000;
 
 /**
- * @returns a stop function. Its argument says whether to hand over the MASTER roles. It resolves when shutdown is
- * complete.
+ * Starts the components of the VRRP process.
+ * @returns a function that stops the process and resolves when shutdown is complete. The argument of that function says
+ * whether to hand over the MASTER roles.
  */
 export function startVrrpProcess(
   paths: VrrpProcessPaths,
@@ -87,7 +91,10 @@ export function startVrrpProcess(
   };
 }
 
-/** Whether this is a real stop rather than a restart. The unit's ExecStop creates the marker file. */
+/**
+ * Returns whether the process is being stopped permanently rather than restarted. On a permanent stop, the ExecStop
+ * command of the systemd unit creates a marker file.
+ */
 export function isHandoverRequested({ handover }: VrrpProcessPaths): boolean {
   return existsSync(handover);
 }
@@ -95,7 +102,7 @@ export function isHandoverRequested({ handover }: VrrpProcessPaths): boolean {
 /**
  * Delays becoming MASTER after start-up, because a director with peers may have missed a configuration change while it
  * was down. The director keeps the VIPs that the previous process left. It takes no other MASTER role until the
- * supervisor has sent the current holds, or until two seconds have passed.
+ * supervisor has reported which instances must not become MASTER (the holds), or until two seconds have passed.
  */
 function holdUntilSupervisorReports(loop: VrrpLoop, { config }: VrrpProcessPaths, { clock }: LoopDependencies): void {
   if (!existsSync(join(dirname(config), 'exchange.key'))) return;
@@ -126,7 +133,7 @@ function loadConfig(loop: VrrpLoop, paths: VrrpProcessPaths, { log }: LoopDepend
   }
 }
 
-/** If the file cannot be read, the current key rotation state stays in use. */
+/** Loads the HMAC key rotation state from its file. If the file cannot be read, the current state stays in use. */
 function loadKeyRotations(
   loop: VrrpLoop,
   { config, protections }: VrrpProcessPaths,

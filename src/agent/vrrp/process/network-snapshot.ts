@@ -18,7 +18,8 @@ export function isVirtualMacLink({ alias }: Link): boolean {
 }
 
 /**
- * An interface counts as up if it is administratively up and has a carrier.
+ * Returns the state of each interface in the snapshot. An interface counts as up if it is administratively up and has a
+ * carrier.
  * @param problems - by interface name, the reason why the interface is unusable even if it is up
  */
 export function toInterfaceStates(

@@ -1,4 +1,7 @@
-/** Validates incoming VRRP packets and turns them into router events. Dropped packets are counted and logged. */
+/**
+ * Validates incoming VRRP packets and turns them into events for the VRRP state machine. Dropped packets are counted
+ * and logged.
+ */
 
 import type { Address } from '../../../model/address.ts';
 import type { Clock } from '../../kernel/clock.ts';
@@ -15,7 +18,7 @@ import { UnknownRouterTable } from './unknown-router-table.ts';
 type InstanceAcceptance = Exclude<Acceptance, { verdict: 'foreign' }>;
 
 export class PacketReceiver {
-  /** Included in the instance report. */
+  /** The last accepted and dropped packets of each instance. They are included in the instance's status report. */
   readonly lastPackets = new LastPackets();
   readonly unknownRouters = new UnknownRouterTable();
   readonly #clock: Clock;
@@ -34,7 +37,10 @@ export class PacketReceiver {
     this.unknownRouters.retainOnly(instances);
   }
 
-  /** @returns the router event for the packet, or undefined if the packet is not for a local instance */
+  /**
+   * Validates a packet and returns the resulting event for the VRRP state machine. Returns undefined if the packet is
+   * not for a local instance.
+   */
   receive(packet: VrrpPacket, setups: readonly InstanceSetup[]): RouterEvent | undefined {
     const accepted = acceptPacket(packet, setups, this.#authenticator.authenticate);
     if (accepted.verdict === 'foreign') return undefined;

@@ -102,8 +102,8 @@ export class VrrpSockets {
 }
 
 /**
- * Signs an advertisement once for all destinations. The HMAC excludes the checksum, which is the only field that
- * differs.
+ * Wraps a signing function so that an advertisement is signed only once for all destinations. This works because only
+ * the checksum differs between destinations, and the HMAC excludes the checksum.
  */
 function memoizeTrailer(sign: ReturnType<Sign>): ReturnType<Sign> {
   let trailer: Uint8Array | undefined;
@@ -116,7 +116,10 @@ function memoizeTrailer(sign: ReturnType<Sign>): ReturnType<Sign> {
 
 type SetupWithSource = InstanceSetup & { readonly source: Address };
 
-/** An instance without a source address cannot send. It is in FAULT (see evaluate-trackers.ts). */
+/**
+ * Returns whether an instance has a source address. An instance without one cannot send, and is in the FAULT state (see
+ * evaluate-trackers.ts).
+ */
 function hasSource(setup: InstanceSetup): setup is SetupWithSource {
   return setup.source !== null;
 }

@@ -6,8 +6,8 @@
 import type { Duplex } from 'node:stream';
 
 /**
- * Reports readiness and resolves when this process is activated. If the parent exits first, calls `onEnd` and never
- * resolves.
+ * Tells the parent process (native/twin.c) that this process has loaded, and resolves when the parent activates this
+ * process. If the parent exits first, calls `onEnd` and never resolves.
  */
 export function waitForActivation(twin: Duplex, onEnd: () => void): Promise<void> {
   return new Promise((resolve) => {

@@ -40,7 +40,10 @@ export class StaticAddresses {
     this.#addresses.announce(missing, 1, 0);
   }
 
-  /** @param release - true removes the addresses; false leaves them for the next process */
+  /**
+   * Stops renewing the lifetimes of the addresses.
+   * @param release - true removes the addresses; false leaves them for the next process
+   */
   stop(release: boolean): void {
     this.#cancel();
     const held = this.#held;

@@ -13,9 +13,15 @@ import type { Hold } from '../protocol/takeover-hold.ts';
 import type { TrackerState } from '../protocol/tracked-state.ts';
 import type { Log } from './journal-log.ts';
 
-/** A configuration is sent as one line. 1,000 services take about 1 MB. */
+/**
+ * The maximum length of one message. It is large because a whole configuration is sent as one line, and 1,000 services
+ * take about 1 MB.
+ */
 const MAX_LINE_LENGTH = 16 * 1024 * 1024;
-/** A supervisor that stops reading is disconnected, so that the write buffer stays bounded. */
+/**
+ * The maximum amount of unsent data for one connection. If a supervisor stops reading and exceeds this limit, it is
+ * disconnected.
+ */
 const MAX_BACKLOG_BYTES = 1024 * 1024;
 
 export interface LinkHandlers {
@@ -45,7 +51,10 @@ export class LinkServer {
     process.umask(mask);
   }
 
-  /** @returns whether any client is connected */
+  /**
+   * Sends a message to every connected client.
+   * @returns whether any client is connected
+   */
   broadcast(message: FromVrrp): boolean {
     for (const client of this.#clients) this.#write(client, message);
     return this.#clients.size > 0;
@@ -108,7 +117,10 @@ const holdsSchema: z.ZodMiniType<readonly Hold[]> = z.array(
   }),
 );
 
-/** Returns undefined if the line is malformed or has an unknown type (for example, from another release). */
+/**
+ * Parses one line from the supervisor. Returns undefined if the line is malformed or has an unknown type (for example,
+ * from another release).
+ */
 export function parseMessage(line: string): ToVrrp | undefined {
   let value: unknown;
   try {

@@ -20,6 +20,7 @@ export class TimerLag {
   }
 
   /**
+   * Records how late the event loop ran, and logs a long delay.
    * @param dueMs - when the loop should have run; each deadline is logged at most once
    * @param intervalMs - the shortest advertisement interval; a shorter lag is not logged
    */
@@ -40,7 +41,7 @@ export class TimerLag {
     this.#log('warning', `the VRRP process did not run for ${silentMs} ms`, { silentMs, worstMs });
   }
 
-  /** In milliseconds, rounded to two decimals. */
+  /** The last and the worst timer lag, in milliseconds rounded to two decimals. */
   get measured(): { readonly last: number; readonly worst: number } {
     return { last: Math.round(this.#last * 100) / 100, worst: Math.round(this.#worst * 100) / 100 };
   }

@@ -4,11 +4,14 @@ import type { UnknownRouter } from '../protocol/unknown-router.ts';
 /** An entry expires when its router has sent nothing for this long. */
 const EXPIRY_MS = 60_000;
 /**
- * A known peer is reported only if its mismatch lasts this long. A short mismatch is normal while a new configuration
- * is applied to one director after another.
+ * A known peer whose settings differ from the local ones is reported only if the difference lasts this long. A short
+ * difference is normal while a new configuration is applied to one director after another.
  */
 const MISMATCH_GRACE_MS = 60_000;
-/** When the table is full, the router that has sent nothing for the longest time is removed. */
+/**
+ * The maximum number of routers stored for one instance. When the limit is reached, the router that has sent nothing
+ * for the longest time is removed.
+ */
 const MAX_ROUTERS_PER_INSTANCE = 8;
 
 export interface UnknownRouterEntry extends UnknownRouter {

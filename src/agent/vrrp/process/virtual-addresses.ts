@@ -31,7 +31,10 @@ export class VirtualAddresses {
     }
   }
 
-  /** See {@link Addresses.awaitUsable}. A timeout only logs a warning: the state transition continues. */
+  /**
+   * Waits until the kernel has a local route for each address (see {@link Addresses.awaitUsable}). On a timeout, a
+   * warning is logged and the VRRP state transition continues.
+   */
   awaitUsable(addresses: readonly VirtualAddress[]): void {
     const what = `local route for ${addresses.map(({ address }) => address).join(', ')}`;
     const isUsable = this.#kernel.awaitUsable(addresses);
@@ -42,7 +45,10 @@ export class VirtualAddresses {
     );
   }
 
-  /** @param intervalMs - minimum time between two announcements on one interface */
+  /**
+   * Waits until the addresses are usable, and then announces each address `rounds` times.
+   * @param intervalMs - minimum time between two announcements on one interface
+   */
   announce(addresses: readonly VirtualAddress[], rounds: number, intervalMs: number): void {
     this.awaitUsable(addresses);
     this.#announcer.announce(addresses, rounds, intervalMs);

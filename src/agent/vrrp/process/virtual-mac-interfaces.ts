@@ -15,7 +15,10 @@ export class VirtualInterfaces {
   readonly #macvlans: Macvlans;
   readonly #log: Log;
   readonly #logChange: ReturnType<typeof createChangeLogger>;
-  /** Up/down state of our interfaces: from the last snapshot, plus the changes made since. */
+  /**
+   * Whether each virtual MAC interface is up. The values come from the last network snapshot and from the changes that
+   * this class has made since.
+   */
   #up = new Map<string, boolean>();
   #indexes: readonly number[] = [];
   #problems: Readonly<Record<string, string>> = {};
@@ -66,7 +69,10 @@ export class VirtualInterfaces {
     for (const { setup, holdsAddresses } of Object.values(instances)) if (!holdsAddresses) this.#set(setup, false);
   }
 
-  /** @param release - true removes the interfaces; false leaves them for the next process */
+  /**
+   * Stops managing the virtual MAC interfaces.
+   * @param release - true removes the interfaces; false leaves them for the next process
+   */
   stop(release: boolean): void {
     if (release) for (const index of this.#indexes) this.#macvlans.remove(index);
     this.#macvlans.close();
@@ -81,7 +87,10 @@ export class VirtualInterfaces {
     if (error === undefined) this.#up.set(name, up);
   }
 
-  /** @returns the problems by interface name, and whether any interface was created */
+  /**
+   * Creates the virtual MAC interfaces that do not exist yet.
+   * @returns the problems by interface name, and whether any interface was created
+   */
   #createMissing(wanted: readonly Macvlan[], host: NetworkSnapshot): [Record<string, string>, boolean] {
     const problems: Record<string, string> = {};
     let hasCreated = false;
@@ -89,7 +98,7 @@ export class VirtualInterfaces {
       const { name, base, mac } = macvlan;
       const problem = findConflict(macvlan, host);
       if (problem !== undefined) problems[name] = problem;
-      // A missing base interface is already reported as a fault of the instance.
+      // Skip the interface if its parent is missing, because that is already reported as a fault of the instance.
       if (problem !== undefined || hasLink(host, name) || !hasLink(host, base)) continue;
       const error = this.#macvlans.add(macvlan);
       if (error !== undefined) problems[name] = error.message;

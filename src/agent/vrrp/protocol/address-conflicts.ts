@@ -5,13 +5,13 @@ import type { TrackedState } from './tracked-state.ts';
 import { getProbeInterface } from './virtual-mac.ts';
 
 /**
- * A neighbour's claim (by ARP or neighbour discovery) to have an address. Claims from this host's own MACs are filtered
- * out earlier.
+ * A reply (ARP or neighbour discovery) in which a neighbour states that it has an address. Replies from this host's own
+ * MACs have already been filtered out.
  */
 export interface Claim {
   readonly interface: string;
   readonly address: Address;
-  /** null if the packet contains no MAC. */
+  /** The neighbour's MAC address, or null if the packet contains none. */
   readonly mac: string | null;
 }
 
@@ -28,6 +28,7 @@ export interface ProbeTargets {
 }
 
 /**
+ * Returns the addresses to probe on each interface.
  * @param vips - the VIPs of all instances. A VIP moves between hosts, so it cannot be used to learn the MAC of a
  * particular host.
  */

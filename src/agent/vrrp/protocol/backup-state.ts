@@ -8,7 +8,7 @@ import type { EventOf, Instance, Step } from './instance-state.ts';
 import { becomeMaster, chain, getMasterDownMs, noEffects, releaseAddresses } from './state-transitions.ts';
 import { skewMs } from './timer-intervals.ts';
 
-/** RFC 9568 section 6.4.2. */
+/** Handles an advertisement that arrives in the BACKUP state (RFC 9568 section 6.4.2). */
 export function onBackupAdvertisement(instance: Instance, event: EventOf<'advertisement'>, nowMs: number): Step {
   const { priority, advertIntervalMs } = event.advertisement;
   const updated = recordAdvertisement(instance, event, nowMs);
@@ -47,8 +47,9 @@ export function onBackupAdvertisement(instance: Instance, event: EventOf<'advert
 }
 
 /**
- * Stores the sender's priority. Extension: after a requested hand-over, this instance may preempt again once the new
- * MASTER's priority drops, which means that a tracker has failed there.
+ * Stores the priority of the MASTER that sent an advertisement. Extension: an instance that handed over its role on
+ * request may preempt again once the new MASTER's priority drops, because the drop means that a tracker has failed on
+ * the new MASTER.
  */
 function recordAdvertisement(
   instance: Instance,
@@ -65,20 +66,23 @@ function recordAdvertisement(
 }
 
 /**
- * The address owner (priority 255) always preempts (RFC 9568 section 6.1, Preempt_Mode), unless it handed over the role
- * on request.
+ * Returns whether this instance may preempt a lower-priority MASTER now. The address owner (priority 255) preempts even
+ * if preemption is off (RFC 9568 section 6.1, Preempt_Mode), unless it handed over the role on request.
  */
 function mayPreempt(instance: Instance, nowMs: number): boolean {
   const { setup, priority, yielded } = instance;
   return (setup.preempt || priority === 255) && !yielded && nowMs >= getPreemptFromMs(instance, nowMs);
 }
 
-/** Extension, as in keepalived: preempt_delay starts with the first advertisement from a lower-priority MASTER. */
+/**
+ * Returns the earliest time at which this instance may preempt. Extension, as in keepalived: the delay set in
+ * `preempt_delay` starts with the first advertisement from a lower-priority MASTER.
+ */
 function getPreemptFromMs({ preemptFromMs, setup }: Instance, nowMs: number): number {
   return preemptFromMs ?? nowMs + setup.preemptDelayMs;
 }
 
-/** RFC 9568 section 6.4.2, the Active_Down_Timer. */
+/** Handles the expiry of the Active_Down_Timer (RFC 9568 section 6.4.2). */
 export function onBackupTimer(instance: Instance, _event: EventOf<'time'>, nowMs: number): Step {
   const { masterDownAtMs, setup } = instance;
   if (masterDownAtMs === null || nowMs < masterDownAtMs) return noEffects(instance);
@@ -94,7 +98,10 @@ export function onBackupTimer(instance: Instance, _event: EventOf<'time'>, nowMs
   return becomeMaster(instance, nowMs, describeTakeover(instance));
 }
 
-/** Extension: called when every member of the sync group is ready to become MASTER. */
+/**
+ * Makes a BACKUP instance MASTER. Extension: this function is called when every member of the instance's sync group is
+ * ready to become MASTER.
+ */
 export function promoteBackup(instance: Instance, _event: EventOf<'promote'>, nowMs: number): Step {
   return becomeMaster(
     instance,
@@ -109,7 +116,10 @@ function describeTakeover({ master, relay }: Instance): string {
   return master === null ? 'no advertisements from another MASTER' : `${master} stopped advertising`;
 }
 
-/** Shifts the running timer by the difference in skew time (as keepalived's vrrp_set_effective_priority does). */
+/**
+ * Handles a priority change in the BACKUP state. The skew time depends on the priority, so the running master_down
+ * timer is shifted by the change in skew time (as keepalived's vrrp_set_effective_priority does).
+ */
 export function onBackupPriorityChange(instance: Instance, { priority }: EventOf<'priority'>): Step {
   const { masterDownAtMs, setup, masterAdvertMs } = instance;
   const shiftMs =
@@ -122,8 +132,8 @@ export function onBackupPriorityChange(instance: Instance, { priority }: EventOf
 }
 
 /**
- * Extension: a peer with the correct key is advertising, but its packets are dropped because of clock skew. A wrong
- * clock must not cause a second MASTER.
+ * Postpones the takeover by a BACKUP. Extension: this is used when a peer with the correct key is advertising, but its
+ * packets are dropped because of clock skew. Without the delay, a wrong clock would cause a second MASTER.
  */
 export function postponeTakeover(instance: Instance, nowMs: number): Instance {
   const waitsUntilMs = Math.max(instance.masterDownAtMs ?? 0, nowMs + getMasterDownMs(instance));

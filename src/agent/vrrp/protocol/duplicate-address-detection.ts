@@ -33,7 +33,7 @@ import type { TrackedState } from './tracked-state.ts';
 import { getProbeInterface } from './virtual-mac.ts';
 
 const MIN_RETRY_INTERVAL_MS = 3_000;
-/** Limits memory use under a flood of replies. */
+/** The maximum number of probe replies that are stored. It limits memory use under a flood of replies. */
 const MAX_CLAIMS = 256;
 
 export function newProbing(addresses: readonly Address[], nowMs: number): Probing {
@@ -50,7 +50,8 @@ export function advanceProbes(draft: RouterDraft): void {
 }
 
 /**
- * Stops probing after an advertisement, because replies for the VIPs now come from the MASTER.
+ * Stops duplicate address detection for an instance. This is done when an advertisement arrives, because the MASTER now
+ * answers the probes for the VIPs.
  * @returns whether the instance was probing
  */
 export function stopProbing(draft: RouterDraft, name: string): boolean {
@@ -79,7 +80,10 @@ function getProbeTargets(draft: RouterDraft, name: string, { addresses }: Probin
   return listProbeTargets(addresses, instance.setup, draft.around, vips);
 }
 
-/** @param probing - undefined ends probing for the instance */
+/**
+ * Sets the duplicate address detection state of an instance.
+ * @param probing - the new state, or undefined to end probing for the instance
+ */
 function setProbing(draft: RouterDraft, name: string, probing: Probing | undefined): void {
   if (probing === draft.probing[name]) return;
   const { [name]: _before, ...others } = draft.probing;
@@ -105,7 +109,10 @@ export function listProbedLinks({
   return [...byKey.values()];
 }
 
-/** @returns undefined when the addresses are unused or no longer belong to the instance */
+/**
+ * Runs the next step of duplicate address detection for an instance.
+ * @returns the new probing state, or undefined if the addresses are unused or no longer belong to the instance
+ */
 function advance(draft: RouterDraft, probing: Probing, instance: Instance): Probing | undefined {
   const { nowMs, around } = draft;
   const targets = getProbeTargets(draft, instance.setup.name, probing);

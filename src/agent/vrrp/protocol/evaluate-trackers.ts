@@ -1,6 +1,6 @@
 /**
- * Computes from an instance's trackers and interfaces its priority, its faults and whether it may become MASTER yet
- * (the start gate).
+ * Computes three things from an instance's trackers and interfaces: the instance's priority, its faults, and whether it
+ * may become MASTER yet. The code calls the last one the start gate.
  */
 
 import { computeEffectivePriority } from '../../../model/config/vrrp-priority.ts';
@@ -74,8 +74,8 @@ function listInterfaceFaults(setup: InstanceSetup, tracked: TrackedState, nowMs:
 }
 
 /**
- * Extension, as in keepalived: a VIP interface that is down is a fault, even if advertisements use another interface.
- * If the interface is tracked explicitly, its tracker weight applies instead.
+ * Returns a fault for each VIP interface that is down. Extension, as in keepalived: this is a fault even if
+ * advertisements use another interface. If the interface is tracked explicitly, its tracker weight applies instead.
  */
 function listVipInterfaceFaults(setup: InstanceSetup, { interfaces }: TrackedState): string[] {
   const { interface: own, addresses, track, virtualMac } = setup;
@@ -100,7 +100,10 @@ export function listTrackerStatuses({ track }: InstanceSetup, tracked: TrackedSt
   ];
 }
 
-/** A tracker without a result does not count as down, so that a supervisor restart causes no failover. */
+/**
+ * Returns the current status of one tracker. A tracker without a result does not count as down, so that a supervisor
+ * restart causes no failover.
+ */
 function getTrackerStatus(
   kind: TrackerKind,
   tracker: Tracker,

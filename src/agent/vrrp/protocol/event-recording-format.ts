@@ -1,8 +1,8 @@
 /**
- * The format of the files that record the router's events. There is one JSON object per line: first the initial state,
- * then each event with its monotonic time and effects, then the final state. Replaying the events through stepRouter
- * produces the same effects. A conformance test case stores the same steps, split into input.jsonl and output.jsonl.
- * Does no I/O.
+ * The format of the files that record the events of the VRRP state machine. There is one JSON object per line. The
+ * initial state comes first. Each event follows, with its monotonic time and the actions (effects) that it caused. The
+ * final state comes last. Replaying the events through stepRouter produces the same actions. A conformance test case
+ * stores the same data, split into input.jsonl and output.jsonl. Does no I/O.
  */
 import type { Effect } from './instance-state.ts';
 import type { Router, RouterEvent } from './router-state.ts';
@@ -39,8 +39,8 @@ export interface RecordingEnd {
 const SECRET_KEYS: ReadonlySet<string> = new Set(['password', 'pass', 'key', 'secret', 'data']);
 
 /**
- * Returns a serializer that replaces each distinct secret with `masked-1`, `masked-2` and so on. The router only
- * compares secrets for equality, so a masked recording still replays.
+ * Returns a serializer that replaces each distinct secret with `masked-1`, `masked-2` and so on. The VRRP state machine
+ * only compares secrets for equality, so the recorded events can still be replayed.
  */
 export function createRecordingSerializer(): (line: RecordingLine) => string {
   const masks = new Map<string, string>();

@@ -10,8 +10,10 @@ import { isManagedPeer } from './peers.ts';
 import { getMasterDownMs, noEffects } from './state-transitions.ts';
 
 /**
+ * Asks the supervisor to forward existing connections to the current MASTER at address `to`, before this instance takes
+ * over.
  * @param dueMs - when to take over from a MASTER that is handing over. It is null when this instance preempts the
- * MASTER; the master_down timer then decides.
+ * MASTER, because the master_down timer then sets the time.
  */
 export function prepareRelay(instance: Instance, to: Address, dueMs: number | null, nowMs: number): Step {
   const { setup, relay } = instance;
@@ -28,7 +30,10 @@ export function prepareRelay(instance: Instance, to: Address, dueMs: number | nu
   };
 }
 
-/** Returns the time until which to wait for the relay, or undefined if there is no need to wait. */
+/**
+ * Returns how long the takeover waits for the supervisor to set up forwarding to the old MASTER (the relay). The result
+ * is a deadline, or undefined if there is no need to wait.
+ */
 export function getRelayWaitEndMs(instance: Instance, nowMs: number): number | undefined {
   const { relay, heardAtMs } = instance;
   if (relay === null || relay.isReady) return undefined;
@@ -39,7 +44,10 @@ export function getRelayWaitEndMs(instance: Instance, nowMs: number): number | u
   return nowMs < untilMs ? untilMs : undefined;
 }
 
-/** Postpones the Active_Down_Timer, which fired at `firedMs`, until `untilMs` or until the relay is ready. */
+/**
+ * Postpones the Active_Down_Timer, which fired at `firedMs`. The takeover waits until forwarding to the old MASTER (the
+ * relay) is set up, but no longer than until `untilMs`.
+ */
 export function awaitRelay(instance: Instance, firedMs: number, untilMs: number): Step {
   const { relay } = instance;
   if (relay === null) return noEffects(instance);

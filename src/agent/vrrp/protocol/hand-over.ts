@@ -20,8 +20,8 @@ import { becomeBackup, becomeInactive, chain, noEffects, releaseAddresses, resig
 import { masterDownMs } from './timer-intervals.ts';
 
 /**
- * Time allowed for the supervisor to set up forwarding to the old MASTER (the relay). It must add an IPVS service, and
- * wait a second for the kernel to expire closed connections.
+ * Time allowed for the supervisor to set up forwarding to the old MASTER (the relay). The supervisor must add an IPVS
+ * service, and wait a second for the kernel to expire closed connections.
  */
 export const RELAY_TIMEOUT_MS = 3_000;
 /**
@@ -30,8 +30,9 @@ export const RELAY_TIMEOUT_MS = 3_000;
  */
 const LAME_DUCK_MS = 600_000;
 /**
- * The same period when the process stops. It is shorter because no process is left to end it early: it ends only when
- * the lifetime of the VIPs expires.
+ * How long the old MASTER keeps serving its existing connections when the VRRP process stops. This is shorter than
+ * {@link LAME_DUCK_MS} because no process is left to end the period early. It ends only when the lifetime of the VIPs
+ * expires.
  */
 const LAME_DUCK_AFTER_STOP_MS = 60_000;
 /** Maximum hand-over time during a stop. The systemd unit's timeout is twice as long. */
@@ -51,7 +52,10 @@ export function handOver(instance: Instance, plan: HandOverPlan, nowMs: number):
   return beginHandOver(instance, plan, getHandOverDeadlineMs(instance, nowMs), nowMs);
 }
 
-/** Starts a hand-over. If one is already running, only its plan is replaced. */
+/**
+ * Starts a hand-over. If a hand-over is already running, it continues, but its cause and outcome are taken from the new
+ * `plan`.
+ */
 function beginHandOver(instance: Instance, plan: HandOverPlan, byMs: number, nowMs: number): Step {
   const { setup, handingOver: before } = instance;
   const latestMs = plan.towards === 'INIT' ? nowMs + STOP_TIMEOUT_MS : Number.POSITIVE_INFINITY;
@@ -138,7 +142,10 @@ export function cancelHandOver(instance: Instance, cause: string, nowMs: number)
   return chain(send(next, nowMs), (sent) => reportStillMaster(sent, cause));
 }
 
-/** Handles the sync group becoming MASTER again before any peer has taken over this member. */
+/**
+ * Cancels this instance's hand-over, because its sync group is becoming MASTER again and no peer has taken over this
+ * instance yet.
+ */
 export function onHandOverCancelled(instance: Instance, { cause }: EventOf<'go-on'>, nowMs: number): Step {
   return instance.handingOver === null ? noEffects(instance) : cancelHandOver(instance, cause, nowMs);
 }
@@ -152,7 +159,7 @@ export function onMasterFaultsCleared(instance: Instance): Step {
   return noEffects({ ...instance, handingOver: { ...plan, towards: 'BACKUP', otherwise } });
 }
 
-/** Enters the state that the hand-over plan names, or BACKUP if there is no plan. */
+/** Leaves the MASTER state. The instance enters the state in `plan.towards`, or BACKUP if `plan` is null. */
 export function leaveMaster(
   instance: Instance,
   plan: Pick<HandingOver, 'towards' | 'yielded'> | null,

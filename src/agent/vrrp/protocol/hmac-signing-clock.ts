@@ -10,7 +10,10 @@
  */
 import { aheadMs, incrementSequence, isAfter, sequenceAt } from './hmac-sequence.ts';
 
-/** After this long without sending, no receiver is tracking this clock, so it resets to the wall clock. */
+/**
+ * The signing clock is reset to the wall clock after this long without an advertisement, because by then no receiver is
+ * tracking the signing clock.
+ */
 const IDLE_RESET_MS = 60_000;
 /** If the signing clock is ahead of the wall clock by more than this, it is stepped back instead of slowed down. */
 export const MAX_SLEW_MS = 86_400_000;
@@ -25,15 +28,16 @@ export interface SigningClock {
 }
 
 export interface ClockReading {
-  /** CLOCK_MONOTONIC. */
+  /** The current CLOCK_MONOTONIC time in ms. */
   readonly nowMs: number;
-  /** Epoch ms. */
+  /** The current wall-clock time in epoch ms. */
   readonly wallMs: number;
 }
 
 /**
- * @param allPeersManaged - whether lvsctl manages all receivers. If it does not (for example with keepalived), a clock
- * that is ahead by more than the accepted time window is stepped back immediately.
+ * Returns the sequence number for the next advertisement, and the updated signing clock.
+ * @param allPeersManaged - whether all receivers are directors that lvsctl manages. If they are not (for example with
+ * keepalived), a clock that is ahead by more than the accepted time window is stepped back immediately.
  */
 export function nextSequence(
   clock: SigningClock | undefined,

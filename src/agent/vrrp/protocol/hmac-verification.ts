@@ -44,7 +44,10 @@ export type Authenticity =
   | {
       readonly authentic: false;
       readonly reason: HmacDropReason;
-      /** True if the packet still proves that a sender with the key is alive, so a BACKUP must not take over. */
+      /**
+       * True if the packet, although rejected, proves that a sender with the key is alive. In that case a BACKUP must
+       * not take over.
+       */
       readonly isAlive: boolean;
       readonly sender: SenderState | undefined;
     };

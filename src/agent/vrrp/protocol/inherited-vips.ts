@@ -16,8 +16,8 @@ export interface FoundAddress {
 }
 
 /**
- * What the previous process left in the kernel, by instance. `silentMs` is how much longer the VIPs stay on the
- * loopback after a hand-over, if they are there.
+ * The VIPs that the previous process left in the kernel, by instance. If it left VIPs on the loopback after a
+ * hand-over, `silentMs` is their remaining lifetime.
  */
 export interface InheritedAddresses {
   readonly found: Readonly<Record<string, FoundAddressState>>;

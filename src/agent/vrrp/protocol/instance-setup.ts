@@ -19,7 +19,7 @@ export interface VirtualAddress {
 /** An interface with the virtual router MAC address (RFC 9568 section 7.3), on top of the instance's interface. */
 export interface VirtualMac {
   readonly interface: string;
-  /** For example `00:00:5e:00:01:33`. */
+  /** The virtual MAC address, for example `00:00:5e:00:01:33`. */
   readonly mac: string;
   readonly transmitFrom: 'virtual' | 'base';
 }
@@ -35,9 +35,12 @@ export interface InstanceSetup {
    * yet.
    */
   readonly source: Address | null;
-  /** If present, the VIPs are on this interface instead of `interface`. */
+  /**
+   * The virtual MAC interface, if the instance uses one. The VIPs are then on the virtual MAC interface and not on the
+   * one named in `interface`.
+   */
   readonly virtualMac?: VirtualMac;
-  /** 1–255; 255 marks the address owner. */
+  /** The configured priority, from 1 to 255. The value 255 marks the address owner. */
   readonly basePriority: number;
   /** The VIPs listed in advertisements, in this order. */
   readonly advertised: readonly Address[];

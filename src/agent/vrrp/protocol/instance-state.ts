@@ -9,7 +9,10 @@ import type { InstanceSetup, VirtualAddress } from './instance-setup.ts';
 
 export type InstanceStateName = 'INIT' | 'BACKUP' | 'MASTER' | 'FAULT';
 
-/** State of a MASTER that has sent priority 0 and keeps serving until a successor advertises or the deadline passes. */
+/**
+ * The state of a hand-over in progress. The MASTER has sent priority 0, and keeps serving until a successor advertises
+ * or the deadline passes.
+ */
 export interface HandingOver {
   readonly sinceMs: number;
   readonly deadlineMs: number;
@@ -32,9 +35,15 @@ export interface Relay {
   /** True if the current MASTER has sent priority 0. False if this instance is preempting that MASTER. */
   readonly handsOver: boolean;
   readonly isReady: boolean;
-  /** Timeout: after this time the BACKUP takes over without the relay. */
+  /**
+   * The deadline for setting up the forwarding to the old MASTER. After this time, the BACKUP takes over without that
+   * forwarding.
+   */
   readonly patienceEndsMs: number;
-  /** When the BACKUP would take over if it did not have to wait for the relay. null if that time is not known yet. */
+  /**
+   * When the BACKUP would take over if it did not have to wait for the forwarding to the old MASTER to be set up. null
+   * if that time is not known yet.
+   */
   readonly dueMs: number | null;
 }
 
@@ -55,9 +64,9 @@ export interface Instance {
   readonly master: Address | null;
   /** When the instance last accepted an advertisement as BACKUP, or null. */
   readonly heardAtMs: number | null;
-  /** The RFC's Active_Down_Timer; null when stopped. */
+  /** When the Active_Down_Timer of RFC 9568 expires, or null if the timer is stopped. */
   readonly masterDownAtMs: number | null;
-  /** The RFC's Adver_Timer; null when stopped. */
+  /** When the Adver_Timer of RFC 9568 expires, or null if the timer is stopped. */
   readonly advertAtMs: number | null;
   readonly lastAdvertMs: number | null;
   /** The interval in the last advertisement sent. Peers compute their timeout from it. */
@@ -72,7 +81,7 @@ export interface Instance {
    */
   readonly reclaimedMs: number | null;
   readonly reclaimAtMs: number | null;
-  /** This sync group member is ready to become MASTER and is waiting for the other members. */
+  /** True if this sync group member is ready to become MASTER and is waiting for the other members. */
   readonly wantsMaster: boolean;
   /** Earliest time to preempt a lower-priority MASTER; null if none has been seen. */
   readonly preemptFromMs: number | null;
@@ -88,11 +97,15 @@ export interface Instance {
   /** The hand-over that is in progress, or null. Used only in the MASTER state. */
   readonly handingOver: HandingOver | null;
   /**
-   * Set while the VIPs are on the loopback, unannounced, so that relayed packets of existing connections are still
+   * The period after a hand-over in which this director still serves its existing connections, or null outside that
+   * period. The VIPs are then on the loopback and are not announced, but packets that the new MASTER forwards are still
    * accepted.
    */
   readonly lameDuck: { readonly untilMs: number } | null;
-  /** The relay that forwards existing connections to the old MASTER, or null. Used only in the BACKUP state. */
+  /**
+   * The state of the forwarding of existing connections to the old MASTER, or null if no forwarding was requested. Used
+   * only in the BACKUP state.
+   */
   readonly relay: Relay | null;
   readonly advertsSent: number;
   readonly advertsReceived: number;
@@ -154,7 +167,7 @@ export type InstanceEvent =
   | { readonly type: 'silence'; readonly cause: string }
   /** Stops serving old connections after a hand-over, because none remain or the successor knows them all. */
   | { readonly type: 'end-lame-duck' }
-  /** The supervisor has set up the {@link Relay}. */
+  /** The supervisor has set up the forwarding of existing connections to the old MASTER (see {@link Relay}). */
   | { readonly type: 'relay-ready' }
   /** Another program has deleted VIPs of this instance. */
   | { readonly type: 'addresses-removed'; readonly addresses: readonly Address[] }
@@ -174,7 +187,7 @@ export type Effect =
       readonly interface: string;
       readonly advertisement: Advertisement;
     }
-  /** Adding an existing address renews its lifetime. */
+  /** Adds VIPs to the kernel. Adding an address that already exists renews its lifetime. */
   | AddressesEffect<'add-addresses'>
   | AddressesEffect<'refresh-addresses'>
   | { readonly type: 'delete-addresses'; readonly instance: string; readonly addresses: readonly VirtualAddress[] }

@@ -21,18 +21,21 @@ export type HmacSettings = {
 } | null;
 
 export interface KeyRotation {
-  /** The configured settings. */
+  /** The HMAC settings in the current configuration. */
   readonly wanted: HmacSettings;
-  /** The settings used for sending, which all peers accept. */
+  /** The HMAC settings that this director sends with. All peers accept these settings. */
   readonly sends: HmacSettings;
-  /** Earlier settings that peers may still send with. */
+  /** Earlier HMAC settings that are still accepted, because peers may still send with them. */
   readonly former: readonly HmacSettings[];
 }
 
-/** Keyed by instance name. */
+/** The key rotation state of each instance, keyed by instance name. */
 export type KeyRotations = Readonly<Record<string, KeyRotation>>;
 
-/** @param before - the rotation state under the previous configuration, or undefined if there was none */
+/**
+ * Returns the key rotation state for a new configuration (phase 1 of a key change).
+ * @param before - the rotation state under the previous configuration, or undefined if there was none
+ */
 export function startRotation(before: KeyRotation | undefined, wanted: HmacSettings): KeyRotation {
   if (before === undefined) return { wanted, sends: wanted, former: [] };
   if (isSameSettings(before.wanted, wanted)) return before;
@@ -40,12 +43,18 @@ export function startRotation(before: KeyRotation | undefined, wanted: HmacSetti
   return { wanted, sends: before.sends, former };
 }
 
-/** Phase 2: all peers accept the configured settings, so send with them. */
+/**
+ * Starts sending with the configured HMAC settings. This is phase 2 of a key change, when all peers accept those
+ * settings.
+ */
 export function switchToWantedKey(rotation: KeyRotation): KeyRotation {
   return { ...rotation, sends: rotation.wanted };
 }
 
-/** Phase 3: no peer uses the earlier settings any more, so stop accepting them. */
+/**
+ * Stops accepting the earlier HMAC settings. This is phase 3 of a key change, when no peer uses those settings any
+ * more.
+ */
 export function finishRotation(rotation: KeyRotation): KeyRotation {
   return { ...rotation, sends: rotation.wanted, former: [] };
 }
@@ -59,12 +68,12 @@ export function listAcceptedSettings({ wanted, former }: KeyRotation): readonly 
   return [wanted, ...former];
 }
 
-/** Returns null if advertisements are sent unsigned. */
+/** Returns the key that signs outgoing advertisements, or null if advertisements are sent unsigned. */
 export function getSigningKey({ sends }: KeyRotation): HmacKey | null {
   return sends === null || sends.mode === 'receive' ? null : getHmacKey(sends);
 }
 
-/** Returns null if HMAC is off or the key is invalid. */
+/** Returns the parsed HMAC key, or null if HMAC is off or the key is invalid. */
 export function getHmacKey(settings: HmacSettings): HmacKey | null {
   const key = settings === null ? null : parseHmacKey(settings.key);
   return key === null || 'problem' in key ? null : key;

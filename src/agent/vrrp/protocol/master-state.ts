@@ -8,7 +8,7 @@ import type { EventOf, Instance, Step } from './instance-state.ts';
 import { announce, chain, getVipLifetimeSeconds, noEffects, send } from './state-transitions.ts';
 import { addressRefreshMs } from './timer-intervals.ts';
 
-/** RFC 9568 section 6.4.3. */
+/** Handles an advertisement that arrives in the MASTER state (RFC 9568 section 6.4.3). */
 export function onMasterAdvertisement(instance: Instance, event: EventOf<'advertisement'>, nowMs: number): Step {
   const updated: Instance = { ...instance, advertsReceived: instance.advertsReceived + 1 };
   const { setup } = updated;
@@ -25,13 +25,13 @@ export function onMasterAdvertisement(instance: Instance, event: EventOf<'advert
     const cause = `${event.source} advertises priority ${priority}, local priority is ${updated.priority}`;
     return stepDownFor({ ...updated, masterAdvertMs, master: event.source }, event.source, cause, nowMs);
   }
-  // Lower priority: RFC 9568 requires an immediate advertisement.
+  // The sender has a lower priority, so RFC 9568 requires an immediate advertisement.
   return chain(advertiseNow(updated, nowMs), (next) => reclaim(next, nowMs));
 }
 
 /**
- * Extension: two MASTERs that both hand over would wait for each other, and both would keep the VIPs. A MASTER
- * therefore cancels its hand-over if its plan allows it to stay MASTER.
+ * Handles two MASTERs that both hand over at the same time (an extension to the RFC). They would wait for each other,
+ * and both would keep the VIPs. This instance therefore cancels its hand-over, if it is allowed to stay MASTER.
  */
 function onMutualHandOver(instance: Instance, other: Address, nowMs: number): Step {
   if (instance.handingOver?.otherwise !== 'go-on') return noEffects(instance);
@@ -40,7 +40,10 @@ function onMutualHandOver(instance: Instance, other: Address, nowMs: number): St
   );
 }
 
-/** An instance without a source address always loses the tie. */
+/**
+ * Returns whether the other router's address is higher than ours, which breaks a priority tie. An instance without a
+ * source address always loses the tie.
+ */
 function isHigherAddress(theirs: Address, ours: Address | null): boolean {
   return ours === null || compareAddresses(theirs, ours) > 0;
 }
@@ -53,9 +56,9 @@ function advertiseNow(instance: Instance, nowMs: number): Step {
 }
 
 /**
- * Extension (`garp.lower_priority`): after a second MASTER was seen, neighbours may have that router's MAC in their ARP
- * caches. Announce the VIPs now. Announce them again when that router has sent nothing for a while, to override its
- * last announcement. The announcements are rate-limited in case that router keeps advertising.
+ * Announces the VIPs after a second MASTER was seen, because neighbours may have that router's MAC in their ARP caches
+ * (an extension, `garp.lower_priority`). The VIPs are announced now, and again when that router has sent nothing for a
+ * while, to override its last announcement. The announcements are rate-limited in case that router keeps advertising.
  */
 function reclaim(instance: Instance, nowMs: number): Step {
   const { garp, advertIntervalMs } = instance.setup;
@@ -80,7 +83,10 @@ export function onMasterTimer(instance: Instance, _event: EventOf<'time'>, nowMs
   );
 }
 
-/** Advertisements follow a fixed schedule, so delays do not accumulate. Missed advertisements are skipped. */
+/**
+ * Sends an advertisement if one is due. Advertisements follow a fixed schedule, so delays do not accumulate. Missed
+ * advertisements are skipped.
+ */
 function advertiseIfDue(instance: Instance, nowMs: number): Step {
   const { advertAtMs, setup, handingOver, priority } = instance;
   if (advertAtMs === null || nowMs < advertAtMs) return noEffects(instance);
@@ -126,7 +132,10 @@ function nextOnGrid(atMs: number, intervalMs: number, nowMs: number): number {
   return atMs + intervalMs * (Math.floor((nowMs - atMs) / intervalMs) + 1);
 }
 
-/** A hand-over that is already running keeps its cause, but now releases the VIPs even if no peer takes over. */
+/**
+ * Makes a MASTER give up its role. If a hand-over is already running, it continues with its original cause, but now
+ * releases the VIPs even if no peer takes over.
+ */
 export function demoteMaster(instance: Instance, { cause, yielded }: EventOf<'demote'>, nowMs: number): Step {
   const { handingOver } = instance;
   if (handingOver !== null) return noEffects({ ...instance, handingOver: { ...handingOver, otherwise: 'let-go' } });

@@ -49,18 +49,18 @@ export type Acceptance =
        */
       readonly isAlive?: true;
       readonly sender?: SenderState;
-      /** Present if the packet could be parsed. Used to report unknown routers. */
+      /** The advertisement, if the packet could be parsed. It is used to report unknown routers. */
       readonly advertisement?: Advertisement;
     }
-  /** Not for a local instance: the packet has another VRID, or is too damaged to have one. */
+  /** The packet is not for a local instance: it has another VRID, or is too damaged to read the VRID. */
   | { readonly verdict: 'foreign'; readonly reason: DropReason | 'vrid' };
 
 /** Verifies a packet's HMAC. Returns undefined if the instance does not use HMAC. */
 export type Authenticate = (instance: string, signed: SignedMessage) => Authenticity | undefined;
 
 /**
- * Never throws.
- * @param setups - the instances on the socket that received the packet
+ * Validates a received packet and finds the instance that it is for. Never throws.
+ * @param setups - the settings of the instances that use the socket that received the packet
  */
 export function acceptPacket(
   packet: ReceivedPacket,
@@ -124,8 +124,8 @@ function dropUnauthenticated(
 }
 
 /**
- * TTL 255 proves that a multicast packet has not crossed a router (RFC 9568 section 5.1.1.3). Unicast packets may be
- * routed, but must come from a known peer.
+ * Checks the addresses and the TTL of a packet. A multicast packet must have TTL 255, which proves that it has not
+ * crossed a router (RFC 9568 section 5.1.1.3). Unicast packets may be routed, but must come from a known peer.
  */
 function checkIpHeader(packet: ReceivedPacket, setup: InstanceSetup): DropReason | undefined {
   const multicast = packet.destination === setup.group;

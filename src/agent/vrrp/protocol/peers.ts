@@ -7,7 +7,8 @@ import type { InstanceSetup } from './instance-setup.ts';
 
 /**
  * Whether the source address belongs to a director that lvsctl manages. Some directors may use link-local source
- * addresses that are unknown here. In that case, every source counts as managed unless it is listed as a foreign peer.
+ * addresses, which are not in the configuration. In that case, every source counts as such a director, unless it is
+ * listed as a peer that lvsctl does not manage.
  */
 export function isManagedPeer({ managed, peers, unnamed }: InstanceSetup, source: Address): boolean {
   return managed.includes(source) || (unnamed > 0 && !peers.includes(source));

@@ -19,9 +19,10 @@ export function isSameRouter(before: InstanceSetup, after: InstanceSetup): boole
 }
 
 /**
- * Whether a MASTER can stay MASTER, with its VIPs in place, when it becomes a different virtual router. The other
- * directors must be changed first, and must be kept from becoming MASTER (takeover-hold.ts). They accept none of the
- * MASTER's advertisements until the MASTER has been changed too.
+ * Whether a MASTER can stay MASTER, with its VIPs in place, when new settings make it a different virtual router (for
+ * example, a new VRID). The other directors must get the new settings first. They then reject the MASTER's
+ * advertisements until the MASTER has the new settings too, so they must be kept from becoming MASTER
+ * (takeover-hold.ts).
  */
 export function canKeepAddresses(before: InstanceSetup, after: InstanceSetup): boolean {
   const isSame = (address: VirtualAddress): boolean => contains(after.addresses, address);
@@ -40,7 +41,10 @@ function mapToNewVirtualMac({ addresses, virtualMac }: InstanceSetup, after: Ins
   return addresses.map((address) => (address.interface === from ? { ...address, interface: to } : address));
 }
 
-/** Running timers keep their deadlines. A MASTER uses the new interval from its next advertisement. */
+/**
+ * Applies new settings to a running instance. Running timers keep their deadlines. A MASTER uses the new interval from
+ * its next advertisement.
+ */
 export function reconfigureInstance(instance: Instance, { setup }: EventOf<'setup'>, nowMs: number): Step {
   const next: Instance = {
     ...instance,
@@ -76,7 +80,7 @@ export function reconfigureInstance(instance: Instance, { setup }: EventOf<'setu
   };
 }
 
-/** preempt_delay restarts when the preemption settings change. */
+/** Returns whether the preemption settings have changed. If so, the delay set in `preempt_delay` starts again. */
 function hasPreemptChanged({ setup: before }: Instance, { preempt, preemptDelayMs }: InstanceSetup): boolean {
   return before.preempt !== preempt || before.preemptDelayMs !== preemptDelayMs;
 }
@@ -93,7 +97,10 @@ function reconfigureNonMaster(instance: Instance, nowMs: number): Instance {
   return wantsMaster && setup.syncGroup === null ? { ...next, wantsMaster: false, masterDownAtMs: nowMs } : next;
 }
 
-/** Returns the known MASTER if the new settings still accept its advertisements, otherwise null. */
+/**
+ * Returns the address of the current MASTER if this instance still accepts that MASTER's advertisements with the new
+ * settings. Otherwise returns null.
+ */
 function getMasterIfStillAccepted(
   { setup: before, master }: Instance,
   after: InstanceSetup,
@@ -107,7 +114,7 @@ function getMasterIfStillAccepted(
 }
 
 /**
- * Returns the effects that remove the VIPs that are no longer configured. The VIPs are removed both from their
+ * Returns the actions that remove the VIPs that are no longer configured. The VIPs are removed both from their
  * interfaces and from the loopback.
  */
 function removeObsoleteAddresses(

@@ -11,7 +11,10 @@ import type { RouterDraft } from './router-draft.ts';
 import type { Probing, RouterEvent } from './router-state.ts';
 import { getFoundStateInGroup } from './sync-group.ts';
 
-/** `found`, `silentMs` and `probes` apply to new instances only. See the `config` event in router.ts. */
+/**
+ * Stops, updates and starts instances to match a new configuration. `found`, `silentMs` and `probes` apply to new
+ * instances only. See the `config` event in router.ts.
+ */
 export function reconfigureRouter(
   draft: RouterDraft,
   { setups, found: inKernel, silentMs = {}, probes = false }: Extract<RouterEvent, { type: 'config' }>,

@@ -11,9 +11,9 @@ import { type ClockReading, MAX_SLEW_MS } from './hmac-signing-clock.ts';
 export interface SenderState {
   /** Sequence number of the last accepted advertisement, or null if there is none. */
   readonly lastSequence: bigint | null;
-  /** The sender's time minus the local monotonic time at that advertisement, in ms. */
+  /** The sender's time minus the local monotonic time when the last advertisement was accepted, in ms. */
   readonly offsetMs: number;
-  /** When that advertisement was received (CLOCK_MONOTONIC ms). */
+  /** When the last accepted advertisement was received (CLOCK_MONOTONIC ms). */
   readonly receivedMs: number;
   /** Sequence number of the last advertisement that was outside the time window, if any. */
   readonly lastStaleSequence: bigint | null;
@@ -25,8 +25,8 @@ export interface ClockTolerance {
   /** The advertisement interval. */
   readonly intervalMs: number;
   /**
-   * How far ahead of our wall clock a sender's time must have been before we accept that this time steps back. See
-   * {@link getSetBackThresholdMs}.
+   * The threshold for accepting a backward step of a sender's clock. The step is accepted only if the sender's time was
+   * at least this far ahead of the local wall clock. See {@link getSetBackThresholdMs}.
    */
   readonly setBackMs: number;
 }
@@ -59,7 +59,10 @@ export type Freshness =
       readonly sender: SenderState | undefined;
     };
 
-/** @param sequence - from an advertisement whose signature is valid */
+/**
+ * Checks that an advertisement is recent and is not a replay.
+ * @param sequence - the sequence number of the advertisement, whose signature must already be verified
+ */
 export function checkFreshness(
   sender: SenderState | undefined,
   sequence: bigint,

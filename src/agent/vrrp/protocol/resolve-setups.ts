@@ -23,7 +23,10 @@ export interface Setups {
   readonly held: readonly VirtualAddress[];
 }
 
-/** @param self - the director's name in the topology; a director that is in no instance gets an empty list */
+/**
+ * Returns the settings of this director's VRRP instances, and the VIPs that it has without VRRP.
+ * @param self - the director's name in the topology; a director that is in no instance gets an empty list
+ */
 export function resolveSetups(config: Config, self: string, host: readonly HostAddress[]): Setups {
   const own = host.filter(({ address }) => !listAllVips(config).has(address));
   const director = config.directors.find(({ name }) => name === self);
@@ -98,7 +101,10 @@ function listNeighbourAddresses(
   return [...new Set([...sources, ...foreignPeers, ...dips.map(({ address }) => address)])];
 }
 
-/** Uses the first link-local address that is not a VIP, as keepalived and FRR do (RFC 9568 section 5.1.2.1). */
+/**
+ * Returns the interface's first link-local address that is not a VIP. keepalived and FRR choose the same address as the
+ * source of advertisements (RFC 9568 section 5.1.2.1).
+ */
 function findLinkLocalAddress(interfaceName: string, own: readonly HostAddress[]): Address | null {
   return (
     own.find((hostAddress) => hostAddress.interface === interfaceName && isLinkLocal(hostAddress.address))?.address ??

@@ -1,6 +1,7 @@
 /**
- * A mutable copy of the router that is used while one event is processed, and that collects the effects. The processing
- * steps that work on it are in reconfigure-router.ts, apply-tracking.ts and sync-group.ts.
+ * A mutable copy of the state of all VRRP instances, which is used while one event is processed. It also collects the
+ * actions (effects) that the event causes. The functions that change this copy are in reconfigure-router.ts,
+ * apply-tracking.ts and sync-group.ts.
  */
 
 import { formatConflictFaults } from './address-conflicts.ts';
@@ -12,8 +13,8 @@ import { applyHolds, type Hold } from './takeover-hold.ts';
 import type { Eligibility, TrackedState } from './tracked-state.ts';
 
 /**
- * Adds the results of duplicate address detection to an instance's eligibility. A conflict is a fault. While probing is
- * unfinished, the instance may not become MASTER.
+ * Adds the results of duplicate address detection to the conditions that decide whether an instance may become MASTER.
+ * A conflict is a fault. While probing is unfinished, the instance may not become MASTER.
  */
 export function applyProbeResults(
   eligibility: Eligibility,
@@ -73,7 +74,7 @@ export class RouterDraft {
     for (const name of this.#instances.keys()) this.dispatch(name, event);
   }
 
-  /** See {@link computeEligibility}. */
+  /** Returns an instance's priority, its faults and what it must wait for. See {@link computeEligibility}. */
   getEligibility(instance: Instance): Eligibility {
     return computeEligibility(this, instance, this.nowMs);
   }
@@ -87,7 +88,7 @@ export class RouterDraft {
 
 /**
  * Computes an instance's priority, its faults, and what it must wait for before it may become MASTER. The inputs are
- * the trackers, duplicate address detection and the holds.
+ * the trackers, duplicate address detection and the holds (rules that keep this director from becoming MASTER).
  */
 export function computeEligibility(router: Omit<Router, 'instances'>, instance: Instance, nowMs: number): Eligibility {
   const { around, holds, probing = {} } = router;

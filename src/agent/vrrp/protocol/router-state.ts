@@ -1,4 +1,7 @@
-/** The state of the router and the events that change it. Both are written to the files that record VRRP events. */
+/**
+ * Types for the state of the router (all VRRP instances of one director) and for the events that change this state. The
+ * state and the events are both written to the files in which VRRP events are saved for replay.
+ */
 import type { Address } from '../../../model/address.ts';
 import type { Advertisement } from '../../wire/vrrp.ts';
 import type { Claim } from './address-conflicts.ts';
@@ -9,19 +12,25 @@ import type { InterfaceState, TrackedState, TrackerState } from './tracked-state
 
 export interface Router {
   readonly instances: Readonly<Record<string, Instance>>;
-  /** The state of interfaces and trackers. The field name is part of the file format for recorded VRRP events. */
+  /**
+   * The state of interfaces and trackers. Do not rename this field, because its name is part of the file format for
+   * recorded VRRP events.
+   */
   readonly around: TrackedState;
   readonly holds: readonly Hold[];
-  /** Duplicate address detection state, by instance name. It is missing in events that older releases recorded. */
+  /**
+   * The state of duplicate address detection, by instance name. The field is missing in event files that older releases
+   * wrote.
+   */
   readonly probing?: Readonly<Record<string, Probing>>;
 }
 
 export type RouterEvent =
   /**
-   * Applies a configuration, including the first one. These fields apply to new instances only:
+   * Applies the first configuration or a changed one. The following fields apply only to new instances:
    * - `found`: the state of each instance's VIPs in the kernel.
    * - `silentMs`: the remaining lifetime of VIPs that are on the loopback after a hand-over.
-   * - `probes`: whether to run duplicate address detection for VIPs that were not found.
+   * - `probes`: whether to run duplicate address detection for VIPs that were not found in the kernel.
    */
   | {
       readonly type: 'config';
@@ -54,7 +63,7 @@ export type RouterEvent =
       readonly isAlive?: true;
       readonly source?: Address;
     }
-  /** A neighbour claims to have an address. */
+  /** Reports that a neighbour has claimed an address in an ARP or neighbour discovery message. */
   | ({ readonly type: 'claim' } & Claim)
   | { readonly type: 'yield'; readonly instance: string }
   | { readonly type: 'relay-ready'; readonly instance: string }
@@ -67,25 +76,31 @@ export interface RouterStep {
   readonly effects: readonly Effect[];
 }
 
-/** State of an instance that may not become MASTER until its VIPs are confirmed to be unused. */
+/**
+ * The state of duplicate address detection for one instance. The instance may not become MASTER until its VIPs are
+ * confirmed to be unused.
+ */
 export interface Probing {
   readonly addresses: readonly Address[];
-  /** When the first probe was sent, or null if probing has not started. No advertisement has arrived since. */
+  /**
+   * When the first probe was sent, or null if probing has not started. If a time is set, no VRRP advertisement has
+   * arrived since that time.
+   */
   readonly sinceMs: number | null;
   /** Number of probes sent in the current round. */
   readonly sent: number;
   /**
-   * The next deadline of the current round, or null between rounds. It is the time of the next probe or the end of the
-   * round. After a reply, it is the end of the master_down interval.
+   * The next deadline in the current round of probes, or null between rounds. The deadline is the time of the next
+   * probe or the end of the round. After a reply has arrived, the deadline is the end of the master_down interval.
    */
   readonly nextAtMs: number | null;
-  /** Earliest start of the next round. */
+  /** The earliest time at which the next round of probes may start. */
   readonly againAtMs: number;
   /**
-   * Replies received in the current round. They include replies for the VIPs, and for the addresses that are probed
-   * only to learn the MACs of directors and proxy ARP routers.
+   * The replies received in the current round of probes. They include replies for the VIPs. They also include replies
+   * for the addresses that are probed only to learn the MAC addresses of directors and proxy ARP routers.
    */
   readonly claims: readonly Claim[];
-  /** Conflicting hosts found by the last completed round. */
+  /** The other hosts that use one of the VIPs, as found by the last completed round of probes. */
   readonly owners: readonly Claim[];
 }

@@ -1,7 +1,10 @@
 /**
  * The router contains all VRRP instances of one director. It passes events to the instances and keeps sync groups
- * consistent. From the tracker states it derives each instance's priority, its faults, and whether it may become
- * MASTER. Pure: state and effects are JSON, and the time is an argument.
+ * consistent. From the tracker states it derives each instance's priority, its faults, and whether the instance may
+ * become MASTER.
+ *
+ * This module does no I/O. It takes the current time as an argument, and returns the new state and the actions to
+ * perform (effects) as JSON values.
  */
 import type { Address } from '../../../model/address.ts';
 import { applyTracking } from './apply-tracking.ts';
@@ -27,7 +30,7 @@ export function stepRouter(router: Router, event: RouterEvent, nowMs: number): R
   return draft.result();
 }
 
-/** Returns when the next `time` event is due, or null. */
+/** Returns the time at which the router needs its next `time` event, or null if no timer is running. */
 export function nextDeadlineMs(router: Router, nowMs: number): number | null {
   const deadlines = Object.values(router.instances).flatMap((instance) => [
     instanceDeadlineMs(instance),
@@ -44,7 +47,10 @@ function getProbeDeadlineMs({ probing = {}, around }: Router, instance: Instance
   return own === undefined ? null : getProbingDeadlineMs(own, instance, around);
 }
 
-/** Whether all instances have stopped. After a `stop` event, this can take until successors have taken over. */
+/**
+ * Whether all instances have stopped. After a `stop` event, the result can remain false until other directors have
+ * taken over the MASTER roles.
+ */
 export function hasStopped(router: Router): boolean {
   return Object.values(router.instances).every(({ state }) => state === 'INIT');
 }
@@ -105,8 +111,8 @@ function handleEvent(draft: RouterDraft, event: RouterEvent): void {
 }
 
 /**
- * Runs after each event. It advances duplicate address detection, applies the tracker states, and keeps the members of
- * each sync group in the same state.
+ * Brings the router up to date after each event. It advances duplicate address detection, applies the tracker states,
+ * and keeps the members of each sync group in the same state.
  */
 function reconcile(draft: RouterDraft): void {
   advanceProbes(draft);

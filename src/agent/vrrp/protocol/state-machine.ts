@@ -64,7 +64,10 @@ const IGNORED_HAND_OVER_EVENTS: Handlers = {
   'end-lame-duck': noEffects,
 };
 
-/** Event handlers by state. An unlisted event produces an `unexpected` effect and changes nothing. */
+/**
+ * The event handlers for each state. An event that has no handler in the current state changes nothing, and is reported
+ * with an effect of type `unexpected`.
+ */
 const HANDLERS: Readonly<Record<InstanceStateName, Handlers>> = {
   INIT: {
     ...IGNORED_HAND_OVER_EVENTS,
@@ -128,7 +131,10 @@ const HANDLERS: Readonly<Record<InstanceStateName, Handlers>> = {
   },
 };
 
-/** Applies one event to an instance. Deterministic, and never throws. */
+/**
+ * Applies one event to an instance, and returns the new state and the actions to perform. The function is deterministic
+ * and never throws.
+ */
 export function step(instance: Instance, event: InstanceEvent, nowMs: number): Step {
   const steppedDown = stepDownIfStalled(instance, event, nowMs);
   if (steppedDown !== undefined) return chain(steppedDown, (next) => step(next, event, nowMs));
@@ -140,7 +146,7 @@ export function step(instance: Instance, event: InstanceEvent, nowMs: number): S
   return { instance, effects: [{ type: 'unexpected', instance: setup.name, state, event: event.type }] };
 }
 
-/** Returns when the next `time` event is due, or null. */
+/** Returns the time at which the instance needs its next `time` event, or null if no timer is running. */
 export function nextDeadlineMs(instance: Instance): number | null {
   const timers = [
     instance.masterDownAtMs,
@@ -156,19 +162,19 @@ export function nextDeadlineMs(instance: Instance): number | null {
 }
 
 /**
- * Extension: makes a MASTER step down if it has sent no advertisement for master_down, because another router has
- * probably become MASTER. The instance steps down before it sends anything, so that it does not compete with that
- * router. A shutdown event skips this check, so that priority 0 is still sent.
+ * Makes a MASTER step down if it has sent no advertisement for the master_down interval (an extension to the RFC).
+ * Another router has probably become MASTER by then. The instance steps down before it sends anything, so that it does
+ * not compete with that router. A shutdown event skips this check, so that priority 0 is still sent.
  *
- * As BACKUP, the instance then waits only one interval plus the skew time. A new MASTER would advertise within that
- * time. If there is no new MASTER, the short wait keeps the outage short.
+ * As BACKUP, the instance then waits only one advertisement interval plus the skew time. A new MASTER would advertise
+ * within that time. If there is no new MASTER, the short wait keeps the outage short.
  */
 function stepDownIfStalled(instance: Instance, event: InstanceEvent, nowMs: number): Step | undefined {
   const { state, lastAdvertMs, toldIntervalMs, setup, priority } = instance;
   if (state !== 'MASTER' || lastAdvertMs === null || event.type === 'shutdown') return undefined;
   const limitMs = masterDownMs(setup.version, priority, toldIntervalMs);
   const silentMs = nowMs - lastAdvertMs;
-  // An instance without peers cannot have been replaced, so it stays MASTER.
+  // No other router can have replaced an instance that has no peers, so such an instance stays MASTER.
   if (silentMs <= limitMs || (setup.transport === 'unicast' && hasNoPeers(setup))) return undefined;
   const cause = `VRRP process stalled: no advertisement sent for ${Math.round(silentMs)} ms, longer than master_down (${Math.round(limitMs)} ms)`;
   const waitMs = toldIntervalMs + skewMs(setup.version, priority, toldIntervalMs);
@@ -219,9 +225,11 @@ function countDrop(instance: Instance, { reason }: EventOf<'dropped'>): Step {
 }
 
 /**
- * Counts a dropped packet. Extension: during a hand-over, a packet that is signed with the correct key proves that a
- * successor has taken over, even if it was dropped because of clock skew. Otherwise the hand-over would time out and
- * this instance would compete with the successor.
+ * Counts a packet that a MASTER has dropped.
+ *
+ * Extension to the RFC: during a hand-over, a packet that is signed with the correct key proves that a successor has
+ * taken over. This applies even if the packet was dropped because of clock skew. Without this rule, the hand-over would
+ * time out and this instance would compete with the successor.
  */
 function onMasterPacketDropped(instance: Instance, event: EventOf<'dropped'>, nowMs: number): Step {
   const { instance: counted } = countDrop(instance, event);
@@ -244,9 +252,11 @@ function setGate(instance: Instance, { waitingFor }: EventOf<'gate'>): Step {
 }
 
 /**
- * Handles a change in whether a BACKUP may become MASTER (the start gate). If it may not, the instance forgets its
- * request to relay existing connections to the old MASTER. It repeats the request when it may become MASTER again. A
- * sync group member that was ready to become MASTER goes back to waiting, one interval at a time.
+ * Handles the event that allows or forbids a BACKUP to become MASTER.
+ *
+ * When becoming MASTER is forbidden, the instance discards its request to forward existing connections to the old
+ * MASTER. The instance repeats that request once it may become MASTER again. A sync group member that was ready to
+ * become MASTER is no longer ready, and checks again after each advertisement interval.
  */
 function onBackupGateChange(instance: Instance, event: EventOf<'gate'>, nowMs: number): Step {
   if (event.waitingFor === null) return setGate(instance, event);
@@ -256,8 +266,8 @@ function onBackupGateChange(instance: Instance, event: EventOf<'gate'>, nowMs: n
 }
 
 /**
- * Extension: enters FAULT when a fault is reported. A MASTER that can still serve traffic hands over its role first.
- * Any other MASTER sends priority 0 first.
+ * Puts the instance into the FAULT state when a fault is reported (an extension to the RFC). A MASTER that can still
+ * serve traffic first hands over its role. A MASTER that cannot serve traffic first sends priority 0.
  */
 function onFaults(instance: Instance, event: EventOf<'faults'>, nowMs: number): Step {
   const updated: Instance = { ...instance, faults: event.faults };

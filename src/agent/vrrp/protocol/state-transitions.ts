@@ -1,4 +1,7 @@
-/** State transitions and the actions that the RFC requires for each. state-machine.ts decides when they happen. */
+/**
+ * The state transitions of a VRRP instance, and the actions that the RFC requires for each transition. state-machine.ts
+ * decides when a transition happens.
+ */
 import type { Address } from '../../../model/address.ts';
 import type { Advertisement } from '../../wire/vrrp.ts';
 import type { Effect, Instance, InstanceStateName, Step } from './instance-state.ts';
@@ -17,8 +20,8 @@ const MASTER_TIMERS_OFF = {
 } as const;
 
 /**
- * The delay before the VIPs are announced once more after a hand-over. This is needed because the old MASTER answers
- * ARP for the VIPs until it receives our first advertisement.
+ * The delay before the new MASTER announces the VIPs once more after a hand-over. This announcement is needed because
+ * the old MASTER answers ARP for the VIPs until it receives the first advertisement of the new MASTER.
  */
 const POST_HAND_OVER_ANNOUNCE_MS = 250;
 
@@ -29,7 +32,9 @@ export function buildAdvertisement(instance: Instance, priority = instance.prior
   return { version, vrid, priority, addresses, advertIntervalMs, authentication: version === 2 ? simple : null };
 }
 
-/** Sends an advertisement. Priority 0 gives up the MASTER role. */
+/**
+ * Sends an advertisement. An advertisement with priority 0 tells the peers that the instance gives up the MASTER role.
+ */
 export function send(instance: Instance, nowMs: number, priority = instance.priority): Step {
   const { name, interface: interfaceName, advertIntervalMs: toldIntervalMs } = instance.setup;
   return {
@@ -40,7 +45,10 @@ export function send(instance: Instance, nowMs: number, priority = instance.prio
   };
 }
 
-/** RFC 9568 section 6.4.2: advertise, add the VIPs, announce them and set the Adver_Timer. */
+/**
+ * Enters the MASTER state (RFC 9568 section 6.4.2). Sends an advertisement, adds and announces the VIPs, and sets the
+ * Adver_Timer.
+ */
 export function becomeMaster(instance: Instance, nowMs: number, cause: string): Step {
   const taken = chain(send(instance, nowMs), (next) => takeAddresses(next, nowMs));
   return {
@@ -50,8 +58,8 @@ export function becomeMaster(instance: Instance, nowMs: number, cause: string): 
 }
 
 /**
- * Continues as MASTER after a process restart, when the previous process renewed the VIP lifetimes shortly before.
- * Peers and clients see no change.
+ * Continues as MASTER after a restart of the VRRP process, so that peers and clients see no change. This function is
+ * used if the previous process renewed the VIP lifetimes shortly before the restart.
  * @param isMoved - true if the VIPs move to another MAC address and must therefore be announced
  */
 export function adoptMaster(instance: Instance, nowMs: number, isMoved: boolean): Step {
@@ -73,7 +81,7 @@ function takeAddresses(instance: Instance, nowMs: number): Step {
   };
 }
 
-/** Starts the MASTER timers and clears the BACKUP state. */
+/** Starts the timers of a MASTER, and clears the fields that only a BACKUP uses. */
 function startMasterTimers(instance: Instance, nowMs: number): Instance {
   const { advertIntervalMs, garp } = instance.setup;
   return {
@@ -96,7 +104,7 @@ function startMasterTimers(instance: Instance, nowMs: number): Instance {
 
 /**
  * Enters BACKUP and sets the Active_Down_Timer (RFC 9568 sections 6.4.1 and 6.4.3).
- * @param waitMs - overrides master_down, for example when a crashed process left VIPs behind
+ * @param waitMs - the time to wait instead of master_down, for example when a crashed process left VIPs behind
  */
 export function becomeBackup(instance: Instance, nowMs: number, cause: string, waitMs?: number): Step {
   const next: Instance = {
@@ -116,7 +124,7 @@ export function resign(instance: Instance, nowMs: number): Step {
   return chain(send(instance, nowMs, 0), releaseAddresses);
 }
 
-/** Deletes the VIPs if they may be present. */
+/** Deletes the instance's VIPs, unless the instance knows that they are not on their interfaces. */
 export function releaseAddresses(instance: Instance): Step {
   if (!instance.holdsAddresses) return { instance, effects: [] };
   const { name, addresses } = instance.setup;
@@ -140,7 +148,7 @@ export function becomeInactive(instance: Instance, state: 'FAULT' | 'INIT', nowM
   return { instance: enterState(next, state, nowMs, cause), effects: [createTransitionEffect(instance, state, cause)] };
 }
 
-/** Adds the VIPs to their interfaces before removing them from the loopback. */
+/** Adds the VIPs to their interfaces. If the VIPs are also on the loopback, they are removed from there afterwards. */
 function addAddresses(instance: Instance): Effect[] {
   const { name, addresses } = instance.setup;
   const added: Effect = {
@@ -175,7 +183,7 @@ export function getVipLifetimeSeconds({ setup, priority }: Instance): number {
   return addressLifetimeSeconds(masterDownMs(setup.version, priority, setup.advertIntervalMs));
 }
 
-/** Returns master_down for the interval of the last known MASTER. */
+/** Returns the master_down interval, computed from the advertisement interval of the last known MASTER. */
 export function getMasterDownMs({ setup, priority, masterAdvertMs }: Instance): number {
   return masterDownMs(setup.version, priority, masterAdvertMs);
 }
@@ -184,7 +192,10 @@ export function noEffects(instance: Instance): Step {
   return { instance, effects: [] };
 }
 
-/** Runs two steps in sequence and concatenates their effects. */
+/**
+ * Runs two state machine steps in sequence. Returns the final state of the instance and the actions (effects) of both
+ * steps.
+ */
 export function chain(first: Step, next: (instance: Instance) => Step): Step {
   const second = next(first.instance);
   return { instance: second.instance, effects: [...first.effects, ...second.effects] };

@@ -10,9 +10,12 @@ import type { TrackerState } from './tracked-state.ts';
 
 export type TrackerKind = TrackerReport['kind'];
 
-/** Supervisor → VRRP process. */
+/** The messages that the supervisor sends to the VRRP process. */
 export type ToVrrp =
-  /** The configuration has changed and its file is already written. Secrets are resolved. */
+  /**
+   * Delivers a changed configuration. The supervisor has already written the configuration file, and has replaced
+   * references to secrets with their values.
+   */
   | { readonly type: 'config'; readonly config: Config }
   /**
    * The state of all trackers, by name. A service tracker is up while enough realservers are healthy. A file tracker is
@@ -26,28 +29,37 @@ export type ToVrrp =
     }
   /** Allows instances to become MASTER: IPVS is programmed and the first health check results are available. */
   | { readonly type: 'ready' }
-  /** The complete list of holds, which prevent instances from becoming MASTER. It replaces the previous list. */
+  /** The complete list of holds, which replaces the previous list. A hold prevents an instance from becoming MASTER. */
   | { readonly type: 'holds'; readonly holds: readonly Hold[] }
   /**
    * Tells this instance and the other members of its sync group to hand over the MASTER role. They stay MASTER if no
    * peer takes over.
    */
   | { readonly type: 'yield'; readonly instance: string }
-  /** The HMAC key rotation state (key-rotation.ts) has changed and its file is already written. */
+  /**
+   * Reports that the state of HMAC key rotation (key-rotation.ts) has changed. The supervisor has already written the
+   * new state to its file.
+   */
   | { readonly type: 'protections' }
-  /** Reply to the `relay` message. */
+  /** The reply to the `relay` message, which asks the supervisor to forward existing connections to the old MASTER. */
   | { readonly type: 'relay-ready'; readonly instance: string }
   /**
-   * Tells a former MASTER to remove the instance's VIPs from the loopback. Either no connections to these VIPs remain
-   * on this director, or all of them have been synced to the new MASTER.
+   * Tells a former MASTER to remove the instance's VIPs from the loopback. The message is sent when no connections to
+   * these VIPs remain on this director, or when all of those connections have been synced to the new MASTER.
    */
   | { readonly type: 'end-lame-duck'; readonly instance: string }
-  /** Starts or stops writing all VRRP events and their effects to a file for later replay (event-recording-format.ts). */
+  /**
+   * Starts or stops writing all VRRP events, and the actions that they cause, to a file for later replay
+   * (event-recording-format.ts).
+   */
   | { readonly type: 'record'; readonly on: boolean };
 
 type DeepReadonly<Value> = { readonly [Key in keyof Value]: DeepReadonly<Value[Key]> };
 
-/** The reports are derived from the agent's state format. Its fields are documented in model/status/instance-state.ts. */
+/**
+ * The state of an instance in the format of the agent's API. The report types below are derived from this type. Its
+ * fields are documented in model/status/instance-state.ts.
+ */
 type ApiInstanceState = DeepReadonly<InstanceState>;
 
 /**
@@ -65,12 +77,12 @@ export type UnknownRouterReport = NonNullable<ApiInstanceState['strangers']>[num
  * the configuration.
  */
 export interface InstanceReport extends Omit<ApiInstanceState, 'speech' | 'transitions' | 'trackers'> {
-  /** Older releases of the VRRP process omit `transitions` and `trackers`. */
+  /** The number of state changes of the instance. Older releases of the VRRP process omit this field and `trackers`. */
   readonly transitions?: number;
   readonly trackers?: readonly TrackerReport[];
 }
 
-/** VRRP process → supervisor. */
+/** The messages that the VRRP process sends to the supervisor. */
 export type FromVrrp =
   /** Reply to `config`. If `error` is set, the previous configuration stays active. */
   | { readonly type: 'configured'; readonly error: string | null }
@@ -81,7 +93,10 @@ export type FromVrrp =
       readonly bytes: number;
       readonly error: string | null;
     }
-  /** Sent on connection, at every transition and once a second. */
+  /**
+   * Reports the state of all instances. This message is sent when the supervisor connects, at every state transition,
+   * and once a second.
+   */
   | {
       readonly type: 'report';
       /** Content hash of the running release. Older releases omit it. */
@@ -90,11 +105,14 @@ export type FromVrrp =
       readonly instances: readonly InstanceReport[];
     }
   /**
-   * The instance is about to take over from the director whose address is `to`. The supervisor must forward the packets
-   * of existing connections to that director.
+   * Asks the supervisor to forward the packets of existing connections to the director whose address is `to`. The
+   * instance is about to take over the MASTER role from that director.
    */
   | { readonly type: 'relay'; readonly instance: string; readonly to: string }
-  /** A hand-over has started (`begun`), or no peer took over (`kept`). */
+  /**
+   * Reports that a hand-over has started (`begun`), or that the instance stays MASTER because no peer took over
+   * (`kept`).
+   */
   | {
       readonly type: 'hand-over';
       readonly instance: string;
@@ -108,6 +126,6 @@ export type FromVrrp =
       readonly to: string;
       readonly cause: string;
       readonly at: number;
-      /** The priority after the transition. lvsctl 0.1.0 and earlier omit it. */
+      /** The priority of the instance after the transition. lvsctl 0.1.0 and earlier omit this field. */
       readonly priority?: number;
     };

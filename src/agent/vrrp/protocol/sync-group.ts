@@ -1,10 +1,10 @@
 /**
- * Sync groups (an extension to the RFC): either all members are MASTER or none is. The group takes over when every
- * member is ready. A fault of one member counts as a fault of all members. When one member loses the MASTER role, the
- * others give it up too.
+ * Implements sync groups (an extension to the RFC): either all members are MASTER or none is. The group becomes MASTER
+ * when every member is ready. A fault of one member counts as a fault of all members. When one member loses the MASTER
+ * role, the other members give up the role too.
  *
- * A hand-over covers all members. As soon as one member receives the successor's advertisement, all members become lame
- * ducks: they stop announcing their VIPs and serve only existing connections.
+ * A hand-over covers all members. As soon as one member receives the successor's advertisement, all members stop
+ * announcing their VIPs and serve only existing connections. This period is called the lame-duck period.
  */
 
 import { getHandOverDeadlineMs } from './hand-over.ts';
@@ -12,7 +12,7 @@ import type { InstanceSetup } from './instance-setup.ts';
 import type { FoundAddressState, Instance } from './instance-state.ts';
 import type { RouterDraft } from './router-draft.ts';
 
-/** Brings the members of each group into the same role, in a single pass. */
+/** Brings all members of each sync group into the same VRRP state, in a single pass over the groups. */
 export function alignSyncGroups(draft: RouterDraft): void {
   for (const members of listSyncGroups(draft).values()) {
     demoteGroup(draft, members);
@@ -21,8 +21,8 @@ export function alignSyncGroups(draft: RouterDraft): void {
 }
 
 /**
- * Hands over an instance and its whole sync group. All members share one deadline, so that none resumes while another
- * is still waiting.
+ * Starts handing over the MASTER role of an instance and of all other members of its sync group. All members share one
+ * deadline, so that no member resumes its role while another is still waiting for a successor.
  */
 export function handOverGroup(draft: RouterDraft, name: string): void {
   const instance = draft.get(name);
@@ -35,8 +35,9 @@ export function handOverGroup(draft: RouterDraft, name: string): void {
 }
 
 /**
- * Returns the state in which an instance finds its VIPs at start-up, taking its sync group into account. If any member
- * is still MASTER, all members start as MASTER, including a member that is new or has lost its VIP.
+ * Returns the state of an instance's VIPs in the kernel at start-up, adjusted for the instance's sync group. If any
+ * member of the group is still MASTER, all members start as MASTER. This includes a member that is new or has lost its
+ * VIP.
  */
 export function getFoundStateInGroup(
   draft: RouterDraft,
@@ -56,7 +57,7 @@ function listSyncGroups(draft: RouterDraft): Map<string, Instance[]> {
   return Map.groupBy(grouped, ({ setup }) => setup.syncGroup ?? '');
 }
 
-/** If any member is not MASTER, demotes the others. */
+/** Makes all members of a sync group give up the MASTER role if any member is not MASTER. */
 function demoteGroup(draft: RouterDraft, members: readonly Instance[]): void {
   const lost = members.find(({ state }) => state !== 'MASTER');
   if (lost === undefined) return;
@@ -70,9 +71,9 @@ function demoteGroup(draft: RouterDraft, members: readonly Instance[]): void {
 }
 
 /**
- * Makes all members of the group MASTER when all are ready. A member may still be handing over because of another
- * member's fault that has since cleared. That hand-over is cancelled, because otherwise the whole group would wait for
- * it to time out.
+ * Makes all members of the sync group MASTER when all are ready. One member may still be handing over its role because
+ * another member had a fault that has since cleared. That hand-over is cancelled, because otherwise the whole group
+ * would wait for the hand-over to time out.
  */
 function promoteGroup(draft: RouterDraft, members: readonly Instance[]): void {
   const now = members.flatMap(({ setup }) => draft.get(setup.name) ?? []);

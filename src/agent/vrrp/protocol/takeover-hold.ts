@@ -1,7 +1,8 @@
 /**
- * Holds (an extension to the RFC) prevent an instance from becoming MASTER. They do not affect an instance that is
- * already MASTER. The supervisor always sends the complete list, so a hold that is missing from it has ended. Holds can
- * also expire, so that a dead supervisor does not block an instance permanently. Does no I/O.
+ * Implements holds (an extension to the RFC). A hold prevents an instance from becoming MASTER, but does not affect an
+ * instance that is already MASTER. The supervisor always sends the complete list of holds, so a hold that is missing
+ * from the list has ended. Holds can also expire, so that a dead supervisor does not block an instance permanently.
+ * Does no I/O.
  */
 import type { Instance } from './instance-state.ts';
 import { masterDownMs } from './timer-intervals.ts';
@@ -13,27 +14,29 @@ export interface Hold {
   /** What the instance is waiting for, as a noun phrase. Shown in the status. */
   readonly reason: string;
   /**
-   * Expiry time in milliseconds of CLOCK_MONOTONIC, the clock that the supervisor and the VRRP process share. If null,
-   * the hold lasts until the supervisor removes it.
+   * When the hold (the ban on becoming MASTER) expires, in milliseconds of CLOCK_MONOTONIC. The supervisor and the VRRP
+   * process share this clock. If null, the hold lasts until the supervisor removes it.
    */
   readonly untilMs: number | null;
   /**
-   * If true, the hold also ends when no advertisement has arrived for {@link ALONE_AFTER_MASTER_DOWNS} × master_down.
-   * Serving with an old configuration is better than not serving. If false, missing advertisements do not end the hold.
-   * This is needed during a configuration change that makes the instance reject the MASTER's advertisements.
+   * Whether the instance may become MASTER despite this hold once no advertisement has arrived for {@link
+   * ALONE_AFTER_MASTER_DOWNS} × master_down. The value true is used because serving with an old configuration is better
+   * than not serving. The value false is needed during a configuration change that makes the instance reject the
+   * MASTER's advertisements.
    */
   readonly endsAlone: boolean;
 }
 
 /**
- * After this many master_down intervals without an advertisement, an instance under a hold assumes that no other
- * director is left.
+ * The number of master_down intervals without an advertisement after which an instance that is forced to stay BACKUP
+ * assumes that no other director is left.
  */
 const ALONE_AFTER_MASTER_DOWNS = 3;
 
 /**
- * Updates whether an instance may become MASTER, according to the active holds. While a hold is active, its reason
- * replaces any other reason for waiting. Holds do not apply to a MASTER.
+ * Returns `eligibility` with the active holds applied. A hold prevents an instance from becoming MASTER. While a hold
+ * is active, its reason replaces any other reason for waiting. Holds do not apply to an instance that is already
+ * MASTER.
  */
 export function applyHolds(
   eligibility: Eligibility,

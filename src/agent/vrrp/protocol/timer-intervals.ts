@@ -1,15 +1,19 @@
 /** VRRP timer formulas, in fractional milliseconds (RFC 3768 section 6.1, RFC 9568 section 6.1). */
 
 /**
- * Skew_Time: lower priorities wait longer, so that the highest priority takes over first.
- * Version 2: (256 − priority) / 256 seconds, regardless of the interval.
- * Version 3: ((256 − priority) × Active_Adver_Interval) / 256.
+ * Returns Skew_Time. Routers with lower priorities wait longer, so that the router with the highest priority takes over
+ * first.
+ * - Version 2: (256 − priority) / 256 seconds, regardless of the advertisement interval.
+ * - Version 3: ((256 − priority) × Active_Adver_Interval) / 256.
  */
 export function skewMs(version: 2 | 3, priority: number, masterAdvertMs: number): number {
   return ((256 - priority) * (version === 2 ? 1000 : masterAdvertMs)) / 256;
 }
 
-/** master_down: the MASTER counts as dead after three of its advertisement intervals plus the skew time. */
+/**
+ * Returns master_down, the time without advertisements after which the MASTER counts as dead. This time is three
+ * advertisement intervals of the MASTER plus the skew time.
+ */
 export function masterDownMs(version: 2 | 3, priority: number, masterAdvertMs: number): number {
   return 3 * masterAdvertMs + skewMs(version, priority, masterAdvertMs);
 }
@@ -22,12 +26,17 @@ export function addressLifetimeSeconds(masterDown: number): number {
   return Math.ceil(masterDown / 1000) + 1;
 }
 
-/** VIP lifetimes are renewed with each advertisement, but at most twice a second. */
+/**
+ * Returns the interval at which VIP lifetimes are renewed. They are renewed with each advertisement, but at most twice
+ * a second.
+ */
 export function addressRefreshMs(advertIntervalMs: number): number {
   return Math.max(500, advertIntervalMs);
 }
 
-/** Maximum wait after start-up for the first health check and script results. */
+/**
+ * The maximum time after start-up that an instance waits for the first results of health checks and tracked scripts.
+ */
 export const FIRST_RESULTS_TIMEOUT_MS = 10_000;
 
 /**

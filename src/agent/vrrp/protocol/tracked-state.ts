@@ -11,7 +11,7 @@ export interface InterfaceFacts {
   /** Since when the interface has been up with a carrier (monotonic ms); null if it is down or missing. */
   readonly upSinceMs: number | null;
   readonly addresses: readonly Address[];
-  /** Why the interface is unusable even if it is up. */
+  /** The reason why the interface is unusable even if it is up. Absent if there is no such problem. */
   readonly problem?: string;
   /** Addresses that were removed while the interface stayed up, with the time of removal (monotonic ms). */
   readonly lostMs?: Readonly<Record<Address, number>>;
@@ -30,7 +30,10 @@ export interface TrackedState {
   readonly scripts: Readonly<Record<string, TrackerState>>;
   readonly services: Readonly<Record<string, TrackerState>>;
   readonly files: Readonly<Record<string, TrackerState>>;
-  /** IPVS is programmed and the first health check results are available, or there is nothing to wait for. */
+  /**
+   * Whether IPVS is programmed and the first health check results are available. Also true if there is nothing to wait
+   * for.
+   */
   readonly ready: boolean;
   readonly startedAtMs: number;
 }

@@ -1,7 +1,7 @@
 /**
- * Detects unexpected routers that advertise our VRID: unknown routers, and known peers with a different version or VIP
- * list. They are reported, but no action is taken, because any host on the link can send such a packet (RFC 9568
- * section 9). Does no I/O.
+ * Detects unexpected routers that advertise the VRID of a local instance. These are unknown routers, and known peers
+ * with a different VRRP version or VIP list. Such routers are only reported. No action is taken, because any host on
+ * the link can send such a packet (RFC 9568 section 9). Does no I/O.
  */
 import { type Address, isLinkLocal } from '../../../model/address.ts';
 import type { Advertisement } from '../../wire/vrrp.ts';
@@ -10,7 +10,10 @@ import type { DropReason } from './packet-validation.ts';
 
 export interface UnknownRouter {
   readonly source: Address;
-  /** True for a director or peer of the topology that runs with different settings. */
+  /**
+   * Whether the router is a director or peer from the topology. Such a router is reported because its VRRP version or
+   * VIP list differs from the local one.
+   */
   readonly isKnown: boolean;
   readonly version: 2 | 3;
   readonly priority: number;
@@ -18,12 +21,16 @@ export interface UnknownRouter {
 }
 
 /**
- * Packets that are dropped for these reasons are no evidence of another router on this link. They have either crossed a
- * router, or are our own packets returned by a network loop.
+ * The drop reasons that are no evidence of another router on this link. A packet that is dropped for one of these
+ * reasons has either crossed a router, or was sent by this director and returned by a network loop.
  */
 const IGNORED_DROP_REASONS: readonly DropReason[] = ['ttl', 'own-source'];
 
-/** @param reason - why the packet was dropped, or null if it was accepted */
+/**
+ * Describes the sender of an advertisement if it is an unknown router, or a known peer with a different VRRP version or
+ * VIP list.
+ * @param reason - why the packet was dropped, or null if it was accepted
+ */
 export function detectUnknownRouter(
   source: Address,
   advertisement: Advertisement,
@@ -38,7 +45,8 @@ export function detectUnknownRouter(
 }
 
 /**
- * The link-local source addresses of other directors are unknown here, so any link-local address may be one of them.
+ * Whether the source address may belong to a known director or peer. If some directors advertise from link-local
+ * addresses, any link-local source counts as known, because this director does not know those addresses.
  */
 function isKnownSource({ neighbours, unnamed }: InstanceSetup, source: Address): boolean {
   return neighbours.includes(source) || (unnamed > 0 && isLinkLocal(source));

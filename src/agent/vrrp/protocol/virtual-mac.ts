@@ -1,6 +1,6 @@
 /**
- * Virtual MAC support. The instance's VIPs are on a separate interface that has the virtual MAC address. The instance
- * cannot run without that interface.
+ * Support for the virtual router MAC address. An instance that uses this address has its VIPs on a separate interface
+ * with that MAC address. The instance cannot run without that interface.
  */
 
 import { getVirtualInterfaceName, getVirtualMac } from '../../../model/config/virtual-mac.ts';
@@ -8,14 +8,17 @@ import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import type { InstanceSetup, VirtualAddress, VirtualMac } from './instance-setup.ts';
 import type { TrackedState } from './tracked-state.ts';
 
-/** Returns null if the instance does not use a virtual MAC. */
+/** Returns the virtual MAC settings of an instance, or null if the instance does not use a virtual MAC. */
 export function resolveVirtualMac({ virtualMac, family, vrid }: InstanceConfig): VirtualMac | null {
   if (!virtualMac.enabled) return null;
   const { transmitFrom } = virtualMac;
   return { interface: getVirtualInterfaceName(family, vrid), mac: getVirtualMac(family, vrid), transmitFrom };
 }
 
-/** Moves the VIPs of the base interface to the virtual MAC interface. VIPs on other interfaces are unchanged. */
+/**
+ * Returns the list of VIPs, with those of the base interface reassigned to the virtual MAC interface. VIPs on other
+ * interfaces are unchanged.
+ */
 export function moveToVirtualMac(
   addresses: readonly VirtualAddress[],
   base: string,

@@ -23,7 +23,10 @@ import { convergeHost, type HostRun, type Run, reportActivity } from './run-host
 import { applyDirector, refreshAgent, sortDirectorsForApply } from './update-directors.ts';
 import { stageReleases } from './upload-agent-release.ts';
 
-/** How long to wait for removed realservers to drain before leaving the clean-up to the next run. */
+/**
+ * How long to wait for the connections of removed realservers to end. After this time, the clean-up of those
+ * realservers is left to the next apply.
+ */
 const REMOVAL_DRAIN_TIMEOUT_MS = 630_000;
 const POLL_MS = 1_000;
 
@@ -45,7 +48,10 @@ export interface ApplyScope {
   readonly hosts: readonly string[];
 }
 
-/** @param scope - if absent, all stages run on all hosts */
+/**
+ * Applies the planned changes to the hosts, one stage after another.
+ * @param scope - the stages and hosts to include; if absent, all stages run on all hosts
+ */
 export async function applyHosts(initialRun: Run, scope?: ApplyScope): Promise<RunOutcome> {
   const directors = initialRun.hosts.filter(({ target }) => target.wanted.director !== null);
   const selected = initialRun.hosts.filter(({ target }) => scope?.hosts.includes(target.wanted.host) ?? true);
@@ -53,8 +59,9 @@ export async function applyHosts(initialRun: Run, scope?: ApplyScope): Promise<R
   const others = selected.filter((host) => !directors.includes(host));
   const run = await withExchangeKey(initialRun, directors);
   if (run === null) return 'failed';
-  // An instance that is forced to stay BACKUP on all other directors keeps its current MASTER, even if the change makes
-  // the instance a new virtual router.
+  // Find the new instances, whose MASTER role is later moved to the preferred director. Skip instances that are forced
+  // to stay BACKUP on all directors except their MASTER. These keep their current MASTER, even if the change makes them
+  // new virtual routers.
   const createdInstances = findNewInstances(directors).filter(
     (name) => !run.shared.pins.some(({ instance }) => instance === name),
   );
@@ -115,8 +122,8 @@ async function runInSequence(
 }
 
 /**
- * Removes old settings. Skipped while a director is unavailable, because that director may still send traffic according
- * to the old configuration.
+ * Removes old settings from the hosts. The removal is skipped while a director is unavailable, because that director
+ * may still send traffic according to the old configuration.
  */
 async function cleanUp(run: Run, directors: readonly HostRun[], others: readonly HostRun[]): Promise<boolean> {
   if (run.absent.length > 0) return true;
@@ -134,7 +141,10 @@ function removesActiveResource(wanted: RealserverNetwork, placed: RealserverNetw
   return losesVip || removesTunnel(wanted, placed) || (placed.returnRoute !== null && wanted.returnRoute === null);
 }
 
-/** Waits for removed realservers to drain: directors still forward their existing connections. */
+/**
+ * Waits until the connections of removed realservers have ended. Until then, the directors still forward those
+ * connections.
+ */
 async function waitForRemovedRealservers(run: Run, directors: readonly HostRun[]): Promise<boolean> {
   const deadline = Date.now() + REMOVAL_DRAIN_TIMEOUT_MS;
   for (;;) {

@@ -15,7 +15,8 @@ import { failHost, type HostRun, type Run, reportActivity, runSteps } from './ru
 
 const UNIT = 'lvs-default-route';
 /**
- * How long to try to confirm the new route. Slightly shorter than the time after which the host restores its old route.
+ * How long lvsctl tries to confirm the new default route. This time is slightly shorter than the time after which the
+ * host restores its old route.
  */
 const CONFIRM_TIMEOUT_MS = (ROUTE_TRIAL_SECONDS - 5) * 1000;
 const RESPONSE_TIMEOUT_MS = 5_000;
@@ -25,7 +26,7 @@ export async function switchDefaultRoute(run: Run, host: HostRun): Promise<boole
   const pending = findPendingHostRoute(host.target.wanted, host.facts);
   if (pending === null) return true;
   reportActivity(run, host, `testing the default route via ${pending.via}`);
-  // Run the trial as a separate systemd unit, so that it continues if this connection breaks.
+  // Try the new route from a separate systemd unit, so that the attempt continues if this SSH connection breaks.
   const trial = command(
     'systemd-run',
     '--collect',
@@ -79,8 +80,8 @@ async function confirmRoute(run: Run, host: HostRun): Promise<boolean> {
     const newConnection = await run
       .connect?.(host.target.connection, { connectTimeoutMs: RESPONSE_TIMEOUT_MS })
       .catch(() => undefined);
-    // A command can reach the host even if its replies are lost. So first run `begun`, whose reply proves that the new
-    // route works. Only then run `confirm`, which makes the route permanent.
+    // A command can reach the host even if the replies of the host are lost. So first run the command `begun`, whose
+    // reply proves that the new route works. Only then run the command `confirm`, which makes the route permanent.
     const isAccepted =
       newConnection !== undefined &&
       (await runTrialCommand(newConnection, 'begun')) &&

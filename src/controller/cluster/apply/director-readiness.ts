@@ -7,10 +7,11 @@ import type { OperationContext } from '../../host/operations/operation.ts';
 
 export type Readiness =
   | { readonly ready: true }
-  /** `final` means that waiting longer will not help. `hints` suggest a fix. */
+  /** The director is not ready. `final` means that waiting longer will not help, and `hints` suggest a fix. */
   | { readonly ready: false; readonly why: string; readonly final: boolean; readonly hints?: readonly string[] };
 
 /**
+ * Checks whether an updated director is ready, so that the apply can continue with the next director.
  * @param pinned - instances that are forced to stay BACKUP; they receive no advertisements until their MASTER is
  * updated too
  */
@@ -53,8 +54,8 @@ function findOutdatedVrrpRelease(
 }
 
 /**
- * How long to wait for the first health check results. The VRRP process waits for the same time. Without results, the
- * director has no realservers to use.
+ * How long to wait for the first health check results. Without results, the director has no realservers to use. The
+ * VRRP process uses the same timeout.
  */
 const FIRST_RESULT_TIMEOUT_MS = 10_000;
 
@@ -72,8 +73,8 @@ const ADDRESS_CONFLICT_HINT =
   'remove the address from the host with that MAC address; the director retries every few seconds and recovers once the address is free';
 
 /**
- * Detects that another host uses a VIP. This director cannot serve traffic until the conflict is fixed, and the update
- * of the next director would fail too.
+ * Reports the director as not ready if another host uses one of its VIPs. The director cannot serve traffic until the
+ * conflict is fixed, and the update of the next director would fail too.
  */
 function checkAddressConflict({ name, state, cause, since, owners = [] }: InstanceState, at: number): Readiness | null {
   if (state !== 'FAULT' || owners.length === 0) return null;

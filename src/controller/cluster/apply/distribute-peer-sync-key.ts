@@ -11,8 +11,8 @@ import { toHostFailure } from '../host-failure.ts';
 import { failHost, type HostRun, type Run, reportActivity } from './run-host-steps.ts';
 
 /**
- * Returns the run with the contents of the peer sync key added, if any director needs the key. Returns null if the key
- * could not be read from a director. The failure is then recorded for that director.
+ * Returns a copy of `run` that contains the key for state sync between directors, if any director needs this key.
+ * Returns null if the key could not be read from a director. The failure is then recorded for that director.
  */
 export async function withExchangeKey(run: Run, directors: readonly HostRun[]): Promise<Run | null> {
   const { exchange } = run.shared;

@@ -1,6 +1,6 @@
 /**
  * Moves the MASTER role of a newly created VRRP instance to its preferred director. This is needed because the director
- * that is configured first becomes MASTER.
+ * that an apply updates first becomes MASTER, even if it is not the preferred director.
  */
 
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
@@ -12,8 +12,8 @@ import { failHost, type HostRun, type Run, reportActivity } from './run-host-ste
 import { refreshAgent } from './update-directors.ts';
 
 /**
- * Lists the instances that no director ran before. An instance that shares only its name with a running one counts as
- * new.
+ * Lists the VRRP instances that no director ran before this apply. An instance also counts as new if a running instance
+ * has the same name but is a different virtual router.
  */
 export function findNewInstances(directors: readonly HostRun[]): string[] {
   const wanted = directors.flatMap((host) =>
@@ -27,14 +27,15 @@ export function findNewInstances(directors: readonly HostRun[]): string[] {
 }
 
 /**
- * Whether a running instance and a desired instance are the same virtual router. The VRRP process uses the same rule on
- * reconfiguration: if any of these fields differs, the instance restarts.
+ * Whether a running instance and a desired instance are the same virtual router. The VRRP process uses the same rule
+ * when its configuration changes: it restarts the instance if any of the fields compared here differs.
  */
 function isSameRouter(
   running: InstanceState,
   { name, vrid, version, family, interface: device }: DesiredInstance,
 ): boolean {
-  // Advertised VIPs are listed first, and they always have the instance's address family.
+  // The first VIP shows the address family of the instance, because advertised VIPs are listed first and always have
+  // that family.
   const [vip] = running.vips;
   const sameFamily = vip === undefined || vip.includes(':') === (family === 6);
   return (

@@ -1,6 +1,6 @@
 /**
- * Splits an apply into phases, so that playbooks can run tasks between them. The stages and their order are unchanged:
- * additions on realservers, then directors, then routes and clean-up on realservers.
+ * Splits an apply into phases, so that playbooks can run tasks between the phases. The phases run the same stages in
+ * the same order as a normal apply: additions on realservers, then directors, then routes and clean-up on realservers.
  */
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
@@ -36,7 +36,10 @@ export function findPhaseBlocker(
   return `the change to VRRP ${names} is incompatible with directors that are not updated: include ${missing.join(' and ')} in the same task, and do not use serial or --limit`;
 }
 
-/** Returns the changes of a host's plan that belong to this phase. All phases together give the full plan. */
+/**
+ * Returns the changes in a host's plan that belong to this phase. The changes of all phases together form the full
+ * plan.
+ */
 export function listPhaseChanges(
   { wanted }: Target,
   facts: HostFacts,

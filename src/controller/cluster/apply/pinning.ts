@@ -1,9 +1,11 @@
 /**
- * Rolls out VRRP changes that make old and new directors incompatible (see plan/incompatible-vrrp.ts). The instance is
- * pinned: on every director except its MASTER, a hold forces it to stay BACKUP. The MASTER is updated last. The holds
- * are released when the other directors receive its advertisements again.
+ * Rolls out VRRP changes that make updated and old directors incompatible (see plan/incompatible-vrrp.ts). The affected
+ * instance is forced to stay BACKUP on every director except its MASTER. The code calls this "pinning" the instance,
+ * and calls each such restriction a "hold". The MASTER is updated last. The holds are released when the other directors
+ * receive the MASTER's advertisements again.
  *
- * After a failure, the holds stay as long as the MASTER reports that it is MASTER. The next apply resumes the rollout.
+ * If the apply fails, the holds stay in place as long as that director reports that it is still MASTER. The next apply
+ * resumes the rollout.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
@@ -21,13 +23,16 @@ import { findInstancesSharingVips, type Pin } from '../plan/incompatible-vrrp.ts
 import { failHost, type HostRun, type Run, reportActivity, runSteps } from './run-host-steps.ts';
 import { refreshAgent } from './update-directors.ts';
 
-/** The MASTER advertises immediately after its update. The 30 s allow for a busy network. */
+/**
+ * How long to wait for an advertisement from the updated MASTER. The MASTER advertises immediately after its update,
+ * but a busy network can cause a delay.
+ */
 const ADVERT_TIMEOUT_MS = 30_000;
 const POLL_MS = 300;
 
 /**
- * Forces each instance with an incompatible change to stay BACKUP on all directors except its MASTER. Runs before any
- * director changes. Returns false if this fails on a director.
+ * Forces each instance with an incompatible change to stay BACKUP on all directors except its MASTER. This function
+ * runs before any director is updated. Returns false if it fails on a director.
  */
 export async function pinBackups(run: Run, directors: readonly HostRun[]): Promise<boolean> {
   for (const host of directors) {
@@ -71,8 +76,8 @@ async function holdInstances(run: Run, host: HostRun, pins: readonly InstanceHol
 }
 
 /**
- * Lists the holds that keep the instance BACKUP on this host: one for its current name and one for its new name. Empty
- * if the host is the instance's MASTER or does not run the instance.
+ * Lists the holds (bans on becoming MASTER) that an instance needs on this host: one for its current name and one for
+ * its new name. The list is empty if the host is the instance's MASTER or does not run the instance.
  */
 function listInstancesToHold({ target, facts }: HostRun, { instance, why }: Pin): InstanceHold[] {
   const wanted = target.wanted.director?.instances.find(({ name }) => name === instance);
@@ -113,7 +118,10 @@ function isMaster(host: HostRun, instance: string): boolean {
   return getRunningInstances(host).some(({ name, state }) => name === instance && state === 'MASTER');
 }
 
-/** @param withMaster - the instances that have a MASTER; no advertisements are expected for the others */
+/**
+ * Waits until the BACKUP instances on this host receive advertisements from their MASTER.
+ * @param withMaster - the instances that have a MASTER; no advertisements are expected for the other instances
+ */
 async function waitForAdverts(run: Run, host: HostRun, withMaster: readonly string[]): Promise<boolean> {
   const deadline = Date.now() + ADVERT_TIMEOUT_MS;
   for (;;) {

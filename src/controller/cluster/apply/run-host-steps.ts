@@ -26,7 +26,7 @@ export interface HostRun {
   ok: number;
   changed: number;
   failure: HostFailure | null;
-  /** The last reported activity. */
+  /** The description of this host's activity that was last reported as progress. */
   activity: string;
 }
 
@@ -35,14 +35,17 @@ export interface Run {
   /** The user and the operation to name in the change log on each host. If absent, nothing is logged on hosts. */
   readonly signature?: string;
   readonly hosts: readonly HostRun[];
-  /** Directors that are left out because they are unavailable. */
+  /** The directors that this apply skips because they are unavailable. */
   readonly absent: readonly string[];
   readonly emit: (event: RunEvent) => void;
   /** Redacts secrets in output from hosts. */
   readonly mask?: (text: string) => string;
   /** Opens an additional connection, to verify that a host is still reachable. */
   readonly connect?: Connect;
-  /** @default a builder that creates the release from the output of `npm run build` */
+  /**
+   * Builds and packs the agent release.
+   * @default a builder that creates the release from the output of `npm run build`
+   */
   readonly releaseBuilder?: ReleaseBuilder;
   /** Aborts the run immediately. */
   readonly signal?: AbortSignal;
@@ -57,14 +60,18 @@ export function reportActivity(run: Run, host: HostRun, what: string): void {
   run.emit({ type: 'doing', host: host.target.wanted.host, what });
 }
 
-/** A step that calls the agent succeeds even if the agent returns an error, so check the HTTP status. */
+/**
+ * Returns the error from the agent's HTTP response, or null if there is none. The HTTP status must be checked, because
+ * a step that calls the agent succeeds even if the agent returns an error.
+ */
 function findAgentError({ name, stdout }: StepResult): string | null {
   return name === AGENT_STEP && stdout.startsWith('HTTP/') ? parseAgentError(stdout) : null;
 }
 
 /**
- * Changes a host to the `wanted` state, which may be an intermediate one, and reads its facts again in the same round
- * trip. Sends nothing if no change is needed. Returns false on failure and records it in `host.failure`.
+ * Changes a host to the `wanted` state, which may be an intermediate state. Reads the host's resulting state
+ * (`host.facts`) in the same round trip. Sends nothing if no change is needed. On failure, returns false and stores the
+ * failure in `host.failure`.
  */
 export async function convergeHost(run: Run, host: HostRun, wanted: DesiredHost, what: string): Promise<boolean> {
   const { changes, steps } = planHostChanges(wanted, host.facts, buildHostContext(host.facts, run.shared));
@@ -82,7 +89,7 @@ export async function convergeHost(run: Run, host: HostRun, wanted: DesiredHost,
 }
 
 /**
- * Runs the steps and then refreshes the host's facts.
+ * Runs the steps on a host, and then reads the host's current state (`host.facts`) again.
  * @param changes - written to the change log on the host before the steps run
  */
 export async function runSteps(
@@ -152,8 +159,8 @@ function buildLateSysctlSteps(run: Run, host: HostRun, wanted: DesiredHost): rea
 }
 
 /**
- * Describes settings that are still wrong although every command succeeded. Agent state and the default route change
- * later and are checked elsewhere.
+ * Describes the settings of a host that are still wrong although every command succeeded, or returns null if there are
+ * none. The agent's state and the default route are ignored, because they change later and are checked elsewhere.
  */
 function findUnappliedChanges(run: Run, host: HostRun, wanted: DesiredHost): string | null {
   const withoutAgent = { ...wanted, director: null };

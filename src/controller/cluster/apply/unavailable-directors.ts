@@ -1,9 +1,10 @@
 /**
- * Decides whether an apply may continue without some directors (`--partial`). When an absent director returns, it
- * learns from its peers that its configuration is old. It then stays BACKUP until a later apply updates it.
+ * Decides whether an apply may continue without some directors (`--partial`). These directors are called absent. When
+ * an absent director returns, it learns from its peers that its configuration is old. It then stays BACKUP until a
+ * later apply updates it.
  *
- * A director that is reachable but cannot be read does not count as absent, because it may be serving traffic. A
- * director that still runs keepalived counts as absent, and is left unchanged until it is migrated.
+ * A director that is reachable but whose state cannot be read does not count as absent, because it may be serving
+ * traffic. A director that still runs keepalived counts as absent, and is left unchanged until it is migrated.
  */
 import type { HostPlan } from '../plan/plan.ts';
 
@@ -13,7 +14,10 @@ export function findAbsentDirectors(plans: readonly HostPlan[]): HostPlan[] {
   );
 }
 
-/** An apply is blocked if any host has a problem, a required director cannot be read, or no director is available. */
+/**
+ * Whether the apply must not start. This is the case if any host has a problem, if the state of a required director
+ * cannot be read, or if no director is available.
+ */
 export function isApplyBlocked(plans: readonly HostPlan[], partial: boolean): boolean {
   const directors = plans.filter(({ role }) => role === 'director');
   const allowed = partial ? findAbsentDirectors(plans) : [];
@@ -24,7 +28,7 @@ export function isApplyBlocked(plans: readonly HostPlan[], partial: boolean): bo
   return missing.length > 0 || hasNoDirector || blocked.length > 0;
 }
 
-/** Whether `--partial` alone would unblock the apply. */
+/** Whether the apply is blocked now, but could start if `--partial` were given. */
 export function needsPartialFlag(plans: readonly HostPlan[]): boolean {
   return isApplyBlocked(plans, false) && !isApplyBlocked(plans, true);
 }

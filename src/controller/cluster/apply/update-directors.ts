@@ -13,14 +13,17 @@ import { checkReadiness } from './director-readiness.ts';
 import { convergeHost, failHost, type HostRun, type Run, reportActivity } from './run-host-steps.ts';
 
 /**
- * How long an agent may take to become ready after it starts. It waits at most 10 s for its first check results, and
- * then for Master_Down_Interval.
+ * How long an agent may take to become ready after it starts. The agent waits at most 10 s for its first health check
+ * results, and then waits for Master_Down_Interval.
  */
 const READY_TIMEOUT_MS = 60_000;
 const POLL_MS = 300;
 const JOURNAL_HINT = 'for details, run on the director: journalctl -u lvs-agent -u lvs-vrrp';
 
-/** Sorts BACKUPs first, so that the MASTER is updated last. On a new cluster the preferred director comes first. */
+/**
+ * Sorts the directors into the order in which they are updated. BACKUPs come first, so that the MASTER is updated last.
+ * On a new cluster, the preferred director comes first.
+ */
 export function sortDirectorsForApply(hosts: readonly HostRun[]): HostRun[] {
   const masters = (host: HostRun) =>
     host.facts.agent?.state?.vrrp.instances.filter(({ state }) => state === 'MASTER').length ?? 0;
@@ -63,7 +66,10 @@ export async function waitUntilReady(run: Run, host: HostRun): Promise<boolean> 
   }
 }
 
-/** Reads only the agent's facts again. Returns false if the connection is lost. */
+/**
+ * Reads the current state of the host's agent again, but no other information about the host. Returns false if the
+ * connection is lost.
+ */
 export async function refreshAgent(run: Run, host: HostRun): Promise<boolean> {
   try {
     const step = { name: agentFact.name, text: agentFact.script(AGENT_QUERY) };

@@ -18,7 +18,7 @@ import { HostError, toHostFailure } from '../host-failure.ts';
 import { type Archive, buildRelease, packRelease, type Release, type ReleaseBuilder } from '../release/release.ts';
 import { failHost, type HostRun, type Run, reportActivity } from './run-host-steps.ts';
 
-/** Disk space for the unpacked release plus its archive. */
+/** The disk space needed for the unpacked release plus its archive, with and without the Node binary. */
 const REQUIRED_SPACE_KIB = { all: 220_000, 'all but node': 20_000 };
 
 /**
@@ -79,8 +79,8 @@ function createUnpackError(host: string, stderr: string): HostError {
 }
 
 /**
- * Checks the free disk space and removes the files of an interrupted upload, because an upload does not overwrite
- * files.
+ * Checks the free disk space on a director, and removes the files of an interrupted upload. These files must be removed
+ * because an upload does not overwrite files.
  * @throws HostError if there is not enough space, so that 40 MB are not uploaded needlessly
  */
 async function prepareUploadFolder(

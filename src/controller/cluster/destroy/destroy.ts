@@ -1,10 +1,10 @@
 /**
  * Removes everything that `lvsctl apply` installed, and nothing else. Directors are cleaned up first. The MASTER is the
- * last of them, so that no failover occurs. Realservers follow once they get no more traffic. Their VIPs are removed
+ * last director, so that no failover occurs. Realservers follow once they get no more traffic. Their VIPs are removed
  * before the ARP sysctls are restored, so that a realserver never answers ARP for a VIP.
  *
- * Each host stores its original settings in the files that lvsctl manages, so an interrupted `lvsctl destroy` can be
- * run again.
+ * An interrupted `lvsctl destroy` can be run again, because the original settings of each host are saved on that host,
+ * in the files that lvsctl manages.
  */
 import type { Config } from '../../../model/config/config.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
@@ -33,8 +33,8 @@ export function planDestroy({ target, facts }: HostWithFacts, shared: ClusterCon
 }
 
 /**
- * Lists the kernel modules that are left loaded, because other software may use them by now. They are not loaded again
- * at the next boot.
+ * Lists the kernel modules that `lvsctl destroy` leaves loaded, because other software may now be using them. These
+ * modules are not loaded again at the next boot.
  */
 export function listRemainingModules({ target, facts }: HostWithFacts): string[] {
   return target.wanted.modules.map(({ name }) => name).filter((name) => facts.modules[name] === 'loaded');
@@ -46,7 +46,10 @@ function planKeepalivedRecordRemoval({ files }: HostWithFacts['facts']): Change[
   return [{ sign: '-', what: MANAGED_PATHS.keepalived, why: 'keepalived stays stopped' }];
 }
 
-/** @param only - the hosts to remove while the rest of the cluster keeps running, or null for all hosts */
+/**
+ * Removes from the hosts everything that `lvsctl apply` installed.
+ * @param only - the hosts to remove while the rest of the cluster keeps running, or null for all hosts
+ */
 export async function destroyHosts(
   run: Run,
   config: Config,
@@ -100,8 +103,8 @@ async function destroyHost(run: Run, host: HostRun): Promise<boolean> {
 const SCRIPT_FOLDER = MANAGED_PATHS.directorScript.slice(0, MANAGED_PATHS.directorScript.lastIndexOf('/'));
 
 /**
- * Removes the remaining files. This includes the change log on the host, because the run history on the controller has
- * the same information. Folders are removed only if empty.
+ * The script that removes the remaining lvsctl files from a host. It also removes the host's change log, because the
+ * run history on the controller has the same information. Folders are removed only if they are empty.
  */
 const REMOVE_LEFTOVERS_SCRIPT = `rm -f ${MANAGED_PATHS.keepalived} ${HOST_LOG} ${HOST_LOG}.1
 rmdir ${SCRIPT_FOLDER} ${MANAGED_PATHS.networkd.slice(0, MANAGED_PATHS.networkd.lastIndexOf('/'))} 2>/dev/null

@@ -9,7 +9,10 @@ export interface InUseReason {
   readonly hint: string;
 }
 
-/** @param states - the states of all directors that could be read */
+/**
+ * Lists the reasons why the given hosts cannot be removed from the running cluster.
+ * @param states - the states of all directors that could be read
+ */
 export function findInUseReasons(
   config: Config,
   states: readonly AgentState[],

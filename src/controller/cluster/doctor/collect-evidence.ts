@@ -1,6 +1,6 @@
 /**
- * Collects the evidence for a diagnosis. Hosts are read over the open connections; DNS and listeners are probed from
- * the controller.
+ * Collects the data that `lvsctl doctor` needs for a diagnosis. The hosts are queried over the open SSH connections.
+ * DNS names and service listeners are tested from the controller.
  */
 import { resolve4, resolve6 } from 'node:dns/promises';
 import { connect as dial } from 'node:net';
@@ -16,7 +16,10 @@ import type { HostSnapshot } from '../read-hosts.ts';
 import type { ClusterEvidence, HostEvidence, ListenerProbe } from './evidence.ts';
 
 const TIMEOUT_MS = 20_000;
-/** Events up to this age are considered, so that problems the agent has already corrected are still reported. */
+/**
+ * The maximum age of the agent events that the diagnosis uses. These events reveal problems that the agent has already
+ * corrected.
+ */
 const RECENT_MS = 600_000;
 
 export async function collectEvidence(config: Config, view: ClusterSnapshot): Promise<ClusterEvidence> {
@@ -87,7 +90,7 @@ async function resolveDnsNames({ dns }: Config): Promise<ClusterEvidence['names'
   return Object.fromEntries(await Promise.all(found));
 }
 
-/** Only opens a TCP connection to each listener, since the application protocol is unknown. */
+/** Tests each listener by opening a TCP connection. No request is sent, because the application protocol is unknown. */
 async function probeListeners({ services }: Config): Promise<ListenerProbe[]> {
   const listeners = services.flatMap(({ name, listen }) =>
     listen

@@ -25,8 +25,9 @@ const RULES = [
 ];
 
 /**
- * @param service - the service to report on, or null for all; findings that are not specific to a service are always
- * included
+ * Runs all diagnostic rules and returns the sorted findings.
+ * @param service - the service to report on, or null for all services; findings that are not specific to a service are
+ * always included
  */
 export function diagnose(evidence: ClusterEvidence, service: string | null): Finding[] {
   const found = sortFindings(RULES.flatMap((rule) => rule(evidence)));

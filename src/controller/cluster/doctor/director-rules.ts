@@ -119,7 +119,7 @@ export function diagnoseArp(evidence: ClusterEvidence): Finding[] {
   );
 }
 
-/** Matches the virtual router MAC address (RFC 9568 section 7.3). */
+/** Whether the address is a virtual router MAC address (RFC 9568 section 7.3). */
 function isVirtualMac(mac: string): boolean {
   return mac.startsWith('00:00:5e:00:0');
 }
@@ -132,7 +132,10 @@ export function hasAddress({ read }: HostEvidence, address: Address): boolean {
   );
 }
 
-/** Events of release 0.1.0 have no code, so only this text identifies them. */
+/**
+ * The message text of the event that reports an IPVS change by another program. Events of release 0.1.0 have no code,
+ * so they can be identified only by this text.
+ */
 const LEGACY_EXTERNAL_CHANGE_TEXT = 'something else has changed the table';
 
 function isExternalChange({ kind, code, message }: AgentEvent): boolean {

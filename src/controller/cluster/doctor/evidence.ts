@@ -14,7 +14,10 @@ export interface HostEvidence {
   readonly host: string;
   readonly wanted: DesiredHost;
   readonly plan: HostPlan;
-  /** null if the host could not be read; `plan.failure` has the reason. */
+  /**
+   * The data that was read from the host. null if the host could not be read, in which case `plan.failure` has the
+   * reason.
+   */
   readonly read: {
     readonly facts: HostFacts;
     readonly vitals: HostDiagnostics;
@@ -29,7 +32,7 @@ export interface ListenerProbe {
   readonly service: string;
   /** Address and port, such as `10.77.1.100:80`. */
   readonly listener: string;
-  /** null if the connection succeeded. */
+  /** The connection error, or null if the connection succeeded. */
   readonly error: string | null;
 }
 

@@ -1,18 +1,21 @@
 /** A finding of `lvsctl doctor`: the problem, the evidence and the fix. */
 
-/** The steps that a client request passes, in order. `host` covers problems that belong to none of the other steps. */
+/**
+ * The stages that a client request passes through, in order. The last value, `host`, is for problems that belong to no
+ * other stage.
+ */
 export const DIAGNOSIS_STEPS = ['dns', 'owner', 'arp', 'ipvs', 'checks', 'realserver', 'answer', 'host'] as const;
 
 export interface Finding {
   readonly step: (typeof DIAGNOSIS_STEPS)[number];
-  /** A `remark` is a notice and does not affect the exit code. */
+  /** The severity of the finding. A `remark` is only a notice and does not affect the exit code. */
   readonly severity: 'problem' | 'remark';
   /** The affected host, or null if the finding is not specific to one. */
   readonly host: string | null;
   readonly service: string | null;
   /** The problem, in one sentence. */
   readonly what: string;
-  /** The evidence for it. */
+  /** The evidence for the problem. */
   readonly seen: string;
   /** The fix: commands or instructions, one per line. */
   readonly mend: readonly string[];

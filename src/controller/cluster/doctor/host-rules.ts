@@ -35,12 +35,15 @@ function diagnosePlanProblems({ host, wanted, plan }: HostEvidence): Finding[] {
 }
 
 /**
- * The operations whose settings affect clients immediately if they differ from the topology. Other differences can wait
- * for the next apply.
+ * The kinds of host settings that affect clients immediately if they differ from the topology. Differences in other
+ * settings can wait for the next apply.
  */
 const CLIENT_VISIBLE_OPERATIONS = new Set(['VIPs', 'sysctls', 'tunnels', 'return route', 'segment size']);
 
-/** Reports drift from the topology. The suggested commands are those that an apply would run. */
+/**
+ * Reports the settings of a host that differ from the topology. The suggested commands are those that `lvsctl apply`
+ * would run.
+ */
 function diagnoseDrift({ host, wanted, read }: HostEvidence): Finding[] {
   const isRealserver = wanted.director === null;
   return (read?.differences ?? []).map((difference) => {
@@ -105,7 +108,10 @@ function diagnoseCapacity({ host, wanted, read }: HostEvidence): Finding[] {
   ];
 }
 
-/** Entries in one hash bucket are searched linearly, so a table that is too small slows down forwarding. */
+/**
+ * Reports an IPVS connection hash table that is too small for the number of connections. Such a table slows down
+ * forwarding, because the entries in one hash bucket are searched linearly.
+ */
 function diagnoseHashTableSize(host: string, { facts }: NonNullable<HostEvidence['read']>): Finding[] {
   const { bits } = facts.connectionTable;
   const destinations = facts.agent?.state?.ipvs.services.flatMap((service) => service.destinations) ?? [];

@@ -152,7 +152,10 @@ export function diagnoseReversePathFilter({ hosts }: ClusterEvidence): Finding[]
   });
 }
 
-/** A failed probe is only a notice, because the controller may have no route to the VIP. */
+/**
+ * Reports the listeners to which the controller could not connect. Each failure is only a notice, because the
+ * controller may have no route to the VIP.
+ */
 export function diagnoseListenerProbes({ answers }: ClusterEvidence): Finding[] {
   return answers.flatMap(({ service, listener, error }): Finding[] =>
     error === null

@@ -7,11 +7,17 @@ import type { SecretSource } from '../../../model/config/secret-source.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import type { Finding } from './finding.ts';
 
-/** Values shorter than this are not redacted. They would match ordinary words and are too short to be secrets. */
+/**
+ * The minimum length of a secret that is redacted. Shorter values would match ordinary words and are too short to be
+ * real secrets.
+ */
 const MIN_SECRET_LENGTH = 3;
 const MASK = '***';
 
-/** @param topology - the text of the topology file */
+/**
+ * Formats the support bundle as JSON, with secrets redacted.
+ * @param topology - the text of the topology file
+ */
 export function formatSupportBundle(
   evidence: ClusterEvidence,
   findings: readonly Finding[],
@@ -29,7 +35,8 @@ export function formatSupportBundle(
     hosts: evidence.hosts.map(({ host, plan, read }) => ({
       host,
       plan,
-      // Omit the contents of managed files: they contain keys and add nothing to the plan.
+      // Omit the contents of the files that lvsctl manages. They contain secret keys, and the plan already shows the
+      // relevant differences.
       read: read === null ? null : { ...read, differences: undefined, facts: { ...read.facts, files: undefined } },
     })),
   };

@@ -12,9 +12,9 @@ import type { AgentState } from '../../../model/status/agent-state.ts';
 import { findActiveDrain, findServingRealservers } from '../../../model/status/drain.ts';
 
 export interface DrainRequest {
-  /** Realservers, groups, or patterns with * and ?. */
+  /** The realservers to drain. Each entry is a realserver name, a group name, or a pattern with * and ?. */
   readonly names: readonly string[];
-  /** The services to drain them in, or null for all services that use these realservers. */
+  /** The services in which to drain the realservers, or null for all services that use these realservers. */
   readonly services: readonly string[] | null;
 }
 
@@ -38,7 +38,7 @@ export class UnknownNamesError extends Error {
 }
 
 /**
- * Resolves the request against the topology, without contacting any host.
+ * Returns the realservers and services that a drain request refers to. Uses only the topology and contacts no host.
  * @throws UnknownNamesError that lists every unknown name
  */
 export function resolveDrainTargets(config: Config, { names, services }: DrainRequest): DrainTarget[] {
@@ -147,9 +147,9 @@ function isDrainedFrom({ name }: ServiceConfig): (target: DrainTarget) => boolea
 }
 
 /**
- * Warns about topology settings that let new connections reach a drained realserver. The agent relies on the sysctl
- * expire_nodest_conn to reschedule clients that reuse a source port. Older kernels ignore that sysctl when
- * conn_reuse_mode is 0.
+ * Warns about topology settings that let new connections reach a drained realserver. When a client reuses a source
+ * port, the agent relies on the sysctl expire_nodest_conn to send the new connection to another realserver. However,
+ * older kernels ignore that sysctl when conn_reuse_mode is 0.
  */
 export function findDrainWarnings({ services, ipvs }: Config, targets: readonly DrainTarget[]): string[] {
   const reusing = services.filter((service) => targets.some(isDrainedFrom(service)));
@@ -182,15 +182,16 @@ export interface DrainBody {
 }
 
 export interface DrainSettings {
-  /** null if no reason was given. */
+  /** The reason for the drain, or null if the user gave none. */
   readonly reason: string | null;
   /** Duration of the drain, or null if none was given. */
   readonly forMs: number | null;
 }
 
 /**
- * Builds the drain requests. A realserver that is already drained on every director is skipped, so that the drain keeps
- * its original requester and end time. It is not skipped if a new reason or duration is given.
+ * Builds the drain requests for the agents. A realserver that is already drained on every director is skipped, so that
+ * the existing drain keeps its original requester and end time. However, the realserver is not skipped if a new reason
+ * or duration is given.
  */
 export function buildDrainBodies(
   states: readonly AgentState[],

@@ -30,11 +30,14 @@ export interface DrainOptions {
   readonly owner: string;
   /** Services in which the drain waits for persistent clients. */
   readonly persistent: ReadonlySet<string>;
-  /** How long to wait for connections to end, or null not to wait. */
+  /** How long to wait for connections to end. If null, lvsctl does not wait. */
   readonly waitMs: number | null;
   readonly doing: (realserver: string, what: string) => void;
   readonly stopping: () => boolean;
-  /** @default the system clock */
+  /**
+   * The clock for polling.
+   * @default the system clock
+   */
   readonly time?: PollClock;
 }
 
@@ -42,7 +45,8 @@ export interface RealserverDrainResult {
   readonly realserver: string;
   readonly services: readonly string[];
   /**
-   * - drained: the weight is 0, and lvsctl did not wait.
+   * The result of draining the realserver:
+   * - drained: the weight is 0, and lvsctl did not wait for connections to end.
    * - empty: no connections remain.
    * - timeout, interrupted: connections remain, and the realserver stays drained.
    * - ended: the drain was removed or has expired.
@@ -59,7 +63,10 @@ export interface DrainResult {
   readonly failures: readonly DirectorFailure[];
 }
 
-/** Director failures are returned, not thrown. The drain continues on the other directors. */
+/**
+ * Drains the realservers on all directors. If a director fails, the drain continues on the other directors. The failure
+ * is returned, not thrown.
+ */
 export async function drain(options: DrainOptions): Promise<DrainResult> {
   const { targets, requests, owner, persistent, doing, time = SYSTEM_POLL_CLOCK } = options;
   const broadcast = new DirectorBroadcast(options.directors, time);
@@ -94,14 +101,14 @@ export async function drain(options: DrainOptions): Promise<DrainResult> {
 }
 
 /**
- * Returns the outcome when no director responds any more. This is expected after a second Ctrl-C, which closes every
- * connection.
+ * Returns the outcome of a drain for the case that no director responds any more. This case is expected after a second
+ * Ctrl-C, which closes every connection.
  */
 function getOutcomeWithoutDirectors({ stopping }: DrainOptions): RealserverDrainResult['outcome'] {
   return stopping() ? 'interrupted' : 'unknown';
 }
 
-/** Returns null while the drain is still in progress. */
+/** Returns the outcome of a realserver's drain, or null while the drain is still in progress. */
 function getDrainOutcome(
   { isUndrained, isEmpty }: DrainProgress,
   elapsedMs: number,
@@ -115,7 +122,10 @@ function getDrainOutcome(
   return elapsedMs >= waitMs ? 'timeout' : null;
 }
 
-/** Records a failure for each director whose kernel does not show weight 0 in time. That director is still polled. */
+/**
+ * Waits until the drained realservers have weight 0 in the kernel of every director. If this takes too long on a
+ * director, a failure is recorded, but that director is still polled.
+ */
 async function waitForZeroWeight(
   broadcast: DirectorBroadcast,
   subjects: readonly DrainTarget[],

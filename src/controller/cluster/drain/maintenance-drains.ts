@@ -1,12 +1,12 @@
 /**
  * Identifies the drains that `lvsctl maintain` created, by a prefix in their reason text. The next maintenance run,
- * `lvsctl status` and `lvsctl undrain` use this to recognise drains left by a killed run. Two maintenance runs never
- * overlap, because each holds the cluster lock. Does no I/O.
+ * `lvsctl status` and `lvsctl undrain` use this prefix to recognise drains left by a killed run. A new maintenance run
+ * never finds the drains of another active run, because each run holds the cluster lock. Does no I/O.
  */
 import type { AgentState, OverrideState } from '../../../model/status/agent-state.ts';
 
 const MAINTENANCE_REASON_PREFIX = 'lvsctl maintain: ';
-/** The longest reason that agents accept. */
+/** The maximum length of a drain's reason text that agents accept. */
 const MAX_REASON_LENGTH = 200;
 
 export function formatMaintenanceReason(what: string): string {
@@ -20,9 +20,12 @@ function isMaintenanceDrain({ reason, weight }: OverrideState): boolean {
 }
 
 export interface DrainOwnership {
-  /** The services that maintenance has drained: null for all services, empty for none. */
+  /**
+   * The services in which `lvsctl maintain` has drained the realserver. null means all services, and an empty list
+   * means none.
+   */
   readonly ours: readonly string[] | null;
-  /** Overrides that were not placed by maintenance. */
+  /** The realserver's weight overrides that `lvsctl maintain` did not create. */
   readonly others: readonly OverrideState[];
 }
 
@@ -34,7 +37,7 @@ export function getDrainOwnership(states: readonly AgentState[], realserver: str
   return { ours, others: known.filter((candidate) => !isMaintenanceDrain(candidate)) };
 }
 
-/** Returns one maintenance drain for each realserver that has any. */
+/** Returns the drains that `lvsctl maintain` created, at most one for each realserver. */
 export function findMaintenanceDrains(states: readonly AgentState[]): OverrideState[] {
   const marked = states.flatMap(({ overrides }) => overrides.filter(isMaintenanceDrain));
   return [...new Map(marked.map((item) => [item.realserver, item])).values()];

@@ -20,9 +20,9 @@ export interface DrainProgress {
 }
 
 /**
- * Computes the progress of a drain. Connection entries in every state count, because UDP entries are always inactive
- * and a client may reuse its port during FIN_WAIT and TIME_WAIT. Synced entries on a BACKUP count too, because the
- * BACKUP can become MASTER at any time.
+ * Computes the progress of a drain from the remaining connection entries. Inactive entries count too, because UDP
+ * entries are always inactive and a client may reuse its port during FIN_WAIT and TIME_WAIT. Entries that were synced
+ * to a BACKUP also count, because the BACKUP can become MASTER at any time.
  */
 export function getDrainProgress(
   target: DrainTarget,

@@ -5,7 +5,7 @@
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DrainRequest, DrainTarget } from './drain-plan.ts';
 
-/** Returns the requested names for which some director has an override. */
+/** Returns the requested realservers that still have a weight override on at least one director. */
 export function findFormerRealservers(states: readonly AgentState[], { names, services }: DrainRequest): DrainTarget[] {
   const drained = new Set(states.flatMap(({ overrides }) => overrides.map(({ realserver }) => realserver)));
   const found = names.filter((name) => drained.has(name));

@@ -18,13 +18,19 @@ export interface UndrainOptions {
    */
   readonly services: readonly (string | null)[] | null;
   readonly directors: ReadonlyMap<string, DirectorAgent>;
-  /** @default the system clock */
+  /**
+   * The clock for polling.
+   * @default the system clock
+   */
   readonly time?: PollClock;
 }
 
 export interface RealserverUndrainResult {
   readonly realserver: string;
-  /** The current weight by service. It is 0 if checks are failing or slow start has just begun. */
+  /**
+   * The realserver's current weight, by service name. A weight is 0 if health checks are failing or slow start has just
+   * begun.
+   */
   readonly weights: Readonly<Record<string, number>>;
 }
 
@@ -33,7 +39,7 @@ export interface UndrainResult {
   readonly failures: readonly DirectorFailure[];
 }
 
-/** Director failures are returned, not thrown. */
+/** Undrains the realservers on all directors. Failures of directors are returned, not thrown. */
 export async function undrain({
   targets,
   also = [],

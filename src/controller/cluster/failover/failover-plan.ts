@@ -8,8 +8,10 @@ import type { Endpoint } from '../../host/facts/established-connections.ts';
 
 export interface FailoverRequest {
   /**
-   * The instance to move. If null, `back` moves all instances, and `to` moves all instances that run on that director.
-   * Without either option, the topology must have only one instance or sync group.
+   * The VRRP instance to move. If null, the choice depends on the other fields:
+   * - With `back`, all instances move.
+   * - With `to`, all instances that the director named in `to` runs move.
+   * - With neither field, the topology must have only one instance or sync group.
    */
   readonly instance: string | null;
   readonly to: string | null;
@@ -25,17 +27,20 @@ export interface FailoverMove {
   /** The other directors, which must be prevented from becoming MASTER during the move. */
   readonly others: readonly string[];
   /**
-   * DR and TUN listeners. The new MASTER forwards their existing connections to the old MASTER until those connections
-   * are synced.
+   * The listeners of the affected DR and TUN services. The new MASTER forwards existing connections of these listeners
+   * to the old MASTER until the connections are synced.
    */
   readonly relayed: readonly Endpoint[];
-  /** NAT listeners. A connection that is not synced to the successor is lost. */
+  /**
+   * The listeners of the affected NAT services. A connection to one of these listeners is lost unless it has been
+   * synced to the new MASTER.
+   */
   readonly translated: readonly Endpoint[];
 }
 
 export interface FailoverPlan {
   readonly moves: readonly FailoverMove[];
-  /** One message for each instance that is already on the requested director. */
+  /** One message for each instance whose MASTER is already the requested director. */
   readonly notes: readonly string[];
 }
 
@@ -53,7 +58,10 @@ export class FailoverRefusedError extends Error {
   }
 }
 
-/** @throws FailoverRefusedError */
+/**
+ * Decides which VRRP instances move between which directors.
+ * @throws FailoverRefusedError
+ */
 export function planFailover(config: Config, views: readonly DirectorView[], request: FailoverRequest): FailoverPlan {
   validateFailoverRequest(config, request);
   for (const { director, silence, foreign } of views) {
@@ -134,7 +142,10 @@ function canBecomeMaster(group: InstanceGroup, director: string): boolean {
   return group.some((config) => runsInstance(config, director));
 }
 
-/** Returns the move, or a note that explains why none is needed. */
+/**
+ * Plans the failover of one instance or sync group. Returns the planned move, or a note that explains why no move is
+ * needed.
+ */
 function planGroup(
   config: Config,
   views: readonly DirectorView[],
@@ -179,8 +190,8 @@ function findMaster(group: InstanceGroup, states: ReadonlyMap<string, AgentState
 }
 
 /**
- * Returns the BACKUP with the highest priority among those that can take over. If none can, returns the BACKUP with the
- * highest priority, so that the caller reports why it cannot take over.
+ * Chooses the next MASTER: the BACKUP with the highest priority among those that can take over. If no BACKUP can take
+ * over, returns the BACKUP with the highest priority, so that the caller can report what blocks that director.
  */
 function chooseSuccessor(group: InstanceGroup, states: ReadonlyMap<string, AgentState>, from: string): string {
   const [first] = group;
@@ -210,8 +221,8 @@ function checkSuccessor(
 }
 
 /**
- * Returns hints on how to release the holds that prevent a director from becoming MASTER. Holds that the agent placed
- * itself are omitted.
+ * Returns hints on how to release the holds on a director. A hold prevents the director from becoming MASTER. Holds
+ * that the agent placed itself are omitted.
  */
 function buildHoldHints(state: AgentState | undefined, director: string, name: string): string[] {
   const held = (state?.holds ?? []).filter(

@@ -28,12 +28,12 @@ import type { FailoverMove } from './failover-plan.ts';
 const TAKEOVER_TIMEOUT_MS = 20_000;
 const HOLD_MS = 30_000;
 /**
- * The owner name on the holds with which this command keeps directors BACKUP. Holds with another owner name are not
- * released.
+ * The owner name for the holds that this command places. A hold prevents a director from becoming MASTER. The command
+ * does not release holds that have another owner name.
  */
 const HOLD_OWNER = 'lvsctl failover';
 const POLL_MS = 200;
-/** Maximum lag of connection sync (the kernel buffers entries for 2 s). */
+/** How long to wait for IPVS connection sync to catch up. The kernel buffers sync entries for 2 s. */
 const SYNC_TIMEOUT_MS = 5_000;
 const SYNC_POLL_MS = 500;
 /** Time for the last buffered sync messages of the old MASTER to reach the successor. */
@@ -46,29 +46,35 @@ export interface HandOverOptions {
   /** All addresses of the old MASTER to which the new MASTER may forward packets of existing connections. */
   readonly oldAddresses: readonly Address[];
   /**
-   * How long to wait for connections to be synced to the successor. With 0, the agents finish the hand-over on their
-   * own.
+   * How long to wait for connections to be synced to the new MASTER. With 0, lvsctl does not wait, and the agents
+   * finish the hand-over by themselves.
    */
   readonly waitMs: number;
   /** Asks whether to continue with a hand-over that would lose this many NAT connections. */
   readonly mayLose: (connections: number) => Promise<boolean>;
   readonly doing: (director: string, what: string) => void;
   readonly stopping: () => boolean;
-  /** @default the system clock */
+  /**
+   * The clock for polling.
+   * @default the system clock
+   */
   readonly time?: PollClock;
 }
 
 export type HandOverResult =
   /**
-   * `left` counts connections that only the old MASTER has. It is null if they were not counted or were too many to
-   * list.
+   * The hand-over succeeded. `left` is the number of connections that only the old MASTER has. `left` is null if these
+   * connections were not counted or were too many to list.
    */
   | { readonly outcome: 'done'; readonly seconds: number; readonly left: number | null; readonly lost: number }
-  /** The loss of connections was not confirmed, so nothing was changed. */
+  /** The hand-over would lose connections and the operator did not accept this loss, so nothing was changed. */
   | { readonly outcome: 'refused'; readonly lost: number }
   | { readonly outcome: 'failed'; readonly message: string };
 
-/** @throws HostError, ConnectionFailure */
+/**
+ * Moves the MASTER role from one director to another.
+ * @throws HostError, ConnectionFailure
+ */
 export async function handOver(options: HandOverOptions): Promise<HandOverResult> {
   const { move, mayLose } = options;
   const lost = move.translated.length === 0 ? 0 : await waitForConnectionSync(options);
@@ -85,8 +91,8 @@ export async function handOver(options: HandOverOptions): Promise<HandOverResult
 }
 
 /**
- * Waits for NAT connections to be synced to the successor. NAT replies go to the gateway address, which also moves to
- * the successor, so a connection that is not synced is lost.
+ * Waits for NAT connections to be synced to the next MASTER. A connection that is not synced is lost, because
+ * realservers send their replies to the gateway address, which also moves to the next MASTER.
  * @returns the number of connections that are still not synced
  */
 async function waitForConnectionSync({
@@ -108,7 +114,10 @@ async function waitForConnectionSync({
   }
 }
 
-/** @returns a function that releases the holds */
+/**
+ * Prevents the other BACKUPs from becoming MASTER during the hand-over.
+ * @returns a function that allows them to become MASTER again
+ */
 async function holdOtherBackups({ move, directors }: HandOverOptions): Promise<() => Promise<void>> {
   const others = move.others.map((name) => getAgent(directors, name));
   const postToAll = (path: string, more: object) =>
@@ -161,7 +170,10 @@ function describeSuccessorState(state: AgentState, name: string): string {
   return `${state.director} is ${instance.state} (${why})`;
 }
 
-/** @returns the number of connections that only the old MASTER has at the end, or null if they cannot be counted */
+/**
+ * Waits until the connections that the new MASTER forwards to the old MASTER have been synced to the new MASTER.
+ * @returns the number of connections that only the old MASTER has at the end, or null if they cannot be counted
+ */
 async function waitForRelayedConnections(options: HandOverOptions): Promise<number | null> {
   const { move, directors, oldAddresses, waitMs, doing, stopping, time = SYSTEM_POLL_CLOCK } = options;
   const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
@@ -187,8 +199,9 @@ async function waitForRelayedConnections(options: HandOverOptions): Promise<numb
 }
 
 /**
- * Keeps only the connections that were unsynced at every poll. The other connections were handled by the successor and
- * have ended there. The old MASTER still lists them only because their end has not been synced to it yet.
+ * Returns the connections that were unsynced at this poll and at every earlier poll. A connection that appears as
+ * unsynced only later was handled by the new MASTER and has ended there. The old MASTER still lists such a connection
+ * only because the sync message about its end has not arrived yet.
  */
 function intersectWithPrevious(now: readonly string[], before: readonly string[] | undefined): readonly string[] {
   if (before === undefined) return now;

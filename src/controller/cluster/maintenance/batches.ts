@@ -8,14 +8,14 @@ import { findMaintenanceDrains } from '../drain/maintenance-drains.ts';
 
 export interface MaintainedHost {
   readonly name: string;
-  /** The drain target, or null if the host is not a realserver. */
+  /** The realserver name and the services in which to drain this host, or null if the host is not a realserver. */
   readonly drainTarget: DrainTarget | null;
   readonly isDirector: boolean;
 }
 
 /**
- * Matches Ansible host patterns against host names, topology groups, and the groups `directors` and `realservers`.
- * Realservers are returned before directors.
+ * Returns the hosts that match the Ansible host patterns, with realservers before directors. A pattern can match host
+ * names, topology groups, and the groups `directors` and `realservers`.
  * @throws UnknownNamesError
  */
 export function selectMaintenanceHosts(
@@ -53,7 +53,7 @@ function createUnknownNamesError(
 }
 
 export interface NextBatch {
-  /** Empty if no host may be taken out of service now. */
+  /** The hosts in the batch. Empty if no host may be taken out of service now. */
   readonly hosts: readonly MaintainedHost[];
   /** The reasons why the batch is empty or smaller than requested. */
   readonly objections: readonly string[];
@@ -86,7 +86,7 @@ export interface BatchPreview {
   readonly objections: readonly string[];
 }
 
-/** Returns the batches, assuming that every host comes back healthy. */
+/** Predicts the batches of a maintenance run, assuming that every host is healthy after its maintenance. */
 export function previewBatches(
   config: Config,
   states: readonly AgentState[],

@@ -1,16 +1,20 @@
 /**
  * POSIX sh scripts that run a command detached from the SSH connection. The command's output and exit status are stored
  * in a work folder on the host's disk. With these files, lvsctl can tell whether the host rebooted, the connection was
- * lost or lvsctl itself was killed. The next run can also see what was done. The first argument of each script is the
- * work folder.
+ * lost or lvsctl itself was killed. The next lvsctl run can also see whether the command has completed. The first
+ * argument of each script is the work folder.
  */
 
-/** Readable only by root, because command output may be sensitive. */
+/**
+ * The folder on a host that stores the maintenance command's output and exit status. Only root can read the folder,
+ * because the output may be sensitive.
+ */
 export const WORK_FOLDER = '/var/lib/lvsctl/maintenance';
 
 /**
- * Defines a shell function that tests whether the command is still running. It also compares the process start time
- * (field 22 of /proc/PID/stat, proc(5)), because process IDs are reused. State Z means that the process has exited.
+ * Defines a shell function that tests whether the maintenance command is still running. Because process IDs are reused,
+ * the function also compares the process start time (field 22 of /proc/PID/stat, proc(5)). A process in state Z counts
+ * as exited.
  */
 const ALIVE_FUNCTION = `alive() {
   [ -r "$d/process" ] && read -r pid started <"$d/process" && [ -r "/proc/$pid/stat" ] && read -r v <"/proc/$pid/stat" || return 1
@@ -19,23 +23,26 @@ const ALIVE_FUNCTION = `alive() {
 }`;
 
 /**
- * Defines a shell function that tests whether COMMAND succeeded within the last day. A stored result can only come from
- * an interrupted run, because a complete run deletes the results.
+ * Defines a shell function that tests whether the given command succeeded within the last day. A stored result can only
+ * come from an interrupted maintenance run, because a complete run deletes the results.
  */
 const WAS_DONE_FUNCTION = `same() { [ -r "$d/command" ] && [ "$(cat "$d/command")" = "$1" ]; }
 was_done() {
   [ -r "$d/status" ] && read -r status at <"$d/status" && [ "$status" = 0 ] && [ $(($2 - at)) -lt 86400 ] && same "$1"
 }`;
 
-/** Arguments: COMMAND NOW. Prints `done` if the command does not need to run again. */
+/**
+ * A script that prints `done` if the command does not need to run again. Its arguments are the work folder, the
+ * command, and the current time in epoch seconds.
+ */
 export const IS_FINISHED_SCRIPT = `d=$1
 shift
 ${WAS_DONE_FUNCTION}
 if was_done "$1" "$2"; then echo done; fi`;
 
 /**
- * Arguments: COMMAND NOW. Writes the files that START_SCRIPT would leave after the command has succeeded, without
- * running the command.
+ * A script that marks the command as successful without running it. The script writes the files that START_SCRIPT
+ * leaves after a success. Its arguments are the work folder, the command, and the current time in epoch seconds.
  */
 export const MARK_DONE_SCRIPT = `d=$1
 shift
@@ -43,8 +50,9 @@ umask 077
 rm -rf "$d" && mkdir -p "$d" && printf '%s' "$1" >"$d/command" && printf '0 %s\\n' "$2" >"$d/status"`;
 
 /**
- * Arguments: COMMAND NOW. Starts the command unless it is already running or done. Prints `begun`, `runs` or `done`. If
- * a different command is running, prints `busy` and that command.
+ * A script that starts the command, unless the command is already running or done. Its arguments are the work folder,
+ * the command, and the current time in epoch seconds. The script prints `begun` (started now), `runs` (already running)
+ * or `done`. If a different command is running, the script prints `busy` and that command.
  */
 export const START_SCRIPT = `d=$1
 shift
@@ -74,8 +82,11 @@ printf '%s %s\\n' "$1" "\${23:-0}" >"$d/process"
 echo begun`;
 
 /**
- * Argument: OFFSET. Prints one line with the boot ID, the exit status or `-`, whether the command is running, whether
- * the host is shutting down, and the new output offset. The output from byte OFFSET follows.
+ * A script that reports the status and the new output of the command. Its arguments are the work folder and a byte
+ * offset in the output.
+ *
+ * The first printed line contains the boot ID, the exit status or `-`, whether the command is running, whether the host
+ * is shutting down, and the new offset. The command's output from the given offset follows.
  */
 export const POLL_SCRIPT = `d=$1
 shift
@@ -95,7 +106,7 @@ size=$1
 echo "$boot $status $runs $going $((size))"
 [ "$size" -le "$1" ] || tail -c "+$(($1 + 1))" "$d/output" | head -c "$((size - $1))"`;
 
-/** Deletes the work folder after a complete run, unless a command is still running. */
+/** A script that deletes the work folder after a complete maintenance run, unless a command is still running. */
 export const CLEAN_UP_SCRIPT = `d=$1
 shift
 ${ALIVE_FUNCTION}
@@ -109,7 +120,7 @@ export interface CommandStatus {
   /** Whether the host is shutting down or has a shutdown scheduled. */
   readonly isGoingDown: boolean;
   readonly output: string;
-  /** The output offset for the next poll. */
+  /** The byte offset in the command's output at which the next poll continues. */
   readonly position: number;
 }
 
@@ -135,7 +146,10 @@ export type CommandState =
   /** The command was killed, or the host lost power while it ran. */
   | { readonly kind: 'broken-off'; readonly hasRebooted: boolean };
 
-/** @param bootId - the host's boot ID when the command started */
+/**
+ * Interprets the polled status of the maintenance command, taking into account whether the host has rebooted.
+ * @param bootId - the host's boot ID when the command started
+ */
 export function classifyCommandStatus(
   { bootId: now, status, isRunning, isGoingDown }: CommandStatus,
   bootId: string,

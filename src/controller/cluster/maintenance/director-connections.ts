@@ -74,7 +74,10 @@ export class SshDirectorConnections implements DirectorConnections {
     for (const { failure } of this.#polled) if (failure !== null) throw new FatalHostError(failure);
   }
 
-  /** @throws LockHeldError, HostError, ConnectionFailure */
+  /**
+   * Acquires the cluster lock on all connected directors.
+   * @throws LockHeldError, HostError, ConnectionFailure
+   */
   async lock(holder: LockHolder, options: LockOptions): Promise<void> {
     const connections = this.#polled.flatMap(({ connection }) => connection ?? []);
     this.#locks.set('', await acquireLock(connections, holder, options));
@@ -84,7 +87,7 @@ export class SshDirectorConnections implements DirectorConnections {
   async views(): Promise<DirectorView[]> {
     await this.#reconnect();
     const views = await pollDirectors(this.#polled);
-    // The poll has revealed a broken connection, so reconnect and poll again.
+    // If the poll has revealed a broken connection, reconnect and poll again.
     if (!this.#polled.some(({ connection }) => connection === null)) return views;
     await this.#reconnect();
     return pollDirectors(this.#polled);

@@ -13,7 +13,7 @@ export interface MaintenanceDrainOptions {
   readonly config: Config;
   readonly connections: DirectorConnections;
   readonly owner: string;
-  /** Describes the work. It becomes part of the drain reason. */
+  /** A description of the maintenance work. This text becomes part of the reason that is stored with the drain. */
   readonly what: string;
   /** How long to wait for connections to end. If null, the `drain.timeout` of the services is used. */
   readonly timeoutMs: number | null;
@@ -22,7 +22,10 @@ export interface MaintenanceDrainOptions {
   readonly time: PollClock;
 }
 
-/** @returns null once no connections remain, otherwise the reason why the drain did not complete */
+/**
+ * Drains the realservers and waits for their connections to end.
+ * @returns null once no connections remain, otherwise the reason why the drain did not complete
+ */
 export async function drainForMaintenance(
   options: MaintenanceDrainOptions,
   targets: readonly DrainTarget[],
@@ -53,7 +56,8 @@ export async function drainForMaintenance(
       time,
     });
     const notEmpty = realservers.find(({ outcome }) => outcome !== 'empty');
-    // A director that failed during the drain may still be sending traffic, so retry until all respond.
+    // A director that failed during the drain may still be sending traffic to the realservers, so retry until all
+    // directors respond.
     if (notEmpty === undefined && failures.length === 0) return null;
     if (notEmpty !== undefined && notEmpty.outcome !== 'unknown') return describeIncompleteDrain(notEmpty, waitMs);
     if (time.now() > deadline) return failures[0]?.message ?? 'no director is responding';

@@ -23,6 +23,7 @@ export interface EvacuationOptions {
 }
 
 /**
+ * Moves all MASTER roles of a director to other directors.
  * @returns null once the director carries no traffic; otherwise the reason why it must stay in service, with hints for
  * the operator
  */
@@ -82,7 +83,10 @@ function findInstanceWithoutMaster(config: Config, views: readonly DirectorView[
     : { why: `cannot take ${director} out of service: no other director is MASTER of ${orphan.name}`, hints: [] };
 }
 
-/** Returns why the director could not become MASTER of all its instances, or null if it has recovered. */
+/**
+ * Checks that the director is able to become MASTER of all its instances after maintenance. Returns null if so,
+ * otherwise a description of the problem.
+ */
 export function findDirectorProblem(config: Config, views: readonly DirectorView[], director: string): string | null {
   const states = new Map(views.flatMap((view) => (view.state === null ? [] : [[view.director, view.state] as const])));
   const view = views.find((directorView) => directorView.director === director);

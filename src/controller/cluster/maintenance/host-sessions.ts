@@ -14,7 +14,7 @@ export function getEpochSeconds(): string {
   return String(Math.floor(Date.now() / 1000));
 }
 
-/** A connection to one host that is reopened on demand after it breaks. */
+/** An SSH connection to one host. If the connection breaks, it is reopened when it is next needed. */
 export class HostSession {
   readonly host: string;
   readonly #target: HostConnection | undefined;
@@ -23,7 +23,10 @@ export class HostSession {
   readonly #abort: { readonly signal?: AbortSignal };
   #connection: Connection | null = null;
 
-  /** @param abort - its signal cancels pending operations */
+  /**
+   * Creates a session for one host. The connection is opened on first use.
+   * @param abort - its signal cancels pending operations
+   */
   constructor(
     host: string,
     target: HostConnection | undefined,
@@ -38,7 +41,10 @@ export class HostSession {
     this.#folder = folder;
   }
 
-  /** @returns the script's standard output */
+  /**
+   * Runs a shell script on the host, connecting first if necessary.
+   * @returns the script's standard output
+   */
   async run(script: string, ...args: readonly string[]): Promise<string> {
     if (this.#target === undefined) throw new HostError(this.host, 'no SSH connection settings for this host');
     this.#connection ??= await this.#connect(this.#target, { ...this.#abort, connectTimeoutMs: CONNECT_TIMEOUT_MS });
@@ -69,7 +75,10 @@ export class HostSessions {
   readonly #connect: Connect;
   readonly #folder: string;
 
-  /** @param folder - the folder on the hosts that holds the completion records */
+  /**
+   * Prepares the SSH sessions for the hosts under maintenance.
+   * @param folder - the folder on the hosts for the files that mark the work as done
+   */
   constructor(hosts: ReadonlyMap<string, HostConnection>, connect: Connect, folder = WORK_FOLDER) {
     this.#hosts = hosts;
     this.#connect = connect;
@@ -94,7 +103,10 @@ export class HostSessions {
   }
 }
 
-/** @param work - a string that uniquely identifies the work */
+/**
+ * Returns the functions that check and delete the files that mark the maintenance work as done on the hosts.
+ * @param work - a string that uniquely identifies the work
+ */
 export function createCompletionRecords(
   work: string,
   sessions: HostSessions,
@@ -112,7 +124,10 @@ export function createCompletionRecords(
   };
 }
 
-/** Writes the completion record for work that does not write one itself, such as a playbook. */
+/**
+ * Writes the files that mark the maintenance work as done on the hosts. This is needed for work that does not write
+ * these files itself, such as a playbook.
+ */
 export async function recordCompletion(work: string, names: readonly string[], sessions: HostSessions): Promise<void> {
   await sessions.each(names, (session) => session.run(MARK_DONE_SCRIPT, work, getEpochSeconds()).catch(() => ''));
 }

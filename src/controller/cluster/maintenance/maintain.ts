@@ -1,6 +1,7 @@
 /**
- * Runs rolling maintenance. For each batch of hosts, it drains the hosts on every director and runs the work. It then
- * waits until every director sees the hosts as healthy, and undrains them.
+ * Runs rolling maintenance. For each batch of hosts, lvsctl drains the hosts on every director and runs the maintenance
+ * work (a command or a playbook). lvsctl then waits until every director sees the hosts as healthy, and undrains the
+ * hosts.
  *
  * No new batch starts once more than `maxFail` hosts have failed, for any reason. A host whose work failed stays
  * drained. A host whose work never started is undrained.
@@ -26,8 +27,9 @@ export interface MaintenanceOptions {
   readonly serial: readonly BatchSize[];
   readonly maxFail: number;
   /**
-   * The timeout for each wait. If null, these defaults apply: the services' `drain.timeout` for draining, 30 minutes
-   * for the work, and 5 minutes for health checks.
+   * The timeout for each of the three waits: for draining, for the maintenance work, and for health checks. If null,
+   * the defaults are the services' `drain.timeout` for draining, 30 minutes for the work, and 5 minutes for health
+   * checks.
    */
   readonly timeoutMs: number | null;
   readonly reporter: MaintenanceReporter;
@@ -48,7 +50,10 @@ export interface MaintenanceReporter {
 
 export interface HostMaintenanceResult {
   readonly host: string;
-  /** `left` means that lvsctl stopped waiting, and the command may still be running. */
+  /**
+   * The result of the maintenance on this host. `left` means that lvsctl stopped waiting, and the command may still be
+   * running.
+   */
   readonly outcome: 'done' | 'failed' | 'unhealthy' | 'left';
   readonly failure: HostFailure | null;
   readonly seconds: number;
@@ -77,7 +82,10 @@ const DEFAULT_HEALTH_TIMEOUT_MS = 300_000;
 const QUORUM_TIMEOUT_MS = 30_000;
 const POLL_MS = 1_000;
 
-/** Host and director failures are returned, not thrown. */
+/**
+ * Runs the maintenance on all selected hosts, one batch after another. Failures of hosts and directors are returned,
+ * not thrown.
+ */
 export async function maintain(run: MaintenanceOptions): Promise<MaintenanceResult> {
   const done = await findAlreadyFinished(run);
   let waiting = excludeFinished(run.hosts, done);
@@ -101,7 +109,7 @@ function excludeFinished(hosts: readonly MaintainedHost[], done: readonly HostMa
   return hosts.filter(({ name }) => !done.some(({ host }) => host === name));
 }
 
-/** Finds the hosts that an interrupted run has already finished and undrained. */
+/** Finds the hosts on which an interrupted earlier run has already completed the maintenance and removed the drain. */
 async function findAlreadyFinished({
   hosts,
   work,
@@ -172,7 +180,10 @@ function createPolicyStop(why: string, hints: readonly string[] = []): StopReaso
   return { kind: 'policy', why, hints };
 }
 
-/** Retries for a while, because a host that has just returned to service may not have its weight back yet. */
+/**
+ * Chooses the next batch of hosts. If no host can be taken out of service yet, retries for a while, because a host that
+ * has just returned to service may not have its weight back yet.
+ */
 async function waitForNextBatch(run: MaintenanceOptions, waiting: readonly MaintainedHost[], size: number) {
   const deadline = run.time.now() + QUORUM_TIMEOUT_MS;
   for (;;) {
@@ -184,7 +195,10 @@ async function waitForNextBatch(run: MaintenanceOptions, waiting: readonly Maint
   }
 }
 
-/** Drains the hosts and moves their MASTER roles away. Returns null once they carry no traffic. */
+/**
+ * Drains the hosts and moves their MASTER roles to other directors. Returns null once the hosts carry no traffic,
+ * otherwise the reason why the maintenance must stop.
+ */
 async function takeOutOfService(run: MaintenanceOptions, hosts: readonly MaintainedHost[]): Promise<StopReason | null> {
   const { config, connections, owner, timeoutMs, reporter, stopping, time } = run;
   const context = { config, connections, doing: reporter.doing, stopping, time };
@@ -230,7 +244,10 @@ async function returnToService(
   }
 }
 
-/** @returns null once the host is healthy on every director, or the remaining problem after a timeout or abort */
+/**
+ * Waits until the host is healthy after its maintenance.
+ * @returns null once every director sees the host as healthy, or the remaining problem after a timeout or abort
+ */
 async function waitUntilHealthy(run: MaintenanceOptions, host: MaintainedHost): Promise<string | null> {
   const { config, connections, time } = run;
   const deadline = time.now() + (run.timeoutMs ?? DEFAULT_HEALTH_TIMEOUT_MS);

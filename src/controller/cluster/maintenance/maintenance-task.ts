@@ -13,7 +13,7 @@ export interface MaintenanceWork {
   readonly what: string;
   /** Returns the hosts on which an interrupted run has already completed the work. */
   finished(hosts: readonly string[]): Promise<ReadonlySet<string>>;
-  /** Host failures are returned, not thrown. */
+  /** Performs the maintenance work on the hosts. Failures of hosts are returned, not thrown. */
   perform(hosts: readonly string[], context: WorkContext): Promise<ReadonlyMap<string, WorkResult>>;
   /** Deletes the files that mark the work as done on the hosts. Called after a complete run. */
   forget(hosts: readonly string[]): Promise<void>;

@@ -5,9 +5,9 @@ import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DrainTarget } from '../drain/drain-plan.ts';
 
 /**
- * Returns why the realserver is not confirmed healthy, or null if all its checks have passed since the work ended. A
- * check that never failed may still show a result from before the work. It therefore counts only after a new probe has
- * had time to finish.
+ * Returns why the realserver is not confirmed healthy, or null if all its checks have passed since the maintenance work
+ * ended. A check that never failed may still show a result from before the work. Such a check therefore counts as
+ * passed only after a new probe has had time to finish.
  * @param backAtMs - when the work ended, by this director's clock
  */
 export function findHealthProblem(

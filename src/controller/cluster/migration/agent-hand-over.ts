@@ -14,7 +14,10 @@ import { getHostName, type MigrationContext } from './context.ts';
 /** How long to wait for connections to be synced to the successor. This normally takes at most about 10 s. */
 const CONNECTION_SYNC_TIMEOUT_MS = 30_000;
 
-/** @returns false on failure; after success the caller must still verify which director has the VIPs */
+/**
+ * Moves the MASTER roles of the migrating director to `successor`, which runs lvs-agent.
+ * @returns false on failure; after success the caller must still verify which director has the VIPs
+ */
 export async function handOverToAgent({ config, run, host }: MigrationContext, successor: HostRun): Promise<boolean> {
   const hosts = [host, successor];
   for (const hostRun of hosts) if (!(await refreshAgent(run, hostRun))) return false;
@@ -33,7 +36,7 @@ export async function handOverToAgent({ config, run, host }: MigrationContext, s
         oldAddresses: dips.map(({ address }) => address),
         directors: new Map(agents.map((agent) => [agent.name, agent])),
         waitMs: CONNECTION_SYNC_TIMEOUT_MS,
-        // Accept lost connections without prompting: the migration has already been confirmed.
+        // Accept the loss of connections without prompting, because the operator has already confirmed the migration.
         mayLose: async () => true,
         doing: (director, what) => reportActivity(run, byName.get(director) ?? host, what),
         stopping: run.stopping,

@@ -29,7 +29,10 @@ export interface MigrationContext {
   readonly host: HostRun;
   /** All other directors that could be read. */
   readonly others: readonly HostRun[];
-  /** How long to wait for a role change. @default derived from the VRRP timers */
+  /**
+   * How long to wait for the VIPs to move to another director.
+   * @default derived from the VRRP timers
+   */
   readonly waitMs?: number;
 }
 
@@ -49,7 +52,7 @@ export function formatMovingInstances({ migration }: MigrationContext): string {
   return migration.moving.join(' and ');
 }
 
-/** Returns the run with its configuration generation increased by `by`. */
+/** Returns a copy of `run` in which the generation number of the configuration is increased by `by`. */
 export function advanceGeneration(run: Run, by: number): Run {
   return { ...run, shared: { ...run.shared, generation: run.shared.generation + by } };
 }

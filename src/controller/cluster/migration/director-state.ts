@@ -32,9 +32,9 @@ export function getMigrationState(config: Config, director: string, facts: HostF
 const NON_ARP_DEVICES: readonly string[] = ['lo', 'tunl0', GRE_DEVICE];
 
 /**
- * Returns the instances whose VIPs are on this director. It checks the addresses on the interfaces, which works for
- * both keepalived and lvs-agent. VIPs on lo and on tunnel devices are ignored, because the host has them as a
- * realserver.
+ * Returns the VRRP instances whose VIPs are on this director. The function checks the addresses on the interfaces,
+ * which works for both keepalived and lvs-agent. VIPs on `lo` and on tunnel devices are ignored, because the host has
+ * those addresses in its role as a realserver.
  */
 export function findHeldInstances(config: Config, director: string, { network }: Pick<HostFacts, 'network'>): string[] {
   const assigned = new Set(

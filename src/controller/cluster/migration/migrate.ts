@@ -1,7 +1,7 @@
 /**
  * Migrates one director. The VIPs first move to another director. Then lvs-agent replaces keepalived, or keepalived
  * replaces lvs-agent. The director that took over the VIPs returns to its normal configuration only when the migrated
- * director is ready. An interrupted run is not rolled back; the next run resumes it.
+ * director is ready. An interrupted migration is not rolled back, and the next `lvsctl migrate` resumes it.
  */
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import type { RunOutcome } from '../apply/apply.ts';
@@ -31,7 +31,10 @@ export async function migrate(initial: MigrationContext): Promise<RunOutcome> {
   return 'done';
 }
 
-/** A new agent needs the peer sync key that the directors share. */
+/**
+ * Adds the key that authenticates state sync between directors to the migration context, because a new agent needs this
+ * key.
+ */
 async function addExchangeKey(context: MigrationContext): Promise<MigrationContext | null> {
   const agents = context.others.filter(({ facts }) => facts.units[AGENT_UNIT]?.active);
   const run = await withExchangeKey(context.run, [context.host, ...agents]);
@@ -41,8 +44,9 @@ async function addExchangeKey(context: MigrationContext): Promise<MigrationConte
 function buildMigrationStages(context: MigrationContext): Stage[] {
   const { run, host, migration } = context;
   const raises = migration.way === 'raise';
-  // With the `raise` strategy, the successor's temporary configuration uses the current generation number plus one. The
-  // final configuration of both directors uses the current number plus two.
+  // With the `raise` strategy, the director that takes over the VIPs gets a temporary configuration with a higher
+  // priority. That configuration uses the current generation number plus one. The final configuration of both directors
+  // uses the current number plus two.
   const [raised, last] = [advanceGeneration(run, 1), raises ? advanceGeneration(run, 2) : run];
   const rest = { ...context, run: last };
   return [

@@ -24,8 +24,8 @@ import { withRaisedPriority } from './raise-priority.ts';
 
 /**
  * Makes the agent on another director take over the VIPs from this director's keepalived.
- * @param raisedRun - the run for the temporary configuration, in which that agent has a raised priority
- * @param finalRun - the run for the configuration with the normal priority
+ * @param raisedRun - the apply context for the temporary configuration, in which that agent has a raised priority
+ * @param finalRun - the apply context for the configuration with the normal priority
  */
 export async function preemptKeepalived(context: MigrationContext, raisedRun: Run, finalRun: Run): Promise<boolean> {
   const { config, run, host } = context;
@@ -95,8 +95,8 @@ function isMaster({ facts }: HostRun, instance: string): boolean {
 }
 
 /**
- * Checks that exactly one director has each instance's VIPs. It is also acceptable that no director has them, if they
- * may be on a director that could not be read or on a peer that lvsctl does not manage.
+ * Checks that exactly one director has each instance's VIPs. The check also passes if no director has the VIPs,
+ * provided that they may be on a director that could not be read or on a peer that lvsctl does not manage.
  */
 export async function verifySingleMaster(context: MigrationContext): Promise<boolean> {
   const { config, run, host, others } = context;

@@ -12,9 +12,9 @@ export interface MigrationRequest {
   /** The director to migrate. */
   readonly director: string;
   readonly back: boolean;
-  /** Continue even if no other director can take over the VIPs. */
+  /** Whether to continue even if no other director can take over the VIPs. */
   readonly partial: boolean;
-  /** All directors that could be read. */
+  /** The migration states of all directors whose state could be read. */
   readonly sides: readonly DirectorMigrationState[];
   /** Directors that could not be read. */
   readonly unread: readonly string[];
@@ -25,12 +25,12 @@ export interface MigrationRequest {
 }
 
 /**
- * How the VIPs leave the director.
- * - `none`: it has no VIPs to move.
- * - `raise`: another agent preempts it (make before break).
- * - `yield`: its own agent steps down.
- * - `stop`: keepalived releases them when it stops, and a peer takes over.
- * - `alone`: no other director is available.
+ * How the VIPs leave the director that is being migrated.
+ * - `none`: the director has no VIPs to move.
+ * - `raise`: the agent on another director preempts it, and adds the VIPs before this director removes them.
+ * - `yield`: the director's own agent steps down.
+ * - `stop`: keepalived releases the VIPs when it stops, and a peer takes over.
+ * - `alone`: no other director is available to take over.
  */
 export type MigrationStrategy = 'none' | 'raise' | 'yield' | 'stop' | 'alone';
 
@@ -40,7 +40,7 @@ export interface MigrationPlan {
   readonly way: MigrationStrategy;
   /** The instances whose VIPs the director currently has. */
   readonly moving: readonly string[];
-  /** The successor that takes over these instances, or null if there is none or it is unknown. */
+  /** The director that takes over the instances in `moving`, or null if there is no such director or it is unknown. */
   readonly taker: string | null;
   /** Whether the migration is already complete. */
   readonly done: boolean;
@@ -76,7 +76,7 @@ function isDone(
   { speaks, wasKeepalived }: DirectorMigrationState,
 ): boolean {
   if (back ? speaks !== 'keepalived' || wasKeepalived : speaks !== 'agent') return false;
-  // All agents must also have the final configuration.
+  // The migration is complete only if all agents also have the final configuration.
   return sides.every((state) => state.speaks !== 'agent' || state.configHash === configHash);
 }
 

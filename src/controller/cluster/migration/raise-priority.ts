@@ -9,8 +9,9 @@ import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 export const TAKEOVER_PRIORITY = 254;
 
 /**
- * Raises the director's priority in all its instances. The result is therefore always the same, so the next run can
- * recognise by its hash a configuration that an interrupted run left behind.
+ * Returns the configuration with the director's priority raised in all its instances. Because all instances are
+ * changed, the result is always the same. The next run can therefore recognise this configuration by its hash, if an
+ * interrupted run left it behind.
  */
 export function withRaisedPriority(config: Config, director: string): Config {
   return { ...config, instances: config.instances.map((instance) => raisePriority(instance, director)) };
@@ -26,7 +27,10 @@ function raisePriority(instance: InstanceConfig, director: string): InstanceConf
   return { ...instance, speakers, preempt: true, preemptDelayMs: 0 };
 }
 
-/** Whether the director's priority is below the takeover priority. */
+/**
+ * Whether the director's priority is below TAKEOVER_PRIORITY, so that an agent with that priority can preempt the
+ * director.
+ */
 export function canBePreempted(instance: InstanceConfig, director: string): boolean {
   return (instance.speakers.find((speaker) => speaker.director === director)?.priority ?? 0) < TAKEOVER_PRIORITY;
 }

@@ -35,7 +35,7 @@ const POLL_MS = 300;
  */
 const FIRST_RESULTS_TIMEOUT_MS = 180_000;
 
-/** Runs all steps except starting the agent. None of them disturbs a running keepalived. */
+/** Installs the agent on the director but does not start it. The installation does not disturb a running keepalived. */
 export async function installAgentFiles({ run, host }: MigrationContext): Promise<boolean> {
   const { steps } = planHostChanges(host.target.wanted, host.facts, buildHostContext(host.facts, run.shared));
   const first = steps.filter(({ name }) => name !== AGENT_STEP);
@@ -77,8 +77,8 @@ export async function startAgent({ run, host }: MigrationContext): Promise<boole
 }
 
 /**
- * Waits until every realserver has a first health check result. It waits longer than the VRRP process does at start-up,
- * because a realserver without a result would get no traffic if this director became MASTER now.
+ * Waits until every realserver has a first health check result. A realserver without a result would get no traffic if
+ * this director became MASTER now. This function therefore waits longer than the VRRP process does at start-up.
  */
 export async function waitForFirstCheckResults({ run, host }: MigrationContext): Promise<boolean> {
   const deadline = Date.now() + FIRST_RESULTS_TIMEOUT_MS;
@@ -100,7 +100,10 @@ export async function updateOtherDirectors({ run, others }: MigrationContext): P
   return true;
 }
 
-/** Stops the agent and starts keepalived in a single script, to keep the gap short. */
+/**
+ * Stops the agent and starts keepalived. Both happen in a single script, so that the time without a VRRP daemon is
+ * short.
+ */
 export async function restoreKeepalived({ config, run, host }: MigrationContext): Promise<boolean> {
   const { steps } = planHostChanges(
     buildNonDirectorState(config, host.target.wanted),
@@ -128,7 +131,7 @@ export async function restoreKeepalived({ config, run, host }: MigrationContext)
   return true;
 }
 
-/** Returns the host's desired state without its director role. It may still be a realserver. */
+/** Returns the desired state of the host without its director role. The host may still be a realserver. */
 function buildNonDirectorState(config: Config, wanted: DesiredHost): DesiredHost {
   const directors = config.directors.filter(({ name }) => name !== wanted.host);
   const instances = config.instances.map((instance) => ({

@@ -2,12 +2,15 @@
 import type { HostSnapshot } from '../read-hosts.ts';
 import type { ClusterContext } from './plan.ts';
 
-/** The peer sync key in the form that host operations receive. During planning, only the key's fingerprint is known. */
+/**
+ * The key that authenticates state sync between directors, in the form that is passed to the code that configures a
+ * host. During planning, only the key's fingerprint is known.
+ */
 export type ExchangeKey = ClusterContext['exchange'];
 
 /**
- * Chooses the key that most directors have. If none has one, a new key is generated, but only if every director was
- * read.
+ * Chooses the peer sync key that most directors already have. If no director has a key, a new key is generated, but
+ * only if the state of every director could be read.
  * @param directors - the number of directors in the topology, including those that were not read
  */
 export function chooseExchangeKey(snapshots: readonly HostSnapshot[], directors: number): ExchangeKey {

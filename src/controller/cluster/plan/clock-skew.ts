@@ -10,12 +10,16 @@ interface ClockSample {
   /** Lower bound of how far the host's clock is ahead of the local clock. `maxOffsetMs` is the upper bound. */
   readonly minOffsetMs: number;
   readonly maxOffsetMs: number;
-  /** HMAC time window in ms, by name of each VRRP instance that uses HMAC. */
+  /**
+   * The time window in which a signed advertisement is accepted, in ms. The map has one entry for each VRRP instance
+   * that uses HMAC, keyed by instance name.
+   */
   readonly windows: ReadonlyMap<string, number>;
 }
 
 /**
- * Returns one message for each host with too much skew. Each director is compared with those before it in the topology.
+ * Returns one message for each director whose clock differs too much from the clock of another director. Each director
+ * is compared with the directors that precede it in the topology.
  */
 export function findClockSkewProblems(snapshots: readonly HostSnapshot[]): ReadonlyMap<string, string> {
   const samples = snapshots.flatMap(toClockSample);

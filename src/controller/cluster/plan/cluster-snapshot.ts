@@ -1,6 +1,6 @@
 /**
- * Combines the facts of all hosts with a configuration, giving each host's desired state and the cluster-wide planning
- * inputs. Does no I/O.
+ * Combines a configuration with the current state that was read from all hosts. The result contains each host's desired
+ * state and the planning inputs that apply to the whole cluster. Does no I/O.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
@@ -51,7 +51,11 @@ export function findKeepalivedDirectors({ directors, instances }: Config, readin
   });
 }
 
-/** @param keepalived - directors that run keepalived; the other agents are configured with them as unmanaged peers */
+/**
+ * Combines the topology with the state that was read from the hosts, as input for planning.
+ * @param keepalived - directors that run keepalived; the agents on the other directors treat them as peers that lvsctl
+ * does not manage
+ */
 export function buildClusterSnapshot(
   topology: Config,
   keepalived: readonly string[],
@@ -60,7 +64,7 @@ export function buildClusterSnapshot(
 ): ClusterSnapshot {
   const config = buildMixedConfig(topology, keepalived);
   const wanted = new Map(buildDesiredHosts(config).map((item) => [item.host, item]));
-  // A director that runs keepalived is planned against the unmodified topology.
+  // For a director that runs keepalived, take the desired state from the unmodified topology.
   const readings = read.map((snapshot) => {
     const { host } = snapshot.target.wanted;
     const mixed = keepalived.includes(host) ? undefined : wanted.get(host);

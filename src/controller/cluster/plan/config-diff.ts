@@ -1,12 +1,13 @@
 /**
- * Diffs two agent configurations, one setting per line. The file cannot be shown directly: it is a single line and
- * contains secrets. Does no I/O.
+ * Compares two agent configurations and lists the differences, one setting per line. A plain diff of the configuration
+ * file is not possible, because the file is a single line and contains secrets. Does no I/O.
  */
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { FileChange } from '../../host/operations/managed-files.ts';
 import { isSecret } from '../redact-secrets.ts';
 
 /**
+ * Returns the differences between two agent configuration files, with secrets redacted.
  * @param before - the agent's current configuration file, or an empty string
  * @param after - the new file
  */
@@ -35,8 +36,8 @@ function parseSettings(file: string): string[] {
 }
 
 /**
- * Returns lines such as `services.http.scheduler: "wrr"`. A list entry is identified by its name, or by its index if it
- * has no name.
+ * Flattens a configuration into lines such as `services.http.scheduler: "wrr"`. A list entry is identified by its name,
+ * or by its index if it has no name.
  */
 function flattenSettings(value: unknown, path: string): string[] {
   if (isSecret(value)) return [`${path}: ***`];

@@ -12,7 +12,7 @@ import type { HostSnapshot } from '../read-hosts.ts';
 
 export interface Pin {
   readonly instance: string;
-  /** The incompatible changes. */
+  /** Descriptions of the instance's changes that are incompatible with its running configuration. */
   readonly why: readonly string[];
   /** Directors of this instance that the run did not try to contact. */
   readonly leftOut: readonly string[];
@@ -71,7 +71,7 @@ function findKeepalivedConflicts(before: VrrpParameters, after: VrrpParameters):
   ];
 }
 
-/** Returns the `!` lines that a plan shows for a director with incompatible VRRP changes. */
+/** Returns the plan entries (marked with `!`) that describe a director's incompatible VRRP changes. */
 export function listPinChanges(
   pins: readonly Pin[],
   { target, facts }: Extract<HostSnapshot, { facts: unknown }>,
@@ -112,7 +112,8 @@ export function listPinProblems(pins: readonly Pin[]): string[] {
 }
 
 /**
- * Returns the protocol parameters of the running instances with the same VIPs. Older agents report only some of them.
+ * Returns the VRRP parameters of the running instances that share a VIP with the `wanted` instance. Older agents report
+ * only some of the parameters.
  */
 function getRunningParameters(facts: HostFacts, wanted: DesiredInstance): VrrpParameters[] {
   return findInstancesSharingVips(facts, wanted).map(({ speech, vrid, version, advertIntervalMs }) => {

@@ -1,5 +1,6 @@
 /**
- * Computes the changes for each host from its desired state and its facts. This is the first half of an apply. Does no I/O.
+ * Computes the changes for each host by comparing its desired state with its current state. `lvsctl apply` does this
+ * before it changes any host. Does no I/O.
  */
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
@@ -27,7 +28,7 @@ export interface HostPlan {
   readonly steps: HostChanges['steps'];
   /** Current and desired contents of the managed files. */
   readonly files: readonly FileChange[];
-  /** For each operation that has nothing to do, the reason. */
+  /** For each configuration operation that makes no change on this host, the reason why it makes none. */
   readonly reasons: HostChanges['reasons'];
   /** Problems that block the apply on all hosts. */
   readonly problems: readonly string[];
@@ -35,7 +36,7 @@ export interface HostPlan {
   readonly warnings: readonly string[];
   /** Whether this director still runs keepalived. lvsctl does not change it until it is migrated. */
   readonly unmanaged: boolean;
-  /** Set if the host could not be read. */
+  /** The reason why the host's state could not be read, or null if it was read. */
   readonly failure: HostFailure | null;
 }
 
@@ -153,12 +154,12 @@ function findReleaseProblem(wanted: DesiredHost, { system }: HostFacts, { releas
 }
 
 /**
- * Chooses the generation number of a configuration. If the newest generation on any director has this same
+ * Chooses the generation number of a configuration. If the newest generation found on the directors has this same
  * configuration, its number is reused. Otherwise the number is incremented, because agents reject older generations. A
- * rollback therefore gets a new number too. The controller stores no state for this.
+ * rollback therefore gets a new number too. The controller does not store generation numbers.
  *
- * If the generation of some director is unknown, the Unix time in seconds is used as the number. When that director
- * returns, its own generation is then certain to be lower.
+ * If the generation of some director is unknown, the Unix time in seconds is used as the number. This ensures that the
+ * generation of that director is lower when the director becomes available again.
  * @param directors - the number of directors in the topology, including those that were not read
  */
 export function chooseGeneration(
@@ -177,7 +178,10 @@ export function chooseGeneration(
   return areAllKnown ? newest + 1 : Math.max(newest + 1, nowSeconds);
 }
 
-/** A director's generation is known if its agent responds or was never installed. */
+/**
+ * Whether the generation number of a director's configuration is known. It is known if the director's agent responds or
+ * was never installed.
+ */
 function hasKnownGeneration(snapshot: HostSnapshot): boolean {
   if (!('facts' in snapshot) || snapshot.target.wanted.director === null) return false;
   const { agent } = snapshot.facts;

@@ -11,11 +11,11 @@ import type { HostPlan } from './plan.ts';
 const savedPlan = z.strictObject({
   lvsctl: z.literal('plan'),
   schema: z.literal(1),
-  /** ISO 8601. */
+  /** When the plan was made, in ISO 8601 format. */
   madeAt: z.string(),
   madeBy: z.string(),
   cluster: z.string(),
-  /** Absolute paths. */
+  /** The absolute path of the topology file. The path in `inventory` is absolute too. */
   topology: z.string(),
   inventory: z.string().nullable(),
   limit: z.string().nullable(),
@@ -28,7 +28,7 @@ const savedPlan = z.strictObject({
     z.strictObject({
       host: z.string(),
       changes: z.array(z.strictObject({ sign: z.enum(['+', '~', '-', '!']), what: z.string(), why: z.string() })),
-      /** Hash of all commands, without their secrets. */
+      /** A hash of all planned commands for this host, computed without their secrets. */
       commands: z.string(),
     }),
   ),
@@ -36,12 +36,15 @@ const savedPlan = z.strictObject({
 
 export type SavedPlan = z.infer<typeof savedPlan>;
 
-/** Whether a text looks like a saved plan. A topology never has the key `lvsctl`. */
+/**
+ * Whether a text looks like a saved plan rather than a topology. The test looks for the key `lvsctl`, which a topology
+ * never has.
+ */
 export function isSavedPlan(text: string): boolean {
   return /^\s*\{/.test(text) && /"lvsctl"\s*:\s*"plan"/.test(text);
 }
 
-/** Returns the plan, or a description of what is wrong with the text. */
+/** Parses a saved plan. Returns the plan, or a description of what is wrong with the text. */
 export function parseSavedPlan(text: string): SavedPlan | { readonly problem: string } {
   try {
     const parsed = savedPlan.safeParse(JSON.parse(text));

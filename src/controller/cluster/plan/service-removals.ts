@@ -1,13 +1,14 @@
 /**
- * Finds the services that a topology would remove or leave without realservers, so that one wrong edit cannot empty a
- * cluster. A topology with a different cluster name counts as a replacement and is not compared. Does no I/O.
+ * Finds the services that a topology would remove or leave without realservers, so that one wrong edit cannot remove
+ * all services by accident. A topology with a different cluster name is not compared with the running services, because
+ * it is meant to replace the cluster. Does no I/O.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 
 export interface Removals {
-  /** Descriptions such as `service web` or `the last realserver of service api`. */
+  /** Descriptions of what would be removed, such as `service web` or `the last realserver of service api`. */
   readonly what: readonly string[];
   /** Whether the change removes so much that it requires `--allow-removals`. */
   readonly isLarge: boolean;
@@ -16,7 +17,10 @@ export interface Removals {
 /** Fraction of the running services that may be removed without `--allow-removals`. */
 const MAX_REMOVED_FRACTION = 0.1;
 
-/** @param states - the states of the directors that will be updated */
+/**
+ * Finds the running services that the configuration would remove or leave without realservers.
+ * @param states - the states of the directors that will be updated
+ */
 export function findRemovals(config: Config, states: readonly AgentState[]): Removals {
   const services = states.filter(({ cluster }) => cluster === config.cluster).flatMap(listRunningListeners);
   const running = new Map(services.map((service) => [service.name, service]));
@@ -47,7 +51,8 @@ interface RunningListener {
 function listRunningListeners({ ipvs, checks }: AgentState): RunningListener[] {
   return ipvs.services.flatMap(({ name, protocol, address, port, mark, destinations }) => {
     if (name === null) return [];
-    // A realserver with failing checks may be missing from the IPVS table, so checks count too.
+    // A realserver with failing health checks may be missing from the IPVS table. A service that has health checks
+    // therefore also counts as having realservers.
     const hasRealservers =
       destinations.some((destination) => destination.name !== null && destination.weight > 0) ||
       checks.some(({ service }) => service === name);

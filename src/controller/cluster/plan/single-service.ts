@@ -13,7 +13,10 @@ export interface SingleServiceProblem {
   readonly problem: string;
 }
 
-/** Parses a director's configuration file. Returns null if it is invalid or does not match its hash. */
+/**
+ * Parses a director's configuration file. Returns null if the file is invalid, or if the configuration does not match
+ * the hash stored in the file.
+ */
 export function parseRunningConfig(text: string, digest: Digest): Config | null {
   try {
     const { config, hash } = JSON.parse(text) as { config: Config; hash: string };
@@ -64,8 +67,8 @@ function isSameListener(listener: Listener): (other: Listener) => boolean {
 
 /**
  * Computes the sysctls for a host when only one service is applied. Keeps the sysctls that lvsctl has already set, and
- * adds those that the service needs. They cannot be taken from the running agent configuration, which contains no
- * per-host sysctls.
+ * adds those that the service needs. The existing sysctls are taken from the host, because the running agent
+ * configuration contains no per-host sysctls.
  */
 export function preserveSysctls(
   wanted: DesiredHost,

@@ -5,7 +5,10 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-/** @throws Error if no parent folder is an lvsctl package, which means that the installation is broken */
+/**
+ * Returns the root folder of the lvsctl package, searching upwards from the folder `from`.
+ * @throws Error if no parent folder is an lvsctl package, which means that the installation is broken
+ */
 export function findPackageRoot(from: string = import.meta.dirname): string {
   for (let folder = from; ; folder = dirname(folder)) {
     if (existsSync(join(folder, 'package.json')) && existsSync(join(folder, 'bin', 'lvsctl'))) return folder;

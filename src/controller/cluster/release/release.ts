@@ -19,7 +19,7 @@ export type Architecture = 'x64' | 'arm64';
 export interface ReleaseFile {
   /** File name inside the release. */
   readonly name: string;
-  /** Local path of the file, or null if `text` is its content. */
+  /** The local path of the file. If null, the content of the file is given in `text`. */
   readonly path: string | null;
   readonly text: string;
   readonly mode: number;
@@ -42,7 +42,7 @@ export interface Release {
   readonly files: readonly ReleaseFile[];
 }
 
-/** Thrown when a file of the release is missing. The message says how to get it. */
+/** Thrown when a file of the agent release is missing. The error message says how to get that file. */
 export class ReleaseMissingError extends Error {
   constructor(message: string) {
     super(message);
@@ -65,10 +65,15 @@ case \${1:-} in
 esac
 `;
 
-/** The files that `lvs-vrrp.service` runs, and the addon that it loads. */
+/**
+ * The release files that the VRRP process uses: the programs that `lvs-vrrp.service` runs, and the native Node addon.
+ */
 const VRRP_PARTS: readonly string[] = ['node', 'rawio.node', 'twin', 'vrrp.mjs'];
 
-/** @throws ReleaseMissingError if a file is not built or Node for this architecture is not installed */
+/**
+ * Collects the files of the agent release for one CPU architecture and computes their hashes.
+ * @throws ReleaseMissingError if a file is not built or Node for this architecture is not installed
+ */
 export async function buildRelease(architecture: Architecture, root = findPackageRoot()): Promise<Release> {
   const found = await Promise.all(
     listSourceFiles(architecture, root).map(([name, path, mode]) => describeFile(name, path, mode)),
@@ -128,7 +133,10 @@ export function getCacheFolder(): string {
   return join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'lvsctl');
 }
 
-/** Caches the hash of a large file by path, size, modification time and inode. Small files are always hashed. */
+/**
+ * Returns the hash of a file. For a large file, the hash is cached under the file's path, size, modification time and
+ * inode. Small files are hashed every time.
+ */
 async function hashFileCached(path: string): Promise<string> {
   const { size, mtimeMs, ino } = await stat(path);
   if (size < 4_000_000) return hashBytes(await readFile(path));

@@ -4,7 +4,7 @@
  */
 
 export interface TarEntry {
-  /** At most 100 bytes, without a leading slash. */
+  /** The file name in the archive. It has at most 100 bytes and no leading slash. */
   readonly name: string;
   readonly mode: number;
   readonly content: Uint8Array;
@@ -23,7 +23,10 @@ export function* generateTarBlocks(entries: readonly TarEntry[]): Generator<Uint
   yield new Uint8Array(2 * BLOCK_BYTES);
 }
 
-/** The owner is always root and the modification time 0, to keep the archive reproducible. */
+/**
+ * Builds the tar header of a file. The owner is always root and the modification time is always 0, so that the archive
+ * is reproducible.
+ */
 function buildHeader({ name, mode, content }: TarEntry): Uint8Array {
   const bytes = new Uint8Array(BLOCK_BYTES);
   const put = (offset: number, text: string) => bytes.set(new TextEncoder().encode(text), offset);

@@ -89,8 +89,8 @@ async function apply(cliOptions: ApplyOptions): Promise<number> {
     if (saved !== null) requireCurrentPlan(saved, plans, snapshot.shared.configHash);
     const contents = await collectFileChanges(snapshot.hostSnapshots, plans, options);
     const isDone = plans.every(({ changes }) => changes.length === 0);
-    // A run that crashed after its last change leaves a stale lock. This run takes no lock, so it must remove the stale
-    // one here.
+    // An earlier run that crashed after its last change may have left a stale lock. Acquiring the lock would remove it,
+    // but a run without changes acquires no lock. So remove the stale lock here.
     if (isDone && !options.check) await removeStaleLocks(snapshot.hostSnapshots);
     if (options.check || isDone || isApplyBlocked(plans, options.partial === true))
       return printPlanOnly(cluster.config.cluster, plans, contents, output, options);
@@ -164,7 +164,7 @@ async function applyPlans(
   return toExitCode([...outcomes, ...hosts.map(getHostOutcome), getRunOutcome(ended)]);
 }
 
-/** Plans again from the latest facts, to find the changes that remain. */
+/** Computes the plan again from the latest state of the hosts, to find the changes that remain. */
 function planRemainingChanges({ hosts, shared }: Run): HostPlan[] {
   return planHosts(
     hosts.map(({ target, connection, facts }) => ({ target, connection, facts })),
@@ -172,7 +172,10 @@ function planRemainingChanges({ hosts, shared }: Run): HostPlan[] {
   );
 }
 
-/** Prints the plan without applying it: with --check, when there are no changes, or when a problem blocks the apply. */
+/**
+ * Prints the plan without applying it. This is done with `--check`, when there are no changes, and when a problem
+ * blocks the apply.
+ */
 function printPlanOnly(
   cluster: string,
   plans: readonly HostPlan[],

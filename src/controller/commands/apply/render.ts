@@ -51,8 +51,8 @@ function formatHeldInstances({ target, facts }: HostRun): string[] {
 }
 
 /**
- * Lists the hosts that are up to date, and those that are not, after an incomplete apply. Uses each host's latest
- * facts.
+ * Lists which hosts are up to date after an incomplete apply, and which are not. The lists are based on the latest
+ * state that was read from each host.
  */
 export function formatRemainingHosts(plans: readonly HostPlan[]): string[] {
   const [done, pending] = [true, false].map((isDone) =>
@@ -65,9 +65,8 @@ export function formatRemainingHosts(plans: readonly HostPlan[]): string[] {
 }
 
 /**
- * Builds a host's PLAY RECAP line.
- * `ok` counts fact gathering and every successful operation, changed or not. `skipped` counts operations that were not
- * needed.
+ * Builds a host's line in the Ansible-style PLAY RECAP. `ok` counts the reading of the host's state and every
+ * successful operation, whether or not it changed anything. `skipped` counts operations that were not needed.
  */
 export function buildHostRecap(plan: HostPlan, run: HostRun | undefined): HostRecap {
   const failure = run?.failure ?? plan.failure;

@@ -10,7 +10,7 @@ export interface TopologyNames {
 
 interface CompletionContext {
   readonly commands: readonly string[];
-  /** The command typed so far, or null. */
+  /** The lvsctl command that the user has typed, or null if no known command has been typed yet. */
   readonly command: Command | null;
   readonly names: () => Promise<TopologyNames>;
 }
@@ -18,8 +18,8 @@ interface CompletionContext {
 const GLOBAL_FLAGS = ['--topology', '--inventory', '--json', '--no-color', '--verbose', '--quiet', '--help'];
 
 /**
- * Maps the name of an argument or option, as shown in the help, to the kind of names from the topology that are offered
- * as completions.
+ * Says which names to offer as completions for an argument or option. Each entry has a pattern for the name of the
+ * argument or option, as shown in the help, and the kind of topology names to offer.
  */
 const NAME_KINDS: readonly (readonly [name: RegExp, kind: keyof TopologyNames | 'hosts'])[] = [
   [/^(rs|realserver)$/, 'realservers'],
@@ -29,7 +29,10 @@ const NAME_KINDS: readonly (readonly [name: RegExp, kind: keyof TopologyNames | 
   [/^(limit|hosts?)$/, 'hosts'],
 ];
 
-/** @param typed - the words after `lvsctl`; the last one is incomplete and may be empty */
+/**
+ * Returns the words that can complete the command line.
+ * @param typed - the words after `lvsctl`; the last one is incomplete and may be empty
+ */
 export async function findCompletions(typed: readonly string[], context: CompletionContext): Promise<string[]> {
   const last = typed.at(-1) ?? '';
   const found = await listCandidates(typed, last, context);

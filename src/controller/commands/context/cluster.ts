@@ -1,6 +1,6 @@
 /**
- * Turns command-line options into a cluster context (configuration, hosts, connection settings) and gathers the hosts'
- * facts.
+ * Loads the cluster's configuration, hosts and connection settings according to the command-line options, and reads the
+ * current state of each host.
  */
 
 import { createHash } from 'node:crypto';
@@ -44,7 +44,7 @@ export interface LoadedCluster {
 }
 
 export interface RefreshableSnapshot extends ClusterSnapshot {
-  /** Rebuilds the cluster snapshot from newer facts of the same hosts. */
+  /** Rebuilds the cluster snapshot after the state of the same hosts has been read again. */
   readonly rebuild: (readings: readonly HostSnapshot[]) => ClusterSnapshot;
 }
 
@@ -76,21 +76,21 @@ export async function openCluster(options: ClusterOptions, { ignoresLimit = fals
 }
 
 export interface ReadClusterOptions {
-  /** Restricts the desired state to the changes of this service. */
+  /** The name of the only service to change. All other services keep their running configuration. */
   readonly service?: string | undefined;
   /**
-   * The time from which a generation number is derived when a director cannot report its own. A saved plan supplies its
-   * original time.
+   * The time, in Unix seconds, that is used to compute the configuration's generation number if a director cannot
+   * report its current number. When a saved plan is applied, this is the time at which the plan was made.
    */
   readonly nowSeconds?: number | undefined;
 }
 
-/** Gathers the facts of all hosts in parallel. */
+/** Reads the current state of all hosts in parallel, and returns a snapshot of the cluster. */
 export async function readCluster(
   { config, targets, connect }: LoadedCluster,
   options: ReadClusterOptions = {},
 ): Promise<RefreshableSnapshot> {
-  // Hash the agent releases while the facts are being gathered.
+  // Hash the agent releases while the state of the hosts is being read.
   const hashing = Promise.all([hashRelease('x64'), hashRelease('arm64')]);
   const localRelease = hashing.then(([x64, arm64]) => (process.arch === 'arm64' ? arm64 : x64));
   const release = localRelease.then((built) => ('hash' in built ? built.hash : null));

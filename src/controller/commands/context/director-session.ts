@@ -43,8 +43,8 @@ export async function withDirectors<Result>(
   signal?: AbortSignal,
 ): Promise<Result> {
   const { config, targets, connect } = await openCluster(options);
-  // An undrain may name a realserver that was removed from the topology. Such names are checked later, against the
-  // directors' drains.
+  // `lvsctl undrain` may name a realserver that was removed from the topology. Such names are checked later, against
+  // the realservers that the directors report as drained.
   const unknownNames = names.verb === 'undrain' ? names.names.filter((name) => isUnknownRealserver(config, name)) : [];
   const rest = { ...names, names: names.names.filter((name) => !unknownNames.includes(name)) };
   const present = rest.names.length === 0 && unknownNames.length > 0 ? [] : requireDrainTargets(config, rest);
@@ -73,7 +73,10 @@ function isUnknownRealserver(config: Config, name: string): boolean {
   );
 }
 
-/** @throws Failure (bad input) if a realserver, group or service name is unknown */
+/**
+ * Resolves the names from the command line to the realservers to drain or undrain.
+ * @throws Failure (bad input) if a realserver, group or service name is unknown
+ */
 export function requireDrainTargets(config: Config, names: Omit<DrainSelection, 'verb'>): DrainTarget[] {
   try {
     return resolveDrainTargets(config, names);

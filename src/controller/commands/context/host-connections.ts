@@ -12,17 +12,23 @@ import { readSshEnvironment } from '../../transport/ssh/ssh-environment.ts';
 import { readInventory } from './inventory.ts';
 
 export interface InventoryOptions extends GlobalOptions {
-  /** The value of -i. Falls back to the topology's `inventory` key. */
+  /** The inventory given with -i. If omitted, the topology's `inventory` key is used. */
   readonly inventory?: string | undefined;
 }
 
-/** @throws Failure (bad input) if the inventory is unreadable or invalid */
+/**
+ * Returns the hosts of the cluster, with their settings from the inventory if there is one.
+ * @throws Failure (bad input) if the inventory is unreadable or invalid
+ */
 export async function loadClusterHosts(config: Config, options: InventoryOptions): Promise<Host[]> {
   const file = options.inventory ?? config.inventory;
   return resolveHosts(config, file === null ? null : await readInventory(file, options));
 }
 
-/** @param config - supplies the address of a host that has none in the inventory or ssh_config */
+/**
+ * Returns a function that computes the SSH connection settings of a host.
+ * @param config - supplies the address of a host that has no address in the inventory or ssh_config
+ */
 export function createConnectionResolver(config: Config | null): (host: Host) => HostConnection {
   const sshEnvironment = readSshEnvironment();
   const { realservers = [], directors = [] } = config ?? {};

@@ -1,12 +1,18 @@
-/** Signal handling. The first Ctrl-C stops after the current host; the second stops immediately. */
+/**
+ * Handles Ctrl-C and termination signals. The first Ctrl-C stops the run after the current host is finished. The second
+ * Ctrl-C stops the run immediately.
+ */
 import { EXIT, type ExitCode } from '../../output/exit-code.ts';
 
 export interface Interrupt {
-  /** Aborts on the first Ctrl-C: start nothing new, and stop waiting for work that has not started. */
+  /**
+   * A signal that aborts on the first Ctrl-C. The run must then start no new work, and must stop waiting for work that
+   * has not started.
+   */
   readonly first: AbortSignal;
   /**
-   * Aborts on the second Ctrl-C. Also aborts immediately on SIGTERM or SIGHUP, because no operator is then waiting for
-   * an orderly stop.
+   * A signal that aborts on the second Ctrl-C. It also aborts immediately on SIGTERM or SIGHUP, because no operator is
+   * then waiting for an orderly stop.
    */
   readonly signal: AbortSignal;
   stopping(): boolean;

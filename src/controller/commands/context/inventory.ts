@@ -15,8 +15,9 @@ import { createOutput, type GlobalOptions } from '../../output/output.ts';
 import { describeFileError, reportInvalidFile } from './topology.ts';
 
 /**
- * @param extraVarsFolders - more folders with group_vars and host_vars, such as the playbook's; they override the
- * inventory's
+ * Reads and validates the inventory at `path`.
+ * @param extraVarsFolders - more folders that contain group_vars and host_vars, such as the playbook's folder; their
+ * variables override those of the inventory
  * @throws Failure (bad input) if the inventory is unreadable or invalid, after printing its problems
  */
 export async function readInventory(
@@ -47,7 +48,7 @@ export async function readInventory(
   }
 }
 
-/** `-i web1,web2` and `-i web1,` are host lists, not paths. */
+/** Whether the argument of -i is a list of hosts, such as `web1,web2` or `web1,`, and not a path. */
 function isHostList(path: string): boolean {
   return path.includes(',') && !existsSync(path);
 }

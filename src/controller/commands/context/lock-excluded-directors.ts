@@ -3,17 +3,20 @@ import { toHostFailure } from '../../cluster/host-failure.ts';
 import type { Lock } from '../../cluster/lock.ts';
 import type { Connect, Connection, HostConnection } from '../../transport/ssh/connection.ts';
 
-/** The timeout is short, because a director is often excluded because it is down. */
+/**
+ * The timeout for connecting to a director that `--limit` excludes. It is short, because such a director is often down.
+ */
 const CONNECT_TIMEOUT_MS = 5_000;
 
 export interface ExcludedDirectors {
-  /** Directors that are locked but not read or changed. */
+  /** The directors that `--limit` excludes. The run locks them, but does not read or change them. */
   readonly excludedDirectors?: readonly HostConnection[];
   readonly connect?: Connect;
 }
 
 /**
- * Acquires the lock on the excluded directors too. Unreachable directors are reported and skipped.
+ * Acquires the cluster lock on the selected directors and on the directors that `--limit` excludes. An excluded
+ * director that is unreachable is reported and skipped.
  * @param acquire - locks the given directors together with the directors that the run selects
  */
 export async function lockWithExcludedDirectors(

@@ -4,7 +4,10 @@ import { LockHeldError } from '../../cluster/lock.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/failure.ts';
 
-/** @param interrupted - aborted if the operator interrupted the wait for the lock */
+/**
+ * Converts an error from acquiring the cluster lock into a Failure with the matching exit code.
+ * @param interrupted - a signal that is aborted if the operator interrupted the wait for the lock
+ */
 export function toLockFailure(error: unknown, interrupted: AbortSignal): unknown {
   if (error instanceof LockHeldError) return new Failure(EXIT.lockHeld, error.message, error.hints, { cause: error });
   if (!interrupted.aborted) return error;

@@ -1,4 +1,7 @@
-/** Identifies the operator in locks, drains, saved plans and the run history, and asks them to confirm changes. */
+/**
+ * Provides the operator's identity, which is stored in locks, drains, saved plans and the run history. Also asks the
+ * operator to confirm changes.
+ */
 import { randomUUID } from 'node:crypto';
 import { hostname, userInfo } from 'node:os';
 import type { LockHolder } from '../../cluster/lock.ts';
@@ -12,14 +15,18 @@ export function getOperatorId(): string {
   return `${userInfo().username}@${hostname()}`;
 }
 
-/** @param why - the purpose of the run, shown to other runs that wait for the lock */
+/**
+ * Returns the data that identifies this run as the holder of the cluster lock.
+ * @param why - the purpose of the run, shown to other runs that wait for the lock
+ */
 export function createLockHolder(why: string): LockHolder {
   return { token: randomUUID(), who: getOperatorId(), since: new Date().toISOString(), why };
 }
 
 /**
+ * Asks the operator a yes/no question, and returns only if the answer is yes.
  * @param command - the name of the command, for the hint about --yes
- * @throws Failure (bad input) if there is no terminal, or (interrupted) if the operator declines
+ * @throws Failure (bad input) if there is no terminal, or Failure (interrupted) if the operator declines
  */
 export async function requireConfirmation(output: Output, command: string, question: string): Promise<void> {
   if (!canPrompt(output))

@@ -16,9 +16,9 @@ export function findLargeRemovals({ config, hostSnapshots }: ClusterSnapshot): r
 }
 
 /**
- * Checks that the operator has allowed the removals that the change makes.
- * @param optionPrefix - how messages spell the option, up to its value, such as `--allow-removals `
- * @throws Failure (policy) listing the removals, or Failure (bad input) if the count is not a number
+ * Checks that the operator has allowed this change to remove services.
+ * @param optionPrefix - the text that messages print before the option's value, such as `--allow-removals `
+ * @throws Failure (policy) listing the removals, or Failure (bad input) if `allowedCount` is not a number
  */
 export function requireRemovalsAllowed(
   view: ClusterSnapshot,
@@ -39,7 +39,10 @@ export function requireRemovalsAllowed(
   );
 }
 
-/** @throws Failure (policy) if removing these hosts from the running cluster would affect clients */
+/**
+ * Checks that the running cluster no longer needs the given hosts.
+ * @throws Failure (policy) if removing these hosts would affect clients
+ */
 export function requireHostsUnused({ config, hostSnapshots }: ClusterSnapshot, hosts: readonly string[]): void {
   const needs = findInUseReasons(config, collectAgentStates(hostSnapshots), hosts);
   if (needs.length === 0) return;

@@ -23,9 +23,15 @@ export interface LockedRunOptions extends ExcludedDirectors {
   readonly config: Config;
   readonly hostSnapshots: readonly HostSnapshot[];
   readonly shared: ClusterContext;
-  /** Recomputes the desired state from the facts read under the lock. If omitted, the desired state is unchanged. */
+  /**
+   * Recomputes the desired state from the host state that was read again after the lock was acquired. If omitted, the
+   * desired state is unchanged.
+   */
   readonly rebuild?: (hostSnapshots: readonly HostSnapshot[]) => ClusterSnapshot;
-  /** Repeats safety checks on the facts read under the lock. Throws to cancel the work. */
+  /**
+   * Repeats the safety checks on the host state that was read again after the lock was acquired. The function throws to
+   * cancel the work.
+   */
   readonly recheck?: (now: ClusterSnapshot) => void;
   /** Directors that the run skips. */
   readonly absent: readonly string[];
@@ -39,7 +45,7 @@ export interface LockedRunOptions extends ExcludedDirectors {
   readonly interrupt?: Interrupt;
 }
 
-/** Locks all reachable directors, gathers the facts again, and then runs `work`. */
+/** Locks all reachable directors, reads the state of the hosts again, and then runs `work`. */
 export async function runUnderLock<Result>(
   options: LockedRunOptions,
   output: Output,
@@ -108,7 +114,7 @@ export async function runUnderLock<Result>(
   }
 }
 
-/** Records hosts that could not be read as failed, so that `--limit @failed` selects them. */
+/** Marks each unreadable host as failed in the run history, so that `--limit @failed` selects it. */
 function recordUnreadableHosts(hostSnapshots: readonly HostSnapshot[], journal: RunHistoryWriter): void {
   for (const reading of hostSnapshots) {
     if (!('failure' in reading)) continue;

@@ -15,8 +15,9 @@ import { Failure } from '../../output/failure.ts';
 import { describeFileError } from './topology.ts';
 
 /**
- * Returns the configuration with every secret replaced by its value.
- * @throws Failure (bad input) that names the source of the secret, never its value
+ * Returns the configuration with every secret reference replaced by the secret's value.
+ * @throws Failure (bad input) if a secret cannot be resolved; the message names the source of the secret, never its
+ * value
  */
 export async function resolveSecrets(config: Config): Promise<Config> {
   const resolvedConfig = (await resolveValue(config)) as Config;

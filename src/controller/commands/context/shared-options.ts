@@ -8,7 +8,7 @@ import type { Output } from '../../output/output.ts';
 import type { ClusterOptions, LoadedCluster } from './cluster.ts';
 
 export interface SelectionOptions extends ClusterOptions {
-  /** Restricts the change to this service. */
+  /** The value of --service: the name of the only service to change. */
   readonly service?: string | undefined;
   readonly listHosts?: boolean;
   readonly lockWait?: string;

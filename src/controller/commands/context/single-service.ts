@@ -23,7 +23,11 @@ type ReachableReading = Extract<HostSnapshot, { readonly facts: unknown }>;
 
 const FULL_APPLY_HINT = 'run lvsctl apply without --service first';
 
-/** @throws Failure (bad input) if the service cannot be changed on its own */
+/**
+ * Builds a cluster snapshot in which only the given service is taken from the topology. All other services keep their
+ * running configuration.
+ * @throws Failure (bad input) if the service cannot be changed on its own
+ */
 export async function readForService(
   topology: Config,
   service: string,
@@ -47,8 +51,8 @@ export async function readForService(
 }
 
 /**
- * Fails if the running configuration has changed since the start of this run. The other services were copied from the
- * earlier configuration, so continuing would undo the change.
+ * Fails if the directors' running configuration has changed since the start of this run. This run copied the other
+ * services from the earlier configuration, so continuing would undo that change.
  */
 function requireUnchangedConfig(first: readonly HostSnapshot[], now: readonly HostSnapshot[]): void {
   const hash = collectAgentStates(first)[0]?.config.hash;
@@ -66,7 +70,7 @@ function keepCurrentSysctls(reading: HostSnapshot): HostSnapshot {
   return { ...reading, target: { ...target, wanted: preserveSysctls(target.wanted, facts) } };
 }
 
-/** Fetches the running configuration from a director. All directors that respond must have the same one. */
+/** Fetches the running configuration from a director. All directors that respond must run the same configuration. */
 async function fetchRunningConfig(
   initialReadings: readonly HostSnapshot[],
   { digest }: SnapshotInputs,

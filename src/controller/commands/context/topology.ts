@@ -12,7 +12,10 @@ import { Failure } from '../../output/failure.ts';
 import { createOutput, type GlobalOptions, type Output } from '../../output/output.ts';
 
 export interface TopologyOptions extends GlobalOptions {
-  /** The positional argument or -t. Defaults to $LVSCTL_TOPOLOGY, then ./topology.yaml. */
+  /**
+   * The path of the topology file, from the positional argument or -t. Defaults to $LVSCTL_TOPOLOGY, or to
+   * ./topology.yaml if that variable is not set.
+   */
   readonly topology?: string | undefined;
 }
 
@@ -21,7 +24,7 @@ export function getTopologyPath(options: TopologyOptions, environment: NodeJS.Pr
 }
 
 /**
- * Validation errors are returned as `problems`.
+ * Reads and validates the topology file. Validation errors are not thrown, but returned as `problems`.
  * @throws Failure (bad input) if the file cannot be read
  */
 export async function loadTopologyFile(

@@ -183,7 +183,8 @@ async function executeDrain(
       doing: isLive(output) ? progress.doing : throttleProgress(progress.doing),
       stopping: interrupt.stopping,
     });
-    // A request that the operator aborted after the drain was acknowledged is not a director failure.
+    // If a director acknowledged the drain and the operator then aborted the command, do not count that director as
+    // failed.
     const failures = result.failures.filter(({ knows }) => !knows || !abortController.signal.aborted);
     return { ...result, failures };
   } finally {
@@ -194,6 +195,6 @@ async function executeDrain(
 
 function getDrainOutcome({ outcome }: RealserverDrainResult): Outcome {
   if (outcome === 'interrupted') return 'interrupted';
-  // The outcome `unknown` needs no exit code here: the director failures already provide one.
+  // The outcome `unknown` needs no exit code here, because the failures of the directors already set the exit code.
   return outcome === 'timeout' || outcome === 'ended' ? 'policy' : 'done';
 }

@@ -10,9 +10,10 @@ import type { Output } from '../../output/output.ts';
 import { quote } from '../../transport/shell/quote.ts';
 
 /**
+ * Prints the result of `lvsctl drain`.
  * @param waitMs - the wait timeout, or null without --wait
  * @param unreachable - directors whose state is unknown
- * @param scopeArgs - options that the suggested commands need to address the same cluster and services
+ * @param scopeArgs - options to add to each suggested command, so that it acts on the same cluster and services
  */
 export function printDrainResult(
   output: Output,
@@ -71,7 +72,10 @@ function formatEmptyScope({ left }: RealserverDrainResult, unreachable: readonly
   return ` on ${reached}; its connections on ${unreachable.join(' and ')} are unknown`;
 }
 
-/** @param states - states of the directors that responded when the command started */
+/**
+ * Prints an error and hints for each director on which the drain or undrain failed.
+ * @param states - states of the directors that responded when the command started
+ */
 export function printDirectorFailures(
   output: Output,
   failures: readonly DirectorFailure[],
@@ -88,8 +92,9 @@ export function printDirectorFailures(
 }
 
 /**
- * Formats the hint for a director that missed the command. Directors that share a peer sync key copy drains to each
- * other automatically. Without such a key, the operator must repeat the command.
+ * Formats the hint for a director that missed the command. Directors that share a key for peer sync (the exchange of
+ * state between agents) copy drains to each other automatically. Without such a key, the operator must repeat the
+ * command.
  */
 function formatRecoveryHint(host: string, updated: readonly AgentState[], verb: string): string {
   const syncingPeer = updated.find(({ exchange }) => exchange?.key != null);

@@ -121,7 +121,7 @@ function createUnreachableFailure({ kind, message, hints }: NonNullable<PolledDi
 
 interface FailoverLimits {
   readonly waitMs: number;
-  /** How many connections may be lost. null means ask the operator. */
+  /** How many connections may be lost in the failover. If null, lvsctl asks the operator. */
   readonly allowLoss: number | null;
 }
 
@@ -185,7 +185,7 @@ interface HandOverContext extends FailoverLimits {
   readonly stopping: () => boolean;
 }
 
-/** Performs the hand-overs one at a time and stops at the first that does not succeed. */
+/** Moves the MASTER roles one at a time, and stops at the first move that does not succeed. */
 async function handOverAll(
   config: Config,
   watched: readonly PolledDirector[],

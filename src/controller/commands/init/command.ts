@@ -40,7 +40,10 @@ async function init(dir: string, _options: unknown, command: Command): Promise<v
   output.note(`next: enter your own addresses, then run lvsctl validate ${join(dir, 'topology.yaml')}`);
 }
 
-/** Writes both files or neither. The `wx` flag protects a file that was created after the check above. */
+/**
+ * Writes the example topology and inventory: either both files or neither. The `wx` flag prevents overwriting a file
+ * that was created after the caller checked for existing files.
+ */
 async function writeStarterFiles(dir: string): Promise<void> {
   await mkdir(dir, { recursive: true });
   const written: string[] = [];

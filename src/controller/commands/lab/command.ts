@@ -1,4 +1,4 @@
-/** `lvsctl lab`: the command-line interface of vm-lab. */
+/** `lvsctl lab`: manages a local test cluster of virtual machines. The implementation is in the vm-lab folder. */
 
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
@@ -75,7 +75,7 @@ async function labUp({ name, profile }: LabNameOption & { profile: Profile }, co
     done: (subject: string, what: string) => progress.done(subject, what, 'good'),
   };
   const paths = getLabPaths(name);
-  // Use `on`, not `once`: execa raises a signal again if it has no listener left.
+  // Use `on`, not `once`, because the execa library raises a signal again if no listener for that signal is left.
   process.on('SIGINT', () => abortLabUp(paths)).on('SIGTERM', () => abortLabUp(paths));
   try {
     await startLab(paths, { profile, progress: reporter });

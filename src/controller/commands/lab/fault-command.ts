@@ -12,7 +12,7 @@ import { createOutput } from '../../output/output.ts';
 interface Fault {
   readonly usage: string;
   readonly summary: string;
-  /** Minimum and maximum number of arguments. */
+  /** The minimum and maximum number of command-line arguments that this fault takes. */
   readonly words: readonly [number, number];
   readonly inject: (lab: Lab, ...words: string[]) => Promise<void>;
 }
@@ -93,7 +93,10 @@ export function faultCommand(): Command {
     .action(labFault);
 }
 
-/** Validates the fault name and argument count before it opens the lab, so that a mistyped command injects nothing. */
+/**
+ * Runs `lvsctl lab fault`. The fault name and the number of arguments are validated first, so that a mistyped command
+ * injects no fault.
+ */
 async function labFault(what: string, words: string[], { name }: { name?: string }, command: Command): Promise<void> {
   const fault = FAULTS[what];
   if (fault === undefined)
@@ -107,8 +110,8 @@ async function labFault(what: string, words: string[], { name }: { name?: string
 }
 
 /**
- * Returns a signal that aborts on Ctrl-C. A fault that pauses a virtual machine uses it to resume the machine before
- * lvsctl exits.
+ * Returns a signal that aborts on Ctrl-C. A fault that pauses a virtual machine uses this signal to resume the machine
+ * before lvsctl exits.
  */
 function createInterruptSignal(): AbortSignal {
   const controller = new AbortController();

@@ -205,7 +205,10 @@ async function acquireLock(
   });
 }
 
-/** With -v, the command's output is streamed. Otherwise only its last lines are shown, and only if it fails. */
+/**
+ * Creates the reporter that prints the progress of `lvsctl maintain`. With -v, the output of the maintenance command is
+ * streamed. Otherwise only the last lines of the output are shown, and only if the command fails.
+ */
 function createReporter(output: Output, progress: ReturnType<typeof createProgress>): MaintenanceReporter {
   return {
     doing: isLive(output) ? progress.doing : throttleProgress(progress.doing),

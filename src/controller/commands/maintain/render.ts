@@ -17,7 +17,10 @@ export function formatDryRun({ batches, objections }: BatchPreview, command: str
   ].join('\n');
 }
 
-/** @param drained - drains left behind by an earlier maintenance run */
+/**
+ * Reports the realservers that an earlier maintenance run left drained.
+ * @param drained - the drains that the earlier run did not remove
+ */
 export function printLeftoverDrains(
   output: Output,
   drained: readonly OverrideState[],

@@ -23,7 +23,10 @@ export interface WorkOptions extends ClusterOptions {
   readonly extraVars?: readonly string[];
 }
 
-/** @throws Failure (bad input) if the playbook is invalid or has no play for one of the hosts */
+/**
+ * Creates the work to run on each drained host: a shell command or a playbook.
+ * @throws Failure (bad input) if the playbook is invalid or has no play for one of the hosts
+ */
 export async function createWork(
   options: WorkOptions,
   names: readonly string[],

@@ -158,16 +158,16 @@ async function checkMigration(
 }
 
 /**
- * Whether any other director runs lvs-agent. If none does, a restored keepalived has only keepalived peers, so its
- * configuration need not match the topology.
+ * Whether any other director runs lvs-agent. If none does, all directors will run keepalived after `--back`, so
+ * keepalived.conf does not have to match the topology.
  */
 function hasPeerWithAgent(sides: readonly DirectorMigrationState[], director: string): boolean {
   return sides.some((side) => side.director !== director && (side.speaks === 'agent' || side.speaks === 'both'));
 }
 
 /**
- * Whether the hash belongs to this configuration, or to its variant in which the director's priority is temporarily
- * raised.
+ * Whether `hash` is the hash of this configuration. The hash of the same configuration with the director's priority
+ * temporarily raised is accepted too.
  */
 function matchesConfigHash(config: LoadedCluster['config'], director: string, hash: string): boolean {
   return [config, withRaisedPriority(config, director)].some(
@@ -192,8 +192,8 @@ function checkPreconditions(
 }
 
 /**
- * Compares the director's keepalived.conf with the topology. With --back, this is the file that keepalived will start
- * with.
+ * Compares the director's keepalived.conf with the topology. With --back, keepalived is not running yet, so the file
+ * that it will read at start-up is compared.
  */
 async function compareKeepalivedConfig(
   config: LoadedCluster['config'],

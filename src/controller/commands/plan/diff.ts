@@ -12,7 +12,10 @@ import { quote } from '../../transport/shell/quote.ts';
 /** File changes by host name. */
 export type FileChangesByHost = ReadonlyMap<string, readonly FileChange[]>;
 
-/** Includes the changes to an existing agent configuration. Returns an empty map without --diff or -v. */
+/**
+ * Returns the file changes to show for each host. If a host's agent already has a configuration, the changes to that
+ * configuration are included. Returns an empty map if neither --diff nor -v was given.
+ */
 export async function collectFileChanges(
   readings: readonly HostSnapshot[],
   plans: readonly HostPlan[],

@@ -25,7 +25,10 @@ export interface PlanToSave {
   readonly nowSeconds: number;
 }
 
-/** @throws Failure (bad input) if the file cannot be written */
+/**
+ * Writes the plan to a file, so that `lvsctl apply FILE` can apply it later.
+ * @throws Failure (bad input) if the file cannot be written
+ */
 export async function savePlan(file: string, planned: PlanToSave, options: SelectionOptions): Promise<void> {
   const { config } = planned.cluster;
   const inventory = options.inventory ?? config.inventory;
@@ -62,7 +65,7 @@ export async function savePlan(file: string, planned: PlanToSave, options: Selec
 }
 
 /**
- * Returns null if the file is missing or is not a saved plan.
+ * Reads a plan that `lvsctl plan -o` saved. Returns null if the file is missing or is not a saved plan.
  * @throws Failure (bad input) if the plan is corrupt
  */
 export async function readSavedPlan(file: string | undefined): Promise<SavedPlan | null> {
@@ -77,8 +80,9 @@ export async function readSavedPlan(file: string | undefined): Promise<SavedPlan
 
 /**
  * Verifies that a saved plan is identical to the plan computed now.
- * @throws Failure (bad input) listing the differences, or (access denied) if a host now rejects the login, which a new
- * plan would not fix
+ * @throws Failure (bad input) that lists the differences
+ * @throws Failure (access denied) if a host now rejects the login; this error is separate because a new plan would not
+ * fix it
  */
 export function requireCurrentPlan(saved: SavedPlan, plans: readonly HostPlan[], configHash: string): void {
   for (const { failure } of plans)
@@ -94,8 +98,8 @@ export function requireCurrentPlan(saved: SavedPlan, plans: readonly HostPlan[],
 }
 
 /**
- * Verifies that the plan that the operator confirmed is still valid now that the cluster is locked. Compares only the
- * hosts in `now`.
+ * Verifies that the plan did not change between the operator's confirmation and the locking of the cluster. Compares
+ * only the hosts in `now`.
  */
 export function requireUnchangedPlan(shown: readonly HostPlan[], now: readonly HostPlan[]): void {
   const before = shown.filter(({ host }) => now.some((hostPlan) => hostPlan.host === host));

@@ -42,7 +42,8 @@ export function createPlaybookCluster(
   // Ignore --limit here: each task names its own hosts, and the rest of the cluster must still be read.
   const options = { ...cliOptions, limit: undefined };
   const { signal } = interrupt;
-  // Like every other task, a started operation finishes after the first Ctrl-C. Only the second one stops it.
+  // A cluster operation that has already started is allowed to finish after the first Ctrl-C, like every other task.
+  // Only the second Ctrl-C stops the operation.
   const context: TrafficContext = { ...sharedContext, options, signal, stopping: () => signal.aborted };
   return {
     apply: (part, hosts, check, removals = 0) =>
@@ -100,7 +101,7 @@ async function runApplyTask(
   }
 }
 
-/** Equivalent to `lvsctl destroy --limit`. */
+/** Removes everything that lvsctl installed on the given hosts, like `lvsctl destroy --limit`. */
 async function removeHosts(
   options: ClusterOptions,
   output: Output,
@@ -136,7 +137,10 @@ async function removeHosts(
   }
 }
 
-/** @param predicted - the expected result of each host */
+/**
+ * Runs `work` under the cluster lock, and returns the task result of each host.
+ * @param predicted - the expected result of each host
+ */
 async function runLockedTask(
   lockRequest: LockedRunOptions & Required<Pick<LockedRunOptions, 'connect'>>,
   output: Output,
@@ -159,7 +163,7 @@ function formatBlockers(plans: readonly HostPlan[]): string {
   return [...new Set([...problems, ...absent])].join('; ') || 'the change is blocked: run lvsctl plan for details';
 }
 
-/** Predicts the module result for a host from its plan. */
+/** Predicts the result of the playbook task on a host from the changes that are planned for that host. */
 function predictResult(
   snapshot: RefreshableSnapshot,
   plans: readonly HostPlan[],

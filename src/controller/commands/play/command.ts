@@ -185,7 +185,10 @@ async function executePlaybook(
   }
 }
 
-/** Returns the handler for `vars_prompt`. The handler fails if there is no terminal. */
+/**
+ * Returns the function that asks the operator for the values of a playbook's `vars_prompt`. That function fails if
+ * there is no terminal.
+ */
 export function createPromptHandler(output: Output): PlayOptions['promptOperator'] {
   return async (question) => {
     if (canPrompt(output)) return promptSecret(`${question}: `);

@@ -131,7 +131,10 @@ export async function undrainHosts(
   return new Map([...others, ...(await withDirectors(options, { verb: 'undrain', names, services }, work, signal))]);
 }
 
-/** @returns the directors that failed */
+/**
+ * Sends the undrain requests to the directors.
+ * @returns the directors that failed
+ */
 async function executeUndrain(
   undrainPlans: readonly UndrainDecision[],
   directors: DirectorSession['agents'],
@@ -176,8 +179,8 @@ async function withDirectorConnections<Result>(
 }
 
 /**
- * Hands over every instance of which the director is MASTER, or only the named one. With `back`, moves instances to
- * their preferred directors.
+ * Moves the MASTER role of VRRP instances away from the director. If the request names an instance, only that instance
+ * is moved. With the option `back`, instances are moved to their preferred directors instead.
  */
 export function failoverFrom(
   context: TrafficContext,
@@ -224,7 +227,10 @@ async function handOverAll(
   return { changed: done.length > 0, moved: done };
 }
 
-/** @returns an error message, or null on success */
+/**
+ * Moves one MASTER role to another director.
+ * @returns an error message, or null on success
+ */
 async function handOverRole(
   { doing, stopping }: TrafficContext,
   config: Config,
@@ -251,7 +257,9 @@ async function handOverRole(
   return (result.left ?? 0) > 0 ? `${formatConnectionCount(result.left ?? 0)} not yet synced to ${move.to}` : null;
 }
 
-/** Returns the next instance that the director must hand over, or undefined if none is left. */
+/**
+ * Returns the next VRRP instance whose MASTER role must be moved away from the director, or undefined if none is left.
+ */
 function findNextInstance(views: readonly DirectorView[], director: string, wanted: string | null): string | undefined {
   const instances = views.find((view) => view.director === director)?.state?.vrrp.instances ?? [];
   return instances.find(({ name, state }) => state === 'MASTER' && (wanted === null || name === wanted))?.name;

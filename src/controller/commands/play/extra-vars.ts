@@ -10,7 +10,7 @@ import { splitCommandLine } from '../../playbook/definition/split-command-line.t
 import { toPlainValue } from '../../playbook/parse/source-file.ts';
 
 /**
- * Later arguments override earlier ones.
+ * Parses all `-e` arguments into one set of variables. Later arguments override earlier ones.
  * @throws Failure (bad input) if an argument cannot be parsed
  */
 export function parseExtraVars(args: readonly string[]): Variables {

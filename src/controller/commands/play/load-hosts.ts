@@ -22,7 +22,10 @@ import { getTopologyPath, readTopology } from '../context/topology.ts';
 import { findFailedPlayHosts } from './run-history.ts';
 
 export interface PlaybookHosts {
-  /** null if no topology was given and none is needed. */
+  /**
+   * The cluster configuration from the topology. It is null if no topology was given and the playbook does not need
+   * one.
+   */
   readonly config: Config | null;
   readonly hosts: readonly PlayHost[];
   /** The implicit localhost: set if the playbook mentions localhost and the inventory does not define it. */
@@ -36,7 +39,10 @@ export interface PlaybookHosts {
   readonly options: ClusterOptions;
 }
 
-/** @throws Failure (bad input) if the topology, inventory or --limit is invalid */
+/**
+ * Loads the hosts on which the playbook can run.
+ * @throws Failure (bad input) if the topology, inventory or --limit is invalid
+ */
 export async function loadPlaybookHosts(playbook: Playbook, cliOptions: ClusterOptions): Promise<PlaybookHosts> {
   const isTopology = cliOptions.inventory !== undefined && (await looksLikeTopology(cliOptions.inventory));
   const options = isTopology ? { ...cliOptions, topology: cliOptions.inventory, inventory: undefined } : cliOptions;
@@ -63,8 +69,8 @@ const LOCALHOST = 'localhost';
 const LOCALHOST_PATTERN = /\blocalhost\b/;
 
 /**
- * Creates the implicit localhost. Its tasks run as the user who started lvsctl, so lvsctl never prompts for a sudo
- * password on this machine.
+ * Creates the host `localhost` for an inventory that does not define it. Its tasks run as the user who started lvsctl,
+ * so lvsctl never prompts for a sudo password on this machine.
  */
 function createLocalhost(): PlayHost {
   const connection = createLocalHost({ name: LOCALHOST, become: 'none' }, userInfo().username);

@@ -20,7 +20,10 @@ export interface PlayReporter {
   end(): void;
 }
 
-/** The first line of the JSON stream. Within a version, no field is removed or changes its meaning. */
+/**
+ * The first line of the JSON stream, which states the format version. As long as the version stays the same, no field
+ * is removed or changes its meaning.
+ */
 export const STREAM_VERSION = { type: 'version', stream: 'lvsctl play', version: 1 };
 
 export function createPlayReporter(output: Output, diff: boolean, now: () => Date = () => new Date()): PlayReporter {
@@ -59,7 +62,7 @@ export function createPlayReporter(output: Output, diff: boolean, now: () => Dat
     report(event) {
       trackCurrentTask(currentTasks, event);
       if (event.type === 'at') {
-        // Without live progress, the result line of each task is enough.
+        // If there are no live progress lines, do not print the start of a task, because its result line is enough.
         if (isLive(output)) progress.doing(event.host, event.task);
         else logRun({ host: event.host, what: event.task, finish: null });
         return;
@@ -120,7 +123,7 @@ function formatResult(
   { style, verbosity }: Output,
   diff: boolean,
 ): string[] {
-  // Each item of a loop has already printed its own line.
+  // Do not print the combined result of a loop, because each item has already printed its own line.
   if (item === undefined && result !== null && 'results' in result && status !== 'skipped')
     return status === 'ignored' ? ['...ignoring'] : [];
   const colour = getStatusColor(status, style);
@@ -161,7 +164,10 @@ function formatValue(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value, null, 2);
 }
 
-/** Formats a minimal diff: both texts without their common leading and trailing lines. */
+/**
+ * Formats a minimal diff. It shows the old and the new text, without the lines at the start and end that are the same
+ * in both.
+ */
 function formatDifference({ before, after, name = '' }: FileDiff, style: Style): string[] {
   const [old, now] = [before, after].map((text) => text.replace(/\n$/, '').split('\n')) as [string[], string[]];
   let start = 0;

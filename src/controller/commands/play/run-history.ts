@@ -10,19 +10,28 @@ import type { PlayEvent } from '../../playbook/run/play-events.ts';
 import type { PlaybookOutcome } from '../../playbook/run/run-playbook.ts';
 import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 
-/** Playbook runs are recorded under this key instead of a cluster name. */
+/**
+ * Returns the key under which the playbook's runs are stored in the run history. Other runs use the cluster name as the
+ * key.
+ */
 function getHistoryKey({ file }: Playbook): string {
   return `playbook ${resolve(file)}`;
 }
 
-/** Returns null if no earlier run of the playbook is recorded on this machine. */
+/**
+ * Returns the hosts that failed in the last run of the playbook. Returns null if the run history on this machine has no
+ * run of the playbook.
+ */
 export function findFailedPlayHosts(playbook: Playbook): Promise<string[] | null> {
   return findLastFailedHosts(getHistoryKey(playbook));
 }
 
 export interface PlayHistory {
   record(event: PlayEvent): void;
-  /** @param end - undefined if the run ended with an exception */
+  /**
+   * Finishes the entry for this run in the run history.
+   * @param end - the outcome of the playbook, or undefined if the run ended with an exception
+   */
   close(end?: PlaybookOutcome): void;
 }
 

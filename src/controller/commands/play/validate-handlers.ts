@@ -32,7 +32,10 @@ export function findHandlerProblems({ sections, handlers }: Play): Problem[] {
   );
 }
 
-/** Skips includes with a templated file name, because the file is known only at run time. */
+/**
+ * Lists the tasks of a playbook item that are known before the run. Skips includes with a templated file name, because
+ * the file is known only at run time.
+ */
 function listStaticTasks(item: PlayItem): Task[] {
   if (item.kind === 'task') return [item];
   if (item.kind === 'block') return [...item.block, ...item.rescue, ...item.always].flatMap(listStaticTasks);

@@ -19,7 +19,10 @@ export function matchPlayHosts(play: Play, { limit, ...known }: PlaybookHosts, v
   return 'hosts' in found ? found.hosts.filter((name) => limit === null || limit.includes(name)) : [];
 }
 
-/** Rejects unknown host and group names, and a run that matches no host. */
+/**
+ * Checks the host names and patterns in a playbook. Throws if a host or group name is unknown, or if no play matches
+ * any host.
+ */
 export function checkHosts(playbook: Playbook, playHosts: PlaybookHosts, vars: Variables, output: Output): void {
   const groups = getPatternGroups(playHosts);
   const problems = playbook.plays.flatMap((play) => {
@@ -56,7 +59,10 @@ function findPatternProblems(play: Play, vars: Variables, groups: Groups) {
   }
 }
 
-/** Checks only literal `delegate_to` names. Templated names are known only at run time. */
+/**
+ * Returns a problem for each `delegate_to` that names an unknown host. Templated names are not checked, because they
+ * are known only at run time.
+ */
 function findDelegateProblems({ sections, handlers }: Play, known: ReadonlySet<string>) {
   const tasks = [...sections.flat(), ...handlers].flatMap(listTasks);
   return tasks.flatMap(({ settings: { delegateTo }, place }) => {

@@ -10,7 +10,10 @@ import type { TagSelection } from './list-plays.ts';
 
 const SPECIAL_TAGS = ['all', 'always', 'never', 'tagged', 'untagged'];
 
-/** @throws Failure (bad input) if no task has one of the tags */
+/**
+ * Checks the tags given in `--tags` and `--skip-tags`.
+ * @throws Failure (bad input) if a given tag does not appear on any task
+ */
 export function checkTags({ plays }: Playbook, { tags, skipTags }: TagSelection): void {
   const items = plays.flatMap(({ sections, handlers }) => [...sections.flat(), ...handlers]);
   const known = [...new Set([...items.flatMap(listTags), ...SPECIAL_TAGS])];

@@ -121,8 +121,8 @@ class StatusPoller {
 }
 
 /**
- * The command fails only if no director responds. A single failed director is not an error, because showing such
- * failures is the purpose of `lvsctl status`.
+ * Returns the outcomes that determine the exit code of `lvsctl status`. The command fails only if no director responds.
+ * A single failed director is not an error, because the purpose of the command is to show such failures.
  */
 function getStatusOutcomes(watched: readonly PolledDirector[], views: readonly DirectorView[]): Outcome[] {
   if (views.some(({ state, foreign }) => state !== null || foreign !== undefined)) return ['done'];

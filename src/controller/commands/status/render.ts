@@ -54,7 +54,7 @@ export function formatStatus(
   const rows = buildVrrpRows(views);
   const [drains, failing] = [buildDrainRows(views), buildFailingCheckRows(views)];
   const alarms = collectClusterAlarms(views);
-  // A director without a state is reported in the alarms instead.
+  // Print no table for a director whose state could not be read. That director is listed in the alarms instead.
   const tables = views.flatMap(({ director, state }) => {
     if (state === null) return [];
     const details = `generation ${state.config.generation}, lvs-agent ${state.version}`;
@@ -75,7 +75,10 @@ export function formatStatus(
   ].join('\n\n');
 }
 
-/** Check errors can quote a realserver's response, so collapse whitespace and escape control characters. */
+/**
+ * Collapses whitespace and escapes control characters. This is needed because the error of a health check can quote a
+ * realserver's response.
+ */
 function sanitize(text: string): string {
   return escapeControlChars(text.replaceAll(/\s+/g, ' '));
 }
@@ -96,9 +99,10 @@ export function filterByServices(view: DirectorView, names: readonly string[]): 
 }
 
 /**
- * Formats one frame of `--watch`, which is drawn over the previous frame from the top of the screen. No terminal mode
- * is changed, so none has to be restored. Wrapped lines count towards the height, because an extra row would scroll the
- * first line off the screen. A terminal of unknown size reports 0 rows and columns.
+ * Formats one screen of `--watch` output, which is drawn over the previous output from the top of the terminal. No
+ * terminal mode is changed, so none has to be restored. Wrapped lines count towards the height, because an extra row
+ * would scroll the first line off the screen. If the terminal reports a size of 0, a size of 80 columns and 24 rows is
+ * assumed.
  */
 export function formatWatchFrame(text: string, size: { readonly columns: number; readonly rows: number }): string {
   const [columns, rows] = [size.columns || 80, size.rows || 24];

@@ -53,9 +53,9 @@ const RUNS_POLL_INTERVAL_MS = 1_000;
 const HEAP_GROWING_PERCENT = 150;
 
 /**
- * Forces a full garbage collection. V8 sets the threshold for the next collection from the live heap size at the
- * previous collection. The previous collection ran while the topology was parsed, which can take ten times the usual
- * memory. The `last-resort` option also returns free memory to the system.
+ * Forces a full garbage collection, so that V8 lowers its threshold for the next collection. V8 computes that threshold
+ * from the live heap size at the previous collection. The previous collection ran while the topology was being parsed,
+ * when the heap can be ten times its usual size. The `last-resort` option also returns free memory to the system.
  */
 function collectGarbage(): void {
   setFlagsFromString('--expose-gc');
@@ -121,7 +121,10 @@ async function top(options: TopOptions): Promise<number> {
   }
 }
 
-/** @throws Failure (bad input) if there is no terminal that supports full-screen output */
+/**
+ * Checks that `lvsctl top` runs in a terminal that supports full-screen output.
+ * @throws Failure (bad input) if there is no such terminal
+ */
 function checkTerminal(): void {
   const isDumb = process.env['TERM'] === 'dumb';
   if (process.stdout.isTTY && process.stdin.isTTY && !isDumb) return;

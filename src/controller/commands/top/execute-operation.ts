@@ -18,7 +18,10 @@ export function buildCommandArgs(operation: Exclude<ClusterOperation, { kind: 'w
   return [operation.kind, ...operation.realservers, ...where];
 }
 
-/** @returns a one-line result message; never rejects */
+/**
+ * Executes an operation that the operator started in `lvsctl top`.
+ * @returns a one-line result message; the promise never rejects
+ */
 export async function executeOperation(
   operation: ClusterOperation,
   options: ClusterOptions,

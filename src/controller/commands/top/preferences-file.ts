@@ -9,12 +9,12 @@ import { getStateFolder } from '../../state-folder.ts';
 import { type Preferences, parsePreferences } from '../../tui/state/ui-state.ts';
 
 export function getPreferencesPath(cluster: string): string {
-  // A cluster name may not be a safe file name.
+  // Use a hash as the file name if the cluster name is not safe to use in a path.
   const name = /^[\w.-]{1,100}$/.test(cluster) ? cluster : createHash('sha256').update(cluster).digest('hex');
   return join(getStateFolder(), 'top', `${name}.json`);
 }
 
-/** Returns the defaults if the file is missing or unreadable. */
+/** Reads the saved preferences of `lvsctl top`. Returns the defaults if the file is missing or unreadable. */
 export function readPreferences(path: string): Preferences {
   try {
     return parsePreferences(JSON.parse(readFileSync(path, 'utf8')));
@@ -23,7 +23,10 @@ export function readPreferences(path: string): Preferences {
   }
 }
 
-/** Ignores write errors: a full disk or a read-only home directory should not make `top` fail on exit. */
+/**
+ * Saves the preferences of `lvsctl top`. Write errors are ignored, so that a full disk or a read-only home directory
+ * does not make the command fail on exit.
+ */
 export function writePreferences(path: string, preferences: Preferences): void {
   const temporary = `${path}.${process.pid}`;
   try {

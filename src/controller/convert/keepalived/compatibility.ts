@@ -18,15 +18,19 @@ import { parseKeepalivedConfig } from './import/keepalived-config.ts';
 import { type IncludeResolver, parseStatements, type SourceFile } from './import/statement-parser.ts';
 
 export interface KeepalivedCompatibility {
-  /** VRRP incompatibilities, which would cause two MASTERs or different VIPs. In `a → b`, `a` is keepalived's value. */
+  /**
+   * The differences in VRRP settings that would cause two MASTERs or different VIPs. Each difference is written as `a →
+   * b`, where `a` is keepalived's value and `b` is the topology's value.
+   */
   readonly vrrpProblems: readonly string[];
-  /** Service differences that prevent the pairing. */
+  /** The differences in services that prevent keepalived and lvs-agent from working as a failover pair. */
   readonly services: readonly string[];
-  /** Differences that do not prevent the pairing. */
+  /** The differences that still allow keepalived and lvs-agent to work as a failover pair. */
   readonly remarks: readonly string[];
 }
 
 /**
+ * Compares a director's keepalived.conf with the topology, and returns the differences.
  * @param config the topology's configuration, with its secrets resolved
  * @param director the director that `file` belongs to
  */
@@ -72,7 +76,10 @@ export function checkKeepalivedCompatibility(
   };
 }
 
-/** VRID and address family identify a virtual router (RFC 9568 section 5.2.3). */
+/**
+ * Returns a test for instances of the same virtual router. The VRID and the address family identify a virtual router
+ * (RFC 9568 section 5.2.3).
+ */
 function matchesRouter({ vrid, family }: InstanceConfig): (other: InstanceConfig) => boolean {
   return (other) => other.vrid === vrid && other.family === family;
 }
@@ -139,9 +146,9 @@ function listUnknownPeers(config: Config, { foreignPeers }: InstanceConfig): str
 }
 
 /**
- * Reports HMAC settings that prevent the pairing. A router without the key rejects signed advertisements as too long,
- * and a router in `enforce` mode rejects unsigned ones. Migrating with the same key on both sides is untested, so that
- * case is reported as incompatible too.
+ * Reports HMAC settings that prevent keepalived and lvs-agent from working as a failover pair. A router without the key
+ * rejects signed advertisements as too long, and a router in `enforce` mode rejects unsigned ones. Migrating with the
+ * same key on both sides is untested, so that case is reported as incompatible too.
  */
 function compareHmac(config: Config, director: string, theirs: Config): string[] {
   const signed = theirs.instances.filter(({ hmac }) => hmac !== null);
@@ -178,7 +185,10 @@ function hasSync(file: SourceFile, include: IncludeResolver): boolean {
   return sections.some(({ key }) => key === 'sync');
 }
 
-/** Both sides use the kernel's sync daemons, so connection sync works if their settings match. */
+/**
+ * Compares the connection sync settings of keepalived.conf and the topology. keepalived and lvs-agent both use the
+ * kernel's sync daemons, so connection sync works if these settings match.
+ */
 function compareConnectionSync(config: Config, director: string, theirs: Config, hasSyncDaemon: boolean): string[] {
   if (config.services.length === 0 || config.directors.length < 2) return [];
   const CONSEQUENCE = 'open connections will be dropped at a failover';
@@ -221,8 +231,8 @@ function compareServices(
 }
 
 /**
- * Formats each listener as in `listen`, omitting the default `/tcp`. A firewall mark service has the single key `mark
- * N`.
+ * Returns the keys by which a service is compared. Each listener gives one key, written as in the topology's `listen`
+ * but without the default `/tcp`. A firewall mark service has the single key `mark N`.
  */
 function listServiceKeys({ listen, mark }: ServiceConfig): string[] {
   if (mark !== null) return [`mark ${mark}`];

@@ -1,12 +1,14 @@
 /**
  * Builds the agent's configuration file: `{ generation, hash, self, config }`. The hash covers only cluster-wide
- * configuration, so all directors report the same hash. The controller assigns the generation.
+ * configuration, so all directors report the same hash. The generation is the version number of the configuration,
+ * which lvsctl assigns.
  */
 import { toCanonicalJson } from '../../../model/config/canonical-json.ts';
 import type { Config } from '../../../model/config/config.ts';
 
 /**
- * Serializes the fields that do not depend on the generation. Keys are sorted, so equal configurations give equal text.
+ * Serializes the agent's configuration without its generation number and hash. Keys are sorted, so equal configurations
+ * give equal text.
  */
 export function serializeAgentConfig(config: Config, self: string): string {
   return toCanonicalJson({ self, config: stripControllerSettings(config) });

@@ -21,9 +21,12 @@ export const AGENT_PATHS = {
   holds: '/var/lib/lvs-agent/holds.json',
   controlSocket: '/run/lvs-agent/control.sock',
   vrrpSocket: '/run/lvs-agent/vrrp.sock',
-  /** Records the sysctls that the agent has changed temporarily. */
+  /** The file in which the agent lists the sysctls that it has changed temporarily. */
   temporarySysctls: '/run/lvs-agent/sysctls.json',
-  /** If this file exists at SIGTERM, the stop is permanent (not a restart) and the VIPs are handed over. */
+  /**
+   * A marker file. If it exists when the process receives SIGTERM, the stop is permanent and not a restart, so the
+   * process hands its VIPs over to another director.
+   */
   handover: '/run/lvs-agent/handover',
 } as const;
 
@@ -58,15 +61,19 @@ RestrictAddressFamilies=AF_UNIX AF_NETLINK AF_PACKET AF_INET AF_INET6`;
 
 /**
  * Builds the ExecStop script. ExecStop also runs on a restart, so the script inspects systemd's job list to distinguish
- * a stop from a restart. On a stop, it creates the marker file that tells the process to hand over its VIPs. On a
- * restart, the new process continues with the existing state. ExecStop does not run when the process crashes.
+ * a stop from a restart. On a stop, the script creates the marker file that tells the process to hand its VIPs over to
+ * another director. On a restart, the new process continues with the existing state. ExecStop does not run when the
+ * process crashes.
  */
 function buildStopScript(unit: string, extraCommands = ''): string {
   const job = `${unit.replace('.', '[.]')} +(re)?start`;
   return `systemctl list-jobs --no-legend | grep -Eq "${job}" || { : >${AGENT_PATHS.handover}${extraCommands}; }`;
 }
 
-/** The `+` prefix skips the unit's sandbox, because setting up the sandbox takes longer than the rest of the stop. */
+/**
+ * Returns a systemd command line that runs the script outside the unit's sandbox (prefix `+`). Setting up the sandbox
+ * would take longer than all other work needed to stop the unit.
+ */
 function toUnsandboxedCommand(script: string): string {
   return `+/bin/sh -c '${script}'`;
 }
@@ -115,15 +122,18 @@ export const VRRP_NODE_OPTIONS = [
 ] as const;
 
 /**
- * Renders the VRRP unit. The unit runs the `twin` program (see twin.c), which keeps an active and a standby VRRP
- * process. A reload therefore switches releases without a gap. Real-time CPU use is limited, so an endless loop is
- * killed before it blocks a CPU. systemd sends SIGTERM only to `twin`, which forwards the signal once.
+ * Renders the systemd unit for VRRP. The unit runs the `twin` program (see twin.c), which keeps an active and a standby
+ * VRRP process. A reload therefore switches to a new agent release without interrupting VRRP. Real-time CPU use is
+ * limited, so an endless loop is killed before it blocks a CPU. systemd sends SIGTERM only to `twin`, which forwards
+ * the signal once.
  *
- * Any change to the unit text, even to a comment, makes the next apply restart the VRRP unit instead of reloading it.
+ * Any change to the unit text, even to a comment, makes the next `lvsctl apply` restart the VRRP unit instead of
+ * reloading it.
  *
- * Usually lvs-agent has already created the hand-over marker file when ExecStop runs. If not, the ExecStop script
- * inspects systemd's job list. The script first drops its real-time priority, because on a single CPU it would delay
- * the kernel's packet processing (ksoftirqd).
+ * A marker file tells the VRRP process to hand over its VIPs when it stops. Usually lvs-agent has already created this
+ * file when ExecStop runs. If not, the ExecStop script inspects systemd's job list to distinguish a stop from a
+ * restart. The script first gives up its real-time priority, because on a single CPU it would otherwise delay the
+ * kernel's packet processing (ksoftirqd).
  */
 export function renderVrrpUnit(): string {
   return `[Unit]

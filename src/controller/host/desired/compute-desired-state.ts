@@ -7,7 +7,7 @@ import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from './desired-host.ts';
 import { buildDirectorRequirements } from './director-state.ts';
 import { buildRealserverRequirements } from './realserver-state.ts';
 
-/** Returns directors first, then realservers, each in topology order. */
+/** Returns the desired state of every host: first the directors, then the realservers, each in topology order. */
 export function buildDesiredHosts(config: Config): DesiredHost[] {
   const names = new Set([...config.directors, ...config.realservers].map(({ name }) => name));
   return [...names].map((name) => buildDesiredHost(config, name));

@@ -19,7 +19,10 @@ export const ROUTE_TRIAL_FILE = '/run/lvs-default-route';
 const TRIAL_START_DELAY_SECONDS = 3;
 export const ROUTE_TRIAL_SECONDS = 40;
 
-/** @param confirmedFile - the file that stores the last confirmed gateway; at boot, only that gateway may be used */
+/**
+ * Returns the shell functions that try out, confirm and revert the routes through the gateway `via`.
+ * @param confirmedFile - the file that stores the last confirmed gateway; at boot, only that gateway may be used
+ */
 export function renderHostRouteFunctions(via: Address, confirmedFile: string): string {
   const family = getFamily(via);
   const halves = HALF_DEFAULT_ROUTES[family].join(' ');
@@ -45,7 +48,10 @@ confirm() {
 `;
 }
 
-/** Returns the boot script lines, which set the routes only if this gateway has been confirmed. */
+/**
+ * Returns the lines of the boot script that route all off-link traffic through `via`. They add the routes only if
+ * lvsctl has confirmed earlier that this gateway works.
+ */
 export function renderHostRouteStart(via: Address, confirmedFile: string): string[] {
   return [`[ "$(cat ${confirmedFile} 2>/dev/null)" != ${via} ] || abroad ${via} || return 1`];
 }

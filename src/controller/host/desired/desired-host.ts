@@ -1,4 +1,7 @@
-/** Types that describe the complete desired state of one host, in either role. Managed files are rendered from them. */
+/**
+ * Types that describe the complete desired state of one director or realserver. The files that lvsctl writes on the
+ * host are generated from this state.
+ */
 
 import type { Address, Family } from '../../../model/address.ts';
 import type { VrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
@@ -16,19 +19,27 @@ export interface DesiredHost {
    */
   readonly sysctls: Readonly<Record<string, string>>;
   readonly placed: RealserverNetwork;
-  /** Listeners that directors forward to this host and that need a VIP or a return route here. */
+  /**
+   * The service addresses whose traffic the directors send to this host, and for which the host needs a VIP or a route
+   * for NAT replies.
+   */
   readonly serves: readonly ServedListener[];
   /** Traffic that the host's firewall must accept. */
   readonly inbound: readonly InboundTraffic[];
   /** Whether lvsctl adds firewall rules for blocked `inbound` traffic (`firewall: manage`). */
   readonly opens: boolean;
-  /** Existing firewall rules to keep until a later rollout phase (see rollout-phases.ts). */
+  /**
+   * Firewall rules that lvsctl added earlier and must keep until a later phase of the change (see rollout-phases.ts).
+   */
   readonly stillOpen: readonly FirewallAcceptRule[];
-  /** On directors: realservers that must be on-link, because DR forwards by MAC address. */
+  /**
+   * The realserver addresses that must be on-link for this director, because DR forwards by MAC address. Used only on
+   * directors.
+   */
   readonly onLink: readonly Address[];
 }
 
-/** One listener of a service, as forwarded to one realserver. */
+/** One address on which a service listens, and how the directors forward its traffic to one realserver. */
 export interface ServedListener {
   readonly service: string;
   readonly address: Address;
@@ -38,12 +49,16 @@ export interface ServedListener {
 
 export interface DesiredModule {
   readonly name: string;
-  /** An optional module is loaded only if the kernel has it; otherwise an alternative is used. */
+  /**
+   * Whether the host must have this module. An optional module is loaded only if the kernel has it; otherwise an
+   * alternative is used.
+   */
   readonly required: boolean;
 }
 
 /**
- * The VIPs, tunnels and routes that lvsctl configures on a realserver. They are recorded on the host for later removal.
+ * The VIPs, tunnels and routes that lvsctl configures on a realserver. lvsctl also lists them in a file on the host, so
+ * that a later run can remove them.
  */
 export interface RealserverNetwork extends Tunnels {
   readonly vips: readonly RealserverVip[];
@@ -52,9 +67,9 @@ export interface RealserverNetwork extends Tunnels {
 
 /** The tunnel endpoints of a realserver. */
 export interface Tunnels {
-  /** tunl0 is up. */
+  /** Whether the IPIP device tunl0 is up. */
   readonly tunnel: boolean;
-  /** ip6tnl0 is up. */
+  /** Whether the IPv6 tunnel device ip6tnl0 is up. */
   readonly tunnel6: boolean;
   /** UDP ports that decapsulate GUE, sorted. */
   readonly guePorts: readonly number[];
@@ -66,16 +81,25 @@ export interface Tunnels {
  * setting.
  */
 export interface GreDevice {
-  /** The RIP. The wildcard address cannot be used, because gre0 already has it. */
+  /**
+   * The local address of the tunnel, which is the realserver's own address (RIP). The wildcard address cannot be used,
+   * because gre0 already has it.
+   */
   readonly local: Address;
-  /** If true, packets without a checksum are dropped. If false, packets with a checksum are dropped. */
+  /**
+   * Whether the device expects GRE checksums. If true, packets without a checksum are dropped. If false, packets with a
+   * checksum are dropped.
+   */
   readonly checksum: boolean;
 }
 
 export interface RealserverVip {
   readonly device: 'lo' | 'tunl0' | 'lvs-gre';
   readonly address: Address;
-  /** Always a host prefix: a shorter prefix on lo would make the whole network local. */
+  /**
+   * The prefix length of the VIP. It is always a host prefix, because a shorter prefix on lo would make the whole
+   * network local.
+   */
   readonly prefixLength: 32 | 128;
 }
 
@@ -103,16 +127,19 @@ export const RETURN_TABLE = 0x4c56;
 
 export interface InboundTraffic {
   readonly family: Family;
-  /** tcp, udp, sctp, or an IP protocol: vrrp (112), ipip (4), ipv6 (41), gre (47), icmpv6 (58). */
+  /**
+   * The protocol of the traffic: tcp, udp, sctp, or one of the IP protocols vrrp (112), ipip (4), ipv6 (41), gre (47)
+   * and icmpv6 (58).
+   */
   readonly protocol: 'tcp' | 'udp' | 'sctp' | 'ipv6' | 'vrrp' | 'ipip' | 'gre' | 'icmpv6';
   /** The port, or the message type for ICMPv6. null means all ports, or that the protocol has no ports. */
   readonly port: number | null;
   /** The end of a port range that starts at `port`. */
   readonly lastPort?: number;
   /**
-   * Set if connection tracking sees only one direction of this traffic. It then classifies some packets as INVALID,
-   * especially FINs. The traffic must be accepted before any rule that drops INVALID packets. Otherwise closed
-   * connections stay ESTABLISHED for 15 minutes (measured).
+   * Set if connection tracking sees only one direction of this traffic. Connection tracking then classifies some
+   * packets as INVALID, especially FINs. The traffic must be accepted before any rule that drops INVALID packets.
+   * Otherwise closed connections stay ESTABLISHED for 15 minutes, as tests have shown.
    */
   readonly halfSeen?: true;
   /**
@@ -133,7 +160,10 @@ export interface DesiredInstance {
   readonly name: string;
   /** The configured priority, before any tracking adjustments. */
   readonly priority: number;
-  /** With family and interface, the VRID identifies the virtual router (RFC 9568 section 5.2.3). */
+  /**
+   * The virtual router ID. Together with the address family and the interface, it identifies the virtual router (RFC
+   * 9568 section 5.2.3).
+   */
   readonly vrid: number;
   readonly version: 2 | 3;
   readonly family: Family;
@@ -143,7 +173,10 @@ export interface DesiredInstance {
   /** The advertised VIPs. */
   readonly vips: readonly Address[];
   readonly speech: VrrpParameters;
-  /** Maximum clock difference between the directors, in ms. null if advertisements are not signed. */
+  /**
+   * The maximum clock difference between the directors that signed advertisements tolerate, in ms. null if
+   * advertisements are not signed.
+   */
   readonly hmacWindowMs: number | null;
 }
 
@@ -171,13 +204,13 @@ export interface DesiredDirector {
   readonly vips: readonly { readonly address: Address; readonly interface: string }[];
   /** Tracked scripts, script checks and notify commands that run as root, each with the files that it executes. */
   readonly rootScripts: readonly { readonly name: string; readonly files: readonly string[] }[];
-  /** The agent's configuration without generation and hash (see agent-config.ts). */
+  /** The text of the agent's configuration, without the fields `generation` and `hash` (see agent-config.ts). */
   readonly configText: string;
 }
 
 /** A rule that lvsctl adds to a firewall to accept traffic that would otherwise be dropped. */
 export interface FirewallAcceptRule {
-  /** `iptables-legacy`, `nft` and so on. */
+  /** The command that manages the firewall table, such as `iptables-legacy` or `nft`. */
   readonly program: string;
   /** The table name, as `program` spells it. */
   readonly table: string;

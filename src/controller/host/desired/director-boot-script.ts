@@ -1,10 +1,10 @@
 /**
  * The script that runs before the agent starts. It loads the kernel modules and sets the sysctls that lvsctl manages.
  * systemd normally does this at boot, but that can fail in three ways: modules-load may be disabled, a later sysctl.d
- * file may override ours, or the net.ipv4.vs keys may not exist yet.
+ * file may override lvsctl's file, or the net.ipv4.vs keys may not exist yet.
  *
- * The script skips the sysctls while the agent has set temporary values for a drain or a hand-over, because those
- * values must survive a restart.
+ * The agent sets temporary sysctl values during a drain or a planned failover. The script skips the sysctls while such
+ * values are set, because they must survive a restart of the agent.
  */
 import { AGENT_PATHS } from './agent-units.ts';
 import { OPTIONAL_MODULE_PREFIX } from './kernel-modules-file.ts';

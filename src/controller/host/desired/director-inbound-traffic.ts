@@ -12,7 +12,10 @@ import { findVirtualInterfaceForVip, type InstanceMembership, listVirtualInterfa
 const NEIGHBOUR_SOLICITATION = 135;
 const NEIGHBOUR_ADVERTISEMENT = 136;
 
-/** Returns client requests, traffic between directors, and replies from realservers. */
+/**
+ * Lists the traffic that a director's firewall must accept: client requests, traffic between directors, and replies
+ * from realservers.
+ */
 export function listDirectorInboundTraffic(
   config: Config,
   memberships: readonly InstanceMembership[],
@@ -78,8 +81,9 @@ function listMetricsTraffic(config: Config, { name }: DirectorConfig): InboundTr
 }
 
 /**
- * Lists the NAT replies that the director forwards from realservers. They pass the firewall before IPVS handles them
- * (NF_INET_FORWARD, priorities 99 and 100). Connection tracking has not seen the matching requests.
+ * Lists the NAT replies that the director forwards from realservers. The firewall must accept them explicitly, because
+ * they pass the firewall before IPVS handles them (NF_INET_FORWARD, priorities 99 and 100), and connection tracking has
+ * not seen the matching requests.
  */
 function listNatReplyTraffic(
   { services }: Config,

@@ -106,8 +106,8 @@ function listRootScripts(config: Config, director: string): DesiredDirector['roo
 }
 
 /**
- * Returns the script checks of a service without duplicates. The configuration has a copy of each check for every
- * realserver.
+ * Returns the script checks of a service. Duplicates are removed, because the configuration has a copy of each check
+ * for every realserver.
  */
 function listCheckScripts({
   name,
@@ -138,8 +138,8 @@ function listIpvsModules(config: Config): DesiredModule[] {
   const probeSchedulers = listInPathProbes(config.services).length > 0 ? ['rr'] : [];
   const used = [...config.services.map(({ scheduler }) => scheduler), ...probeSchedulers];
   const schedulers = [...new Set(used.map((name) => `ip_vs_${name}`))].sort();
-  // The agent marks packets with iptables if nf_tables has no IPv4 family. The agent cannot load the required modules
-  // itself.
+  // The agent marks packets with iptables if nf_tables has no IPv4 family. The agent cannot load the modules that
+  // iptables needs, so they are listed here.
   const marking = listMarkingModules(listMarkedListeners(config));
   return [
     ...['ip_vs', ...schedulers].map((name) => ({ name, required: true })),
@@ -179,22 +179,24 @@ function buildDirectorSysctls(config: Config, director: DirectorConfig): Record<
   const vs =
     config.services.length === 0 ? {} : { ...config.ipvs.sysctl, sync_threshold: config.sync.threshold.join(' ') };
   return {
-    // Forwarding comes first, because writing it resets other settings to the router defaults (net/ipv4/devinet.c).
+    // The forwarding sysctls come first, because writing them resets other settings to the defaults for a router
+    // (net/ipv4/devinet.c).
     ...Object.fromEntries([...forwarded].sort().map((family) => [FORWARDING_SYSCTLS[family], '1'])),
-    // The kernel sends redirects if either `all` or the interface allows it. `default` covers interfaces created later.
+    // Turn off ICMP redirects for `all` and for each interface, because the kernel sends redirects if either setting
+    // allows them. `default` covers interfaces created later.
     ...Object.fromEntries(
       ['all', 'default', ...interfaces].map((name) => [`net.ipv4.conf.${name}.send_redirects`, '0']),
     ),
-    // After a hand-over, the old MASTER keeps the VIP on lo to serve its existing connections. It must not answer ARP
-    // for the VIP or use the VIP in ARP requests.
+    // After a planned failover, the old MASTER keeps the VIP on lo to serve its existing connections. These sysctls
+    // stop the old MASTER from answering ARP for the VIP and from using the VIP in ARP requests.
     ...Object.fromEntries(
       ['all', 'lo'].flatMap((name) => [
         [`net.ipv4.conf.${name}.arp_ignore`, '1'],
         [`net.ipv4.conf.${name}.arp_announce`, '2'],
       ]),
     ),
-    // If a VIP was added before the director's own address, the VIP is the primary address. Removing the VIP must not
-    // also remove the director's own address.
+    // If a VIP was added before the director's own address, the VIP is the primary address. This sysctl stops the
+    // kernel from removing the director's own address together with that VIP.
     'net.ipv4.conf.all.promote_secondaries': '1',
     ...Object.fromEntries(Object.entries(vs).map(([key, value]) => [`net.ipv4.vs.${key}`, value])),
   };

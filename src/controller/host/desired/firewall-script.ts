@@ -46,8 +46,8 @@ function formatRuleRecord({ program, table, base, rule }: FirewallAcceptRule): s
 }
 
 /**
- * Returns the arguments of the script's `close` command, which removes our rules from one chain and keeps them in the
- * other chains.
+ * Returns the arguments for the `close` command of the firewall script. That command removes lvsctl's rules from one
+ * chain, and leaves the other chains unchanged.
  */
 export function buildCloseArguments({ program, table, base }: FirewallAcceptRule): string[] {
   return program === 'nft' ? ['nftables', table, base] : ['tables', program, base];

@@ -1,15 +1,22 @@
-/** The systemd unit that restores our firewall rules after a reboot, and after the host reloads its own rules. */
+/**
+ * The systemd unit that restores lvsctl's firewall rules after a reboot, and after the host reloads its own firewall
+ * rules.
+ */
 import { MANAGED_PATHS } from './managed-file.ts';
 
 export const FIREWALL_UNIT = 'lvs-firewall.service';
 
-/** Distribution units that load a host's firewall rules and thereby remove ours. */
+/**
+ * The systemd units with which Linux distributions load a host's firewall rules. Loading those rules removes the rules
+ * that lvsctl added.
+ */
 const FIREWALL_LOADER_UNITS =
   'nftables.service netfilter-persistent.service iptables.service ip6tables.service ufw.service firewalld.service';
 
 /**
- * Renders the firewall unit. It restarts or reloads whenever one of {@link FIREWALL_LOADER_UNITS} does
- * (systemd.unit(5)). Stopping one of those units also stops our unit, so WantedBy lists them to start our unit again.
+ * Renders lvsctl's firewall unit. It restarts or reloads whenever one of {@link FIREWALL_LOADER_UNITS} does
+ * (systemd.unit(5)). Stopping one of those units also stops lvsctl's unit. They are therefore listed in WantedBy, so
+ * that starting them starts lvsctl's unit again.
  */
 export function renderFirewallUnit(): string {
   return `[Unit]

@@ -1,12 +1,16 @@
 /**
- * Agent configuration for a cluster in which some directors still run keepalived. Agents treat those directors as
- * unmanaged VRRP routers, like the routers listed under `peers` in the topology. keepalived follows the RFC and not the
- * agent's hand-over protocol: when it advertises priority 0, it has already removed its VIPs.
+ * Builds the agent configuration for a cluster in which some directors still run keepalived. Agents treat those
+ * directors as unmanaged VRRP routers, like the routers listed under `peers` in the topology. The reason is that
+ * keepalived follows the RFC and not the agents' own protocol for planned failovers: when keepalived advertises
+ * priority 0, it has already removed its VIPs.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 
-/** Returns the configuration for the agents. It is unchanged if no director, or every director, runs keepalived. */
+/**
+ * Returns the configuration for the agents, in which the directors that run keepalived are unmanaged VRRP routers.
+ * Returns `config` unchanged if no director, or every director, runs keepalived.
+ */
 export function buildMixedConfig(config: Config, keepalived: readonly string[]): Config {
   const isAll = config.directors.every(({ name }) => keepalived.includes(name));
   if (keepalived.length === 0 || isAll) return config;

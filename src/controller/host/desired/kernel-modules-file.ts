@@ -5,10 +5,10 @@
  */
 import type { DesiredModule } from './desired-host.ts';
 
-/** Marks a module that is loaded only if the kernel has it. */
+/** The line prefix in the modules file for a module that is loaded only if the kernel has it. */
 export const OPTIONAL_MODULE_PREFIX = '#optional ';
 
-/** Returns an empty string if no file is needed. */
+/** Returns the content of the modules-load.d file, or an empty string if the host needs no modules. */
 export function renderModulesFile(modules: readonly DesiredModule[]): string {
   return modules.map(({ name, required }) => `${required ? '' : OPTIONAL_MODULE_PREFIX}${name}\n`).join('');
 }

@@ -9,8 +9,9 @@ export interface KernelRequirement {
 }
 
 /**
- * The kernel silently ignores tunnel attributes that it does not know (include/uapi/linux/ip_vs.h). Before 5.2 it would
- * send plain IPIP, and before 5.3 it would send GUE without a checksum.
+ * Lists the minimum kernel versions that the tunnels of these services need. The version must be checked, because the
+ * kernel silently ignores tunnel attributes that it does not know (include/uapi/linux/ip_vs.h). Linux before 5.2 would
+ * send plain IPIP, and Linux before 5.3 would send GUE without a checksum.
  */
 export function listKernelRequirements(services: readonly ServiceConfig[]): KernelRequirement[] {
   return services.filter(isTunnelled).flatMap(({ name, tunnel: { type, checksum } }): KernelRequirement[] => {

@@ -12,8 +12,8 @@ import { type OriginalSysctls, renderSysctlFile } from './sysctl-file.ts';
 import { GRE_DEVICE, IPV6_DEVICE } from './tunnels.ts';
 
 /**
- * Network managers running on the host. They may remove our addresses, routes and rules unless they are configured to
- * keep them.
+ * The network managers that run on the host. They may remove the addresses, routes and rules that lvsctl adds, unless
+ * they are configured to keep them.
  */
 export interface NetworkManagers {
   readonly networkd: boolean;
@@ -70,7 +70,10 @@ export function buildManagedFiles(
   ];
 }
 
-/** Without this, networkd deletes rules and routes that it did not create whenever it restarts (networkd.conf(5)). */
+/**
+ * The configuration that tells systemd-networkd to keep rules and routes that it did not create. By default, networkd
+ * deletes them whenever it restarts (networkd.conf(5)).
+ */
 const NETWORKD_CONFIG = `[Network]
 ManageForeignRoutingPolicyRules=no
 ManageForeignRoutes=no

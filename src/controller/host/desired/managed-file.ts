@@ -12,28 +12,37 @@ export interface ManagedFile {
 }
 
 /**
- * Returns the SHA-256 of the UTF-8 text, in hex. It is injected because this folder does no I/O and imports no Node
- * modules.
+ * A function that returns the SHA-256 of the UTF-8 text, in hex. The caller supplies the function, because the code in
+ * this folder does no I/O and imports no Node modules.
  */
 export type Digest = (text: string) => string;
 
 /** Every path that lvsctl may manage on any host. A path removed from this list is no longer cleaned up on hosts. */
 export const MANAGED_PATHS = {
-  /** Sorts after Debian's and Red Hat's 99-sysctl.conf: the last file that sets a key wins (sysctl.d(5)). */
+  /**
+   * The sysctl file. Its name sorts after Debian's and Red Hat's 99-sysctl.conf, because the last file that sets a key
+   * determines the value (sysctl.d(5)).
+   */
   sysctl: '/etc/sysctl.d/99-zz-lvsctl.conf',
   modules: '/etc/modules-load.d/lvsctl.conf',
   moduleOptions: '/etc/modprobe.d/lvsctl.conf',
-  /** The unit is listed before its script so that it is removed first. Stopping the unit runs the script. */
+  /**
+   * The firewall unit. It is listed before its script so that the unit is removed first, because stopping the unit runs
+   * the script.
+   */
   firewallUnit: '/etc/systemd/system/lvs-firewall.service',
   firewallScript: '/usr/local/lib/lvsctl/firewall',
   directorScript: '/usr/local/lib/lvsctl/director',
   realserverScript: '/usr/local/lib/lvsctl/realserver',
-  /** The confirmed default gateway of a realserver. The host writes this file itself, without a header. */
+  /**
+   * The file that stores a realserver's default gateway after lvsctl has confirmed that the gateway works. The host
+   * writes this file itself, so it has no lvsctl header.
+   */
   hostRoute: '/usr/local/lib/lvsctl/default-route',
   realserverUnit: '/etc/systemd/system/lvs-realserver.service',
   agentUnit: '/etc/systemd/system/lvs-agent.service',
   vrrpUnit: '/etc/systemd/system/lvs-vrrp.service',
-  /** Records keepalived's state before the migration, for rollback. */
+  /** The file that stores keepalived's state from before the migration, so that the migration can be rolled back. */
   keepalived: '/usr/local/lib/lvsctl/keepalived',
   networkd: '/etc/systemd/networkd.conf.d/lvsctl.conf',
   networkManager: '/etc/NetworkManager/conf.d/lvsctl.conf',

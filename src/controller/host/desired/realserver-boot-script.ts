@@ -60,7 +60,10 @@ esac
 `;
 }
 
-/** Included only if the realserver has an IPv4 tunnel. */
+/**
+ * The shell functions that set up tunnels. They are included in the boot script only if the realserver has an IPv4
+ * tunnel.
+ */
 const TUNNEL_FUNCTIONS = `gue() { # PORT
   case "$(ip fou show 2>/dev/null)" in *"port $1 gue"*) ;; *) ip fou add port "$1" gue ;; esac
 }
@@ -142,7 +145,10 @@ function renderTunnelLines({ tunnel, tunnel6, guePorts, gre }: Tunnels): string[
   ];
 }
 
-/** At boot the RIP's interface may come up after this script starts, so adding the route is retried for a minute. */
+/**
+ * Returns the boot script lines that add the policy rules and the route for NAT replies. The script retries adding the
+ * route for a minute, because the RIP's interface may come up after the script starts.
+ */
 function renderRouteLines({ rip, via, direct, hostWide }: ReturnRoute): string[] {
   const family = getFamilyOption(rip);
   return [

@@ -1,5 +1,6 @@
 /**
- * Computes the desired state of a realserver. DR and TUN need the VIP with ARP suppressed; NAT needs a return route.
+ * Computes the desired state of a realserver. For DR and TUN, the realserver needs the VIP, with ARP suppressed. For
+ * NAT, it needs a route that sends replies through the director.
  */
 
 import { getFamily, getHostPrefix } from '../../../model/address.ts';
@@ -21,8 +22,8 @@ import {
 } from './tunnels.ts';
 
 /**
- * The sysctls that suppress ARP for the VIP. Without them, a realserver answers ARP for the VIP and takes traffic away
- * from the director (measured).
+ * The sysctls that suppress ARP for the VIP. Tests have shown that without them, a realserver answers ARP for the VIP
+ * and takes traffic away from the director.
  */
 const ARP_SUPPRESSION: Readonly<Record<string, string>> = {
   'net.ipv4.conf.all.arp_ignore': '1',
@@ -91,8 +92,9 @@ function buildReturnRoute(config: Config, { gateway, rips }: RealserverConfig, s
 }
 
 /**
- * Lists the listeners that directors forward to this realserver. Omits services in which the realserver has weight 0
- * and gets no traffic. Also omits NAT services whose return route lvsctl does not manage.
+ * Lists the service addresses whose traffic the directors send to this realserver. Omits services in which the
+ * realserver has weight 0 and gets no traffic. Also omits NAT services if lvsctl does not manage the realserver's route
+ * for replies.
  */
 function listServedListeners(
   services: readonly ServiceConfig[],

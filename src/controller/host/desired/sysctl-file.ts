@@ -1,14 +1,18 @@
 /**
- * The file in /etc/sysctl.d. It holds the values for the next boot and records the original values, so that they can be
- * restored when a setting is no longer needed.
+ * Generates lvsctl's file in /etc/sysctl.d. The file contains the values for the next boot. It also lists the original
+ * values, so that lvsctl can restore a value when a setting is no longer needed.
  */
 import { RECORD_MARK } from './managed-file.ts';
 
-/** Maps each key to its original value, or to null if the key did not exist (the module was not loaded). */
+/**
+ * Maps each sysctl key to the value that it had before lvsctl changed it. The value is null if the key did not exist,
+ * because its module was not loaded.
+ */
 export type OriginalSysctls = Readonly<Record<string, string | null>>;
 
 /**
- * @param transient - sysctls of interfaces that exist only while the agent runs; no original value is recorded for them
+ * Returns the content of lvsctl's sysctl.d file.
+ * @param transient - sysctls of interfaces that exist only while the agent runs; no original value is saved for them
  */
 export function renderSysctlFile(
   sysctls: Readonly<Record<string, string>>,

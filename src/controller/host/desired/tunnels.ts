@@ -14,6 +14,7 @@ export const GRE_DEVICE = 'lvs-gre' satisfies RealserverVip['device'];
 export const IPV6_DEVICE = 'ip6tnl0';
 
 /**
+ * Returns the tunnel endpoints that a realserver needs.
  * @param services - the `mode: tun` services that use the realserver
  * @param rips - the realserver's addresses
  */
@@ -34,8 +35,8 @@ function isIpv6Service({ listen }: ServiceConfig): boolean {
 }
 
 /**
- * Returns the device for a tunnelled VIP (see listRealserverVips). IPv6 has no reverse-path filter, so lo is
- * sufficient.
+ * Returns the device to which a realserver adds the VIP of a TUN service (see listRealserverVips). An IPv6 VIP is added
+ * to lo, because IPv6 has no reverse-path filter.
  */
 export function getTunnelVipDevice(service: ServiceConfig): RealserverVip['device'] {
   if (isIpv6Service(service)) return 'lo';

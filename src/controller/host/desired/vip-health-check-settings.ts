@@ -25,8 +25,9 @@ export function buildInPathSysctls(config: Config, director: DirectorConfig): Re
 }
 
 /**
- * Lists the probe replies that the firewall must accept. Connection tracking classifies them as INVALID, because IPVS
- * handles the probe requests and connection tracking never sees them.
+ * Lists the replies to health checks with `via: vip`, which the director's firewall must accept. Connection tracking
+ * classifies these replies as INVALID, because IPVS handles the requests and connection tracking never sees the
+ * requests.
  */
 export function listInPathReplyTraffic({ services }: Config): InboundTraffic[] {
   const protocols = listInPathProbes(services).map(({ path: { family }, endpoint: { protocol } }) => ({

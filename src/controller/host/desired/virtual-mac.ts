@@ -1,7 +1,8 @@
 /**
- * Director settings for virtual MACs. The VRRP process creates the interface and sets the options that are available
- * through netlink. The other settings go in our sysctl file under the exact interface name. The file also lists the
- * settings that udev could overwrite when it applies wildcard patterns to a new interface (sysctl.d(5)).
+ * Director settings for virtual MACs. The VRRP process creates the virtual MAC interface and sets the options that are
+ * available through netlink. The other settings are written to lvsctl's sysctl file under the exact interface name.
+ * That file also lists the settings that udev could otherwise overwrite, because udev applies wildcard sysctl patterns
+ * to each new interface (sysctl.d(5)).
  */
 
 import type { Address } from '../../../model/address.ts';
@@ -77,7 +78,7 @@ export function findVirtualInterfaceForVip(
   return holder === undefined ? null : getVirtualInterfaceName(holder.instance.family, holder.instance.vrid);
 }
 
-/** In a sysctl key, a dot inside an interface name is written as a slash (sysctl(8)). */
+/** Converts an interface name to its form in a sysctl key, where a dot is written as a slash (sysctl(8)). */
 function toSysctlName(interfaceName: string): string {
   return interfaceName.replaceAll('.', '/');
 }

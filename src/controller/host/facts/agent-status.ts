@@ -4,23 +4,29 @@ import { type Fact, splitNonEmptyLines } from './fact.ts';
 import { parseRawHttpResponse } from './http-response.ts';
 
 export interface AgentFacts {
-  /** null if the agent does not respond. */
+  /** The state that the agent reports, or null if the agent does not respond. */
   readonly state: AgentState | null;
   /** The reason why `state` is null, as a clause for messages. */
   readonly silence: string | null;
   /** Folder name of the release that the `current` link points to, if that release is complete. */
   readonly current: string | null;
-  /** Folder names of the complete releases. */
+  /** The folder names of the agent releases that are completely installed. */
   readonly releases: readonly string[];
   /** Maps the hash of a Node binary to a release that contains it. */
   readonly nodes: Readonly<Record<string, string>>;
-  /** Maps a release to the hash of its VRRP process files. Releases of lvsctl 0.1.0 and earlier have no entry. */
+  /**
+   * Maps each installed release to the hash of the files that its VRRP process uses. Releases of lvsctl 0.1.0 and
+   * earlier have no entry.
+   */
   readonly vrrpParts: Readonly<Record<string, string>>;
   /** Paths left by interrupted uploads. */
   readonly leftovers: readonly string[];
   /** Whether the `lvs-agent` command is installed. */
   readonly command: boolean;
-  /** Fingerprint of the peer sync key, or null if the director has none. */
+  /**
+   * The fingerprint of the key that authenticates messages between directors (the peer sync key), or null if the
+   * director has no key.
+   */
   readonly exchangeKey: string | null;
 }
 
@@ -31,13 +37,17 @@ export interface AgentQuery {
   readonly exchangeKey: string;
 }
 
-/** HTTP/1.0 is used so that the response is never chunked and ends when the stream closes. */
+/**
+ * The request for the agent's state. It uses HTTP/1.0, so that the response is never chunked and ends when the stream
+ * closes.
+ */
 const STATE_REQUEST = 'GET /v1/state HTTP/1.0\r\nHost: agent\r\n\r\n';
 
 /**
- * Reads the agent's facts with one fork. A release is identified by its folder name and by a file named `stamp`, which
- * is written last during installation. The second line of that file is the hash of the Node binary. The third line is
- * the hash of the VRRP process files. From the peer sync key file, only the first line (the fingerprint) is read.
+ * Reads the agent's state and its installed releases, and starts only one process to do so. A release is identified by
+ * its folder name and by a file named `stamp`, which is written last during installation. The second line of that file
+ * is the hash of the Node binary. The third line is the hash of the VRRP process files. From the peer sync key file,
+ * only the first line (the fingerprint) is read.
  */
 export const agentFact: Fact<AgentQuery, AgentFacts> = {
   name: 'agent',

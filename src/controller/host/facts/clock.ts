@@ -1,10 +1,16 @@
 /** Reads a host's wall clock without a fork, as boot time plus uptime (proc_stat(5), proc_uptime(5)). */
 import type { Fact } from './fact.ts';
 
-/** Epoch ms, or null if unknown. The actual time may be up to {@link CLOCK_RESOLUTION_MS} later. */
+/**
+ * The host's time in milliseconds since the Unix epoch, or null if unknown. The actual time may be up to {@link
+ * CLOCK_RESOLUTION_MS} later.
+ */
 export type ClockFact = number | null;
 
-/** The kernel reports the boot time in whole seconds. */
+/**
+ * The maximum error of the time that is read from a host. It is about one second, because the kernel reports the boot
+ * time in whole seconds.
+ */
 export const CLOCK_RESOLUTION_MS = 1_010;
 
 export const clockFact: Fact<{ readonly root?: string } | null, ClockFact> = {

@@ -23,15 +23,15 @@ export interface ConflictFacts {
 
 export interface ConflictQuery {
   readonly interfaces: readonly string[];
-  /** The agent's control socket. If it exists, the IPVS table is not read. */
+  /** The path of the agent's control socket. If the socket exists, the IPVS table is not read. */
   readonly socket: string;
   /** Prefix for all paths, used by tests. */
   readonly root?: string;
 }
 
 /**
- * The script starts one process per networkd interface, and one more to read the IPVS table if no agent runs. On most
- * directors it starts none.
+ * Detects network managers and existing IPVS services on a director. The script starts one process per networkd
+ * interface, and one more to read the IPVS table if no agent runs. On most directors it starts no process.
  *
  * networkd treats an unknown address with a lifetime, such as a VIP, as a DHCP address (networkd-address.c,
  * link_address_is_dynamic). It keeps such addresses if KeepConfiguration is `yes`, `dhcp` or `dynamic`. It does not

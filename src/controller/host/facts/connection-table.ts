@@ -9,7 +9,10 @@ export interface ConnectionTableFacts {
 }
 
 const BITS_PATH = '/sys/module/ip_vs/parameters/conn_tab_bits';
-/** Exists only for loadable modules (Documentation/ABI/stable/sysfs-module). */
+/**
+ * A file that shows whether ip_vs is a loadable module. It does not exist for a built-in module
+ * (Documentation/ABI/stable/sysfs-module).
+ */
 const INITSTATE_PATH = '/sys/module/ip_vs/initstate';
 
 export const CONNECTION_TABLE_PATHS: readonly string[] = [BITS_PATH, INITSTATE_PATH];

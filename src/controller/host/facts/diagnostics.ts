@@ -1,6 +1,7 @@
 /**
- * Extra facts for `lvsctl doctor`: listening sockets, conntrack usage, interface settings, and the MAC that answers for
- * each VIP. The only side effect is on the neighbour table, because each queried VIP is pinged.
+ * Reads extra host information for `lvsctl doctor`: listening sockets, conntrack usage, interface settings, and the MAC
+ * that answers for each VIP. Each queried VIP is pinged, which updates the neighbour table. Nothing else on the host is
+ * changed.
  */
 
 import { type Address, addressFromBytes, parseAddress } from '../../../model/address.ts';
@@ -9,7 +10,7 @@ import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export interface ListeningSocket {
   readonly protocol: 'tcp' | 'udp';
-  /** 0.0.0.0, ::, or a local address. */
+  /** The address that the socket is bound to: 0.0.0.0, ::, or a local address. */
   readonly address: Address;
   readonly port: number;
 }
@@ -17,11 +18,11 @@ export interface ListeningSocket {
 export interface InterfaceDiagnostics {
   readonly mac: string;
   readonly mtu: number;
-  /** net.ipv4.conf.*.rp_filter: 1 is strict. */
+  /** The interface's value of net.ipv4.conf.*.rp_filter. 1 means strict filtering. */
   readonly reversePathFilter: number;
   /**
-   * Whether large receive offload (LRO) is on, or null if unknown. LRO merges packets that IPVS must forward
-   * individually.
+   * Whether large receive offload (LRO) is on, or null if unknown. LRO is a problem, because it merges packets that
+   * IPVS must forward individually.
    */
   readonly largeReceive: boolean | null;
 }
@@ -42,7 +43,10 @@ export interface DiagnosticsQuery {
   readonly vips: readonly Address[];
 }
 
-/** A listening TCP socket has state 0A, and a UDP socket has state 07 (include/net/tcp_states.h). */
+/**
+ * Reads the host information for `lvsctl doctor`. In /proc/net, a listening TCP socket has state 0A, and a UDP socket
+ * has state 07 (include/net/tcp_states.h).
+ */
 export const diagnosticsFact: Fact<DiagnosticsQuery, HostDiagnostics> = {
   name: 'vitals',
   script: ({ vips }) => `for n in tcp tcp6; do
@@ -93,8 +97,8 @@ function parseInterfaceLine(line: string): [string, InterfaceDiagnostics][] {
 }
 
 /**
- * The address is printed as 32-bit words in host byte order (proc_net(5)), which is little-endian on all supported
- * CPUs.
+ * Parses the address and port of a listening socket. The kernel prints the address as 32-bit words in host byte order
+ * (proc_net(5)), which is little-endian on all supported CPUs.
  */
 function parseListeningSocket(line: string): ListeningSocket[] {
   const [, protocol, digits = '', port = ''] =

@@ -3,25 +3,34 @@ import { type Address, addressToBytes, getFamily } from '../../../model/address.
 import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export interface EstablishedConnections {
-  /** Maps client and listener to the destination address, all in the kernel's hexadecimal notation. */
+  /**
+   * The connections. Each key consists of the client and the service address, and each value is the destination
+   * address. All are in the kernel's hexadecimal notation.
+   */
   readonly connections: ReadonlyMap<string, string>;
-  /** False if the output was truncated, which happens with very many connections. */
+  /**
+   * Whether the list of connections is complete. It is false if the output was truncated, which happens with very many
+   * connections.
+   */
   readonly isWhole: boolean;
 }
 
 /** An address and port that clients connect to. */
 export interface Endpoint {
   readonly address: Address;
-  /** 0 matches any port. */
+  /** The port number. 0 matches any port. */
   readonly port: number;
 }
 
 export interface EstablishedQuery {
-  /** Must not be empty. */
+  /** The addresses and ports whose connections are read. The list must not be empty. */
   readonly listeners: readonly Endpoint[];
 }
 
-/** The script starts one process. It filters the entries on the host, so that unrelated entries are not transferred. */
+/**
+ * Reads the established connections from the IPVS connection table. The script starts one process, which filters the
+ * entries on the host, so that unrelated entries are not transferred.
+ */
 export const establishedFact: Fact<EstablishedQuery, EstablishedConnections> = {
   name: 'connections',
   script({ listeners }) {

@@ -5,9 +5,12 @@
 export interface Fact<Query, Result> {
   /** The name of this fact's step in the script. */
   readonly name: string;
-  /** Returns a read-only snippet that always succeeds. Missing information is not an error. */
+  /**
+   * Returns the shell code that prints the information. The code changes nothing and always succeeds, even if the
+   * information is missing.
+   */
   script(query: Query): string;
-  /** Never throws. Lines that cannot be parsed are ignored. */
+  /** Parses the output of the shell code. Never throws: lines that cannot be parsed are ignored. */
   parse(printed: string): Result;
 }
 

@@ -3,17 +3,22 @@ import { quote } from '../../transport/shell/quote.ts';
 import type { Fact } from './fact.ts';
 
 /**
- * File contents by path. Missing files are omitted. An oversized file is truncated, so it never equals a managed file.
+ * File contents by path. Missing files are omitted. An oversized file is truncated, so its content never equals the
+ * content that lvsctl wants to write.
  */
 export type FileContents = Readonly<Record<string, string>>;
 
-/** Large enough for the sysctl file of a host with thousands of interfaces. */
+/**
+ * The maximum number of bytes to read from one file. This is enough for the sysctl file of a host with thousands of
+ * interfaces.
+ */
 const MAX_FILE_BYTES = 1_048_576;
 
 /**
- * The script uses `head`, because the shell's `read` builtin reads one byte at a time. That takes 20 ms per kilobyte on
- * a small machine, as long as a fork. `read` also returns only the first digit of a number in /proc/sys, because the
- * kernel returns nothing beyond offset 0 (kernel/sysctl.c, do_proc_dointvec).
+ * Reads the content of several files with `head`. The shell's `read` builtin is not used, for two reasons. First, it
+ * reads one byte at a time, which takes 20 ms per kilobyte on a small machine, as long as a fork takes. Second, it
+ * returns only the first digit of a number in /proc/sys, because the kernel returns nothing beyond offset 0
+ * (kernel/sysctl.c, do_proc_dointvec).
  */
 export const fileContentsFact: Fact<readonly string[], FileContents> = {
   name: 'texts',

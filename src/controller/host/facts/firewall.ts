@@ -7,15 +7,18 @@ import { parseNftablesFilter } from './nftables-rules.ts';
 import type { PacketFilter } from './packet-filter.ts';
 
 export interface FirewallFacts {
-  /** Traffic passes only if every filter on its hook accepts it. */
+  /**
+   * The host's firewall filters, one per base chain. Traffic passes only if every filter on the same netfilter hook
+   * accepts the traffic.
+   */
   readonly filters: readonly PacketFilter[];
 }
 
 /**
- * The script starts one process per filter table, and one more to list the nftables chains. It skips that listing if
- * nf_tables is a module that is not loaded, because running nft would load the module. It also skips the listing if the
- * module has no references, because every rule holds a reference. A chain that has no rules and drops everything would
- * be missed, but such a chain would also block our SSH connection.
+ * Reads the host's firewall rules. The script starts one process per filter table, and one more to list the nftables
+ * chains. The script skips that listing if nf_tables is a module that is not loaded, because running nft would load the
+ * module. It also skips the listing if the module's reference count is 0, because there are then no rules. A chain that
+ * has no rules and drops everything would be missed, but such a chain would also block our SSH connection.
  *
  * Rules of iptables-nft are read with iptables, because nft cannot decode them. A table with several base chains is
  * printed only once, after the name of the first chain.
@@ -83,8 +86,9 @@ function splitSections(lines: readonly string[]): Section[] {
 }
 
 /**
- * @param before - the preceding sections of the output; if this section has only a chain name, the table is taken from
- * one of them
+ * Parses one section of the script's output into packet filters.
+ * @param before - the preceding sections of the output; if this section has only a chain name, the rules are taken from
+ * the preceding section for the same table
  */
 function parseFilters(head: readonly string[], lines: readonly string[], before: readonly Section[]): PacketFilter[] {
   const [kind, programOrFamily = '', table = '', base = ''] = head;

@@ -1,4 +1,4 @@
-/** Builds the script steps that collect all facts of a host, and parses their output. */
+/** Builds the script steps that read the current state of a host (its "facts"), and parses their output. */
 
 import type { Address } from '../../../model/address.ts';
 import type { Step, StepResult } from '../../transport/shell/step.ts';
@@ -36,19 +36,19 @@ export interface HostFacts {
   readonly originals: Readonly<Record<string, string | null>>;
   readonly network: NetworkFacts;
   readonly tunnels: TunnelFacts;
-  /** Empty unless the host may have tunnels. */
+  /** The host's IPv4 routes. They are read only if the host may have tunnels; otherwise the list is empty. */
   readonly routes: readonly RouteFact[];
   readonly connectionTable: ConnectionTableFacts;
   readonly units: Readonly<Record<string, UnitFacts>>;
   readonly firewall: FirewallFacts;
   readonly opened: readonly RecordedAcceptRule[];
-  /** Only on directors. */
+  /** Other software that manages addresses or IPVS services on this host. null if the host is not a director. */
   readonly rivals: ConflictFacts | null;
   /** For each program that runs as root, a file or folder in its path that non-root users can modify. */
   readonly changeable: UnsafePathComponents;
-  /** Only on directors. */
+  /** The agent's state and installed releases. null if the host is not a director. */
   readonly agent: AgentFacts | null;
-  /** Only on directors. */
+  /** The host's current time. It is read only on directors. */
   readonly clock: ClockFact;
   /** Whether the cluster lock exists, even if it is stale. */
   readonly isLocked: boolean;
@@ -111,10 +111,13 @@ export function buildFactSteps(query: HostQuery): Step[] {
   ];
 }
 
-/** The user database (passwd(5)). */
+/** The path of the user database (passwd(5)). */
 const PASSWD = '/etc/passwd';
 
-/** Parses the step results, in any order. A step that did not run is treated as having no output. */
+/**
+ * Parses the results of the script steps into the host's current state. The results may be in any order. A step that
+ * did not run is treated as having no output.
+ */
 export function parseFacts(results: readonly StepResult[], { paths, marks, scriptUser }: HostQuery): HostFacts {
   const printed = new Map(results.map(({ name, stdout }) => [name, stdout]));
   const read = <Result>(fact: Fact<never, Result>): Result => fact.parse(printed.get(fact.name) ?? '');

@@ -5,7 +5,7 @@ export interface RawHttpResponse {
   readonly body: string;
 }
 
-/** Returns null if the text is not an HTTP response. */
+/** Parses the status and body of an HTTP response. Returns null if the text is not an HTTP response. */
 export function parseRawHttpResponse(printed: string): RawHttpResponse | null {
   const status = /^HTTP\/1\.[01] (\d{3})\b/.exec(printed)?.[1];
   const end = printed.indexOf('\r\n\r\n');

@@ -2,7 +2,10 @@
 import type { Family } from '../../../model/address.ts';
 import { type FilterRule, MATCH_ALL, normalizeProtocol, type PacketFilter, type PortRange } from './packet-filter.ts';
 
-/** After these targets, evaluation continues with the next rule or the chain policy. */
+/**
+ * The iptables targets that do not decide whether a packet is accepted. After such a target, evaluation continues with
+ * the next rule or the chain policy.
+ */
 const NON_TERMINATING_TARGETS = new Set([
   'LOG',
   'NFLOG',
@@ -21,7 +24,8 @@ const DROP_TARGETS = new Set(['DROP', 'REJECT', 'TARPIT']);
 const NEUTRAL_MATCHES = new Set(['tcp', 'udp', 'sctp', 'icmp6', 'multiport', 'conntrack', 'state', 'comment']);
 
 /**
- * Returns undefined if the base chain does not exist.
+ * Parses the output of `iptables -S` into the filter for one base chain. Returns undefined if the base chain does not
+ * exist.
  * @param program - the command that printed the rules; `ip6tables` implies IPv6
  */
 export function parseIptablesFilter(
@@ -47,7 +51,7 @@ function splitWords(text: string): string[] {
   return text.match(/"(?:\\.|[^"\\])*"|\S+/g) ?? [];
 }
 
-/** Returns an empty array for a rule that has no verdict or applies only to loopback. */
+/** Parses one iptables rule. Returns an empty array for a rule that has no verdict or applies only to loopback. */
 function parseRule(words: readonly string[]): FilterRule[] {
   let conditions: RuleConditions = {};
   for (const { option, values, isNegated } of parseOptions(words)) {

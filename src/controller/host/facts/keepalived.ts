@@ -19,7 +19,10 @@ const CONFIG_FOLDER = '/etc/keepalived';
 const MAX_FILE_BYTES = 1_048_576;
 const FILES_MARKER = 'files';
 
-/** Costs a few forks, so it is read only during a migration. */
+/**
+ * Reads keepalived's start-up options and configuration files. The script starts several processes, so it runs only
+ * during a migration.
+ */
 export const keepalivedFact: Fact<KeepalivedQuery, KeepalivedFacts> = {
   name: 'keepalived',
   script: ({

@@ -3,7 +3,10 @@ import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export type ModuleState = 'loaded' | 'available' | 'absent';
 
-/** Forks only for modules that are not loaded. A built-in module counts as loaded. */
+/**
+ * Reads the state of each named kernel module. The script starts a process only for modules that are not loaded. A
+ * built-in module counts as loaded.
+ */
 export const modulesFact: Fact<readonly string[], Readonly<Record<string, ModuleState>>> = {
   name: 'modules',
   script: (names) => `read -r kernel </proc/sys/kernel/osrelease

@@ -2,7 +2,7 @@
 export const LOCK_FOLDER = '/run/lvsctl.lock';
 
 /**
- * Identifies the shell that holds the lock. It is read with the other small files, so detecting a lock needs no extra
- * round trip.
+ * The file that identifies the shell process that holds the cluster lock. lvsctl reads this file together with the
+ * host's other small files, so detecting a lock needs no extra round trip.
  */
 export const LOCK_SHELL_FILE = `${LOCK_FOLDER}/shell`;

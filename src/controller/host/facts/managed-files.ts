@@ -6,13 +6,13 @@ import type { FileContents } from './file-contents.ts';
 
 export interface FileFacts {
   readonly content: string;
-  /** The body hash stated in the header, or null if the file has no lvsctl header. */
+  /** The hash of the file's body, as stated in the lvsctl header. null if the file has no such header. */
   readonly managed: string | null;
 }
 
 /** The line prefixes that identify the header and the `#:` record lines in managed files. */
 export interface FileMarkers {
-  /** The header is on line 1, or on line 2 after a `#!` line. */
+  /** The prefix of the header line. The header is on line 1, or on line 2 after a `#!` line. */
   readonly header: string;
   readonly record: string;
 }
@@ -33,7 +33,8 @@ export function parseManagedFiles(
 }
 
 /**
- * Returns the record lines of all managed files, without their prefix. These lines state what earlier runs configured.
+ * Returns the `#:` comment lines of all files that lvsctl manages, without that prefix. These lines state what earlier
+ * runs configured.
  */
 export function extractRecords(files: Readonly<Record<string, FileFacts>>, { record }: FileMarkers): string[] {
   const start = `${record} `;

@@ -51,9 +51,9 @@ export interface NetworkQuery {
 }
 
 /**
- * `ip -batch` runs all queries in one fork. busybox has no batch mode, so it runs them one by one. Errors are ignored,
- * because a missing table or an unreachable address is a valid result. A batch lists the rules of only one address
- * family.
+ * Reads the host's addresses, policy rules and routes. `ip -batch` runs all queries in one process. busybox has no
+ * batch mode, so with busybox the queries run one by one. Errors are ignored, because a missing table or an unreachable
+ * address is a valid result. One batch lists the rules of only one address family, so IPv6 rules need a second call.
  */
 export const networkFact: Fact<NetworkQuery, NetworkFacts> = {
   name: 'network',

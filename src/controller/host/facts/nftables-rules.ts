@@ -14,7 +14,10 @@ const NEUTRAL_STATEMENTS = new Set(['counter', 'log', 'ct helper', 'meter', 'man
 type Json = Readonly<Record<string, unknown>>;
 type RuleConditions = Partial<Omit<FilterRule, 'verdict'>>;
 
-/** Returns undefined if the text cannot be parsed or the base chain does not exist. */
+/**
+ * Parses the JSON of an nftables table into the filter for one base chain. Returns undefined if the text cannot be
+ * parsed or the base chain does not exist.
+ */
 export function parseNftablesFilter(
   family: string,
   table: string,
@@ -53,7 +56,10 @@ function parseItems(text: string): readonly Json[] {
   }
 }
 
-/** Returns one rule per verdict: several for a verdict map, none if there is no verdict. */
+/**
+ * Converts one nftables rule to one FilterRule per verdict. A verdict map gives several results, and a rule without a
+ * verdict gives none.
+ */
 function parseRules(statements: readonly Json[]): FilterRule[] {
   let conditions: RuleConditions = {};
   for (const statement of statements) {
@@ -82,7 +88,10 @@ function parseVerdict(statement: Json): FilterRule['verdict'] | null {
   return 'queue' in statement ? 'accept' : null;
 }
 
-/** A map keyed on `ct state` gives a verdict per state. For any other key, each verdict is treated as conditional. */
+/**
+ * Converts a verdict map to rules. If the map's key is `ct state`, each rule applies to one connection state. For any
+ * other key, each rule is treated as matching only some packets.
+ */
 function parseVerdictMap(map: Json, conditions: RuleConditions): FilterRule[] {
   const isState = getObject(getObject(map, 'key'), 'ct')?.['key'] === 'state';
   const pairs = getObject(map, 'data')?.['set'];
@@ -96,7 +105,10 @@ function parseVerdictMap(map: Json, conditions: RuleConditions): FilterRule[] {
   });
 }
 
-/** Returns undefined for an unsupported match. */
+/**
+ * Parses the match expression of an nftables rule into conditions. Returns undefined if the expression is not
+ * supported.
+ */
 function parseMatch(match: Json): RuleConditions | 'loopback' | undefined {
   const [left, right] = [match['left'], match['right']];
   if (match['op'] !== '==' && match['op'] !== 'in') return undefined;
@@ -126,7 +138,10 @@ function parsePayloadMatch(headerField: string, right: unknown): RuleConditions 
   return parseHeaderMatch(protocol);
 }
 
-/** A match on any header field implies the protocol of that header. */
+/**
+ * Returns the conditions for a rule that matches a header field. Such a rule applies only to packets of the protocol
+ * that the header belongs to.
+ */
 function parseHeaderMatch(protocol: string): RuleConditions | undefined {
   const families = FAMILIES[protocol];
   if (families !== undefined) return { isNarrow: true, families };
@@ -155,7 +170,10 @@ function isKnownName(word: string, names: Readonly<Record<string, number>>): boo
   return word.startsWith('@') || word in names;
 }
 
-/** Returns null if the values include a named set. */
+/**
+ * Parses the values that a match compares with. Returns null if the values include a named set, because its content is
+ * unknown.
+ */
 function parseValues(right: unknown): readonly (string | number)[] | null {
   const elements = getSetElements(right);
   if (elements.some(isReference)) return null;

@@ -1,4 +1,7 @@
-/** A model of firewall rules shared by iptables and nftables. The INPUT chain sees packets before IPVS does. */
+/**
+ * A model of firewall rules that describes both iptables and nftables. The rules matter for LVS traffic, because the
+ * INPUT chain sees packets before IPVS does.
+ */
 import type { Family } from '../../../model/address.ts';
 
 /** A base chain on the input or forward hook, with the chains of the same table that it may jump to. */
@@ -19,8 +22,8 @@ export interface PacketFilter {
 }
 
 /**
- * The conditions and verdict of a rule. A null condition matches everything. Rules without a verdict and loopback rules
- * are omitted.
+ * The conditions and verdict of a firewall rule. A null condition matches everything. The parsers create no FilterRule
+ * for rules that have no verdict or apply only to loopback.
  */
 export interface FilterRule {
   readonly families: readonly Family[] | null;
@@ -43,7 +46,10 @@ export type PortRange = readonly [first: number, last: number];
 
 export interface Jump {
   readonly to: string;
-  /** True for jump, false for goto: whether evaluation continues after this rule if the target chain has no verdict. */
+  /**
+   * Whether evaluation continues after this rule if the target chain reaches no verdict. This is true for `jump` and
+   * false for `goto`.
+   */
   readonly returns: boolean;
 }
 

@@ -3,12 +3,15 @@ import { quote } from '../../transport/shell/quote.ts';
 import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 /**
- * Maps each unsafe program to the first component of its resolved path that others can modify. Safe programs are
- * omitted.
+ * Maps each unsafe program to the first component of its resolved path that non-root users can modify. Safe programs
+ * are omitted.
  */
 export type UnsafePathComponents = Readonly<Record<string, string>>;
 
-/** Checks all programs in one fork. namei(1) from util-linux follows links the same way as the kernel. */
+/**
+ * Checks the path permissions of all programs with a single namei(1) call. namei, from util-linux, follows links in the
+ * same way as the kernel.
+ */
 export const rootProgramsFact: Fact<readonly string[], UnsafePathComponents> = {
   name: 'root programs',
   script: (programs) => `namei -l ${programs.map(quote).join(' ')} 2>/dev/null
@@ -24,7 +27,10 @@ export const rootProgramsFact: Fact<readonly string[], UnsafePathComponents> = {
   },
 };
 
-/** Matches mode, owner, group and name. namei prints no mode for a component that does not exist. */
+/**
+ * Matches the mode, owner, group and name in a line of namei output. The line for a missing path component does not
+ * match, because namei prints no mode for it.
+ */
 const NAMEI_LINE = /^ *([a-zA-Z-])[r-][w-][xsS-][r-]([w-])[xsS-][r-]([w-])([xtT-]) +(\S+) +\S+ +(.+)$/;
 
 /**

@@ -7,17 +7,26 @@ export interface RouteFact {
   readonly device: string;
   /** The MTU of the device, in bytes. */
   readonly mtu: number;
-  /** In bytes. null means the kernel default, which is derived from the MTU. */
+  /**
+   * The TCP MSS that is advertised on this route, in bytes. null means the kernel default, which is derived from the
+   * MTU.
+   */
   readonly advmss: number | null;
 }
 
 export interface RoutesQuery {
   readonly tunnelled: boolean;
-  /** Routes are also read if one of these devices exists, because an earlier topology may have used tunnels. */
+  /**
+   * The names of the tunnel devices. If one of these devices exists, the routes are read even if the topology has no
+   * tunnels, because an earlier topology may have used tunnels.
+   */
   readonly tunnelDevices: readonly string[];
 }
 
-/** busybox `ip` does not support `advmss`, so no routes are reported on such hosts. */
+/**
+ * Reads the IPv4 routes with their MTU and `advmss`. No routes are reported on hosts with busybox, because its `ip`
+ * command does not support `advmss`.
+ */
 export const routesFact: Fact<RoutesQuery, readonly RouteFact[]> = {
   name: 'routes',
   script({ tunnelled, tunnelDevices }) {
@@ -56,7 +65,10 @@ const DISPLAY_ONLY_FLAGS = new Set([
   'unresolved',
 ]);
 
-/** Skips multipath routes, and routes with an explicit MTU, which the administrator has already tuned. */
+/**
+ * Parses one line of `ip route` output. Skips multipath routes. Also skips routes with an explicit MTU, because the
+ * administrator has already tuned them.
+ */
 function parseRouteLine(line: string, mtus: ReadonlyMap<string, number>): RouteFact[] {
   if (!/^(default|[\d./]+) /.test(line) || / (mtu|nexthop) /.test(line)) return [];
   const device = / dev (\S+)/.exec(line)?.[1] ?? '';

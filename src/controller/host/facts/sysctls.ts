@@ -3,7 +3,10 @@ import type { FileContents } from './file-contents.ts';
 
 const ROOT = '/proc/sys/';
 
-/** Converts a key to its path. A dot inside a name is a slash in the key, and a dot in the path (sysctl(8)). */
+/**
+ * Converts a sysctl key to its path in /proc/sys. A dot inside a name, such as `eth0.100`, is written as a slash in the
+ * key but stays a dot in the path (sysctl(8)).
+ */
 export function toSysctlPath(key: string): string {
   return `${ROOT}${swapDotsAndSlashes(key)}`;
 }
@@ -12,7 +15,10 @@ function swapDotsAndSlashes(text: string): string {
   return text.replaceAll(/[./]/g, (letter) => (letter === '.' ? '/' : '.'));
 }
 
-/** Collapses whitespace to single spaces, as in the topology. */
+/**
+ * Collapses the whitespace in a sysctl value to single spaces, so that the value can be compared with the value from
+ * the topology.
+ */
 export function normalizeSysctlValue(value: string): string {
   return value.trim().split(/\s+/).join(' ');
 }

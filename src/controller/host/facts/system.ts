@@ -3,13 +3,16 @@ import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export interface SystemFacts {
   /**
-   * The CPU architecture, or null if it is unsupported. It must match the kernel, and its dynamic loader must be
-   * installed.
+   * The CPU architecture, or null if it is unsupported. An architecture is reported only if it matches the kernel and
+   * its dynamic loader is installed.
    */
   readonly architecture: 'x64' | 'arm64' | null;
-  /** As printed by `uname -m`. null before Linux 6.1, where reading it would need a fork. */
+  /**
+   * The machine type, as printed by `uname -m`. It is null before Linux 6.1, where reading it would need an extra
+   * process.
+   */
   readonly machine: string | null;
-  /** As printed by `uname -r`. */
+  /** The kernel release, as printed by `uname -r`. */
   readonly kernel: string;
   /** ID and ID_LIKE from os-release(5), such as `['ubuntu', 'debian']`. Empty if unknown. */
   readonly distribution: readonly string[];
@@ -67,8 +70,8 @@ function parseDistribution(lines: readonly string[]): string[] {
 const MACHINES = { x64: 'x86_64', arm64: 'aarch64' };
 
 /**
- * A loader for another architecture may be installed for an emulator or cross compiler, so the kernel's value takes
- * precedence.
+ * Returns the architecture whose dynamic loader is installed. The architecture must also match the kernel's machine
+ * type if that is known, because an emulator or cross compiler may have installed a loader for another architecture.
  */
 function detectArchitecture(machine: string | null, lines: readonly string[]): SystemFacts['architecture'] {
   const loaders = (['x64', 'arm64'] as const).filter((name) => lines.includes(`arch ${name}`));

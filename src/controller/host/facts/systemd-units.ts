@@ -14,15 +14,19 @@ export interface UnitFacts {
 
 export interface UnitQuery {
   readonly name: string;
-  /** The socket that the process creates at start-up, or null to skip the staleness check. */
+  /**
+   * The socket that the unit's process creates at start-up. Its age shows whether the process was started with an older
+   * unit file. If null, that check is skipped.
+   */
   readonly socket: string | null;
 }
 
 const UNIT_FOLDER = '/etc/systemd/system';
 
 /**
- * Needs no fork: systemd 236 and later keeps a link in /run/systemd/units for each active unit, including
- * RemainAfterExit units. `systemctl` takes 100 ms on a small machine, so it is used only if that folder does not exist.
+ * Reads the state of systemd units, normally without starting a process. systemd 236 and later keeps a link in
+ * /run/systemd/units for each active unit, including RemainAfterExit units. `systemctl` takes 100 ms on a small
+ * machine, so it is used only if that folder does not exist.
  */
 export const unitsFact: Fact<readonly UnitQuery[], Readonly<Record<string, UnitFacts>>> = {
   name: 'units',

@@ -4,7 +4,7 @@ import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export interface TunnelFacts {
   readonly guePorts: readonly number[];
-  /** null if the device does not exist or is a different kind of tunnel. */
+  /** The settings of lvsctl's GRE device. null if the device does not exist or is a different kind of tunnel. */
   readonly gre: { readonly local: Address; readonly checksum: boolean; readonly isUp: boolean } | null;
 }
 
@@ -22,7 +22,7 @@ export const tunnelsFact: Fact<{ readonly greDevice: string }, TunnelFacts> = {
   },
 };
 
-/** Matches `port 6080 gue`. IPv6 ports are followed by `-6` or an address and are ignored. */
+/** Parses a line such as `port 6080 gue`. Lines for IPv6 ports, which continue with `-6` or an address, are ignored. */
 function parseGuePort(line: string): number[] {
   const [, port] = /^port (\d+) gue\s*$/.exec(line) ?? [];
   return port === undefined ? [] : [Number(port)];

@@ -4,11 +4,17 @@ import { AGENT_PATHS } from '../desired/agent-units.ts';
 import type { AgentFacts } from '../facts/agent-status.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
 
-/** Uploads are stored and unpacked next to the releases, so that the final step is an atomic rename. */
+/**
+ * The path of an uploaded release archive. The archive is stored and unpacked next to the installed releases, so that
+ * the last step of the installation is an atomic rename.
+ */
 export const UPLOAD_PATH = `${AGENT_PATHS.root}/incoming.tar.gz`;
 export const STAGING_FOLDER = `${AGENT_PATHS.root}/incoming`;
 
-/** Returns which parts of a release must be uploaded. Node is skipped if another release has the same binary. */
+/**
+ * Returns the parts of an agent release that must be uploaded. The Node.js binary is skipped if an installed release
+ * has the same binary.
+ */
 export function findMissingReleaseParts(
   agent: AgentFacts,
   release: string,
@@ -57,8 +63,9 @@ const VERIFY = 'cd "$0" && sha256sum -c --quiet manifest';
 const FLUSH = 'sync "$0"/* "$0"';
 
 /**
- * Verifies all files except a Node binary that is hard-linked from another release. That binary was verified on its
- * first upload, and hashing its 127 MB again takes seconds on a small machine.
+ * The shell command that verifies all files of a release except the Node binary. It is used if that binary is
+ * hard-linked from another release. The binary was verified on its first upload, and hashing its 127 MB again takes
+ * seconds on a small machine.
  */
 const VERIFY_WITHOUT_NODE = 'cd "$0" && grep -vx ".*  node" manifest | sha256sum -c --quiet';
 
@@ -66,8 +73,8 @@ const VERIFY_WITHOUT_NODE = 'cd "$0" && grep -vx ".*  node" manifest | sha256sum
 export const CLEAR_UPLOAD_COMMANDS: readonly Command[] = [runCommand('rm', '-rf', UPLOAD_PATH, STAGING_FOLDER)];
 
 /**
- * Points the `current` symbolic link at the desired release and keeps one older release. Any upload happens before this
- * operation.
+ * Points the `current` symbolic link at the desired agent release, and keeps one older release. If the release must be
+ * uploaded, the upload happens before this operation.
  */
 export const agentReleaseOperation: Operation = {
   name: 'agent release',
@@ -110,7 +117,10 @@ export const agentReleaseOperation: Operation = {
   },
 };
 
-/** Returns all releases except the desired one and the previous one, which is kept for manual rollback. */
+/**
+ * Returns the installed releases that can be deleted. The desired release is kept, and the previous release is kept for
+ * manual rollback.
+ */
 function listObsoleteReleases({ releases, current, state }: AgentFacts, desired: string): string[] {
   const others = releases.filter((release) => release !== desired);
   const kept = [current, state?.release].find((candidate) => candidate && others.includes(candidate)) ?? others.at(-1);

@@ -16,8 +16,8 @@ export function buildEmptyDesiredHost({ host, cluster }: DesiredHost): DesiredHo
 const NO_SUCH_UNIT = 5;
 
 /**
- * Stops both units in one command, so that each unit recognises a permanent stop and not a restart. A MASTER then
- * releases its VIPs.
+ * The command that stops lvs-agent and lvs-vrrp. Both units are stopped together, so that each unit recognises a
+ * permanent stop and not a restart. A MASTER then releases its VIPs.
  */
 export const STOP_AGENT: Command = {
   kind: 'run',

@@ -8,7 +8,10 @@ import type { HostFacts } from '../facts/host-facts.ts';
 import { buildDesiredFiles } from './managed-files.ts';
 import { type Change, type Operation, type OperationContext, runCommand, toOperationResult } from './operation.ts';
 
-/** If the running agent was reconfigured, this step's output is its HTTP response. */
+/**
+ * The name of the script step that configures and starts the agent. If the step reconfigures a running agent, the
+ * step's output is the agent's HTTP response.
+ */
 export const AGENT_STEP = 'agent';
 
 /**
@@ -41,7 +44,8 @@ export const agentOperation: Operation = {
     const commands: Command[] = [
       ...(start && config !== null ? [writeConfigCommand(file)] : []),
       ...(enabled ? [] : [runCommand('systemctl', 'enable', '--quiet', AGENT_UNIT)]),
-      // Use separate commands, VRRP first, so that advertisements do not wait for the supervisor to load.
+      // Start the units with separate commands, lvs-vrrp first, so that VRRP advertisements do not wait for lvs-agent
+      // to load.
       ...(vrrp === null ? [] : [runCommand('systemctl', vrrp.verb, VRRP_UNIT)]),
       ...(start ? [runCommand('systemctl', start.verb, AGENT_UNIT)] : []),
       ...(!start && config !== null ? [buildAgentRequest('PUT', '/v1/config', file)] : []),

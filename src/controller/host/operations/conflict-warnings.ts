@@ -15,7 +15,10 @@ type ServiceState = AgentState['ipvs']['services'][number];
  */
 export const CLOUD_AGENT_UNITS = ['google-guest-agent.service', 'walinuxagent.service', 'waagent.service'] as const;
 
-/** The caller adds the host name to each warning. */
+/**
+ * Returns warnings about other software that may change the director's addresses or IPVS table. The caller adds the
+ * host name to each warning.
+ */
 export function listConflictWarnings({ director }: DesiredHost, { rivals, units, agent }: HostFacts): string[] {
   if (director === null || rivals === null) return [];
   const foreign = agent?.state

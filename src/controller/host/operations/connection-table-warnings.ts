@@ -5,7 +5,10 @@
 import type { DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
-/** The caller adds the host name to each warning. */
+/**
+ * Returns a warning if the IPVS connection table does not have the configured size. The caller adds the host name to
+ * the warning.
+ */
 export function listConnectionTableWarnings({ director }: DesiredHost, { connectionTable }: HostFacts): string[] {
   const desiredBits = director?.connectionTableBits ?? null;
   const { bits, builtIn } = connectionTable;

@@ -13,8 +13,9 @@ import { type Operation, runCommand, toOperationResult } from './operation.ts';
 export const HOST_ROUTE_LABEL = 'default route';
 
 /**
- * This operation returns no commands for adding the route. `lvsctl apply` adds and confirms the route in a separate
- * step.
+ * Plans the routes that send all of a realserver's off-link traffic through the director, and removes them when they
+ * are obsolete. A missing route is only reported, without commands, because `lvsctl apply` adds and confirms the route
+ * in a separate step.
  */
 export const hostRouteOperation: Operation = {
   name: 'host route',
@@ -47,7 +48,10 @@ export const hostRouteOperation: Operation = {
   },
 };
 
-/** Returns the desired host-wide route if it is missing or unconfirmed, otherwise null. */
+/**
+ * Returns the route for `gateway.scope: host` if it still has to be added, or confirmed over a new SSH connection.
+ * Otherwise returns null.
+ */
 export function findPendingHostRoute({ placed: { returnRoute } }: DesiredHost, facts: HostFacts): ReturnRoute | null {
   if (!returnRoute?.hostWide) return null;
   const isConfirmed = facts.files[MANAGED_PATHS.hostRoute]?.content.trim() === returnRoute.via;

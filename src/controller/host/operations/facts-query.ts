@@ -1,4 +1,4 @@
-/** Builds the query for the facts that the operations need from a host. */
+/** Specifies which information must be read from a host before its changes can be planned. */
 
 import { getFamily } from '../../../model/address.ts';
 import { AGENT_PATHS, AGENT_UNIT, SCRIPT_USER, VRRP_UNIT } from '../desired/agent-units.ts';
@@ -15,10 +15,10 @@ import { listIpv6Destinations, listIpv6SysctlKeys } from './ipv6-preconditions.t
 /** Sysctls that an earlier run may have set. They are read even if no longer desired, so that they can be restored. */
 const RESTORABLE_SYSCTLS = [...['all', 'lo'].flatMap(listArpSysctls), 'net.ipv4.conf.all.arp_filter'];
 
-/** Services that manage IPVS or move addresses themselves. */
+/** The systemd units of other programs that manage IPVS or move addresses. */
 const CONFLICTING_UNITS = ['keepalived.service', 'ldirectord.service', ...CLOUD_AGENT_UNITS];
 
-/** The paths from which the agent's facts are read. */
+/** The paths on a director from which the agent's state and installed releases are read. */
 export const AGENT_QUERY = {
   root: AGENT_PATHS.root,
   socket: AGENT_PATHS.controlSocket,

@@ -9,7 +9,7 @@ const PROTOCOL_NUMBERS: Readonly<Record<string, string>> = { vrrp: '112', ipip: 
 
 export interface BlockedTraffic {
   readonly traffic: InboundTraffic;
-  /** True if the traffic is dropped by a rule for the conntrack state INVALID. */
+  /** Whether the traffic is dropped by a rule that matches the conntrack state INVALID. */
   readonly asInvalid: boolean;
 }
 
@@ -49,7 +49,8 @@ function evaluateChain(
     typeof verdict === 'string'
       ? VERDICT_RESULTS[verdict]
       : evaluateChain(filter, verdict.to, traffic, state, depth + 1);
-  // After a conditional RETURN, a later drop affects only some packets, so it does not count.
+  // A RETURN rule that has conditions lets some packets leave the chain. A later drop rule then affects only the
+  // remaining packets, so the traffic is not reported as dropped.
   let resultOnDrop: PacketResult | null = 'dropped';
   for (const rule of rules.filter((candidate) => matchesTraffic(candidate, traffic, state))) {
     const result = evaluateRule(rule);
@@ -66,8 +67,9 @@ function endsChain({ verdict, isNarrow }: FilterRule): boolean {
 }
 
 /**
- * For INVALID packets, a drop rule counts only if it has a condition on the connection state. Other drop rules are
- * found when the NEW packet is evaluated.
+ * Whether a rule must be considered for packets in the given conntrack state. For INVALID packets, a drop rule is
+ * considered only if it has a condition on the connection state. Other drop rules are found when the NEW packet is
+ * evaluated.
  */
 function dropAppliesToState({ verdict, states }: FilterRule, state: 'new' | 'invalid'): boolean {
   return state === 'new' || states !== null || verdict !== 'drop';
@@ -86,7 +88,10 @@ function matchesTraffic(rule: FilterRule, traffic: InboundTraffic, state: string
   );
 }
 
-/** A rule does not match if it names an interface other than the traffic's ingress interface. */
+/**
+ * Whether the rule's interface condition matches the traffic. The result is false only if the rule names an interface
+ * other than the traffic's ingress interface.
+ */
 function matchesInterface(
   { interface: pattern }: FilterRule,
   { interface: ingress, forwarded }: InboundTraffic,
@@ -105,7 +110,10 @@ export function describeBlockedTraffic(blocked: readonly BlockedTraffic[]): stri
   );
 }
 
-/** Returns commands that an operator can paste. They insert rules at the start of the chain, before any drop rule. */
+/**
+ * Returns firewall commands that an operator can paste to accept the blocked traffic. The commands insert rules at the
+ * start of the chain, before any drop rule.
+ */
 export function buildAcceptCommands(filter: PacketFilter, blocked: readonly BlockedTraffic[]): string[] {
   const { program, table, base } = filter;
   const before = program === 'nft' ? `nft insert rule ${table} ${base}` : `${program} -I ${base}`;

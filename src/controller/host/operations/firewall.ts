@@ -13,7 +13,10 @@ import { isSameAcceptRule, listAcceptRules } from './firewall-accept-rules.ts';
 import { findBlockedTraffic } from './firewall-analysis.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
 
-/** The `managed files` operation has already written or removed the firewall script. This operation only runs it. */
+/**
+ * Updates lvsctl's firewall rules by running the firewall script. The earlier operation `managed files` has already
+ * written or removed that script.
+ */
 export const firewallOperation: Operation = {
   name: 'firewall',
   decide(desired, facts) {
@@ -67,7 +70,10 @@ function describeRuleChange(
   return { sign, what: `firewall ${program === 'nft' ? `nft ${table}` : program} ${base}: ${rule}`, why };
 }
 
-/** Checks the firewall in its current state, including any rules that lvsctl has added. */
+/**
+ * Whether the firewall blocks required traffic on a host with `firewall: manage`. The check includes any rules that
+ * lvsctl has already added.
+ */
 function isTrafficBlocked({ opens, inbound }: DesiredHost, { firewall: { filters } }: HostFacts): boolean {
   return opens && filters.some((filter) => findBlockedTraffic(filter, inbound).length > 0);
 }

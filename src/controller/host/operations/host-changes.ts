@@ -1,8 +1,9 @@
 /**
- * Runs every operation against a host's facts. The order of execution matters:
- * 1. Removals. VIPs are removed first, then their ARP sysctls, and then the file that records both.
+ * Computes the changes for a host by comparing its current and desired state in every operation. The changes must be
+ * executed in this order:
+ * 1. Removals. VIPs are removed first, then their ARP sysctls, and then the file that lists both.
  * 2. Additions. Tunnels and their sysctls are added before VIPs.
- * 3. Services.
+ * 3. systemd services.
  */
 
 import type { Command } from '../../transport/shell/command.ts';
@@ -50,9 +51,9 @@ const OPERATIONS: readonly Operation[] = [
 
 export interface HostChanges {
   readonly changes: readonly Change[];
-  /** One step for each operation that has commands. */
+  /** The steps of the script to run on the host. There is one step for each operation that has commands. */
   readonly steps: readonly Step[];
-  /** For each operation with nothing to do, the reason, by operation name. */
+  /** Maps the name of each operation that has nothing to do to the reason. */
   readonly reasons: Readonly<Record<string, string>>;
 }
 

@@ -7,7 +7,10 @@ import type { HostFacts } from '../facts/host-facts.ts';
 const FORWARDING = 'net.ipv6.conf.all.forwarding';
 const DISABLED_ON_LO = 'net.ipv6.conf.lo.disable_ipv6';
 
-/** An unused global address, used to look up the default route (global unicast starts here, RFC 4291 section 2.4). */
+/**
+ * An unused global IPv6 address. Looking up the route to this address finds the default route. It is the first address
+ * of the global unicast range (RFC 4291 section 2.4).
+ */
 const DEFAULT_ROUTE_PROBE = parseAddress('2000::');
 
 /** Returns the sysctl keys that the IPv6 checks need to read. */
@@ -24,7 +27,7 @@ export function listIpv6Destinations(desired: DesiredHost): Address[] {
   return isForwardingIpv6(desired) && DEFAULT_ROUTE_PROBE !== undefined ? [DEFAULT_ROUTE_PROBE] : [];
 }
 
-/** Returns one message per problem, including the fix. */
+/** Checks the host's IPv6 settings. Returns one message per problem, and each message includes the fix. */
 export function findIpv6Problems(desired: DesiredHost, facts: HostFacts): string[] {
   return [...checkIpv6Enabled(desired, facts), ...checkAdvertisedDefaultRoute(desired, facts)];
 }

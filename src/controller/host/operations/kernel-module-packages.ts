@@ -2,18 +2,24 @@
 import type { SystemFacts } from '../facts/system.ts';
 
 interface ModulePackage {
-  /** An ID or ID_LIKE value from os-release(5). */
+  /** The Linux distribution, as an ID or ID_LIKE value from os-release(5). */
   readonly distribution: string;
-  /** @param kernel - as printed by `uname -r` */
+  /**
+   * Returns the command that installs the package with the missing modules.
+   * @param kernel - the kernel release, as printed by `uname -r`
+   */
   command(kernel: string): string;
 }
 
-/** The first match is used. Ubuntu comes before Debian because it has ID_LIKE=debian but different kernel packages. */
+/**
+ * The installation command for each distribution. The first matching entry is used. Ubuntu comes before Debian, because
+ * Ubuntu has ID_LIKE=debian but different kernel packages.
+ */
 const MODULE_PACKAGES: readonly ModulePackage[] = [
   { distribution: 'ubuntu', command: (kernel) => `apt-get install linux-modules-extra-${kernel}` },
   {
     distribution: 'debian',
-    // The cloud kernel has fewer modules than the standard kernel.
+    // Debian's cloud kernel has fewer modules, so suggest the standard kernel.
     command: (kernel) =>
       /-cloud-/.test(kernel)
         ? `apt-get install linux-image-${kernel.replace(/^.*-cloud-/, '')} and boot that kernel`
@@ -23,7 +29,7 @@ const MODULE_PACKAGES: readonly ModulePackage[] = [
     distribution,
     command: (kernel: string) => `dnf install kernel-modules-${kernel} kernel-modules-extra-${kernel}`,
   })),
-  // kernel-default-base contains only some of the modules.
+  // Suggest the full kernel package, because kernel-default-base contains only some of the modules.
   { distribution: 'suse', command: () => 'zypper install kernel-default and boot that kernel' },
 ];
 

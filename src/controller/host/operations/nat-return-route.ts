@@ -86,12 +86,18 @@ function findReturnGateway({ network }: HostFacts, family: Family): Address | nu
   return network.returnVias.find((via) => getFamily(via) === family) ?? null;
 }
 
-/** Rules and tables are separate for each address family, and `ip` defaults to IPv4. */
+/**
+ * Builds an `ip` command for one address family. Rules and tables are separate for each family, and `ip` uses IPv4
+ * unless -6 is given.
+ */
 function ipCommand(family: Family, ...args: readonly string[]): Command {
   return runCommand('ip', ...(family === 6 ? ['-6'] : []), ...args);
 }
 
-/** Health check replies bypass the return table and go directly to the director that sent the check. */
+/**
+ * Returns the policy rules for packets from the RIP. Health check replies do not use the routing table for NAT replies,
+ * but go directly to the director that sent the check.
+ */
 function buildRules({ rip, direct }: ReturnRoute): RoutingRule[] {
   return [
     ...direct.map((to) => ({ priority: RETURN_TABLE - 1, from: rip, to, table: 'main' })),

@@ -1,7 +1,7 @@
 /**
- * An operation compares the desired state with the host's facts. It returns the commands that remove the difference, or
- * the reason why none are needed. An operation executes nothing: `lvsctl plan` shows the changes and `lvsctl apply`
- * sends the commands.
+ * Defines operations. An operation compares one part of a host's desired state with the host's current state. It
+ * returns the commands that remove the difference, or the reason why none are needed. An operation executes nothing:
+ * `lvsctl plan` shows the changes and `lvsctl apply` sends the commands.
  */
 
 import type { Command, Secret } from '../../transport/shell/command.ts';
@@ -10,7 +10,10 @@ import type { Digest } from '../desired/managed-file.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
 export interface Change {
-  /** `+` add, `~` change, `-` remove, `!` a notice about how the change is made. */
+  /**
+   * The symbol that the plan shows: `+` for an addition, `~` for a change, `-` for a removal, and `!` for a notice
+   * about how a change is made.
+   */
   readonly sign: '+' | '~' | '-' | '!';
   /** What is added, changed or removed. */
   readonly what: string;
@@ -40,8 +43,9 @@ export interface OperationContext {
    */
   readonly generation: number;
   /**
-   * The peer sync key for all directors. `id` is its fingerprint, or null if a new key will be generated. `file` is set
-   * only during apply. The whole value is null if no key can be generated because some director is unreachable.
+   * The key that authenticates messages between directors (the peer sync key). `id` is its fingerprint, or null if a
+   * new key will be generated. `file` is the key file's content, and is set only during `lvsctl apply`. `exchange`
+   * itself is null if no key can be generated because some director is unreachable.
    */
   readonly exchange: { readonly id: string | null; readonly file: Secret | null } | null;
   /** Whether this run forces VRRP instances to stay BACKUP while it changes the directors. */
@@ -53,7 +57,10 @@ export interface Operation {
   decide(desired: DesiredHost, facts: HostFacts, context: OperationContext): OperationResult;
 }
 
-/** Returns the changes and commands. If there are none, returns the text in `nothing` as the reason. */
+/**
+ * Builds the result of an operation from its changes and commands. If there is nothing to do, the result contains the
+ * text in `nothing` as the reason.
+ */
 export function toOperationResult(
   changes: readonly Change[],
   commands: readonly Command[],

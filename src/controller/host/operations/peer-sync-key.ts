@@ -1,4 +1,7 @@
-/** The operation that gives all directors the same peer sync key (the file exchange.key). */
+/**
+ * The operation that gives all directors the same key for authenticating their messages to each other (the peer sync
+ * key, in the file exchange.key).
+ */
 import { AGENT_PATHS } from '../desired/agent-units.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
 
@@ -21,8 +24,8 @@ export const peerSyncKeyOperation: Operation = {
     return toOperationResult(
       [change],
       [
-        // Keep the previous key as a copy and not as a hard link. The age of that file determines how long the previous
-        // key stays valid.
+        // Save the previous key as a copy and not as a hard link, because the copy needs a new timestamp. The age of
+        // the copy determines how long the previous key stays valid.
         ...(currentKey === null
           ? []
           : [runCommand('cp', AGENT_PATHS.exchangeKey, `${AGENT_PATHS.exchangeKey}.former`)]),

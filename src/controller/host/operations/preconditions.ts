@@ -12,7 +12,10 @@ import { findIpv6Problems } from './ipv6-preconditions.ts';
 import { KEEPALIVED_UNIT } from './keepalived-service.ts';
 import { suggestModulePackage } from './kernel-module-packages.ts';
 
-/** Returns the problems found, without the host name. A message may be followed by lines of commands that fix it. */
+/**
+ * Checks whether the host can be changed, and returns one message per problem, without the host name. A message may be
+ * followed by lines of commands that fix the problem.
+ */
 export function checkPreconditions(
   desired: DesiredHost,
   facts: HostFacts,
@@ -103,7 +106,10 @@ function checkConflictingServices({ host }: DesiredHost, units: HostFacts['units
   ];
 }
 
-/** IPv6 multicast advertisements are sent from the interface's link-local address, which is not in the topology. */
+/**
+ * Reports each VRRP instance whose interface lacks the IPv6 link-local address that it needs. IPv6 multicast
+ * advertisements are sent from that address, which the topology does not specify.
+ */
 function checkLinkLocalAddresses({ instances, vips }: DesiredDirector, { addresses }: HostFacts['network']): string[] {
   const isOwn = ({ address }: HostAddress): boolean =>
     isLinkLocal(address) && !vips.some((vip) => vip.address === address);

@@ -4,7 +4,10 @@ import { needsRealserverUnit } from '../desired/realserver-boot-script.ts';
 import { REALSERVER_UNIT } from '../desired/realserver-unit.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
 
-/** Enables the unit for the next boot and starts it. Earlier operations have already applied its settings. */
+/**
+ * Enables lvs-realserver.service for the next boot and starts it. Earlier operations have already added the VIPs,
+ * tunnels and routes that this unit restores at boot.
+ */
 export const realserverUnitOperation: Operation = {
   name: 'realserver unit',
   decide({ placed }, { units }) {

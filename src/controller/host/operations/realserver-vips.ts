@@ -42,7 +42,10 @@ export const removeVips: Operation = {
   },
 };
 
-/** Recreating the GRE device removes its addresses. */
+/**
+ * Whether the VIP is on a GRE device that this run recreates. Recreating the device removes its addresses, so the VIP
+ * must be added again.
+ */
 function isOnRebuiltDevice({ device }: PlacedVip, placed: DesiredHost['placed'], facts: HostFacts): boolean {
   return device === GRE_DEVICE && needsGreRebuild(placed, facts);
 }

@@ -9,7 +9,10 @@ import type { DesiredHost, RealserverNetwork } from '../desired/desired-host.ts'
 import { FORWARDING_SYSCTLS } from '../desired/director-state.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
-/** Phase 1: merges the desired and existing state. Nothing is removed, and the return route is not added or changed. */
+/**
+ * Returns the desired state for phase 1, which adds the new settings to the existing ones. Nothing is removed, and the
+ * route for NAT replies is not added or changed.
+ */
 export function buildAddOnlyState(desired: DesiredHost, facts: HostFacts): DesiredHost {
   const { placed } = facts;
   return {
@@ -20,7 +23,10 @@ export function buildAddOnlyState(desired: DesiredHost, facts: HostFacts): Desir
   };
 }
 
-/** Phase 2: also sets the desired return route. An obsolete return route stays until the last phase. */
+/**
+ * Returns the desired state for phase 2, which is the state of phase 1 plus the desired route for NAT replies. An
+ * obsolete route for NAT replies stays until the last phase.
+ */
 export function buildReturnRouteState(desired: DesiredHost, facts: HostFacts): DesiredHost {
   return {
     ...buildAddOnlyState(desired, facts),
@@ -55,8 +61,8 @@ function mergeNetworks(desired: RealserverNetwork, placed: HostFacts['placed']):
 }
 
 /**
- * Returns sysctls set by an earlier run that are no longer desired. ARP must stay suppressed until an obsolete VIP is
- * removed.
+ * Returns the sysctls that an earlier run set and that are no longer desired. They are kept until the last phase,
+ * because ARP must stay suppressed until an obsolete VIP is removed.
  */
 function getObsoleteSysctls(desired: DesiredHost, { originals, sysctls }: HostFacts): Record<string, string> {
   const former = Object.keys(originals).filter((key) => !Object.hasOwn(desired.sysctls, key));

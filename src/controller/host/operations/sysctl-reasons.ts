@@ -3,7 +3,10 @@
  * only because the topology lists them.
  */
 
-/** The first matching entry is used. A null value matches any value, and `*` matches an interface name. */
+/**
+ * The explanation for each sysctl key and value. The first matching entry is used. A null value matches any value, and
+ * `*` in a key matches an interface name.
+ */
 const REASONS: readonly (readonly [key: string, value: string | null, reason: string])[] = [
   ['net.ipv4.ip_forward', '1', 'with NAT, the director must forward the replies of realservers'],
   ['net.ipv6.conf.all.forwarding', '1', 'with NAT, the director must forward the replies of realservers'],
@@ -47,7 +50,7 @@ const REASONS: readonly (readonly [key: string, value: string | null, reason: st
   ],
 ];
 
-/** Returns `; ` followed by the reason, or an empty string if there is none. */
+/** Returns `; ` followed by the reason why lvsctl sets this sysctl, or an empty string if no reason is listed. */
 export function explainSysctl(key: string, value: string): string {
   for (const [pattern, expectedValue, reason] of REASONS) {
     const [start = '', end] = pattern.split('*');

@@ -7,7 +7,8 @@ import { explainSysctl } from './sysctl-reasons.ts';
 import { needsGreCreation, needsGreRebuild } from './tunnels.ts';
 
 /**
- * Sets live values with one `sysctl` call, in the desired order. ip_forward comes first because it resets other values.
+ * Sets sysctl values in the running kernel with one `sysctl` call, in the order of the desired state. ip_forward comes
+ * first, because writing it resets other values.
  */
 export const setSysctls: Operation = {
   name: 'sysctls',
@@ -38,7 +39,10 @@ export const setSysctls: Operation = {
   },
 };
 
-/** A recreated GRE device loses its settings, so their current values are ignored. */
+/**
+ * Returns the current sysctl values. The values of the GRE device are omitted if this run recreates the device, because
+ * the device then loses its settings.
+ */
 function omitRebuiltGreSysctls(placed: DesiredHost['placed'], facts: HostFacts): HostFacts['sysctls'] {
   if (!needsGreRebuild(placed, facts)) return facts.sysctls;
   return Object.fromEntries(Object.entries(facts.sysctls).filter(([key]) => !key.includes(`.conf.${GRE_DEVICE}.`)));
@@ -53,7 +57,7 @@ function isTemporarilySet(
   return temporary !== undefined && temporary.now === live && temporary.before === desired;
 }
 
-/** Restores the original value, if recorded, of each sysctl that lvsctl set and no longer needs. */
+/** Restores each sysctl that lvsctl set and no longer needs to its original value, if that value was saved. */
 export const restoreSysctls: Operation = {
   name: 'former sysctls',
   decide({ sysctls }, { originals, sysctls: live }) {

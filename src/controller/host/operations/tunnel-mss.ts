@@ -7,9 +7,9 @@ import { type Change, type Operation, runCommand, toOperationResult } from './op
 
 /**
  * Lowers the MSS that a TUN realserver advertises, so that client packets fit through the tunnel. Otherwise clients
- * depend on the director's ICMP messages, and uploads hang if those are lost (measured). The director cannot clamp the
- * MSS, because the SYN-ACK does not pass through the director. `advmss` is therefore set on the routes in the
- * realserver's main table, which replies use. A smaller value set by the administrator is kept.
+ * depend on the director's ICMP messages, and tests have shown that uploads hang if those messages are lost. The
+ * director cannot clamp the MSS, because the SYN-ACK does not pass through the director. `advmss` is therefore set on
+ * the routes in the realserver's main table, which replies use. A smaller value set by the administrator is kept.
  */
 export const tunnelMssOperation: Operation = {
   name: 'segment size',
@@ -42,7 +42,7 @@ function diffRoute(route: RouteFact, placed: Placed, facts: HostFacts): (readonl
   ];
 }
 
-/** Replies never leave through these devices. */
+/** The devices through which replies never leave, so their routes need no `advmss`. */
 const NON_REPLY_DEVICES: ReadonlySet<string> = new Set(['lo', 'tunl0', 'lvs-gre']);
 
 function buildRouteChange({ words }: RouteFact, extraArgs: readonly string[]): Command {

@@ -34,7 +34,10 @@ export const addTunnels: Operation = {
   },
 };
 
-/** The kernel creates these devices itself. They receive packets that match no other tunnel. */
+/**
+ * Lists the fallback tunnel devices in use (tunl0 and ip6tnl0). The kernel creates these devices itself, and they
+ * receive packets that match no other tunnel.
+ */
 function listFallbackDevices({ tunnel, tunnel6 }: Pick<RealserverNetwork, 'tunnel' | 'tunnel6'>): string[] {
   return [...(tunnel ? ['tunl0'] : []), ...(tunnel6 ? [IPV6_DEVICE] : [])];
 }

@@ -1,14 +1,14 @@
 /**
- * Checks whether it is safe to skip an unreachable realserver. Directors can continue to send it traffic for the
- * services that it already serves. The realserver would drop traffic for a new service, because the VIP or return route
- * is missing. Health checks would not detect this, because they use the RIP.
+ * Checks whether `lvsctl apply` can safely skip an unreachable realserver. Skipping is safe for the services that the
+ * realserver already serves. It is unsafe for a new service, because the realserver lacks the VIP or the route for NAT
+ * replies and would drop the traffic. Health checks would not detect the problem, because they connect to the RIP.
  */
 import type { DesiredHost, ServedListener } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
 /**
- * Returns the services for which a director would send new traffic to this realserver.
- * @param directors - the facts of all reachable directors
+ * Returns the services for which a director would start sending traffic to this realserver.
+ * @param directors - the current state of all reachable directors
  */
 export function listUnpreparedServices({ host, serves }: DesiredHost, directors: readonly HostFacts[]): string[] {
   const newListeners = serves.filter(
@@ -18,8 +18,9 @@ export function listUnpreparedServices({ host, serves }: DesiredHost, directors:
 }
 
 /**
- * Whether a director already forwards this listener to the realserver. Compares the service, listener, RIP and
- * forwarding method. A realserver with failing checks may be absent from the IPVS table.
+ * Whether a director already sends traffic for this service address to the realserver, with the same RIP and forwarding
+ * method. A realserver with failing health checks may be absent from the IPVS table, so it also counts if the director
+ * runs health checks on it for this service.
  */
 function isAlreadyForwarded(
   name: string,

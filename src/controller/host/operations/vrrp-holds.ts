@@ -1,28 +1,37 @@
-/** Places and releases holds, which stop a director from becoming MASTER while an apply changes VRRP settings. */
+/**
+ * Creates and removes holds. A hold is an instruction to the agent that stops a director from becoming MASTER while
+ * `lvsctl apply` changes VRRP settings.
+ */
 import type { Command } from '../../transport/shell/command.ts';
 import { AGENT_PATHS } from '../desired/agent-units.ts';
 import type { AgentFacts } from '../facts/agent-status.ts';
 import { buildAgentRequest } from './agent-service.ts';
 import { type Operation, toOperationResult } from './operation.ts';
 
-/** The name that marks the holds placed by `lvsctl apply`. An apply releases only holds that have this name. */
+/**
+ * The owner name that `lvsctl apply` puts on its holds (instructions to stay BACKUP). The command removes only holds
+ * that have this name.
+ */
 const HOLD_OWNER = 'lvsctl apply';
 
-/** The same as the agent's default hold duration. */
+/** How long a hold (an instruction to stay BACKUP) lasts. The agent's default is the same. */
 const HOLD_DURATION_MS = 600_000;
 
 export interface InstanceHold {
   readonly instance: string;
-  /** The settings in which the directors are incompatible during the change. */
+  /**
+   * The VRRP settings in which the directors are incompatible during the change. They are the reason why this director
+   * must stay BACKUP.
+   */
   readonly why: readonly string[];
   /** The VIPs of the virtual router, both old and new. */
   readonly vips: readonly string[];
 }
 
 /**
- * Builds a command that prevents a director from becoming MASTER for an instance in its current or next configuration.
- * This hold lasts as long as another director reports that it is MASTER. If no other director can send such reports,
- * the hold lasts ten minutes.
+ * Builds a command that prevents a director from becoming MASTER of a VRRP instance. The instance may be in the
+ * director's current configuration or only in the next one. The restriction lasts as long as another director reports
+ * itself as MASTER. If no other director can send such reports, the restriction lasts ten minutes.
  */
 export function buildHoldCommand({ instance, why, vips }: InstanceHold): Command {
   const body = { instance, owner: HOLD_OWNER, reason: why.join(', '), whileServed: vips, comes: true };
@@ -30,8 +39,8 @@ export function buildHoldCommand({ instance, why, vips }: InstanceHold): Command
 }
 
 /**
- * Builds a command that writes the holds to a file, for a director whose agent is not running yet. The agent reads the
- * file at start-up.
+ * Builds a command that writes a file with the VRRP instances that must stay BACKUP. It is used for a director whose
+ * agent is not running yet. The agent reads the file at start-up.
  */
 export function buildHoldsFileCommand(held: readonly InstanceHold[], now: Date): Command {
   const since = now.getTime();
@@ -50,14 +59,14 @@ export function buildReleaseHoldsCommand(): Command {
   return buildAgentRequest('POST', '/v1/release', `${JSON.stringify({ owner: HOLD_OWNER })}\n`);
 }
 
-/** Returns the instances that an apply has forced to stay BACKUP on this director. */
+/** Returns the VRRP instances that `lvsctl apply` has forced to stay BACKUP on this director. */
 export function listHeldInstances(agent: AgentFacts | null): string[] {
   return (agent?.state?.holds ?? []).flatMap(({ owner, instance }) =>
     owner === HOLD_OWNER && instance ? [instance] : [],
   );
 }
 
-/** Releases holds left by an interrupted apply. */
+/** Allows VRRP instances to become MASTER again if an interrupted `lvsctl apply` left them forced to stay BACKUP. */
 export const staleHoldsOperation: Operation = {
   name: 'holds',
   decide(_desired, { agent }, { pinned }) {

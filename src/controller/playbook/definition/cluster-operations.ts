@@ -1,10 +1,11 @@
 /**
- * The cluster operations that playbook modules can use. The command that runs the playbook supplies the implementation.
+ * The operations on the LVS cluster, such as drain and failover, that playbook modules can call. The lvsctl command
+ * that runs the playbook supplies the implementation.
  */
 import type { ApplyPhase } from '../../cluster/apply/phases.ts';
 import type { ModuleResult } from './module-result.ts';
 
-/** One result per host name. */
+/** The module result of each host, keyed by host name. */
 export type ResultsByHost = ReadonlyMap<string, ModuleResult>;
 
 interface CheckModeOption {
@@ -15,19 +16,22 @@ interface CheckModeOption {
 export interface DrainTaskOptions extends CheckModeOption {
   /** The services in which to drain the realservers. Null means all services. */
   readonly services: readonly string[] | null;
-  /** Wait until the realservers have no connections left. */
+  /** Whether to wait until the realservers have no connections left. */
   readonly wait: boolean;
   /** How long to wait for the connections to end. Null means the drain timeout configured for the services. */
   readonly timeoutMs: number | null;
   readonly reason: string;
-  /** Drain even if a service would lose its quorum. */
+  /** Whether to drain even if a service would lose its quorum. */
   readonly force: boolean;
 }
 
 export interface UndrainTaskOptions extends CheckModeOption {
   /** The services in which to remove the drain. Null means all services. */
   readonly services: readonly string[] | null;
-  /** Remove only drains with this reason. Null removes drains with any reason. */
+  /**
+   * If set, only drains that were created with this reason text are removed. If null, drains are removed regardless of
+   * their reason.
+   */
   readonly reason: string | null;
 }
 
@@ -41,7 +45,10 @@ export interface FailoverTaskOptions extends CheckModeOption {
 }
 
 export interface ClusterOperations {
-  /** @param removals the equivalent of `--allow-removals` */
+  /**
+   * Runs one phase of `lvsctl apply` on the given hosts.
+   * @param removals the equivalent of the `--allow-removals` option
+   */
   readonly apply: (
     part: ApplyPhase,
     hosts: readonly string[],
@@ -53,6 +60,9 @@ export interface ClusterOperations {
   readonly drain: (realservers: readonly string[], options: DrainTaskOptions) => Promise<ResultsByHost>;
   readonly undrain: (realservers: readonly string[], options: UndrainTaskOptions) => Promise<ResultsByHost>;
   readonly failover: (director: string, options: FailoverTaskOptions) => Promise<ModuleResult>;
-  /** @returns the reason for each host that is still unhealthy after the timeout */
+  /**
+   * Waits until the hosts are healthy or the timeout expires.
+   * @returns a description of the problem for each host that is still unhealthy after the timeout
+   */
   readonly waitUntilHealthy: (hosts: readonly string[], timeoutMs: number) => Promise<ReadonlyMap<string, string>>;
 }

@@ -64,8 +64,8 @@ function coerceRegex(value: unknown): Coerced {
 }
 
 /**
- * Converts a file mode. A numeric value needs no octal conversion, because YAML 1.1 has already read `0644` as octal.
- * See {@link isDecimalMode} for `644`.
+ * Converts a value to a file mode. A numeric value needs no octal conversion, because YAML 1.1 has already read `0644`
+ * as octal. A mode without the leading zero, such as `644`, is detected by {@link isDecimalMode}.
  */
 function coerceMode(value: unknown): Coerced {
   const expected = "a mode such as '0644' or u=rw,g=r";
@@ -80,7 +80,8 @@ function coerceMode(value: unknown): Coerced {
 }
 
 /**
- * Detects a mode without a leading zero, such as `644`. YAML reads it as decimal, which is almost certainly a mistake.
+ * Returns true for a file mode without a leading zero, such as `644`. YAML reads such a mode as a decimal number, which
+ * is almost certainly not what the author meant.
  */
 export function isDecimalMode(source: string): boolean {
   return /^[1-7][0-7]{2}$/.test(source);

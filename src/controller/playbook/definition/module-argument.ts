@@ -1,5 +1,6 @@
 /**
- * Declares a module's arguments. One table provides validation, spelling suggestions, defaults and TypeScript types.
+ * Types for declaring the arguments of a playbook module in a table. Validation, spelling suggestions, defaults and
+ * TypeScript types are all derived from that table.
  */
 
 /** The TypeScript type that a module receives for each argument type, after templates are expanded. */
@@ -13,13 +14,13 @@ interface ArgumentTypes {
   dict: Readonly<Record<string, unknown>>;
   /** A mode for chmod(1): octal with a leading zero, or symbolic. */
   mode: string;
-  /** Like `mode`, but also accepts `preserve`, which keeps the mode of the source file. */
+  /** A file mode as in `mode`, or the word `preserve`, which keeps the mode of the source file. */
   copiedMode: string;
   /** A Python regular expression, limited to the syntax that can be translated for grep. */
   regex: string;
   /** Any value, without type conversion. */
   raw: unknown;
-  /** One or more unevaluated expressions. The module evaluates them itself. */
+  /** One or more unevaluated Jinja expressions, which the module evaluates itself. */
   expressions: readonly string[];
 }
 

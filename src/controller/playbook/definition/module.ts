@@ -27,30 +27,39 @@ export interface LocalFile {
   readonly text: string | null;
   readonly base64: string;
   readonly mode: number;
-  /** For a directory: all entries by relative path, with each directory before its contents. */
+  /**
+   * The entries of a directory, keyed by relative path. Each subdirectory comes before its contents. Not set for a
+   * file.
+   */
   readonly entries?: ReadonlyMap<string, LocalFile>;
 }
 
 interface ModuleDeclaration<Table extends ArgumentTable> {
-  /** Ansible's short name. `ansible.builtin.NAME` is accepted automatically. */
+  /** The module's short name, as in Ansible. The long form `ansible.builtin.NAME` is accepted automatically. */
   readonly name: string;
-  /** Additional names, including the collection: `ansible.posix.sysctl`. */
+  /** Additional names of the module. Each name includes its Ansible collection, as in `ansible.posix.sysctl`. */
   readonly aliases?: readonly string[];
   readonly arguments: Table;
   /** The argument that receives the text of the free-form syntax `NAME: text`. */
   readonly freeForm?: keyof Table & string;
   /** The argument that names a local template file. The template is validated before the playbook runs. */
   readonly template?: keyof Table & string;
-  /** Accepts arguments that are not in the table (set_fact). They are passed as `extraArguments` in the context. */
+  /**
+   * Set if the module accepts arguments that are not declared in `arguments`, as `set_fact` does. The module receives
+   * these arguments in `extraArguments` of its context.
+   */
   readonly acceptsAnyArgument?: true;
-  /** Runs only for the first host, and the result applies to all hosts. */
+  /** Set if the module runs only for the first host. Its result then applies to all hosts. */
   readonly once?: true;
-  /** Checks which arguments were given together. Returns an error message, or null if the combination is valid. */
+  /**
+   * Checks whether the given arguments may be used together. Returns an error message, or null if the combination is
+   * valid.
+   */
   readonly conflict?: (written: ReadonlySet<string>) => string | null;
 }
 
 export interface TaskContext {
-  /** Check mode: change nothing. */
+  /** Whether the task runs in check mode, in which it must change nothing. */
   readonly check: boolean;
   /** Whether the result should include a diff. */
   readonly diff: boolean;
@@ -58,12 +67,15 @@ export interface TaskContext {
   readonly evaluate: (expression: string) => unknown;
   /** Renders a template with the variables of the task and the host. @throws TemplateError */
   readonly render: (template: string, options?: TemplateOptions) => string;
-  /** Arguments that are not in the table; see `acceptsAnyArgument`. */
+  /**
+   * The task's arguments that the module does not declare. Only modules with `acceptsAnyArgument` receive such
+   * arguments.
+   */
   readonly extraArguments: Readonly<Record<string, unknown>>;
 }
 
 export interface HostContext extends TaskContext {
-  /** Returns a local file that the module's `files` function listed. */
+  /** Returns one of the local files that the module requested through its `files` function. */
   readonly file: (name: string) => LocalFile;
 }
 
@@ -81,18 +93,23 @@ export interface HostModule<Table extends ArgumentTable = ArgumentTable> extends
    */
   readonly hostLocal?: true;
   /**
-   * Builds the shell step. The step runs in its own subshell, as the task's user and with empty stdin. It may therefore
-   * use `exit`, `cd` and `set`. It may also call the functions of shell-functions.ts. A non-zero exit code is a failure
-   * only if `result` treats it as one. If this function returns a plain string, the task fails with that message and
-   * nothing runs.
+   * Builds the shell script (the step) that performs the task on the host. If this function returns a plain string
+   * instead, the task fails with that message and nothing runs.
+   *
+   * The step runs as the task's user and with empty stdin. It has its own subshell, so it may use `exit`, `cd` and
+   * `set`. It may also call the functions of shell-functions.ts. A non-zero exit code is a failure only if the `result`
+   * function treats it as a failure.
    */
   readonly step: (args: ArgumentValues<Table>, context: HostContext) => ShellText | string;
   readonly result: (output: StepResult, args: ArgumentValues<Table>, context: HostContext) => ModuleResult;
-  /** The time limit for the step. @default 30 minutes */
+  /**
+   * Returns the time limit for the module's shell script.
+   * @default 30 minutes
+   */
   readonly timeoutMs?: (args: ArgumentValues<Table>) => number;
 }
 
-/** The connection to one host, for modules that close it or wait for it. */
+/** Gives a module control over the connection to one host. Used by modules that close the connection or wait for it. */
 export interface ConnectionContext extends TaskContext {
   /** Runs a script as root, with the functions of shell-functions.ts. @throws if the connection is lost */
   readonly run: (text: ShellText, options?: { readonly timeoutMs?: number }) => Promise<StepResult>;
@@ -102,7 +119,7 @@ export interface ConnectionContext extends TaskContext {
    */
   readonly reconnect: (options: { readonly timeoutMs: number }) => Promise<void>;
   readonly pause: (ms: number) => Promise<void>;
-  /** A monotonic clock. */
+  /** Returns the time of a monotonic clock, in milliseconds. */
   readonly nowMs: () => number;
   /** Shows a progress message while the task runs. */
   readonly reportProgress: (text: string) => void;
@@ -118,13 +135,14 @@ export interface ControllerContext extends TaskContext {
   /** The number of -v flags. */
   readonly verbosity: number;
   /**
-   * Evaluates an expression. Unlike `evaluate`, an undefined variable is not replaced with a placeholder. @throws
-   * TemplateError
+   * Evaluates a Jinja expression. Unlike `evaluate`, this function does not replace an undefined result with the text
+   * "VARIABLE IS NOT DEFINED!".
+   * @throws TemplateError
    */
   readonly evaluateStrict: (expression: string) => unknown;
   /** Prompts the operator for input. */
   readonly promptOperator: (question: string, isPrivate: boolean) => Promise<string | null>;
-  /** Sleeps. Rejects early if the run is aborted. */
+  /** Sleeps for the given time. The promise is rejected early if the run is aborted. */
   readonly pause: (ms: number) => Promise<void>;
 }
 
@@ -133,7 +151,10 @@ export interface ControllerModule<Table extends ArgumentTable = ArgumentTable> e
   readonly run: (args: ArgumentValues<Table>, context: ControllerContext) => ModuleResult | Promise<ModuleResult>;
 }
 
-/** The context of lvsctl's own modules, which operate on the topology's cluster for all hosts of the task at once. */
+/**
+ * The context passed to modules that operate on the LVS cluster, such as `drain`. These modules handle all hosts of the
+ * task in one call.
+ */
 export interface ClusterContext extends TaskContext {
   readonly hosts: readonly string[];
   readonly cluster: ClusterOperations;
@@ -141,13 +162,16 @@ export interface ClusterContext extends TaskContext {
 
 export interface ClusterModule<Table extends ArgumentTable = ArgumentTable> extends ModuleDeclaration<Table> {
   readonly kind: 'cluster';
-  /** Returns one result per host. */
+  /** Runs the module and returns one result per host. */
   readonly run: (args: ArgumentValues<Table>, context: ClusterContext) => Promise<ReadonlyMap<string, ModuleResult>>;
 }
 
 export type Module = HostModule | ConnectionModule | ControllerModule | ClusterModule;
 
-/** The `define…Module` functions exist only to infer the argument types from the argument table. */
+/**
+ * Defines a module that runs a shell script on the host. Like the other `define…Module` functions, this function exists
+ * only so that TypeScript infers the argument types from the argument table.
+ */
 export function defineHostModule<const Table extends ArgumentTable>(module: Omit<HostModule<Table>, 'kind'>): Module {
   return { kind: 'host', ...module } as unknown as Module;
 }

@@ -23,8 +23,8 @@ export interface Condition {
 export type Templated = unknown;
 
 /**
- * The keywords that a task sets or inherits from its blocks, imports and play. The innermost value wins, and lists are
- * concatenated.
+ * The keywords that a task sets or inherits from its blocks, imports and play. If several levels set a keyword, the
+ * level closest to the task takes precedence, but lists are concatenated.
  */
 export interface TaskSettings {
   readonly when: readonly Condition[];
@@ -46,7 +46,7 @@ export interface TaskSettings {
 
 export interface Loop {
   readonly over: Templated;
-  /** True for with_items, which flattens nested lists by one level. */
+  /** Whether nested lists are flattened by one level. True for a `with_items` loop. */
   readonly flat: boolean;
   readonly variable: string;
   readonly indexVariable: string | null;
@@ -75,7 +75,10 @@ export interface Task extends PlayItemBase {
   readonly retries: Templated;
   readonly delaySeconds: Templated;
   readonly notify: readonly Templated[];
-  /** The additional notification names that trigger this handler. Used only by handlers. */
+  /**
+   * The names in a handler's `listen` keyword. Notifying any of these names also triggers the handler. Ordinary tasks
+   * do not use this field.
+   */
   readonly listen: readonly string[];
 }
 
@@ -98,7 +101,7 @@ export interface Block extends PlayItemBase {
 export interface Include extends PlayItemBase {
   readonly kind: 'include';
   readonly file: Templated;
-  /** The tasks of every file that `file` can expand to, keyed by path. */
+  /** The parsed tasks of every file that the templated name in `file` could refer to, keyed by path. */
   readonly files: ReadonlyMap<string, readonly PlayItem[]>;
   readonly loop: Loop | null;
 }
@@ -114,18 +117,21 @@ export type PlayItem = Task | Block | Include | Meta;
 export interface Play {
   readonly place: SourcePosition;
   readonly name: string | null;
-  /** A host pattern. Its templates are not expanded yet. */
+  /** The pattern that selects the play's hosts. Templates in the pattern are not expanded yet. */
   readonly hosts: string;
   readonly hostsPlace: SourcePosition;
   readonly gatherFacts: Templated;
   readonly vars: Variables;
   readonly varsFiles: readonly VarsFile[];
   readonly prompts: readonly Prompt[];
-  /** Batch sizes. An empty list means all hosts at once. A string is an unexpanded template. */
+  /**
+   * The sizes of the batches of hosts that run the play one after another. An empty list means all hosts at once. A
+   * string is an unexpanded template.
+   */
   readonly serial: readonly (BatchSize | string)[];
   readonly maxFailPercentage: number | null;
   readonly forceHandlers: boolean;
-  /** pre_tasks, tasks and post_tasks. Notified handlers run after each section. */
+  /** The play's three task lists: `pre_tasks`, `tasks` and `post_tasks`. Notified handlers run after each list. */
   readonly sections: readonly (readonly PlayItem[])[];
   readonly handlers: readonly PlayItem[];
   readonly tags: readonly string[];
@@ -147,6 +153,9 @@ export interface Prompt {
 export interface Playbook {
   readonly file: string;
   readonly plays: readonly Play[];
-  /** The source text of every file that was read. It is used to detect whether the playbook refers to facts. */
+  /**
+   * The source text of every file that was read. The text is searched to detect whether the playbook uses Ansible
+   * facts.
+   */
   readonly texts: readonly string[];
 }

@@ -8,12 +8,13 @@ export interface PosixRegex {
   readonly pattern: string;
   readonly ignoresCase: boolean;
   /**
-   * Maps Python group numbers and names to POSIX group numbers. They differ because `(?:…)` becomes a capturing group.
+   * Maps Python group numbers and names to POSIX group numbers. The numbers can differ, because a non-capturing group
+   * `(?:…)` becomes a capturing group in POSIX.
    */
   readonly groups: ReadonlyMap<string, number>;
   /**
-   * Whether the regex has a lazy quantifier such as `*?`. The translated regex then matches the same lines, but the
-   * matched text can be longer.
+   * Whether the Python regex has a lazy quantifier such as `*?`, which POSIX lacks. The translated regex then matches
+   * the same lines, but the matched text can be longer.
    */
   readonly isLazy: boolean;
 }
@@ -90,8 +91,9 @@ function translateEscape(item: string, groups: ReadonlyMap<string, number>): str
 }
 
 /**
- * In a POSIX bracket expression, `]` must be first, `^` must not be first, `-` must be last, and a backslash is
- * literal.
+ * Translates a Python character class to a POSIX bracket expression. The characters are reordered, because in POSIX a
+ * literal `]` must be first, a literal `^` must not be first, and a literal `-` must be last. A backslash has no
+ * special meaning there.
  */
 function translateBracket(isNegated: boolean, inside: string): string | null {
   const parts = [...inside.matchAll(/\\([\s\S])|[\s\S]/g)].map(([whole, escaped]) =>
@@ -115,15 +117,15 @@ function translateBracketItem(item: string, escaped: string | undefined): string
 }
 
 /**
- * Returns the options to add to `grep -E`, and the pattern. A regex that cannot be translated is passed to grep
- * unchanged.
+ * Converts a Python regex to the additional options and the pattern for `grep -E`. A regex that cannot be translated is
+ * passed to grep unchanged.
  */
 export function toGrepArguments(python: string): readonly [options: string, pattern: string] {
   const regex = toPosixRegex(python);
   return typeof regex === 'string' ? ['', python] : [regex.ignoresCase ? 'i' : '', regex.pattern];
 }
 
-/** A character that does not occur in patterns or lines. */
+/** The delimiter for sed's `s` command. This control character does not occur in patterns or lines. */
 const SED_DELIMITER = '\u0001';
 
 /**

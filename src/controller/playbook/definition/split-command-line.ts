@@ -2,7 +2,10 @@
 
 const TOKEN = /\\([\s\S])|'([^']*)'|"((?:[^"\\]|\\[\s\S])*)"|([^\s\\'"]+)|(\s+)|([\s\S])/g;
 
-/** @returns the words, or null if a quote is not closed */
+/**
+ * Splits a command line into words.
+ * @returns the words, or null if a quote is not closed
+ */
 export function splitCommandLine(line: string): string[] | null {
   const words: string[] = [];
   let word: string | null = null;

@@ -16,7 +16,10 @@ import {
   setWriteOptions,
 } from './write-file.ts';
 
-/** Recreates the entries in a temporary directory `$from` on the host, which is removed when the step ends. */
+/**
+ * Returns a script that recreates the given local files and directories in a temporary directory `$from` on the host.
+ * That directory is removed when the task's script ends.
+ */
 export function unpackFolder(below: ReadonlyMap<string, LocalFile>): ShellText {
   const entries = [...below].map(([name, file]) => ({ path: sh`"$from"/${name}`, file }));
   const folders = entries.filter(({ file }) => file.entries !== undefined);
@@ -36,11 +39,14 @@ export function unpackFolder(below: ReadonlyMap<string, LocalFile>): ShellText {
 type CopyFolderOptions = Omit<FileArguments, 'mode'> &
   FolderArguments & {
     readonly mode?: string | undefined;
-    /** Preserve modes and symbolic links, as Ansible does for directories with `remote_src`. */
+    /** Whether to preserve modes and symbolic links, as Ansible does for directories with `remote_src`. */
     readonly preserve?: true;
   };
 
-/** Copies the directory `$from` into `$dest`. If `src` ends with a slash, only its contents are copied. */
+/**
+ * Returns a script that copies the directory `$from` into `$dest`. If `src` ends with a slash, only the contents of the
+ * directory are copied.
+ */
 export function copyFolder(src: string, { preserve, ...args }: CopyFolderOptions): ShellText {
   const { mode = preserve ? 'preserve' : '', directory_mode, owner, group, force } = args;
   const name = src.endsWith('/') ? '' : (src.split('/').at(-1) ?? '');
@@ -98,8 +104,8 @@ printf '%s' "$names"`,
 };
 
 /**
- * Returns the result of {@link copyFolder}, or null if the source was not a directory. The diff lists the names of the
- * written files.
+ * Converts the output of the {@link copyFolder} script to a module result. Returns null if the source was not a
+ * directory. The diff in the result lists the names of the written files.
  */
 export function toFolderResult(output: StepResult): ModuleResult | null {
   const fields = parseStepOutput(output.stdout);

@@ -5,15 +5,15 @@ import type { ModuleResult } from '../definition/module-result.ts';
 import { quoteHostPath } from './write-file.ts';
 
 /**
- * When a step does not run the command, it prints one of these markers as its only output. Real programs never print
- * these markers.
+ * Markers that tell why a task's command was not run: it was skipped, or check mode is on. The task's script then
+ * prints the marker as its only output. Real programs never print these markers.
  */
 const SKIPPED_MARKER = '\u0001lvsctl-skipped ';
 const CHECK_MODE_MARKER = '\u0001lvsctl-checked';
 
 /**
- * Ends the step without running the command if the path in `creates` exists, or if the path in `removes` does not
- * exist. Both paths may be shell globs.
+ * Returns shell code that skips the task's command if the path in `creates` exists, or if the path in `removes` does
+ * not exist. Both paths may be shell globs.
  */
 export function skipIfDone({
   creates,
@@ -31,20 +31,23 @@ export function skipIfDone({
   );
 }
 
-/** Applies `chdir`. Relative `creates` and `removes` paths are resolved from that directory. */
+/**
+ * Returns a command that changes to the directory in the `chdir` argument, or null if `chdir` is not set. Relative
+ * `creates` and `removes` paths are resolved from that directory.
+ */
 export function changeDirectory({ chdir }: { chdir?: string | undefined }): ShellText | null {
   return chdir === undefined ? null : sh`cd -- ${quoteHostPath(chdir)} || exit`;
 }
 
 /**
- * Passes the script to the shell through the environment, because every user on the host can read command-line
- * arguments.
+ * Returns a command that runs a script in the given shell. The script is passed in an environment variable, because
+ * every user on the host can read command-line arguments.
  */
 export function runInShell(text: string, shell: string): ShellText {
   return sh`lvs_text=${text} ${shell} -c 'lvs_run=$lvs_text; unset lvs_text; eval "$lvs_run"'`;
 }
 
-/** Exits the step before the command runs. Used in check mode. */
+/** Shell code for check mode that ends the task's script before the command runs. */
 export const EXIT_IN_CHECK_MODE: ShellText = sh`printf %s ${CHECK_MODE_MARKER}; exit 0`;
 
 export function toCommandResult({ exitCode, stdout, stderr }: StepResult): ModuleResult {
@@ -68,7 +71,7 @@ function quoteGlob(pattern: string): ShellText {
 }
 
 /**
- * The `msg` of a command that was not run because of check mode. Do not change this text: playbooks can register the
- * result and compare it.
+ * The `msg` of a command that was not run because of check mode. Do not change this text, because playbooks can save
+ * the result with `register` and compare the text.
  */
 export const WOULD_RUN = 'would run';

@@ -1,7 +1,7 @@
 /**
- * Shell functions that every module's step can call, and the parser for their output. They add to the basic functions
- * in transport/shell/prelude.ts. The code is POSIX sh and runs in dash, bash and busybox. In check mode `$lvs_check` is
- * 1, and the functions report changes without making them.
+ * Shell functions that the script of every playbook module can call, and the parser for their output. These functions
+ * extend the basic set in transport/shell/prelude.ts. The code is POSIX sh and runs in dash, bash and busybox. In check
+ * mode `$lvs_check` is 1, and the functions report changes without making them.
  */
 
 /**
@@ -144,7 +144,7 @@ export function parseStepOutput(stdout: string): ReadonlyMap<string, string> {
   let text: string[] = [];
   for (const line of stdout.replace(/\n$/, '').split('\n')) {
     if (line.startsWith('|')) text.push(line.slice(1));
-    // After a multi-line value, an empty line represents its trailing newline.
+    // An empty line after a multi-line value means that the value ends with a newline.
     else if (line === '') text.push('');
     else {
       const space = line.indexOf(' ');

@@ -14,13 +14,13 @@ export interface TaskStepOptions {
   /** The user to run the step as. With null, the step runs as the user of the connection's shell, normally root. */
   readonly user: string | null;
   /**
-   * A script that saves the names of the notified handlers on the host. It runs when the step reports a change. If
-   * `isEarly` is set, it runs at the start of the step instead.
+   * A script that saves the names of the task's notified handlers on the host. By default, the script runs when the
+   * step reports a change. If `isEarly` is set, the script runs at the start of the step instead.
    */
   readonly handlerRecord?: { readonly text: ShellText; readonly isEarly: boolean } | null;
 }
 
-/** Defines the shell functions that steps call. It is sent first on every connection. */
+/** The step that defines the shell functions used by playbook modules. This step is sent first on every connection. */
 export const FUNCTIONS_STEP: Step = { name: 'functions', text: HOST_FUNCTIONS };
 
 export function buildTaskStep(
@@ -28,7 +28,7 @@ export function buildTaskStep(
   { name, check, diff, environment, user, handlerRecord = null }: TaskStepOptions,
 ): Step {
   const settings = joinShellLines(
-    // Use the usual login umask instead of the restrictive one that lvsctl uses for its own files.
+    // Use the usual login umask (022) instead of the restrictive umask that lvsctl uses for its own files.
     sh`umask 022; cd "${HOME}" 2>/dev/null || cd /; lvs_check=${check ? 1 : 0}; lvs_diff=${diff ? 1 : 0}`,
     ...Object.entries(environment).map(([key, value]) => sh`export ${{ shell: key }}=${value}`),
     handlerRecord === null || user !== null ? null : sh`lvs_note() { ${handlerRecord.text}; }`,
@@ -41,8 +41,8 @@ export function buildTaskStep(
 const HOME: ShellText = { shell: '$HOME' };
 
 /**
- * The script is passed on stdin, because every user can read command-line arguments. The script's own stdin is
- * /dev/null.
+ * Returns a command that runs a script as another user. The script is passed to that user's shell on stdin, because
+ * every user can read command-line arguments. The commands in the script have /dev/null as their stdin.
  */
 function runAsUser(text: ShellText, user: string): ShellText {
   const script = `{\n${PRELUDE}\n${HOST_FUNCTIONS}\n(\n${text.shell}\n) </dev/null\nexit\n}\n`;

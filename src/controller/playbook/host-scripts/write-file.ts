@@ -26,8 +26,8 @@ function isLocalFile(source: unknown): source is LocalFile {
 }
 
 /**
- * If `$dest` is a directory, appends the source's file name to `$dest`. If `$dest` ends with a slash and does not
- * exist, the directory is created.
+ * Returns shell code that appends the source's file name to `$dest` if `$dest` is a directory. If `$dest` ends with a
+ * slash and does not exist, the code creates the directory.
  */
 export function resolveDestInFolder(src: string, { directory_mode, owner, group }: FolderArguments): ShellText {
   const name = src.split('/').at(-1) ?? '';
@@ -38,7 +38,10 @@ export function formatOctalMode(mode: number): string {
   return `0${mode.toString(8)}`;
 }
 
-/** Assigns arguments to shell variables. True becomes 1, false becomes 0, and undefined becomes the empty string. */
+/**
+ * Returns shell code that assigns each value to a shell variable of the same name. True becomes 1, false becomes 0, and
+ * undefined becomes the empty string.
+ */
 export function assignVariables(values: Readonly<Record<string, string | number | boolean | undefined>>): ShellText {
   return joinShellLines(
     ...Object.entries(values).map(([name, value]) => {
@@ -49,7 +52,8 @@ export function assignVariables(values: Readonly<Record<string, string | number 
 }
 
 /**
- * Returns the failure fields for a step that uses the shell function `fail`, or an empty object if the step succeeded.
+ * Returns the `failed` and `msg` fields of a module result, or an empty object if the step succeeded. Use it for steps
+ * that report errors with the shell function `fail`.
  */
 export function parseFailure({ stdout, stderr, exitCode }: StepResult): { failed?: true; msg?: string } {
   if (exitCode === 0) return {};
@@ -69,9 +73,9 @@ export interface FileArguments {
   readonly owner?: string | undefined;
   readonly group?: string | undefined;
   readonly backup?: boolean;
-  /** If false, an existing file is left unchanged. */
+  /** Whether to overwrite an existing file. If false, an existing file is left unchanged. */
   readonly force?: boolean;
-  /** A command that validates the new file. %s is replaced with its path. */
+  /** A command that validates the new file. `%s` in the command is replaced with the path of that file. */
   readonly validate?: string | undefined;
 }
 
@@ -99,7 +103,10 @@ export function setWriteOptions({ backup, validate }: FileArguments): ShellText 
   );
 }
 
-/** @param after the new content for the diff, or null if the controller does not know it */
+/**
+ * Converts the output of a script that writes a file to a module result.
+ * @param after the new content of the file, for the diff, or null if the controller does not know the content
+ */
 export function toFileResult(output: StepResult, after: string | null): ModuleResult {
   const fields = parseStepOutput(output.stdout);
   const dest = fields.get('dest') ?? '';

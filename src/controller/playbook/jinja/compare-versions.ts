@@ -1,4 +1,7 @@
-/** Compares versions part by part. Numbers compare numerically and sort after words, so 1.0rc1 is older than 1.0. */
+/**
+ * Compares two version strings part by part. Numeric parts are compared as numbers. A word sorts before any number, and
+ * a missing part counts as 0, so 1.0rc1 is older than 1.0.
+ */
 export function compareVersions(left: string, right: string): number {
   const splitVersion = (version: string): readonly string[] => version.replace(/^v/, '').match(/\d+|[a-z]+/gi) ?? [];
   const [a, b] = [splitVersion(left), splitVersion(right)];

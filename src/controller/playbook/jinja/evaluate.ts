@@ -1,6 +1,6 @@
 /**
- * Evaluates a parsed Jinja expression. Variables are looked up lazily, so a variable that is not reached need not
- * exist.
+ * Evaluates a parsed Jinja expression. A variable is looked up only when its value is needed, so a variable in a branch
+ * that is not evaluated may be undefined.
  */
 
 import type { Call, Expression } from './expression-parser.ts';
@@ -170,7 +170,7 @@ const ARITHMETIC: Readonly<Record<string, (a: number, b: number) => number>> = {
   '**': (a, b) => a ** b,
   '/': (a, b) => a / requireNonZero(b),
   '//': (a, b) => Math.floor(a / requireNonZero(b)),
-  // As in Python, the result has the sign of the divisor.
+  // The modulo operator. As in Python, the result has the sign of the divisor.
   '%': (a, b) => a - b * Math.floor(a / requireNonZero(b)),
 };
 

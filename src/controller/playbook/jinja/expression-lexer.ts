@@ -3,7 +3,7 @@ import { TemplateError } from './template-error.ts';
 
 export interface Token {
   readonly kind: 'name' | 'number' | 'string' | 'sign' | 'end';
-  /** For a string literal, the value with its escape sequences decoded. */
+  /** The text of the token. For a string literal, this is the value with its escape sequences decoded. */
   readonly text: string;
   readonly offset: number;
 }
@@ -11,7 +11,10 @@ export interface Token {
 const TOKEN =
   /\s+|([A-Za-z_]\w*)|(\d+(?:_\d+)*(?:\.\d+(?:[eE][+-]?\d+)?|[eE][+-]?\d+)?)|'((?:[^'\\]|\\[\s\S])*)'|"((?:[^"\\]|\\[\s\S])*)"|(\*\*|\/\/|[=!<>]=|[-+*/%~|.,:()[\]{}<>=])/y;
 
-/** @param from the offset of `text` in the template, which is added to the token offsets */
+/**
+ * Splits a Jinja expression into tokens.
+ * @param from the offset of `text` in the template, which is added to the token offsets
+ */
 export function tokenizeExpression(text: string, from = 0): Token[] {
   const tokens: Token[] = [];
   TOKEN.lastIndex = 0;

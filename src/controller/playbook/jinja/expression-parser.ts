@@ -24,7 +24,7 @@ type ExpressionNode =
   | ({ readonly kind: 'call'; readonly operand: Expression } & Call)
   | ({ readonly kind: 'filter' | 'test'; readonly name: string; readonly operand: Expression } & Call);
 
-/** `offset` is the position of the expression in the template. */
+/** A node of a parsed Jinja expression. `offset` is the position of the expression in the template. */
 export type Expression = ExpressionNode & { readonly offset: number };
 
 const LOGICAL_OPERATORS: readonly (readonly string[])[] = [['or'], ['and']];
@@ -39,7 +39,10 @@ const CONSTANTS: Readonly<Record<string, boolean | null>> = {
   None: null,
   null: null,
 };
-/** Limits nesting to prevent a stack overflow. Real expressions stay far below this depth. */
+/**
+ * The maximum nesting depth of an expression, which prevents a stack overflow. Real expressions stay far below this
+ * depth.
+ */
 const MAX_DEPTH = 100;
 
 export class ExpressionParser {
@@ -78,7 +81,7 @@ export class ExpressionParser {
     if (this.next.kind !== 'end') this.#unexpected('the end of the expression');
   }
 
-  /** Parses one expression, or a comma-separated sequence of expressions as a list. */
+  /** Parses one expression, or several expressions separated by commas. Several expressions are returned as a list. */
   tuple(): Expression {
     const { offset } = this.next;
     const first = this.expression();
@@ -131,7 +134,7 @@ export class ExpressionParser {
     return { kind: 'not', operand: this.#not(), offset };
   }
 
-  /** Comparisons chain: `a < b < c` means `a < b and b < c`. */
+  /** Parses a comparison. Comparisons can be chained: `a < b < c` means `a < b and b < c`. */
   #comparison(): Expression {
     const { offset } = this.next;
     let left = this.#arithmetic(0);
@@ -186,7 +189,7 @@ export class ExpressionParser {
     return { kind: 'value', value, offset };
   }
 
-  /** Adjacent string literals are concatenated. */
+  /** Parses one or more adjacent string literals and concatenates them. */
   #strings(): Expression {
     const { offset } = this.next;
     let value = '';
@@ -235,7 +238,9 @@ export class ExpressionParser {
     return { kind: 'value', value: this.name(), offset };
   }
 
-  /** Filter and test names may include their collection: `ansible.builtin.b64encode`. */
+  /**
+   * Parses the name of a filter or test. The name may include an Ansible collection, as in `ansible.builtin.b64encode`.
+   */
   #dottedName(): string {
     let name = this.name();
     while (this.take('.')) name += `.${this.name()}`;
@@ -273,7 +278,10 @@ export class ExpressionParser {
     return this.take('(') ? this.#call() : { args: [], named: [] };
   }
 
-  /** A test can take one argument without parentheses: `x is divisibleby 3`, `x is in y`. */
+  /**
+   * Parses the Jinja test that follows `is`. A test can take one argument without parentheses, as in `x is divisibleby
+   * 3` or `x is in y`.
+   */
   #test(operand: Expression, offset: number): Expression {
     const isNegated = this.take('not');
     const name = this.#dottedName();

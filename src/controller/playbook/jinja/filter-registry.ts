@@ -31,7 +31,7 @@ function mapItems(value: unknown, call: CallArguments): unknown[] {
   return toItems(value).map((item) => apply(item, { args, named: call.named }));
 }
 
-/** Creates `select` and `reject`, which apply a test to each item. */
+/** Creates the `select` or `reject` filter. Both filters apply a Jinja test to each item. */
 const createSelectFilter =
   (isWanted: boolean): Filter =>
   (value, { args: [name, ...args], named }) => {
@@ -39,7 +39,7 @@ const createSelectFilter =
     return toItems(value).filter((candidate) => Boolean(test(candidate, { args, named })) === isWanted);
   };
 
-/** Creates `selectattr` and `rejectattr`, which apply a test to one attribute of each item. */
+/** Creates the `selectattr` or `rejectattr` filter. Both filters apply a Jinja test to one attribute of each item. */
 const createSelectAttrFilter =
   (isWanted: boolean): Filter =>
   (value, { args: [key, name, ...args], named }) => {

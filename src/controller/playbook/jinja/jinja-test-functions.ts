@@ -7,7 +7,7 @@ import { compilePythonRegex } from './regex-filters.ts';
 
 const hasResultFlag = (name: string) => (value: unknown) => isTruthy(getResultField(value, name));
 
-/** Reads a field of a registered result. A missing field counts as false. */
+/** Reads a field of a task result that was saved with `register`. A missing field counts as false. */
 function getResultField(result: unknown, name: string): unknown {
   const value = getItem(result, name);
   return value instanceof Undefined && !(result instanceof Undefined) ? false : value;

@@ -78,7 +78,10 @@ export function stripText(text: string, characters: unknown, side: 'both' | 'sta
   return text.slice(from, to);
 }
 
-/** Without a separator, splits at runs of whitespace and drops empty parts, like Python's `str.split()`. */
+/**
+ * Splits text like Python's `str.split()`. Without a separator, the text is split at whitespace and empty parts are
+ * dropped.
+ */
 export function splitText(text: string, separator: unknown, maxSplit?: unknown): string[] {
   const parts = separator === null ? text.split(/\s+/).filter((part) => part !== '') : text.split(toText(separator));
   if (typeof maxSplit !== 'number' || maxSplit < 0 || parts.length <= maxSplit + 1) return parts;

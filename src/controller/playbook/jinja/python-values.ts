@@ -1,7 +1,10 @@
 /** Python semantics for template values: truthiness, equality, ordering, indexing and conversion to text. */
 import { TemplateError } from './template-error.ts';
 
-/** A missing variable or key. Using it is an error, except with `default` and `is defined`. */
+/**
+ * Represents a missing variable or key in a template. Using this value is an error, except with `default` and `is
+ * defined`.
+ */
 export class Undefined {
   readonly name: string;
   /**
@@ -32,7 +35,10 @@ export function isLazy(value: unknown): value is LazyDict {
   return isDict(value) && typeof value['lazyGet'] === 'function';
 }
 
-/** @throws TemplateError if the value is undefined */
+/**
+ * Returns the value unchanged if it is defined.
+ * @throws TemplateError if the value is undefined
+ */
 export function requireDefined(value: unknown): unknown {
   if (value instanceof Undefined) throw new TemplateError(`${value.name} is not defined`);
   return value;
@@ -50,14 +56,14 @@ export function isTruthy(value: unknown): boolean {
   return isDict(value) ? Object.keys(value).length > 0 : Boolean(value);
 }
 
-/** Python's `str()`, except that None becomes an empty string, as in Ansible. */
+/** Converts a value to text like Python's `str()`, except that None becomes an empty string, as in Ansible. */
 export function toText(value: unknown): string {
   if (value === null || isBlank(value)) return '';
   requireDefined(value);
   return typeof value === 'string' ? value : repr(value);
 }
 
-/** Python's `repr()`, which formats the items of lists and mappings. */
+/** Converts a value to text like Python's `repr()`. This form is used for the items of lists and mappings. */
 export function repr(value: unknown): string {
   requireDefined(value);
   if (value === null) return 'None';
@@ -103,7 +109,7 @@ export function isEqual(left: unknown, right: unknown): boolean {
       keys.every((key) => Object.hasOwn(right, key) && isEqual(left[key], right[key]))
     );
   }
-  // True == 1, as in Python.
+  // Compare a boolean with a number numerically, so that True equals 1, as in Python.
   return typeof left !== typeof right && isNumeric(left) && isNumeric(right) && Number(left) === Number(right);
 }
 
@@ -118,7 +124,8 @@ function isNumeric(value: unknown): boolean {
 }
 
 /**
- * Returns a negative number, zero or a positive number. Compares two strings, two numbers, or two lists item by item.
+ * Compares two strings, two numbers or two lists. Lists are compared item by item. Returns a negative number if `left`
+ * sorts first, zero if both are equal, and a positive number otherwise.
  */
 export function compare(left: unknown, right: unknown): number {
   requireDefined(left);
@@ -133,7 +140,10 @@ export function compare(left: unknown, right: unknown): number {
   throw new TemplateError(`cannot compare ${repr(left)} with ${repr(right)}`);
 }
 
-/** Indexes a mapping, a list or a string. Returns {@link Undefined} if the key or index does not exist. */
+/**
+ * Returns the item of a mapping, list or string at the given key or index. Returns {@link Undefined} if the key or
+ * index does not exist.
+ */
 export function getItem(value: unknown, key: unknown): unknown {
   // Indexing an undefined value yields undefined, so that `a.b.c | default(…)` works as in Ansible.
   if (value instanceof Undefined) return value;

@@ -39,7 +39,10 @@ function getRegexFlags(call: CallArguments, index: number): string {
   return `g${isMulti ? 'm' : ''}${isTruthy(getArgument(call, index, 'ignorecase', false)) ? 'i' : ''}`;
 }
 
-/** Translates the Python syntax that differs from JavaScript: named groups, `\A`, `\Z` and leading inline flags. */
+/**
+ * Compiles a Python regular expression to a JavaScript RegExp. The syntax that differs is translated: named groups,
+ * `\A`, `\Z` and leading inline flags.
+ */
 export function compilePythonRegex(pattern: string, flags: string): RegExp {
   const [, inlineFlags = '', rest = ''] = /^(?:\(\?([ims]+)\))?([\s\S]*)$/.exec(pattern) ?? [];
   const source = rest
@@ -56,7 +59,10 @@ export function compilePythonRegex(pattern: string, flags: string): RegExp {
 
 const ESCAPED: Readonly<Record<string, string>> = { n: '\n', t: '\t', '\\': '\\' };
 
-/** In the replacement text, `\1` and `\g<name>` refer to groups. */
+/**
+ * Returns a function that builds the replacement for a regex match. In `text`, `\1` and `\g<name>` refer to groups of
+ * the match.
+ */
 function compileReplacement(text: string): (match: readonly unknown[]) => string {
   return (match) => {
     const named = match.at(-1);

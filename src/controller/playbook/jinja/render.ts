@@ -1,6 +1,6 @@
 /**
- * Renders a parsed Jinja template. As in Jinja, variables set in a loop last for one iteration, but namespace
- * attributes persist.
+ * Renders a parsed Jinja template. As in Jinja, a variable that is set in a loop lasts only for that iteration, but
+ * attributes of a `namespace()` object keep their values.
  */
 
 import { type Callable, evaluate, type Scope } from './evaluate.ts';
@@ -10,17 +10,23 @@ import { isDict, isTruthy, requireDefined, toItems, toText } from './python-valu
 import { TemplateError } from './template-error.ts';
 import type { TemplateNode } from './template-parser.ts';
 
-/** Maximum output size in characters. Larger output is assumed to come from a runaway loop. */
+/**
+ * The maximum size of a template's output, in characters. Larger output is assumed to come from a loop that repeats far
+ * too often.
+ */
 const MAX_OUTPUT_LENGTH = 5_000_000;
 
 interface Frame {
   readonly scope: Scope;
   readonly locals: Map<string, unknown>;
-  /** The number of characters rendered so far, shared by all frames. */
+  /** The number of characters rendered so far. All nested scopes (frames) of a template share this counter. */
   readonly spent: { characters: number };
 }
 
-/** @throws TemplateError */
+/**
+ * Renders the nodes of a parsed template to text.
+ * @throws TemplateError
+ */
 export function renderNodes(nodes: readonly TemplateNode[], scope: Scope): string {
   return render(nodes, createFrame(scope, [], { characters: 0 }));
 }

@@ -1,7 +1,10 @@
 /** An error in a template or an expression, with its position. */
 
 export class TemplateError extends Error {
-  /** Character offset from the start of the template. Null if the error came from a value and has no position yet. */
+  /**
+   * The position of the error, as a character offset from the start of the template. Null if the position is not known
+   * yet, because the error was thrown by code that sees only values.
+   */
   readonly offset: number | null;
 
   constructor(message: string, offset: number | null = null) {

@@ -1,7 +1,7 @@
 /**
  * Splits a Jinja template into text, `{{ }}` and `{% %}` tokens. Comments are dropped, and the content of `{% raw %}`
- * becomes text. As in Ansible, the newline after a statement is removed (trim_blocks). A `-` in a tag removes all
- * whitespace on that side.
+ * becomes text. As in Ansible, the newline after a statement is removed (trim_blocks). A `-` at the start or end of a
+ * tag removes all whitespace before or after the tag.
  */
 import { TemplateError } from './template-error.ts';
 
@@ -22,7 +22,8 @@ const OPEN = /\{\{|\{%|\{#/g;
 const CLOSE: Readonly<Record<string, string>> = { '{{': '}}', '{%': '%}', '{#': '#}' };
 
 /**
- * Returns the offset of the `close` delimiter, or -1. In an expression, string literals and dict literals are skipped.
+ * Returns the offset of the `close` delimiter, or -1 if there is none. A delimiter inside a string literal or a dict
+ * literal of an expression does not count.
  */
 function findClosingDelimiter(text: string, from: number, close: string): number {
   if (close === '#}') return text.indexOf(close, from);
@@ -76,7 +77,10 @@ function findNextTag(text: string, at: number): Tag | null {
   return { kind, before, after, from: open.index, body, bodyFrom, to: close + 2 };
 }
 
-/** @throws TemplateError */
+/**
+ * Splits a template into text, `{{ }}` and `{% %}` tokens.
+ * @throws TemplateError
+ */
 export function tokenizeTemplate(
   text: string,
   { trimBlocks = true, lstripBlocks = false }: TemplateOptions,

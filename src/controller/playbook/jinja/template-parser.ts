@@ -28,13 +28,19 @@ export type TemplateNode =
       readonly body: readonly TemplateNode[];
     };
 
-/** @throws TemplateError */
+/**
+ * Parses the text of a template into nodes.
+ * @throws TemplateError
+ */
 export function parseTemplate(text: string, options: TemplateOptions = {}): TemplateNode[] {
   const reader = { tokens: tokenizeTemplate(text, options), at: 0, depth: 0 };
   return parseNodesUntil(reader, []).nodes;
 }
 
-/** @throws TemplateError */
+/**
+ * Parses a Jinja expression that is written without `{{ }}`.
+ * @throws TemplateError
+ */
 export function parseExpression(text: string): Expression {
   const parser = new ExpressionParser(tokenizeExpression(text));
   const expression = parser.tuple();

@@ -28,8 +28,8 @@ function getCached<Value>(cache: Map<string, Value>, text: string, make: (text: 
 }
 
 /**
- * Expands the templates in a string, list or mapping. May return {@link Undefined}, which is an error only when it is
- * used.
+ * Expands the templates in a string, list or mapping. The result may be {@link Undefined}. That value causes an error
+ * only when the caller uses it.
  * @throws TemplateError
  */
 export function expandTemplates(value: unknown, scope: Scope): unknown {
@@ -56,7 +56,10 @@ export function evaluateExpression(expression: string, scope: Scope): unknown {
   return evaluate(getCached(expressions, expression, parseExpression), scope);
 }
 
-/** @throws TemplateError if the condition is invalid or uses an undefined variable */
+/**
+ * Evaluates a condition, such as `when`, and returns whether it is true.
+ * @throws TemplateError if the condition is invalid or uses an undefined variable
+ */
 export function evaluateCondition(expression: string, scope: Scope): boolean {
   return isTruthy(evaluateExpression(expression, scope));
 }
@@ -65,7 +68,10 @@ export function isUndefined(value: unknown): value is Undefined {
   return value instanceof Undefined;
 }
 
-/** Evaluates a boolean keyword, whose value may be a template. @throws TemplateError */
+/**
+ * Evaluates the value of a boolean playbook keyword, such as `become`. The value may be a template.
+ * @throws TemplateError
+ */
 export function evaluateFlag(value: unknown, scope: Scope): boolean {
   const result = expandTemplates(value, scope);
   return typeof result === 'string' ? /^(?:yes|true|on|1)$/i.test(result.trim()) : isTruthy(result);

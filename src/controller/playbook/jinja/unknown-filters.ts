@@ -1,4 +1,4 @@
-/** Finds unsupported filters and tests in a template or an expression without evaluating it. */
+/** Finds unsupported Jinja filters and tests in a template or an expression, without evaluating anything. */
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import type { Expression } from './expression-parser.ts';
 import { FILTERS } from './filter-registry.ts';

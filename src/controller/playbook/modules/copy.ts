@@ -15,7 +15,7 @@ export const copy = defineHostModule({
   name: 'copy',
   hostLocal: true,
   arguments: {
-    /** A file or a directory. With a trailing `/`, only the contents of the directory are copied. */
+    /** The file or directory to copy. With a trailing `/`, only the contents of the directory are copied. */
     src: { type: 'str' },
     content: { type: 'raw' },
     dest: { type: 'str', required: true },

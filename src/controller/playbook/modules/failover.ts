@@ -10,7 +10,7 @@ export const failover = defineClusterModule({
   arguments: {
     instance: { type: 'str' },
     to: { type: 'str' },
-    /** Move the roles to the directors that the topology prefers, regardless of the task's hosts. */
+    /** Move the MASTER roles back to the directors that the topology prefers, regardless of the task's hosts. */
     back: { type: 'bool', default: false },
     /** Seconds to wait until all connections are synchronized to the new MASTER. */
     timeout: { type: 'int', default: 120 },
@@ -19,7 +19,7 @@ export const failover = defineClusterModule({
   async run({ instance, to, back, timeout }, { check, hosts, cluster }) {
     const results = new Map<string, ModuleResult>();
     const options = { instance: instance ?? null, to: to ?? null, back, waitMs: timeout * 1000, check };
-    // Fail over one host at a time, because the next host may receive the roles of the previous one.
+    // Fail over one host at a time, because one host in the list may receive the MASTER roles of the previous host.
     for (const host of hosts) results.set(host, await cluster.failover(host, options));
     return results;
   },

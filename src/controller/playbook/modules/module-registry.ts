@@ -64,7 +64,10 @@ const MODULES: readonly Module[] = [
   waitHealthy,
 ];
 
-/** As in Ansible, each module is available by its short name and by its fully qualified name. */
+/**
+ * Maps each module name to its module. As in Ansible, a module is available by its short name and by its fully
+ * qualified name.
+ */
 export const MODULES_BY_NAME: ReadonlyMap<string, Module> = new Map(
   MODULES.flatMap((module) => {
     const names = [module.name, `ansible.builtin.${module.name}`, `ansible.legacy.${module.name}`];

@@ -8,9 +8,9 @@ export const realserver = defineClusterModule({
   arguments: {
     /**
      * The phase to run:
-     * - `prepare` adds configuration before the directors use the realservers.
-     * - `finish` sets the routes for replies and removes obsolete configuration.
-     * - `remove` takes realservers out of the cluster. They must be drained and have no connections.
+     * - `prepare` adds configuration to the realservers before the directors use them.
+     * - `finish` sets the routes for replies to clients and removes obsolete configuration.
+     * - `remove` takes realservers out of the cluster. These realservers must be drained and have no connections.
      */
     phase: { type: 'str', choices: ['prepare', 'finish', 'remove'], default: 'prepare' },
   },

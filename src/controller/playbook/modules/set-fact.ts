@@ -13,7 +13,10 @@ export const setFact = defineControllerModule({
   }),
 });
 
-/** As in Ansible, the strings true, false, yes and no become booleans. */
+/**
+ * Converts the strings `true`, `false`, `yes` and `no` to booleans, as Ansible does. Other values are returned
+ * unchanged.
+ */
 function convertBooleanWord(value: unknown): unknown {
   if (typeof value !== 'string' || !/^(?:true|false|yes|no)$/i.test(value)) return value;
   return /^(?:true|yes)$/i.test(value);

@@ -49,7 +49,10 @@ function toProcPath(name: string): string {
   return `/proc/sys/${/^[^./]*\//.test(name) ? name : swapped}`;
 }
 
-/** Writes the file in the same format as Ansible: settings as `key=value`, and other lines unchanged. */
+/**
+ * The script of the `sysctl` module. It writes the configuration file in the same format as Ansible: settings are
+ * written as `key=value`, and other lines stay unchanged.
+ */
 const SCRIPT: ShellText = {
   shell: `
 each_line() {

@@ -5,7 +5,7 @@ export const undrain = defineClusterModule({
   name: 'undrain',
   arguments: {
     services: { type: 'list' },
-    /** Remove only drains that have this reason. */
+    /** Remove only the drains that were created with this reason text. */
     reason: { type: 'str' },
   },
   run: ({ services, reason }, { check, hosts, cluster }) =>

@@ -15,7 +15,10 @@ export const waitFor = defineHostModule({
     port: { type: 'int' },
     path: { type: 'str' },
     search_regex: { type: 'regex' },
-    /** `drained` waits until the port has no connections. It requires `ss` on the host. */
+    /**
+     * The state to wait for. The value `drained` means that the port has no connections, and requires the `ss` program
+     * on the host.
+     */
     state: { type: 'str', choices: ['started', 'present', 'stopped', 'absent', 'drained'], default: 'started' },
     delay: { type: 'int', default: 0 },
     sleep: { type: 'int', default: 1 },

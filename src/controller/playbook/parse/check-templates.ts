@@ -6,7 +6,7 @@ import { parseExpression, parseTemplate } from '../jinja/template-parser.ts';
 import { collectExpressions, findUnknownFilter } from '../jinja/unknown-filters.ts';
 import { reportError, type SourceFile } from './source-file.ts';
 
-/** Checks every string in the node, recursively. */
+/** Checks every string in a YAML node, recursively, for template errors. */
 export function checkTemplates(source: SourceFile, raw: Raw): void {
   if (raw.kind === 'list') for (const item of raw.items) checkTemplates(source, item);
   else if (raw.kind === 'map') for (const item of raw.entries.values()) checkTemplates(source, item);
@@ -17,8 +17,8 @@ export function checkTemplates(source: SourceFile, raw: Raw): void {
 }
 
 /**
- * Checks a template file, which is looked up in the same directories as at run time. A missing file is reported only at
- * run time, because the task may be skipped.
+ * Checks a template file for errors. The file is looked up in the same directories as at run time. A missing file is
+ * reported only at run time, because the task may be skipped.
  */
 export function checkTemplateFile({ context }: SourceFile, name: string): void {
   const [main] = context.sources;
@@ -76,14 +76,14 @@ function checkSyntax(
 }
 
 /**
- * Moves the node's position to the exact column of the error if the node is a single-line string. Other nodes keep
- * their start position.
+ * Returns a copy of the YAML node whose position is the exact column of a template error. This works only for a
+ * single-line string, so other nodes are returned unchanged.
  */
 function withErrorColumn(raw: Raw, text: string, offset: number | null): Raw {
   if (offset === null || text.includes('\n') || raw.kind !== 'scalar') return raw;
   const { line, column } = raw.position;
-  // Skip the opening quote. The node does not say whether it was quoted, but YAML requires quotes for strings that
-  // start with these characters.
+  // Add one column for the opening quote. The node does not say whether the string was quoted. However, a string that
+  // starts with one of these characters must have been quoted, because YAML requires that.
   const quote = /^[[{'"%@`*&!|>#]/.test(raw.source) ? 1 : 0;
   return { ...raw, position: { line, column: column + quote + offset } };
 }

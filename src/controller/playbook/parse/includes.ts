@@ -14,7 +14,7 @@ export interface IncludeContext {
   readonly parentSettings: TaskSettings;
   readonly loop: Loop | null;
   readonly depth: number;
-  /** Parses a task list. It is passed in to avoid a circular import. */
+  /** Parses a task list. This function is passed in instead of imported, to avoid a circular import. */
   readonly parseItems: (source: SourceFile, raw: Raw, parentSettings: TaskSettings, depth: number) => PlayItem[];
 }
 
@@ -32,8 +32,8 @@ export function parseInclude(kind: 'include_tasks' | 'import_tasks', raw: Raw, c
     else return parseTaskFile(context, fileName, fileName.value, context.base.settings);
     return [];
   }
-  // Included tasks do not inherit `when`, `vars` and `tags` from the include. These keywords are evaluated once, for
-  // the include itself.
+  // Included tasks do not inherit `when`, `vars` and `tags` from the `include_tasks` entry, because these keywords are
+  // evaluated only once, for that entry itself.
   const { when: _when, vars: _vars, tags: _tags, ...inherited } = context.base.settings;
   const includedSettings = {
     ...inherited,
@@ -80,7 +80,8 @@ export function findMatchingFiles(source: SourceFile, name: string): string[] {
 }
 
 /**
- * Whether the file contains a task list. This excludes playbooks and variable files that also match the templated name.
+ * Returns true if the file contains a task list. This check excludes playbooks and variable files that happen to match
+ * the templated file name of an include.
  */
 function isTaskFile(source: SourceFile, name: string): boolean {
   const text = source.context.files.read(resolve(dirname(source.path), name)) ?? '';

@@ -22,7 +22,10 @@ export class KeywordReader {
     return this.#entries.get(key);
   }
 
-  /** Returns a value of any type after checking its templates, or undefined if the key is absent. */
+  /**
+   * Returns the value of a keyword, which may have any type, or undefined if the keyword is absent. Templates in the
+   * value are checked for errors.
+   */
   value(key: string): Templated {
     const raw = this.raw(key);
     if (raw === undefined) return undefined;

@@ -1,6 +1,9 @@
 /** The supported playbook keywords, and hints for the Ansible keywords and modules that lvsctl does not support. */
 
-/** Keywords shared by tasks, blocks, includes and plays. Tasks inherit them from their block. */
+/**
+ * The keywords that tasks, blocks, includes and plays all accept. A task inherits these keywords from its enclosing
+ * block.
+ */
 export const SHARED_KEYWORDS = [
   'name',
   'when',
@@ -61,7 +64,7 @@ export const LOOP_CONTROL_KEYWORDS = ['loop_var', 'index_var', 'label', 'pause']
 const BECOME_HINT = 'set ansible_become_method in the inventory';
 const LOOP_HINT = 'use loop with a filter (loop: "{{ … }}")';
 
-/** Unsupported Ansible modules, grouped by the hint that names a replacement. */
+/** The Ansible modules that lvsctl does not support. Each key is the hint that tells the user what to use instead. */
 const UNSUPPORTED_MODULES: Readonly<Record<string, readonly string[]>> = {
   'use the package module': ['apt', 'dnf', 'yum', 'apk', 'zypper', 'pacman', 'pip'],
   'use the service module': ['sysvinit', 'openrc'],

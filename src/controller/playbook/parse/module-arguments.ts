@@ -12,7 +12,10 @@ import { getPosition, reportError, reportErrorAtKey, type SourceFile, toPlainVal
 
 type Arguments = Map<string, WrittenArgument>;
 
-/** @param argsKeyword the value of the task's `args` keyword, which supplies additional arguments */
+/**
+ * Parses and validates the module arguments of a task.
+ * @param argsKeyword the value of the task's `args` keyword, which supplies additional arguments
+ */
 export function parseModuleArguments(
   source: SourceFile,
   module: Module,
@@ -38,7 +41,10 @@ export function parseModuleArguments(
   return args;
 }
 
-/** Accepts three forms: `copy: { src: a }`, `command: echo a` and `copy: src=a dest=b`. */
+/**
+ * Parses the arguments that follow the module name. Three forms are accepted: `copy: { src: a }`, `command: echo a` and
+ * `copy: src=a dest=b`.
+ */
 function parseInlineArguments(source: SourceFile, module: Module, raw: Raw): readonly (readonly [string, Raw])[] {
   if (raw.kind === 'map') return [...raw.entries];
   if (raw.kind === 'list') {

@@ -22,7 +22,10 @@ import {
   type SourceFile,
 } from './source-file.ts';
 
-/** @param file the path as the user gave it; all other files are resolved relative to it */
+/**
+ * Parses and validates a playbook and the files that it includes.
+ * @param file the playbook's path as the user gave it. All other files are resolved relative to this path.
+ */
 export function parsePlaybook(
   file: string,
   files: FileReader,
@@ -121,7 +124,9 @@ function parseMaxFailPercentage(source: SourceFile, fields: KeywordReader): numb
   return null;
 }
 
-/** Accepts `2`, `25%`, `[1, 5, 50%]` or a template such as `{{ batch }}`. */
+/**
+ * Parses a play's `serial` keyword. Accepted forms are `2`, `25%`, `[1, 5, 50%]` and a template such as `{{ batch }}`.
+ */
 function parseSerial(source: SourceFile, fields: KeywordReader): Play['serial'] {
   const raw = fields.raw('serial');
   if (raw === undefined) return [];

@@ -1,4 +1,4 @@
-/** Parses tasks, blocks and includes. The settings of a block or an import are copied to its tasks here. */
+/** Parses tasks, blocks and includes. The parser copies the settings of a block or an import to each task inside it. */
 import { describeNode, type Raw, type RawMap } from '../../../model/config/parser/yaml-node-tree.ts';
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import type { Loop, PlayItem, Task, TaskSettings } from '../definition/playbook.ts';
@@ -153,8 +153,8 @@ function reportUnknownKey(source: SourceFile, raw: RawMap, key: string, known: r
 }
 
 /**
- * Merges keywords with the inherited settings. The innermost value wins, but conditions, tags, variables and
- * environments accumulate.
+ * Merges the keywords of a task, block or play with the settings that it inherits. A keyword overrides the inherited
+ * value. Conditions, tags, variables and environments are added to the inherited ones instead.
  */
 export function parseSettings(fields: KeywordReader, inherited: TaskSettings): TaskSettings {
   return {

@@ -7,7 +7,7 @@ import type { SourcePosition } from '../definition/playbook.ts';
 
 /** File system access for the parser. All paths are absolute. */
 export interface FileReader {
-  /** Returns null if the file cannot be read. */
+  /** Returns the text of a file, or null if the file cannot be read. */
   readonly read: (path: string) => string | null;
   /** Returns the names in a directory, or an empty list if it does not exist. */
   readonly list: (folder: string) => readonly string[];
@@ -61,7 +61,7 @@ export function collectProblems(context: ParseContext): Problem[] {
   const all = context.sources.flatMap(({ file, findings }) =>
     sortFindings(findings).map((finding) => ({ file, ...finding })),
   );
-  // A file that is included twice is parsed twice, so remove duplicate problems.
+  // Remove duplicate problems. They occur because a file that is included twice is also parsed twice.
   return [...new Map(all.map((item) => [`${item.file}:${item.line}:${item.column}:${item.message}`, item])).values()];
 }
 

@@ -1,6 +1,6 @@
 /**
- * Executes prepared tasks on one host. Simple steps are sent together in one SSH round trip. All other steps run one at
- * a time.
+ * Executes tasks on one host, after their conditions and arguments have been evaluated. Shell steps without retries or
+ * pauses are sent together in one SSH round trip. All other steps run one at a time.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { toHostFailure } from '../../cluster/host-failure.ts';
@@ -69,7 +69,8 @@ async function executeAll(execution: Execution, batch: readonly PreparedTask[]):
   };
   for (let next = 0; next < queue.length && execution.state.status === 'ok'; ) {
     const first = queue[next]?.invocation as Invocation;
-    // A loop continues after a failed item, but the tasks after the loop must not be sent in the same round trip.
+    // Check whether an item of the current loop has failed. The loop still continues, but the tasks after the loop must
+    // then not be sent in the same round trip.
     const isFailing = queue[next]?.prepared.invocations.some((invocation) => execution.results.get(invocation)?.failed);
     const fits = (invocation: Invocation) =>
       isBatchable(invocation) &&
@@ -89,15 +90,19 @@ async function executeAll(execution: Execution, batch: readonly PreparedTask[]):
 }
 
 /**
- * Whether an invocation can share an SSH round trip with others. It can if its result is already known, or if it is a
- * single step without retries or pauses.
+ * Returns true if an invocation (a task, or one item of its loop) can share an SSH round trip with other invocations.
+ * This is the case if its result is already known, or if it is a single shell step without retries or pauses.
  */
 function isBatchable(invocation: Invocation): boolean {
   if (invocation.result !== null) return true;
   return invocation.step !== null && invocation.task.until === null && !invocation.task.loop?.pauseSeconds;
 }
 
-/** @param invocations must all run on the same host */
+/**
+ * Runs the shell steps of several invocations (tasks or loop items) in one SSH round trip, and reports each result in
+ * order.
+ * @param invocations the invocations, which must all run on the same host
+ */
 async function runSteps(
   { playBatch }: Execution,
   invocations: readonly Invocation[],
@@ -145,8 +150,8 @@ function toModuleResult(playBatch: PlayBatch, { task, args, context }: Invocatio
 }
 
 /**
- * Runs one invocation and retries it until the condition in `until` is true. If no retries are left, the task fails,
- * regardless of `failed_when`.
+ * Runs a task, or one item of its loop, and retries until the condition in the `until` keyword is true. If no retries
+ * are left, the task fails, regardless of `failed_when`.
  */
 async function runWithRetries(execution: Execution, invocation: Invocation): Promise<ModuleResult> {
   const { signal, emit } = execution.playBatch.run.options;
@@ -264,8 +269,8 @@ function updateCounts({ counts }: HostState, status: TaskStatus, isChanged: bool
 }
 
 /**
- * Handles a lost connection or an unexpected error by removing the host from the run, unless ignore_unreachable
- * applies.
+ * Handles a lost connection or an unexpected error by removing the host from the run. The host stays in the run if the
+ * connection was lost and the task has `ignore_unreachable`.
  */
 function handleHostError(
   { state, playBatch, report }: Execution,
@@ -281,8 +286,8 @@ function handleHostError(
     unreachable: isLost,
     msg: [cause.message, ...cause.hints].join('. '),
   };
-  // Close the connection, because it would keep the process from exiting. The connection is either broken or still
-  // running an abandoned script.
+  // Close the connection, which is either broken or still running an abandoned script. An open connection would prevent
+  // the process from exiting.
   void disconnect(executor);
   if (isLost && evaluateFlag(task.settings.ignoreUnreachable, () => undefined)) {
     report(task, 'ignored', result);

@@ -1,7 +1,7 @@
 /**
- * Runs the notified handlers after each section of a play, in definition order and once per host. If a notified handler
- * could not run, a marker file for it stays on the host (see pending-handlers.ts). The next play that defines this
- * handler then runs it.
+ * Runs the notified handlers after each task list of a play (`pre_tasks`, `tasks`, `post_tasks`). Handlers run in the
+ * order of their definition, once per host. If a notified handler could not run, its marker file stays on the host (see
+ * pending-handlers.ts). The next play that defines this handler then runs the handler.
  */
 import type { PlayItem, Task } from '../definition/playbook.ts';
 import { type HostState, isActive } from './host-state.ts';

@@ -18,13 +18,16 @@ export interface HostState {
   readonly host: PlayHost;
   /** The connection to the host. It is opened on first use. */
   connection: Promise<Connection> | null;
-  /** The host's facts. Null until they are gathered. */
+  /** The Ansible facts of the host. Null until they are gathered. */
   facts: Variables | null;
   /** Variables from `set_fact` and `register`. Their values are never expanded as templates. */
   readonly registered: Map<string, unknown>;
   /** Variables from the active include_tasks entries, innermost last. */
   readonly includeVars: Variables[];
-  /** The variable names in the `register` keyword of tasks that are prepared but have not run yet. */
+  /**
+   * The names of the variables whose values are not available yet. The tasks that will set these variables with
+   * `register` are prepared but have not run.
+   */
   readonly pending: Set<string>;
   /**
    * The host's status. `failed` and `unreachable` remove the host from the whole run. `ended` removes the host only
@@ -42,7 +45,10 @@ export interface HostState {
     readonly name?: string | null;
     readonly result: ModuleResult;
     readonly cause: HostFailure | null;
-    /** Set if the failed task has `no_log`. Only a `rescue` section may then see the cause. */
+    /**
+     * Set if the failed task has `no_log`. The cause of the failure is then hidden, except from the tasks of a `rescue`
+     * section.
+     */
     readonly isSecret?: boolean;
   } | null;
   readonly notified: Set<string>;

@@ -1,7 +1,8 @@
 /**
- * Saves the names of notified handlers in marker files on the host until the handlers have run. A run can fail or be
- * killed between a notification and its handler. The next run would then find nothing to change and notify no handler.
- * Without the marker files, the service would keep running with its old configuration.
+ * Saves the names of notified handlers in marker files on the host until the handlers have run. This is needed because
+ * a run can fail or be killed after a task notifies a handler but before the handler runs. The next run would then find
+ * nothing to change and notify no handler. Without the marker files, the service would keep running with its old
+ * configuration.
  */
 import { createHash } from 'node:crypto';
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';

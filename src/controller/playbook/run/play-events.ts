@@ -1,7 +1,9 @@
 /** The events that a playbook run emits. They are rendered for the operator, or printed one per line with --json. */
 import type { ModuleResult } from '../definition/module-result.ts';
 
-/** `ignored` means that the task failed but the playbook ignores the failure. */
+/**
+ * The status of a finished task on one host. `ignored` means that the task failed but the playbook ignores the failure.
+ */
 export type TaskStatus = 'ok' | 'changed' | 'skipped' | 'failed' | 'ignored' | 'unreachable';
 
 export type PlayEvent =
@@ -12,7 +14,7 @@ export type PlayEvent =
       readonly host: string;
       readonly task: string;
       readonly status: TaskStatus;
-      /** The label of a loop item. Absent in the result of the whole task. */
+      /** The label of the loop item that this result belongs to. Absent if the result is for the whole task. */
       readonly item?: string;
       /** The module's result. Null if the task has `no_log`. */
       readonly result: ModuleResult | null;

@@ -36,13 +36,16 @@ export interface Invocation {
   readonly item?: unknown;
   readonly label: string | null;
   readonly loopVars: Variables;
-  /** The host that runs the step. With delegate_to, it differs from the task's host. */
+  /**
+   * The host on which the task actually runs. With `delegate_to`, this is the delegate host instead of the host that
+   * the task is for.
+   */
   readonly executor: HostState;
   readonly scope: Scope;
   readonly isCheckMode: boolean;
   readonly context: TaskContext;
   readonly args: Readonly<Record<string, unknown>>;
-  /** Set if the result is known without running anything, because the task is skipped or invalid. */
+  /** The result, if it is known without running anything because the task is skipped or invalid. Otherwise null. */
   readonly result: ModuleResult | null;
   /** The shell step to run. Set only for modules of the kind `host`. */
   readonly step: Step | null;
@@ -52,7 +55,11 @@ export interface PrepareOptions {
   readonly areHostsInSync: boolean;
 }
 
-/** @throws ResultPendingError */
+/**
+ * Evaluates a task's conditions and arguments for one host. Returns one invocation per loop item, or a single
+ * invocation if the task has no loop.
+ * @throws ResultPendingError if the task needs the result of a task that has not run yet
+ */
 export function prepareInvocations(
   playBatch: PlayBatch,
   state: HostState,
@@ -92,7 +99,10 @@ export function buildLoopVariables({ variable, indexVariable }: Loop, item: unkn
   return indexVariable === null ? loopVars : { ...loopVars, [indexVariable]: index };
 }
 
-/** @throws TemplateError, TaskError */
+/**
+ * Evaluates a task's loop expression and returns the items to loop over.
+ * @throws TemplateError, TaskError
+ */
 export function resolveLoopItems({ over, flat }: Loop, scope: Scope): readonly unknown[] {
   const value = expandTemplates(over, scope);
   if (isUndefined(value)) throw new TaskError(`${value.name} is not defined`);
@@ -183,7 +193,10 @@ export function failedResult(msg: string): ModuleResult {
   return { changed: false, failed: true, msg };
 }
 
-/** Expands the arguments and converts them to their declared types. Undeclared arguments are returned separately. */
+/**
+ * Expands the templates in a task's arguments and converts the values to the types that the module declares. Undeclared
+ * arguments are returned separately.
+ */
 function resolveArguments({ module, args }: Task, scope: Scope) {
   const values: Record<string, unknown> = {};
   const extraArguments: Record<string, unknown> = {};
@@ -234,8 +247,8 @@ function buildStep(
     check: isCheckMode,
     diff: context.diff,
     user: resolveTaskUser(task.settings, executor, scope),
-    // Do not save notified handlers on the host for a delegated task, because they would later run on the delegate
-    // host.
+    // Do not save the names of notified handlers for a task with `delegate_to`. The names would be saved on the
+    // delegate host, so the handlers would later run there.
     handlerRecord: task.settings.delegateTo === undefined ? buildHandlerRecord(task, scope) : null,
     environment: Object.fromEntries(
       environment.flatMap((item) => Object.entries(item).map(([key, value]) => [key, toText(value)])),
@@ -245,8 +258,9 @@ function buildStep(
 }
 
 /**
- * Builds the script that saves the notified handlers on the host. For a `hostLocal` module, the script runs when the
- * step reports a change. For other modules, it runs before the step.
+ * Builds the script that saves the names of a task's notified handlers on the host. If the module affects only its own
+ * host (`hostLocal`), the script runs when the task reports a change. For other modules, the script runs before the
+ * task.
  */
 function buildHandlerRecord(task: Task, scope: Scope) {
   const names = task.notify.map((item) => toText(expandTemplates(item, scope)));

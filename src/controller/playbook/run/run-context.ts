@@ -17,11 +17,13 @@ export interface PlayOptions {
   readonly tags: readonly string[] | null;
   readonly skipTags: readonly string[];
   readonly emit: (event: PlayEvent) => void;
-  /** Aborts the run immediately. */
+  /** The signal that aborts the run immediately. */
   readonly signal: AbortSignal;
   /** Returns true after a graceful stop was requested. No new task starts after that. */
   readonly stopping: () => boolean;
-  /** The operations for cluster modules. Null if the playbook runs without a topology. */
+  /**
+   * The operations on the LVS cluster that modules such as `drain` call. Null if the playbook runs without a topology.
+   */
   readonly cluster: ClusterOperations | null;
   /** Reads a file relative to the playbook. @throws Error with a message for the operator */
   readonly localFile: (name: string, folders: readonly string[]) => LocalFile;
@@ -33,14 +35,16 @@ export interface PlayOptions {
 export interface PlaybookRun {
   readonly options: PlayOptions;
   readonly playbook: Playbook;
-  /** All known hosts, in order. */
+  /** The state of every known host, keyed by host name and kept in order. */
   readonly hosts: ReadonlyMap<string, HostState>;
   readonly groups: Variables;
-  /** Whether the playbook or the inventory refers to facts. */
+  /** Whether the playbook or the inventory uses Ansible facts, which then have to be gathered. */
   readonly needsFacts: boolean;
 }
 
-/** One play, for one batch of its hosts. */
+/**
+ * The state of a play while it runs on one batch of hosts. The `serial` keyword splits the play's hosts into batches.
+ */
 export interface PlayBatch {
   readonly run: PlaybookRun;
   readonly play: Play;
@@ -48,7 +52,7 @@ export interface PlayBatch {
   readonly vars: readonly Variables[];
   /**
    * The variables from `vars_files` for each host, highest precedence first. The files are loaded on first use, because
-   * their names may refer to facts.
+   * their names may contain Ansible facts, which must be gathered first.
    */
   readonly files: Map<HostState, readonly Variables[]>;
   /** `targets` holds all hosts of the play, and `batch` the hosts of this batch. */

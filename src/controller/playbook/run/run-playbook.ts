@@ -17,10 +17,10 @@ import { createScope } from './variable-scope.ts';
 export interface HostOutcome {
   readonly host: string;
   readonly counts: RecapCounts;
-  /** `refused` means that the host key or the login was rejected. */
+  /** How the run ended for this host. `refused` means that the host key or the login was rejected. */
   readonly outcome: 'done' | 'failed' | 'unreachable' | 'refused';
   readonly failure: string | null;
-  /** Set if the failure has a specific exit code. */
+  /** The exit code for the host's failure. Set only if the failure has a specific exit code. */
   readonly code?: ModuleExitCode;
 }
 
@@ -35,7 +35,7 @@ export interface PlaybookOutcome {
    */
   readonly ended: 'done' | 'stopped' | 'policy' | 'deserted';
   readonly hosts: readonly HostOutcome[];
-  /** The hosts of the aborted play that had not started yet. */
+  /** The hosts on which the play had not started yet when the play was aborted. */
   readonly notBegun: readonly string[];
 }
 
@@ -57,7 +57,10 @@ export function getPatternGroups({ hosts, here }: Pick<PlaybookHosts, 'hosts' | 
   return here ? new Map([...groups, [here.name, [here.name]]]) : groups;
 }
 
-/** Runs a playbook. Connections are opened on demand and closed at the end. Host failures are returned, not thrown. */
+/**
+ * Runs a playbook. Connections are opened on demand and closed at the end. A failure on a host is reported in the
+ * return value and does not throw.
+ */
 export async function runPlaybook(
   playbook: Playbook,
   { limit, ...known }: PlaybookHosts,
@@ -114,7 +117,7 @@ function formatFailure({ result, isSecret }: NonNullable<HostState['failure']>):
   return isSecret ? 'failed (hidden: no_log)' : toText(result.msg ?? 'failed');
 }
 
-/** Returns the hosts of a play. Its pattern was validated earlier. */
+/** Returns the hosts that match the play's `hosts` pattern and --limit. The pattern was validated earlier. */
 function resolveTargets(run: PlaybookRun, play: Play, limit: readonly string[] | null): HostState[] {
   const found = matchHosts(
     resolveHostPattern(play, run.options.extraVars),
@@ -135,8 +138,9 @@ export function resolveHostPattern({ hosts, vars }: Play, extraVars: Variables):
 }
 
 /**
- * Delays a graceful stop until the current batch has finished a play that uses `serial`. The hosts of that batch are
- * typically drained or out of service until the play ends. Only an abort interrupts them.
+ * Returns a copy of the run that ignores a request for a graceful stop if the play uses `serial`. The current batch of
+ * hosts then finishes the play before the run stops. This is needed because these hosts are typically drained or out of
+ * service until the play ends. An immediate abort still interrupts the batch.
  */
 function deferStopToBatchEnd(run: PlaybookRun, { serial }: Play): PlaybookRun {
   const { options } = run;
@@ -173,8 +177,8 @@ function hasLostAllHosts(hosts: readonly HostState[]): boolean {
 }
 
 /**
- * Whether the failed and unreachable hosts exceed `max_fail_percentage`. The percentage refers to all hosts of the
- * play.
+ * Returns true if the percentage of failed and unreachable hosts exceeds `max_fail_percentage`. The percentage is
+ * calculated from all hosts of the play, not from the current batch.
  */
 function hasTooManyFailed({ maxFailPercentage }: Play, targets: readonly HostState[]): boolean {
   const out = targets.filter(hasFailed).length;

@@ -56,7 +56,7 @@ async function runItem(
   }
 }
 
-/** Stops all active hosts, for any_errors_fatal. */
+/** Stops the play on all hosts that are still active. Used when a host fails while `any_errors_fatal` is set. */
 function halt(hosts: readonly HostState[]): void {
   for (const state of hosts.filter(isActive)) Object.assign(state, { status: 'ended', isHalted: true });
 }
@@ -84,14 +84,20 @@ async function runBlock(
   halt(halted);
 }
 
-/** @returns the halted hosts that were reactivated */
+/**
+ * Reactivates the hosts that were stopped because of `any_errors_fatal`.
+ * @returns the reactivated hosts
+ */
 function resume(hosts: readonly HostState[]): HostState[] {
   const halted = hosts.filter(({ isHalted }) => isHalted);
   for (const state of halted) Object.assign(state, { status: 'ok', isHalted: false });
   return halted;
 }
 
-/** Reactivates a failed host and exposes its failure as `ansible_failed_task` and `ansible_failed_result`. */
+/**
+ * Reactivates a failed host for a `rescue` section, and stores the failure in the variables `ansible_failed_task` and
+ * `ansible_failed_result`.
+ */
 function rescueHost(state: HostState): void {
   const { failure, counts, registered } = state;
   registered.set('ansible_failed_task', { name: failure?.name ?? '' });

@@ -52,7 +52,7 @@ function splitLines(text: string): string[] {
   return text.split('\n').filter((line) => line !== '');
 }
 
-/** Closes the connection. The next script opens a new one. */
+/** Closes the connection to the host. A new connection is opened when the next script is sent. */
 export async function disconnect(state: HostState): Promise<void> {
   const { connection } = state;
   state.connection = null;

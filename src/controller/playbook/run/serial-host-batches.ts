@@ -42,8 +42,8 @@ export function splitIntoBatches<Host>(sizes: readonly BatchSize[], hosts: reado
 }
 
 /**
- * Returns the number of hosts in a batch. Like Ansible, it divides before it multiplies. Because of floating-point
- * rounding, 29% of 100 hosts is therefore 28 hosts.
+ * Returns the number of hosts in a batch. As in Ansible, a percentage is first divided by 100 and then multiplied by
+ * the number of hosts. With floating-point rounding, 29% of 100 hosts therefore gives 28 hosts.
  */
 function countHosts(size: BatchSize, total: number): number {
   return 'count' in size ? size.count : Math.max(1, Math.floor(total * (size.percent / 100)));

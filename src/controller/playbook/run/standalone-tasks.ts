@@ -1,4 +1,7 @@
-/** Runs the tasks that cannot be batched with other tasks: run_once, delegate_to and cluster modules. */
+/**
+ * Runs the tasks that cannot be batched with other tasks: tasks with `run_once` or `delegate_to`, and tasks that
+ * operate on the LVS cluster.
+ */
 import { toHostFailure } from '../../cluster/host-failure.ts';
 import type { ClusterModule } from '../definition/module.ts';
 import { MODULE_EXIT_CODES, type ModuleResult } from '../definition/module-result.ts';
@@ -42,7 +45,10 @@ export async function runStandaloneTask(
   if (isOnce) shareResult(first, hosts, task);
 }
 
-/** Copies the registered result, the facts and any failure of a run_once task to the other hosts. */
+/**
+ * Copies the outcome of a `run_once` task from the host that ran it to the other hosts: the `register` variable, the
+ * Ansible facts and any failure.
+ */
 function shareResult(first: HostState, hosts: readonly HostState[], { register, module, args }: Task): void {
   const names = [...(register === null ? [] : [register]), ...(module.name === 'set_fact' ? args.keys() : [])];
   for (const state of hosts) {
@@ -57,7 +63,10 @@ async function runForHost(playBatch: PlayBatch, state: HostState, task: Task, re
   await executeTasks(playBatch, state, [{ task, invocations }], { report });
 }
 
-/** Calls the module once for each group of hosts that meet the task's condition and have identical arguments. */
+/**
+ * Runs a task that operates on the LVS cluster. The hosts that meet the task's `when` condition are grouped by
+ * identical arguments, and the module is called once per group.
+ */
 async function runForCluster(
   playBatch: PlayBatch,
   hosts: readonly HostState[],

@@ -2,8 +2,8 @@
 import type { PlayOptions } from './run-context.ts';
 
 /**
- * A task tagged `always` runs unless it is skipped explicitly. A task tagged `never` runs only if one of its tags is
- * requested.
+ * Returns true if --tags and --skip-tags select a task that has the given tags. A task tagged `always` runs unless it
+ * is skipped explicitly. A task tagged `never` runs only if one of its tags is requested.
  */
 export function isSelectedByTags(
   tags: readonly string[],

@@ -1,7 +1,7 @@
 /**
  * Runs a segment, which is a sequence of tasks that each host can run without waiting for the other hosts. As in
- * Ansible, hosts wait for each other before a task whose effect other hosts might see. They do not wait before tasks
- * that affect only their own host (files, settings, read-only commands). Such tasks share one SSH round trip, unless a
+ * Ansible, hosts wait for each other before a task whose effect other hosts might see. Hosts do not wait before tasks
+ * that affect only the host itself (files, settings, read-only commands). Such tasks share one SSH round trip, unless a
  * task needs the result of an earlier task.
  */
 import type { PlayItem, Task } from '../definition/playbook.ts';
@@ -14,8 +14,8 @@ import { getDisplayName, hasTemplatedName } from './task-names.ts';
 import { ResultPendingError } from './variable-scope.ts';
 
 /**
- * Returns the tasks from index `from` on that each host can run without waiting for the other hosts. Returns an empty
- * list if the first item must run on its own.
+ * Returns the consecutive tasks, starting at index `from`, that each host can run without waiting for the other hosts.
+ * Returns an empty list if the item at `from` cannot be combined with other tasks.
  */
 export function findSegment(items: readonly PlayItem[], from: number, hosts: number): Task[] {
   const tasks: Task[] = [];
@@ -29,8 +29,9 @@ export function findSegment(items: readonly PlayItem[], from: number, hosts: num
 }
 
 /**
- * Whether `task` can join the segment that consists of the tasks in `before`. Task names are expanded before the
- * segment runs, so a task with a templated name cannot follow a task that sets variables.
+ * Returns true if a host can run `task` after the tasks in `before` without waiting for the other hosts. The names of
+ * all tasks in such a sequence are expanded before the first task runs. A task with a templated name therefore cannot
+ * follow a task that sets variables.
  */
 function mayFollow(before: readonly Task[], task: Task, hosts: number): boolean {
   const setsVariables = ({ register, module }: Task): boolean => register !== null || module.kind !== 'host';
@@ -38,7 +39,8 @@ function mayFollow(before: readonly Task[], task: Task, hosts: number): boolean 
 }
 
 /**
- * Returns true for a task that must run on its own, because it runs once for all hosts or is delegated to another host.
+ * Returns true for a task that cannot be combined with other tasks, because it runs once for all hosts or is delegated
+ * to another host.
  */
 export function isStandalone({ module, settings }: Task): boolean {
   return (
@@ -121,7 +123,10 @@ async function advanceHost(
   return position;
 }
 
-/** Prepares the tasks for one round trip. Stops before the first task that needs the result of an earlier one. */
+/**
+ * Prepares the tasks that are sent in the next SSH round trip. Stops before the first task that needs the result of an
+ * earlier task.
+ */
 function prepareBatch(
   playBatch: PlayBatch,
   state: HostState,
@@ -148,7 +153,8 @@ function prepareBatch(
 }
 
 /**
- * Returns true if the exit code alone does not determine the task's outcome, so later tasks must wait for its result.
+ * Returns true if the task must be the last one in its SSH round trip. This is the case if the exit code alone does not
+ * determine the task's outcome, so later tasks must wait for the result.
  */
 function endsBatch(
   { module, changedWhen, failedWhen, until }: Task,

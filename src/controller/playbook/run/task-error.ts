@@ -1,9 +1,10 @@
 /**
- * The error type for playbook errors that are detected at run time, and the file position that precedes their messages.
+ * Defines the error type for playbook errors that are detected at run time, and a function that prefixes a message with
+ * a file position.
  */
 import type { SourcePosition } from '../definition/playbook.ts';
 
-/** Fails the current task on one host. */
+/** An error that fails the current task on one host. */
 export class TaskError extends Error {}
 
 export function withPosition({ file, line, column }: SourcePosition, message: string): string {

@@ -1,4 +1,6 @@
-/** Determines the host on which a task runs (`delegate_to`) and the user that it runs as (`become`). */
+/**
+ * Determines the host on which a task runs (`delegate_to`) and the user account under which the task runs (`become`).
+ */
 
 import type { Task, TaskSettings } from '../definition/playbook.ts';
 import type { Scope } from '../jinja/evaluate.ts';
@@ -9,7 +11,10 @@ import type { PlayBatch } from './run-context.ts';
 import { TaskError, withPosition } from './task-error.ts';
 import { OMIT } from './template-functions.ts';
 
-/** @throws TaskError if delegate_to names an unknown host */
+/**
+ * Returns the host on which a task runs: the host named in `delegate_to`, or else the task's own host.
+ * @throws TaskError if `delegate_to` names an unknown host
+ */
 export function resolveDelegate(
   { run: { hosts } }: PlayBatch,
   state: HostState,
@@ -28,8 +33,8 @@ export function resolveDelegate(
 }
 
 /**
- * Returns the user to switch to, or null to keep the user of the connection's shell. As in Ansible, a task without
- * `become` runs as the login user.
+ * Returns the user that a task must run as, or null if the shell on the host already runs as the right user. As in
+ * Ansible, a task without `become` runs as the SSH login user.
  */
 export function resolveTaskUser(
   { become, becomeUser }: TaskSettings,

@@ -12,7 +12,10 @@ export function hasTemplatedName({ name }: Task): boolean {
   return /\{[{%]/.test(name ?? '');
 }
 
-/** As in Ansible, a name whose template cannot be expanded is not an error and is used as written. */
+/**
+ * Expands the templates in a task's name for one host. If the expansion fails, the name is used as written, as in
+ * Ansible.
+ */
 export function resolveTaskName(playBatch: PlayBatch, state: HostState, task: Task): string {
   try {
     const name = expandTemplates(getWrittenName(task), createScope(playBatch, state, { vars: task.settings.vars }));
@@ -23,7 +26,10 @@ export function resolveTaskName(playBatch: PlayBatch, state: HostState, task: Ta
   }
 }
 
-/** Returns one name for all hosts, expanded with the first host's variables. Names of no_log tasks are not expanded. */
+/**
+ * Returns the task name to display for all hosts. Templates in the name are expanded with the first host's variables,
+ * unless the task has `no_log`.
+ */
 export function getDisplayName(playBatch: PlayBatch, [first]: readonly HostState[], task: Task): string {
   return first === undefined || task.settings.noLog || !hasTemplatedName(task)
     ? getWrittenName(task)

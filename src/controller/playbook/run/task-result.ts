@@ -6,7 +6,10 @@ import type { Task } from '../definition/playbook.ts';
 import { areConditionsMet, failedResult, type Invocation } from './prepare-task.ts';
 import { TaskError } from './task-error.ts';
 
-/** Applies changed_when and failed_when. A condition that cannot be evaluated fails the task instead of throwing. */
+/**
+ * Applies a task's `changed_when` and `failed_when` conditions to the module's result. If a condition cannot be
+ * evaluated, the function returns a failed result instead of throwing.
+ */
 export function applyResultConditions(
   { task, scope }: Pick<Invocation, 'task' | 'scope'>,
   raw: ModuleResult,

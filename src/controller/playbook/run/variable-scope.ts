@@ -20,7 +20,7 @@ import { OMIT, TEMPLATE_FUNCTIONS } from './template-functions.ts';
 export class ResultPendingError extends Error {}
 
 export interface ScopeOptions {
-  /** The task's own variables, outermost first. */
+  /** The variables of the task and of its enclosing blocks and imports, outermost first. */
   readonly vars?: readonly Variables[];
   /** The loop item and related variables. Their values are not expanded as templates. */
   readonly loopVars?: Variables;
@@ -49,7 +49,10 @@ export function createScope(
       resolving.delete(name);
     }
   };
-  /** Ordered from highest to lowest precedence. The first source that defines the name wins. */
+  /**
+   * The sources of variables, from highest to lowest precedence. The first source that defines a name provides its
+   * value.
+   */
   const sources: readonly ((name: string) => unknown)[] = [
     (name) => (Object.hasOwn(magic, name) ? magic[name]?.() : undefined),
     (name) => lookUp([extraVars], name, resolveValue),

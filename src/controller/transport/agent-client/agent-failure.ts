@@ -9,7 +9,10 @@ export type AgentFailureReason =
   | { readonly kind: 'too-large'; readonly limitBytes: number }
   | { readonly kind: 'refused'; readonly status: number; readonly why: string };
 
-/** `code` is the exit code: 2 if the agent failed, 130 if the request was interrupted. */
+/**
+ * An error in a request to a director's agent. `code` is the exit code: 2 if the agent failed, 130 if the request was
+ * interrupted.
+ */
 export class AgentFailure extends Error {
   readonly director: string;
   readonly reason: AgentFailureReason;

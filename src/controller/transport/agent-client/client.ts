@@ -14,7 +14,7 @@ export interface RequestOptions {
 
 export interface AgentResponse {
   readonly status: number;
-  /** The parsed body; undefined if it was empty. */
+  /** The response body, parsed as JSON. Undefined if the body was empty. */
   readonly json: unknown;
 }
 
@@ -37,7 +37,7 @@ export interface AgentClient {
    */
   state(options?: RequestOptions): Promise<AgentState>;
   /**
-   * Yields the parsed lines of an NDJSON response until it ends or the signal aborts.
+   * Requests an NDJSON stream and yields each parsed line, until the response ends or the signal aborts.
    * @throws AgentFailure
    */
   stream(path: string, options?: { readonly signal?: AbortSignal }): AsyncGenerator<unknown, void, undefined>;
@@ -52,8 +52,8 @@ interface StreamOpener {
 }
 
 /**
- * A small C program that connects stdin and stdout to the control socket. Starting Node instead would take a second on
- * a small host.
+ * The command line of a small C program on the director that connects its stdin and stdout to the agent's control
+ * socket. C is used because starting Node would take a second on a small host.
  */
 const STDIO_BRIDGE_ARGV = ['/opt/lvs-agent/current/stdio', '/run/lvs-agent/control.sock'];
 

@@ -15,13 +15,15 @@ export interface HttpRequest {
 }
 
 /**
- * Resolves when the response headers arrive; the caller reads the body. The stream is destroyed when the response ends.
+ * Sends an HTTP request over the given stream. The promise resolves when the response headers arrive, and the caller
+ * then reads the body. The stream is destroyed when the response ends.
  */
 export function sendRequest({ director, stream, method, path, body, signal }: HttpRequest): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const payload = body === undefined ? undefined : Buffer.from(JSON.stringify(body));
     const message = request({
-      // No http.Agent: each stream carries one request, with `Connection: close`.
+      // Use the given stream directly instead of an http.Agent, because each stream carries only one request
+      // (`Connection: close`).
       createConnection: () => stream,
       method,
       path,
@@ -35,8 +37,8 @@ export function sendRequest({ director, stream, method, path, body, signal }: Ht
       response.once('close', () => stream.destroy());
       resolve(response);
     });
-    // The stream may fail before node:http attaches its error listener. The stream's own error is more specific than
-    // "socket hang up", so the code below reports that error instead.
+    // Add an empty error listener, because the stream may fail before node:http attaches its own listener. The code
+    // below reports the stream's error, which is more specific than the "socket hang up" error from node:http.
     stream.on('error', () => {});
     message.on('error', (error) => {
       const cause = stream.errored ?? error;
@@ -66,11 +68,14 @@ export async function readBody(director: string, response: IncomingMessage, limi
   return Buffer.concat(chunks);
 }
 
-/** Converts a transport error to an AgentFailure, using the stderr of the remote `stdio` program if there is any. */
+/**
+ * Converts a transport error to an AgentFailure. The failure includes any stderr output of `stdio`, the program on the
+ * director that connects to the agent's control socket.
+ */
 export function toAgentFailure(director: string, error: unknown): Error {
   if (!(error instanceof Error)) return new AgentFailure(director, { kind: 'malformed', why: String(error) });
-  // Aborts and SSH connection errors pass through unchanged. A failure of the remote `stdio` program is reported as an
-  // agent failure.
+  // Return aborts and SSH connection errors unchanged. Report a failure of the `stdio` program, which connects to the
+  // agent's control socket, as an agent failure.
   if (error instanceof AgentFailure || error.name === 'AbortError') return error;
   const stderr = findBridgeStderr(error);
   if (stderr === undefined) {
@@ -87,7 +92,8 @@ export function toAgentFailure(director: string, error: unknown): Error {
 }
 
 /**
- * Returns the stderr of the remote `stdio` program if the error is an SSH `shell-ended` failure, otherwise undefined.
+ * Returns the stderr output of `stdio`, the program on the director that connects to the agent's control socket.
+ * Returns undefined unless the error says that this program ended (reason `shell-ended`).
  */
 function findBridgeStderr(error: Error): string | undefined {
   if (!('facts' in error) || typeof error.facts !== 'object' || error.facts === null) return undefined;

@@ -1,4 +1,4 @@
-/** Follows an agent's state through one long-lived streaming response. */
+/** Receives continuous updates of an agent's state through one long-lived HTTP response. */
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { applyStreamLine } from '../../../model/status/state-stream.ts';
 import { AgentFailure } from './agent-failure.ts';
@@ -11,8 +11,8 @@ export interface WatchOptions {
 }
 
 /**
- * Yields the state every `everyMs`, until the agent ends the stream or the signal aborts. Unchanged parts keep their
- * object identity.
+ * Yields the agent's state every `everyMs` milliseconds, until the agent ends the stream or the signal aborts. Parts of
+ * the state that did not change are the same objects as in the previous state.
  * @throws AgentFailure if the stream fails or a line does not produce a valid state
  */
 export async function* watchState(

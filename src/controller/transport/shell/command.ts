@@ -4,7 +4,7 @@
  * joining strings.
  */
 
-/** A value that is shown as `***`. */
+/** A secret value in a command, such as a password. It is displayed as `***`. */
 export interface Secret {
   readonly secret: string;
 }

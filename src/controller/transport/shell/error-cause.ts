@@ -1,10 +1,15 @@
 /** Extracts the cause of a failure from a program's stderr. */
 
-/** Messages from strerror(3). A line that contains one of them is taken as the cause, even if more output follows. */
+/**
+ * Matches common system error messages from strerror(3). A line of stderr that contains such a message is taken as the
+ * cause of the failure, even if more output follows.
+ */
 const SYSTEM_ERROR =
   /No space left on device|Disk quota exceeded|Read-only file system|Input\/output error|Cannot allocate memory|Permission denied|Operation not permitted/;
 
-/** Returns the first line with a system error, or else the last line. */
+/**
+ * Returns the line of stderr that best explains a failure: the first line with a system error, or else the last line.
+ */
 export function extractErrorCause(stderr: string): string {
   const lines = stderr
     .trim()
@@ -13,7 +18,9 @@ export function extractErrorCause(stderr: string): string {
   return lines.find((line) => SYSTEM_ERROR.test(line)) ?? lines.at(-1) ?? '';
 }
 
-/** Returns a hint for a system error, or null if there is none. */
+/**
+ * Returns advice on how to fix a system error such as a full disk. Returns null if no advice is known for the error.
+ */
 export function suggestRemedy(cause: string): string | null {
   if (/No space left on device|Disk quota exceeded/.test(cause))
     return 'Free some disk space on the host, then run the command again.';

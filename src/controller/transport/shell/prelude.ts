@@ -4,7 +4,8 @@
  */
 
 /**
- * Like every script, this text is one compound command, so the shell runs none of it if the transfer is interrupted.
+ * The shell code that defines the common functions. Like every script that lvsctl sends, the code is one compound
+ * command, so the shell runs none of it if the transfer is interrupted.
  */
 export const PRELUDE = String.raw`{
 set -u

@@ -1,6 +1,6 @@
 /** Quotes arbitrary text as one POSIX sh word. */
 
-/** Words that need no quoting. `=` is not allowed as the first character. */
+/** Matches words that need no shell quoting. A word that starts with `=` does not match. */
 const PLAIN = /^[A-Za-z0-9_@%+:,./-][A-Za-z0-9_@%+:,./=-]*$/;
 
 /** Thrown for text that contains NUL, which cannot be passed in an argument. */
@@ -12,7 +12,8 @@ export class UnquotableError extends Error {
 }
 
 /**
- * Quotes the text with single quotes. Inside them, the single quote is the only special character (POSIX XCU 2.2.2).
+ * Quotes the text as one shell word, with single quotes if quoting is needed. Inside single quotes, the single quote is
+ * the only special character (POSIX XCU 2.2.2).
  * @throws UnquotableError
  */
 export function quote(text: string): string {

@@ -8,7 +8,10 @@ import { quote, quoteProgram } from './quote.ts';
 
 const MASK = '***';
 
-/** A programming error in a command, detected before anything is sent. */
+/**
+ * Thrown if the calling code has built an invalid command. This programming error is detected before anything is sent
+ * to the host.
+ */
 export class InvalidCommandError extends Error {
   constructor(message: string) {
     super(message);
@@ -90,7 +93,10 @@ function pickDelimiter(text: string): string {
   }
 }
 
-/** The umask sets the mode of a new file. Only execute and special bits need `chmod`. */
+/**
+ * Renders a command that writes a file. The mode of the new file is set through the umask, so `chmod` is needed only
+ * for execute bits and special bits.
+ */
 function renderWrite({ path, content, mode }: Extract<Command, { kind: 'write' }>): string {
   const umask = formatOctal(~mode & 0o666);
   const chmod = (mode & ~0o666) === 0 ? "''" : formatOctal(mode);

@@ -9,10 +9,16 @@ import { quote } from './quote.ts';
 import { getChangedFolder, renderForShell } from './render-command.ts';
 import type { Step } from './step.ts';
 
-/** A nonce is 16 random bytes in hexadecimal. The caller generates it, so that this module stays pure. */
+/**
+ * Matches a valid nonce, which is 16 random bytes in hexadecimal. The caller generates the nonce, so that the functions
+ * in this file are deterministic.
+ */
 const NONCE = /^[0-9a-f]{32}$/;
 
-/** @throws InvalidCommandError or UnquotableError, before anything is sent */
+/**
+ * Renders the steps as one shell script. Invalid steps are detected here, before anything is sent to the host.
+ * @throws InvalidCommandError or UnquotableError
+ */
 export function renderScript(steps: readonly Step[], nonce: string): string {
   if (!NONCE.test(nonce)) throw new RangeError('the nonce must be 32 hexadecimal digits');
   const parts = steps.map((step, index) => renderStep(step, index));

@@ -12,10 +12,16 @@ export interface ShellText {
   readonly shell: string;
 }
 
-/** A word, a list of words, or ShellText, which is inserted unchanged. null and undefined insert nothing. */
+/**
+ * A value that can be interpolated into an `sh` template. A word or a list of words is quoted. ShellText is inserted
+ * unchanged. null and undefined insert nothing.
+ */
 export type ShellValue = string | number | readonly string[] | ShellText | null | undefined;
 
-/** @throws UnquotableError for NUL bytes. */
+/**
+ * Builds shell text from a template literal, and quotes the interpolated values.
+ * @throws UnquotableError if a value contains a NUL byte
+ */
 export function sh(parts: TemplateStringsArray, ...values: readonly ShellValue[]): ShellText {
   const text = parts.raw.map((part, index) => part + (index < values.length ? renderValue(values[index]) : ''));
   return { shell: text.join('') };

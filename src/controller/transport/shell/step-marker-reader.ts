@@ -17,8 +17,8 @@ const RECORD_SEPARATOR = 0x1e;
 const NEWLINE = 0x0a;
 
 /**
- * A frame needs at most 68 bytes: RS, a 32-digit nonce, the kind, three numbers of up to 9 digits, spaces and a
- * newline.
+ * The size limit for a frame (the marker line before or after a step). A valid frame needs at most 68 bytes: the RS
+ * character, a 32-digit nonce, the kind, three numbers of up to 9 digits, spaces and a newline.
  */
 const MAX_FRAME_BYTES = 80;
 
@@ -32,7 +32,7 @@ export class FrameReader {
     this.#prefix = new TextEncoder().encode(`\x1e${nonce} `);
   }
 
-  /** Returns the frames completed by this chunk, in order. */
+  /** Adds a chunk of output and returns, in order, the frames (step marker lines) that the chunk completes. */
   push(chunk: Uint8Array): Frame[] {
     const bytes = this.#buffered.length === 0 ? chunk : concatBytes(this.#buffered, chunk);
     const frames: Frame[] = [];
@@ -59,7 +59,10 @@ export class FrameReader {
     return frames;
   }
 
-  /** Returns and clears the buffered bytes. At the end of the stream they are data, not the start of a frame. */
+  /**
+   * Returns and clears the bytes that were buffered because they might start a step marker line. Call this method at
+   * the end of the stream, when these bytes are known to be ordinary output.
+   */
   takeBuffered(): Uint8Array {
     const buffered = this.#buffered;
     this.#buffered = new Uint8Array(0);

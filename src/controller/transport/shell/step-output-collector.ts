@@ -7,13 +7,22 @@
 import type { ScriptResult, Step, StepResult } from './step.ts';
 import { type Frame, FrameReader } from './step-marker-reader.ts';
 
-/** The size limit for output outside any step. It is enough for the error message of a shell that exits. */
+/**
+ * The size limit for output that belongs to no step. The limit is large enough for the error message that a shell
+ * prints when it exits.
+ */
 const MAX_STRAY_OUTPUT_BYTES = 4096;
 
 export interface OutputLimits {
-  /** Maximum stdout per step. @default 8 MiB; the facts of 1,000 services need less than 1 MiB */
+  /**
+   * The maximum number of stdout bytes kept per step.
+   * @default 8 MiB. For comparison, reading the state of a host with 1,000 services produces less than 1 MiB.
+   */
   readonly stdoutBytes?: number;
-  /** Maximum stderr per step. @default 64 KiB */
+  /**
+   * The maximum number of stderr bytes kept per step.
+   * @default 64 KiB
+   */
   readonly stderrBytes?: number;
 }
 
@@ -71,7 +80,10 @@ export class Transcript {
     return { steps: this.#results, failed: last !== undefined && last.exitCode !== 0 ? last : null };
   }
 
-  /** Returns the step that was running when the shell exited, and its stderr, for the error message. */
+  /**
+   * Returns the name and the stderr output of the step that was running when the shell exited. Both are used in the
+   * error message.
+   */
   interrupted(): { readonly step: string | null; readonly stderr: string } {
     const running = Math.max(this.#out.outputs.length, this.#err.outputs.length) - 1;
     const open = running >= this.#results.length;
@@ -118,7 +130,11 @@ function createStreamState(nonce: string, limit: number): StreamState {
   };
 }
 
-/** Ignores out-of-order frames. Only a process that has read the nonce from the shell's memory could produce them. */
+/**
+ * Updates the state of a stream with one frame (a step marker line or the output between markers). Markers that are out
+ * of order are ignored. Only a process that has read the script's random nonce from the shell's memory could produce
+ * such markers.
+ */
 function applyFrame(target: StreamState, frame: Frame, stepCount: number): void {
   switch (frame.kind) {
     case 'begin':

@@ -5,8 +5,8 @@
 import type { Command } from './command.ts';
 
 /**
- * A step is either a list of commands or shell text. The commands perform one change and run until one of them fails.
- * Shell text is used, for example, to read a fact about the host.
+ * One step of a script, which is either a list of commands or shell text. A list of commands performs one change, and
+ * stops at the first command that fails. Shell text is used, for example, to read information about the host.
  *
  * Shell text is POSIX sh with stdin from /dev/null, and the step fails if its last command fails. The text may use
  * `exit`, `cd` or `set` only if the step is `isolated`. An isolated step runs in a subshell, which costs a fork.
@@ -18,9 +18,12 @@ export type Step =
 export interface StepResult {
   readonly name: string;
   readonly exitCode: number;
-  /** Index of the command that failed, or null if none failed or this is a text step. */
+  /**
+   * The index of the command that failed. Null if no command failed, or if the step is shell text instead of a list of
+   * commands.
+   */
   readonly failedCommand: number | null;
-  /** Decoded as UTF-8, with invalid bytes replaced. */
+  /** The standard output of the step, decoded as UTF-8. Invalid bytes are replaced. */
   readonly stdout: string;
   readonly stderr: string;
   /** Whether output beyond the per-step limit was dropped. */

@@ -1,14 +1,14 @@
 /**
- * Privilege escalation: builds the command line for `become`, and classifies errors from sudo and doas. Just before the
- * program starts, the command line prints a ready marker on stdout. The marker follows any output from the login
- * shell's start-up files.
+ * Builds the command line that runs a program as root (the `become` setting), and classifies errors from sudo and doas.
+ * Just before the program starts, the command line prints a marker line (the ready marker) on stdout. Any output from
+ * the login shell's start-up files comes before that marker.
  */
 import { quote } from '../shell/quote.ts';
 import type { HostConnection } from './connection.ts';
 import { buildDoasPasswordCommand } from './doas.ts';
 import type { FailureReason } from './failure-details.ts';
 
-/** Prints the ready marker, then executes the program. */
+/** Shell code that prints the marker line that announces the start of the program, and then executes the program. */
 const PRINT_MARKER_AND_EXEC = `printf '%s\\n' "$0"; exec "$@"`;
 
 /**
@@ -27,20 +27,27 @@ function buildBecomePrefix(host: HostConnection, prompt: string): string {
 }
 
 /**
- * Builds the command that starts a shell directly. The shell's first line of input prints the ready marker, which saves
- * one program start (10 ms in a small VM). Do not use this command if sudo may prompt, because sudo would read that
- * line as the password.
+ * Builds the command that starts a root shell without a wrapper. The marker line that announces the shell's start is
+ * printed by the shell's first line of input instead. This saves one program start (10 ms in a small VM). Do not use
+ * this command if sudo may prompt, because sudo would read that input line as the password.
  */
 export function buildShellCommand(host: HostConnection): string {
   return `exec ${buildBecomePrefix({ ...host, becomePassword: null }, '')}/bin/sh`;
 }
 
-/** Returns the first input line for a shell started by buildShellCommand. */
+/**
+ * Returns the first input line for a shell started by buildShellCommand. The line prints the marker that shows that the
+ * shell is ready.
+ */
 export function buildReadyEcho(token: string): string {
   return `echo ${formatReadyMarker(token)}\n`;
 }
 
-/** @param token - hexadecimal; it is visible in `ps` and is used only for the markers */
+/**
+ * Builds the command line that prints a start marker and then runs a program, through sudo or doas if needed.
+ * @param token - a hexadecimal string that makes the start marker and the password prompt unique. It is visible in
+ * `ps`, so it is used for nothing else.
+ */
 export function buildBecomeCommand(
   host: HostConnection,
   argv: readonly string[],

@@ -1,4 +1,7 @@
-/** Wraps a local child process as an ssh2-style channel. `close` is emitted once, with the exit status. */
+/**
+ * Wraps a local child process so that it behaves like a channel of the ssh2 library. The `close` event is emitted once,
+ * with the exit status.
+ */
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { Duplex, type Readable } from 'node:stream';
 import type { Channel } from './session.ts';
@@ -6,6 +9,7 @@ import type { Channel } from './session.ts';
 const MAX_STDERR_CHARS = 4_000;
 
 /**
+ * Wraps a child process so that it behaves like an SSH channel.
  * @param onSpawnError - called if the process cannot be started
  * @param onExit - called before `close` is emitted, with the last part of the stderr output
  */

@@ -15,7 +15,8 @@ import { type WaitLimits, waitFor } from './wait-for-event.ts';
 
 export interface TransportOptions {
   /**
-   * Maximum concurrent handshakes. Each costs 8 ms of local CPU, and sshd drops connections beyond MaxStartups.
+   * The maximum number of concurrent SSH handshakes. A limit is needed because each handshake costs 8 ms of local CPU
+   * time, and sshd drops connections beyond MaxStartups.
    * @default 25
    */
   readonly handshakes?: number;
@@ -26,8 +27,8 @@ const CONNECT_TIMEOUT_MS = 20_000;
 const OPEN_TIMEOUT_MS = 15_000;
 
 /**
- * Reconnect if loading the keys, including any passphrase prompt, took longer than this. sshd allows only two minutes
- * for a login (LoginGraceTime).
+ * If loading the private keys, including any passphrase prompt, takes longer than this time, the connection is opened
+ * again. The reason is that sshd allows only two minutes for a login (LoginGraceTime).
  */
 const REDIAL_AFTER_MS = 60_000;
 
@@ -38,7 +39,10 @@ interface Transport {
   keyring: Keyring | undefined;
   readonly askPassphrase: AskPassphrase | undefined;
   readonly handshakes: Semaphore;
-  /** Sessions to jump hosts, keyed by the chain of hops. Many targets share one session. */
+  /**
+   * The SSH sessions to jump hosts, keyed by the chain of jump hosts. All target hosts behind the same chain share one
+   * session.
+   */
   readonly bastions: Map<string, Bastion>;
 }
 
@@ -47,7 +51,10 @@ interface Bastion {
   users: number;
 }
 
-/** Creates the `connect` function for one run. Key files and known_hosts are read once, and jump hosts are shared. */
+/**
+ * Creates the `connect` function for one run of lvsctl. Key files and known_hosts are read only once, and all
+ * connections share the sessions to jump hosts.
+ */
 export function createConnect(options: TransportOptions = {}): Connect {
   const transport: Transport = {
     keys: createHostKeyVerifier(),
@@ -136,8 +143,8 @@ async function loadCredentials(transport: Transport, host: HostConnection): Prom
 }
 
 /**
- * Starts to open the stream to the host. An early failure does not cause an unhandled rejection, and a later `await`
- * still receives the error.
+ * Starts to open the stream to the host, and returns a promise that the caller can await later. If the attempt fails
+ * before then, no unhandled rejection occurs, and the later `await` still receives the error.
  */
 function startDial(host: HostConnection, limits: WaitLimits, jumpSession: Session | undefined): Promise<DialResult> {
   const dialled = dial(host, limits, jumpSession);
@@ -176,8 +183,8 @@ async function dialViaJumpHost(jumpSession: Session, host: HostConnection, limit
 }
 
 /**
- * Returns the shared session to the last jump host. The session is closed when the last connection that uses it
- * releases it.
+ * Returns the shared SSH session to the last jump host on the way to `host`. The session is closed when no connection
+ * uses it any more.
  */
 async function acquireBastion(
   transport: Transport,
@@ -189,7 +196,8 @@ async function acquireBastion(
   const routeKey = host.jumps.map(({ user, address, port }) => `${user}@${address}:${port}`).join(',');
   const timeoutMs = options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS;
   const bastion = transport.bastions.get(routeKey) ?? {
-    // Pass no abort signal: several connections share the session, so one of them must not abort it for the others.
+    // Pass no abort signal. Several connections share this session, so aborting one connection must not close the
+    // session.
     connected: acquireSession(transport, { ...last, jumps: host.jumps.slice(0, -1) }, { connectTimeoutMs: timeoutMs }),
     users: 0,
   };

@@ -5,8 +5,11 @@ import { formatFailureMessage, getFailureHints } from './failure-messages.ts';
 
 /**
  * Thrown if connecting to a host, logging in or running a command fails. `message` names the host and the cause, and
- * `hints` suggests fixes. `code` is the exit code to use if this is the only failure: 4 unreachable, 7 host key or
- * authentication rejected, 2 failure on the host, 130 interrupted.
+ * `hints` suggests fixes. `code` is the exit code to use if this is the only failure:
+ * - 2: failure on the host
+ * - 4: host unreachable
+ * - 7: host key or authentication rejected
+ * - 130: interrupted
  */
 export class ConnectionFailure extends Error {
   readonly facts: FailureDetails;

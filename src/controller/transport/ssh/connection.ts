@@ -17,28 +17,35 @@ export interface HostConnection {
   readonly identities: readonly string[];
   /** Whether to offer only the SSH agent keys that match `identities` (ssh_config IdentitiesOnly). */
   readonly identitiesOnly: boolean;
-  /** Socket of the SSH agent, or null. */
+  /** The path of the SSH agent's socket, or null if no SSH agent is used. */
   readonly agentSocket: string | null;
-  /** The login password, or null. Only the inventory can set it. */
+  /** The login password, or null if there is none. A password can be set only in the inventory. */
   readonly password: string | null;
-  /** A command run by /bin/sh whose stdin and stdout carry the connection. Its % tokens are already expanded. */
+  /**
+   * The ProxyCommand, or null if there is none. It is run by /bin/sh, and its stdin and stdout carry the SSH
+   * connection. Its % tokens are already expanded.
+   */
   readonly proxyCommand: string | null;
   /** Jump hosts, in connection order. */
   readonly jumps: readonly HostConnection[];
   readonly knownHostsFiles: readonly string[];
-  /** The name looked up in the known_hosts files (ssh_config HostKeyAlias, else the address). */
+  /**
+   * The name that is looked up in the known_hosts files. It is the HostKeyAlias from ssh_config if one is set, and
+   * otherwise the address.
+   */
   readonly hostKeyName: string;
   readonly hostKeyPolicy: HostKeyPolicy;
-  /** Set for the local machine, where programs are started directly without SSH. */
+  /** True if the host is the local machine, where programs are started directly without SSH. */
   readonly isLocal?: boolean;
-  /** If set, the system's ssh(1) is run with these arguments instead of the ssh2 library. */
+  /** The arguments for the system's ssh(1). If this field is set, ssh(1) is used instead of the ssh2 library. */
   readonly openssh?: readonly string[];
   readonly become: 'none' | 'sudo' | 'doas';
   readonly becomePassword: string | null;
 }
 
 /**
- * `strict` accepts only known keys. `accept-new` saves unknown keys but rejects changed ones. `off` accepts any key.
+ * How host keys are verified. `strict` accepts only known keys. `accept-new` saves unknown keys but rejects changed
+ * keys. `off` accepts any key.
  */
 export type HostKeyPolicy = 'strict' | 'accept-new' | 'off';
 
@@ -75,11 +82,17 @@ export interface OpenOptions {
 
 export interface UploadOptions {
   readonly signal?: AbortSignal;
-  /** @default 600000 */
+  /**
+   * The timeout for the upload.
+   * @default 600000
+   */
   readonly timeoutMs?: number;
-  /** Exact length in bytes. An incomplete file is removed. */
+  /** The exact size of the file in bytes. If the upload is incomplete, the file is removed from the host. */
   readonly size: number;
-  /** @default 0o600 */
+  /**
+   * The permission bits of the uploaded file.
+   * @default 0o600
+   */
   readonly mode?: number;
   /** Called with the number of bytes sent so far. */
   readonly onProgress?: (sentBytes: number) => void;
@@ -93,13 +106,14 @@ export interface Connection {
    */
   runScript(steps: readonly Step[], options?: RunOptions): Promise<ScriptResult>;
   /**
-   * Writes a file as root. After any failure, including a lost connection, nothing is left at `path`. The write is not
-   * atomic: upload to a temporary name, then verify and rename it with a script.
+   * Uploads a file to `path` as root. After any failure, including a lost connection, the incomplete file is removed.
+   * The write is not atomic, so callers should upload to a temporary name and then verify and rename the file with a
+   * script.
    */
   upload(path: string, source: Buffer | Readable, options: UploadOptions): Promise<void>;
   /**
-   * Runs a program and returns its stdin and stdout as a stream. If the program fails, the stream emits an error with
-   * its stderr.
+   * Runs a program and returns its stdin and stdout as a stream. If the program fails, the stream emits an error that
+   * contains the program's stderr output.
    */
   open(argv: readonly string[], options?: OpenOptions): Promise<Duplex>;
   /** Closes the connection. Safe to call twice. */

@@ -25,7 +25,7 @@ export function dialTcp(host: HostConnection, limits: WaitLimits): Promise<Duple
     (reason) => createConnectionFailure(host, 'connect', reason),
     (resolve, reject) => {
       const socket = connectTcp({ host: host.address, port: host.port });
-      // Nagle's algorithm combined with delayed ACKs adds 100 ms to a 40 ms login (measured).
+      // Disable Nagle's algorithm. Combined with delayed ACKs, it adds 100 ms to a 40 ms login (measured).
       socket.setNoDelay(true);
       const onError = (error: NodeJS.ErrnoException): void => {
         socket.destroy();
@@ -69,9 +69,9 @@ export interface DialResult {
 }
 
 /**
- * Runs the ProxyCommand with `sh -c exec`, as OpenSSH does. The command gets its own process group for two reasons.
- * Ctrl-C then does not break the connection before lvsctl closes it. All processes of the command can also be killed
- * together when the stream ends.
+ * Runs the ProxyCommand with `sh -c exec`, as OpenSSH does. The command gets its own process group, for two reasons:
+ * - Ctrl-C does not reach the command, so the connection stays open until lvsctl closes it.
+ * - All processes of the command can be killed together when the stream ends.
  */
 export function dialProxy(command: string): DialResult {
   const child = spawn('/bin/sh', ['-c', `exec ${command}`], { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
@@ -85,8 +85,8 @@ export function dialProxy(command: string): DialResult {
       stdout.resume();
     },
     write(chunk, _encoding, done) {
-      // Ignore write errors. If the command has exited, the error is reported when its stdout ends, together with its
-      // stderr output.
+      // Ignore write errors. If the ProxyCommand has exited, that failure is reported when the command's stdout ends,
+      // together with the command's stderr output.
       stdin.write(chunk, () => done());
     },
     final(done) {
@@ -105,7 +105,8 @@ export function dialProxy(command: string): DialResult {
   const end = (): void => {
     stream.push(null);
   };
-  // stderr may arrive after stdout ends. Wait only briefly, because a grandchild process may keep stderr open forever.
+  // When stdout ends, wait briefly for stderr output that may still arrive. Do not wait for stderr to close, because a
+  // grandchild process may keep it open forever.
   stdout.on('end', () => setTimeout(end, STDERR_GRACE_MS).unref());
   for (const side of [stdin, stdout]) side.on('error', () => {});
   child.on('error', (error) => stream.destroy(error));
@@ -123,6 +124,6 @@ function killProcessGroup(pid: number): void {
   try {
     process.kill(-pid, 'SIGTERM');
   } catch {
-    // The process group has already exited.
+    // Ignore the error, which means that the process group has already exited.
   }
 }

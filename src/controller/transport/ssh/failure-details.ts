@@ -1,8 +1,11 @@
-/** Why a connection failed, as data. Messages, hints and exit codes are derived from it. */
+/** Types that describe why a connection failed. Messages, hints and exit codes are derived from this description. */
 
 export type ConnectionPhase = 'resolve' | 'connect' | 'hostkey' | 'auth' | 'become' | 'channel' | 'command' | 'lost';
 
-/** Each reason has its own message. For `other`, the message comes from the underlying error. */
+/**
+ * The reason why a connection failed. Each kind of reason has its own message, except `other`, which uses the message
+ * of the underlying error.
+ */
 export type FailureReason =
   | { readonly kind: 'other' }
   | { readonly kind: 'timeout'; readonly afterMs: number }
@@ -48,9 +51,9 @@ export type FailureReason =
 
 export interface FailureDetails {
   readonly host: string;
-  /** The `address:port` that was used. */
+  /** The `address:port` that lvsctl connected to or tried to connect to. */
   readonly target: string;
-  /** The `become` method, for use in messages. */
+  /** The privilege escalation method, such as sudo or doas, for use in messages. */
   readonly become?: string;
   readonly phase: ConnectionPhase;
   readonly reason: FailureReason;

@@ -2,7 +2,7 @@
 import { extractErrorCause, suggestRemedy } from '../shell/error-cause.ts';
 import type { FailureDetails, FailureReason } from './failure-details.ts';
 
-/** Example: `lb1 (10.0.0.11:22): connection refused`. */
+/** Formats the message for a connection failure, for example `lb1 (10.0.0.11:22): connection refused`. */
 export function formatFailureMessage(facts: FailureDetails): string {
   return `${facts.host} (${facts.target}): ${formatCause(facts)}`;
 }
@@ -152,7 +152,10 @@ function stripSocatPrefix(line: string): string {
   return line.replace(/^[\d/]+ [\d:.]+ socat\[\d+\] \w (?:\w+\([^)]*\): |connecting to AF=\d+ \S+: )?/, '');
 }
 
-/** Quotes a word for a command that the user may paste. Unquoted brackets would be a shell pattern. */
+/**
+ * Quotes a word for a suggested command that the user may paste into a shell. Without quotes, the shell would treat
+ * brackets as a glob pattern.
+ */
 function quoteForPaste(text: string): string {
   return /^[\w@%+:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }

@@ -14,7 +14,10 @@ import { checkHostKey, findHostEntries, formatKnownHostsLine, type KnownHost, pa
 export interface HostKeyCheck {
   readonly algorithms: ServerHostKeyAlgorithm[];
   readonly check: (key: Buffer) => FailureReason | null;
-  /** Saves a key accepted under `accept-new`. Call it after a successful login. */
+  /**
+   * Saves the host key to known_hosts if the `accept-new` policy accepted it as a new key. Call this function after a
+   * successful login.
+   */
   readonly learn: () => Promise<void>;
 }
 
@@ -24,7 +27,7 @@ export interface HostKeyVerifier {
 
 export const HOST_KEY_PHASE: ConnectionPhase = 'hostkey';
 
-/** Supported algorithms in order of preference. SHA-1 signatures (`ssh-rsa`) are excluded. */
+/** The supported host key algorithms, in order of preference. SHA-1 signatures (`ssh-rsa`) are excluded. */
 const ALGORITHMS: readonly ServerHostKeyAlgorithm[] = [
   'ssh-ed25519',
   'ecdsa-sha2-nistp256',
@@ -50,7 +53,10 @@ export function createHostKeyVerifier(): HostKeyVerifier {
   };
 }
 
-/** Treats an unreadable file as empty. With the `strict` policy, the host key is then unknown and is rejected. */
+/**
+ * Returns no entries, so that an unreadable known_hosts file is treated as empty. With the `strict` policy, the host
+ * key is then unknown and is rejected.
+ */
 function ignoreUnreadableFile(): readonly KnownHost[] {
   return [];
 }
@@ -85,8 +91,8 @@ function createHostKeyCheck(host: HostConnection, entries: readonly KnownHost[],
 }
 
 /**
- * Orders the algorithms so that the host's key types in known_hosts come first. Otherwise a host that is known only by
- * its RSA key would present its ed25519 key, and its host key would appear to have changed.
+ * Orders the host key algorithms so that the key types that known_hosts lists for the host come first. Otherwise a host
+ * that is known only by its RSA key would present its ed25519 key, and its host key would appear to have changed.
  */
 function orderAlgorithms(entries: readonly KnownHost[]): ServerHostKeyAlgorithm[] {
   const types = new Set(entries.filter(({ marker }) => marker === null).map(({ keyType }) => keyType));
@@ -98,12 +104,14 @@ function formatLocation({ file, line }: KnownHost): string {
   return `${file}:${line}`;
 }
 
-/** Uses the format of `ssh-keygen -l`. */
+/** Formats the fingerprint of a key in the same way as `ssh-keygen -l`. */
 function formatFingerprint(key: Buffer): string {
   return `SHA256:${createHash('sha256').update(key).digest('base64').replace(/=+$/, '')}`;
 }
 
-/** A public key starts with its type as a length-prefixed string (RFC 4253 section 6.6). */
+/**
+ * Returns the type of a public key. The key starts with its type as a length-prefixed string (RFC 4253 section 6.6).
+ */
 function readKeyType(key: Buffer): string {
   const length = key.length >= 4 ? key.readUInt32BE(0) : 0;
   return length > 0 && length <= 64 && key.length >= 4 + length ? key.toString('latin1', 4, 4 + length) : 'unknown';

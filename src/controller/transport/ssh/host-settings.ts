@@ -4,7 +4,10 @@ import type { HostKeyPolicy } from './connection.ts';
 /** Settings from the inventory and the topology. null and undefined mean not set. Paths may start with `~/`. */
 export interface HostSettings {
   readonly name: string;
-  /** An explicitly configured address, which is looked up in ssh_config unchanged. */
+  /**
+   * The explicitly configured SSH address of the host. If set, this exact value is used to look up the host in
+   * ssh_config.
+   */
   readonly address?: string | null | undefined;
   /** The host's address in the topology, used if there is no `address` and no HostName in ssh_config. */
   readonly fallbackAddress?: string | null | undefined;
@@ -27,7 +30,10 @@ export interface HostSettings {
    * @default ssh2, or openssh if a certificate is configured
    */
   readonly transport?: 'ssh2' | 'openssh' | 'local' | null | undefined;
-  /** @default sudo, or none for root */
+  /**
+   * The method for running commands as root.
+   * @default sudo, or none if the login user is root
+   */
   readonly become?: 'none' | 'sudo' | 'doas' | null | undefined;
   readonly becomePassword?: string | null | undefined;
 }

@@ -6,7 +6,10 @@ import { createHmac } from 'node:crypto';
 
 export interface KnownHost {
   readonly marker: 'revoked' | 'cert-authority' | null;
-  /** The first field: patterns joined by commas, or `|1|salt|hash`. */
+  /**
+   * The host names of the entry, from the first field of the line. The value is a comma-separated list of patterns, or
+   * a hashed name in the form `|1|salt|hash`.
+   */
   readonly names: string;
   readonly keyType: string;
   readonly key: Buffer;
@@ -54,7 +57,10 @@ export function findHostEntries(entries: readonly KnownHost[], name: string): Kn
   return entries.filter((entry) => entry.marker !== 'cert-authority' && matchesNames(entry.names, name));
 }
 
-/** @param matching - the result of findHostEntries */
+/**
+ * Compares a host key with known_hosts, and returns whether the key is known, unknown, changed or revoked.
+ * @param matching - the host's entries, as returned by findHostEntries
+ */
 export function checkHostKey(matching: readonly KnownHost[], key: Buffer): HostKeyStatus {
   const revoked = matching.find((entry) => entry.marker === 'revoked' && entry.key.equals(key));
   if (revoked) return { kind: 'revoked', entry: revoked };
@@ -63,7 +69,7 @@ export function checkHostKey(matching: readonly KnownHost[], key: Buffer): HostK
   return trusted.some((entry) => entry.key.equals(key)) ? { kind: 'known' } : { kind: 'changed', entries: trusted };
 }
 
-/** Formats the line that `accept-new` appends. */
+/** Formats the line that is appended to known_hosts when the `accept-new` policy accepts a new key. */
 export function formatKnownHostsLine(name: string, keyType: string, key: Buffer): string {
   return `${name} ${keyType} ${key.toString('base64')}\n`;
 }
@@ -79,7 +85,10 @@ function matchesNames(names: string, name: string): boolean {
   return matched;
 }
 
-/** HMAC-SHA1 of the name with the salt as key: `|1|base64(salt)|base64(hash)` (HashKnownHosts). */
+/**
+ * Returns true if a hashed known_hosts name (HashKnownHosts) matches the host name. The format is
+ * `|1|base64(salt)|base64(hash)`. The hash is the HMAC-SHA1 of the host name, with the salt as the key.
+ */
 function matchesHash(names: string, name: string): boolean {
   const [, version, salt, hash] = names.split('|');
   if (version !== '1' || !salt || !hash) return false;

@@ -14,20 +14,24 @@ import type { Channel, Session } from './session.ts';
 import { type WaitLimits, waitFor } from './wait-for-event.ts';
 
 export interface ProgramExit {
-  /** null if the program was killed or the connection was lost. */
+  /** The program's exit code, or null if the program was killed or the connection was lost. */
   readonly exitCode: number | null;
 }
 
 export interface LaunchedProgram {
-  /** The channel is paused and positioned just after the ready marker. */
+  /**
+   * The program's stdin and stdout. The channel is paused. The marker line that announces the program's start has
+   * already been read from it.
+   */
   readonly channel: Channel;
   /** Resolves when the program exits or the connection is lost. */
   readonly exit: Promise<ProgramExit>;
   /** Returns the most recent stderr output. */
   readonly stderr: () => string;
   /**
-   * Returns the stderr output received so far. Call it when subscribing to stderr. The two streams are not
-   * synchronized, so a program's first stderr output may arrive before its ready marker on stdout.
+   * Returns the stderr output received so far. Call this function when subscribing to stderr, so that early output is
+   * not lost. Stdout and stderr are not synchronized, so stderr output may arrive before the marker on stdout that
+   * announces the program's start.
    */
   readonly takeEarlyStderr: () => Buffer;
 }
@@ -50,8 +54,8 @@ export async function launch(
 }
 
 /**
- * Starts a root shell. If no password is needed, `input` is sent without waiting for the ready marker, which saves a
- * round trip.
+ * Starts a root shell and sends `input` to it. If no password is needed, the input is sent without waiting for the
+ * shell to report that it is ready. This saves a round trip.
  */
 export async function launchShell(session: Session, input: Buffer, limits: WaitLimits): Promise<LaunchedProgram> {
   const { host } = session;

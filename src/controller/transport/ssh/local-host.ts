@@ -7,7 +7,10 @@ interface LocalHostSettings {
   readonly becomePassword?: string | null | undefined;
 }
 
-/** @param localUser - the user that runs lvsctl */
+/**
+ * Builds the connection settings for the local machine.
+ * @param localUser - the user that runs lvsctl
+ */
 export function createLocalHost(
   { name, become, becomePassword }: LocalHostSettings,
   localUser: string,

@@ -15,7 +15,7 @@ export function openLocalSession(host: HostConnection): Session {
   };
   return {
     host,
-    // Detach the child so that Ctrl-C reaches only lvsctl, which lets running commands finish.
+    // Detach the child process so that Ctrl-C reaches only lvsctl. lvsctl can then let running commands finish.
     exec: async (command) =>
       createChildChannel(spawn('/bin/sh', ['-c', command], { stdio: 'pipe', detached: true }), markLost),
     forward: async () => {

@@ -3,13 +3,13 @@
  * request is skipped to save a round trip.
  */
 import { readFile } from 'node:fs/promises';
-// ssh2 is a CommonJS module, and Node detects only some of its named exports.
+// Use the default import, because ssh2 is a CommonJS module and Node detects only some of its named exports.
 import ssh2, { type AnyAuthMethod, type AuthHandlerMiddleware, type ParsedKey } from 'ssh2';
 import type { HostConnection } from './connection.ts';
 
 export interface Login {
   readonly handler: AuthHandlerMiddleware;
-  /** Descriptions of the methods tried so far, for error messages. */
+  /** Descriptions of the authentication methods tried so far, for error messages. */
   readonly tried: readonly string[];
   /** Identity files that could not be used, and why. */
   readonly unusable: readonly UnusableKey[];
@@ -85,7 +85,10 @@ function createKeyboardInteractiveMethod(username: string, password: string): An
   };
 }
 
-/** Passing `false` ends authentication, but ssh2's type definitions do not allow it. */
+/**
+ * Tells ssh2 to stop trying authentication methods by passing `false`. The cast is needed because ssh2's type
+ * definitions do not allow that value.
+ */
 function stopAuthentication(next: (method: never) => void): void {
   next(false as never);
 }
@@ -110,15 +113,16 @@ function requirePrivateKey(key: ParsedKey, file: string): ParsedKey | UnusableKe
 }
 
 /**
- * An OpenSSH key file may hold several keys. ssh2 then returns an array, although its type definitions do not say so.
+ * Returns the first key of a parsed key file. An OpenSSH key file may hold several keys. ssh2 then returns an array,
+ * although its type definitions do not say so.
  */
 function getFirstKey(parsed: ParsedKey | Error): ParsedKey | Error {
   return Array.isArray(parsed) ? (parsed[0] as ParsedKey) : parsed;
 }
 
 /**
- * Reads the .pub file of each identity. With IdentitiesOnly, the SSH agent may offer only these keys, including
- * encrypted ones.
+ * Reads the public key (.pub file) of each identity file. With IdentitiesOnly, only these keys may be used from the SSH
+ * agent. Reading the .pub file also works if the private key is encrypted.
  */
 async function readPublicKeys(files: readonly string[]): Promise<Buffer[]> {
   const texts = await Promise.all(files.map((file) => readFile(`${file}.pub`).catch(() => undefined)));

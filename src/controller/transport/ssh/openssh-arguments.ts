@@ -5,9 +5,9 @@
 import type { HostSettings } from './host-settings.ts';
 
 /**
- * Builds the argument list. The last argument is the destination, given as the name that ssh matches against
+ * Builds the arguments for ssh(1). The last argument is the destination, which is the host name that ssh looks up in
  * ssh_config.
- * @param expandPath - expands `~/`
+ * @param expandPath - expands `~/` in a path
  */
 export function buildOpenSshArguments(
   settings: HostSettings,

@@ -20,7 +20,10 @@ const SSH_ERROR_EXIT_CODE = 255;
 const PERSIST_SECONDS = 10;
 const MAX_STDERR_CHARS = 4_000;
 
-/** @param isInteractive - whether ssh may prompt for passphrases and PINs on the terminal */
+/**
+ * Logs in to the host with the system's ssh(1) and returns the session.
+ * @param isInteractive - whether ssh may prompt for passphrases and PINs on the terminal
+ */
 export async function openSystemSession(
   host: HostConnection,
   isInteractive: boolean,
@@ -48,7 +51,10 @@ function waitForExit(child: { once(event: 'exit' | 'error', listener: () => void
   });
 }
 
-/** The master forks into the background and keeps stderr open, so wait for `exit` rather than for stderr to close. */
+/**
+ * Runs ssh(1) to log in and start the shared connection (ControlMaster). The function waits for the `exit` event
+ * instead of the end of stderr, because the master process forks into the background and keeps stderr open.
+ */
 function logIn(host: HostConnection, args: readonly string[], limits: WaitLimits): Promise<void> {
   return waitFor<void>(
     limits,

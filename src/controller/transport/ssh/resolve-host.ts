@@ -1,6 +1,7 @@
 /**
- * Resolves a host's connection settings. Inventory and topology take precedence, then ssh_config, then OpenSSH's
- * defaults. All I/O is injected through SshEnvironment.
+ * Resolves a host's connection settings. Settings from the inventory and the topology have the highest precedence,
+ * followed by ssh_config and then OpenSSH's defaults. This file does I/O only through the SshEnvironment that the
+ * caller passes in.
  */
 import type { HostConnection, HostKeyPolicy } from './connection.ts';
 import { ConnectionFailure } from './connection-failure.ts';
@@ -15,19 +16,25 @@ export interface SshEnvironment {
   readonly home: string;
   /** The local user name, which is OpenSSH's default login name. */
   readonly localUser: string;
-  /** SSH_AUTH_SOCK. */
+  /** The path of the SSH agent's socket, from SSH_AUTH_SOCK. */
   readonly agentSocket: string | null;
-  /** Checks whether a file exists. If omitted, no file is assumed to exist. */
+  /** Checks whether a file exists. If this function is omitted, every file is treated as missing. */
   readonly exists?: (path: string) => boolean;
 }
 
-/** Limits recursion, because a jump host may have its own ProxyJump in ssh_config. */
+/**
+ * The maximum nesting depth of jump hosts. A jump host may have its own ProxyJump in ssh_config, so a loop would
+ * otherwise cause endless recursion.
+ */
 const MAX_JUMP_DEPTH = 8;
 
 const DEFAULT_IDENTITIES = ['~/.ssh/id_ed25519', '~/.ssh/id_ecdsa', '~/.ssh/id_rsa'];
 const DEFAULT_KNOWN_HOSTS = ['~/.ssh/known_hosts', '~/.ssh/known_hosts2'];
 
-/** @throws ConnectionFailure (phase `resolve`) for settings that cannot be used. */
+/**
+ * Returns the final connection settings of a host, with ssh_config and the defaults applied.
+ * @throws ConnectionFailure (phase `resolve`) for settings that cannot be used
+ */
 export function resolveHost(settings: HostSettings, environment: SshEnvironment): HostConnection {
   return settings.transport === 'local'
     ? createLocalHost(settings, environment.localUser)
@@ -78,8 +85,9 @@ function resolve(settings: HostSettings, environment: SshEnvironment, depth: num
 type KeywordLookup = (name: string) => string | undefined;
 
 /**
- * Whether an identity has a certificate next to its key file (`KEY-cert.pub`), which only ssh(1) can use. Always false
- * if a password is set, or for a jump host of the ssh2 transport.
+ * Returns true if a private key has a certificate next to its file (`KEY-cert.pub`). Only ssh(1) can use such a
+ * certificate. Always returns false if a password is set, or if the host is a jump host that is reached with the ssh2
+ * library.
  */
 function hasUsableCertificate(
   { identities, password }: ReturnType<typeof resolveLogin>,
@@ -93,7 +101,10 @@ function shouldUseSystemSsh({ transport }: HostSettings, getKeyword: KeywordLook
   return (transport ?? (hasCertificate || getKeyword('certificatefile') ? 'openssh' : 'ssh2')) === 'openssh';
 }
 
-/** Validates the address and user as OpenSSH does, because they are inserted into the ProxyCommand shell line. */
+/**
+ * Validates the address and the user name as OpenSSH does, because they are inserted into the shell command line of
+ * ProxyCommand. Returns an error message, or undefined if they are valid.
+ */
 function validateTarget(address: string, shellUser: string | null, depth: number): string | undefined {
   if (!/^[\w.:%-]+$/.test(address) || address.startsWith('-'))
     return `"${address}" is not a valid host name or address`;
@@ -121,7 +132,10 @@ function resolveLogin(
   };
 }
 
-/** Only one of ProxyCommand and ProxyJump applies. The host's own settings take precedence over ssh_config. */
+/**
+ * Returns the ProxyCommand or the ProxyJump of a host, but never both. Settings from the inventory and the topology
+ * take precedence over ssh_config.
+ */
 function resolveProxy(
   settings: HostSettings,
   getKeyword: KeywordLookup,

@@ -1,4 +1,7 @@
-/** The persistent root shell of a connection. It runs scripts one at a time, each with its own nonce. */
+/**
+ * Manages the root shell that stays open for the lifetime of a connection. The shell runs scripts one at a time. Each
+ * script has its own random nonce, which identifies its marker lines in the output.
+ */
 import { randomBytes } from 'node:crypto';
 import { PRELUDE } from '../shell/prelude.ts';
 import { renderScript } from '../shell/render-script.ts';
@@ -54,7 +57,7 @@ export function createRootShell(session: Session): RootShell {
   };
 }
 
-/** Reads until the script's end marker has arrived on both streams. */
+/** Reads the shell's output until the script's end marker has arrived on both stdout and stderr. */
 function readUntilDone(
   session: Session,
   shell: LaunchedProgram,

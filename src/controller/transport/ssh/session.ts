@@ -9,7 +9,7 @@ import { KEEPALIVE_INTERVAL_MS, watchForDeadConnection } from './keepalive.ts';
 import type { Login } from './login.ts';
 import { type WaitLimits, waitFor } from './wait-for-event.ts';
 
-/** A program's stdin and stdout. The `close` event carries its exit status. */
+/** A stream for the stdin and stdout of a running program. The `close` event carries the program's exit status. */
 export type Channel = Duplex & { readonly stderr: Readable };
 
 export interface Session {
@@ -27,10 +27,16 @@ export interface Session {
   end(): Promise<void>;
 }
 
-/** ssh2 only sends the keepalives. watchForDeadConnection decides when the connection is dead. */
+/**
+ * The keepalive options for ssh2. They make ssh2 send keepalives but never drop the connection, because
+ * watchForDeadConnection decides when the connection is dead.
+ */
 const KEEPALIVE = { keepaliveInterval: KEEPALIVE_INTERVAL_MS, keepaliveCountMax: Number.MAX_SAFE_INTEGER };
 
-/** @param getProxyStderr - returns the stderr of the ProxyCommand, for error messages */
+/**
+ * Performs the SSH handshake and the login over an open stream, and returns the session.
+ * @param getProxyStderr - returns the stderr of the ProxyCommand, for error messages
+ */
 export async function openSession(
   host: HostConnection,
   stream: Duplex,
@@ -40,7 +46,8 @@ export async function openSession(
   getProxyStderr: () => string = () => '',
 ): Promise<Session> {
   const client = new ssh2.Client();
-  // ssh2 emits some errors twice, or after closing. The first one has already been handled.
+  // Ignore repeated errors. ssh2 emits some errors twice, or after the connection is closed. Other listeners handle the
+  // first error.
   client.on('error', () => {});
   try {
     if (stream.destroyed)
@@ -107,7 +114,8 @@ function classifyHandshakeError(
   handshakeDone: boolean,
   proxyStderr: string,
 ): ConnectionFailure {
-  // When MaxAuthTries is exceeded, the server disconnects instead of rejecting the attempt.
+  // Treat a disconnect that mentions authentication as a failed login too. When MaxAuthTries is exceeded, the server
+  // disconnects instead of rejecting the attempt.
   if (error.level === 'client-authentication' || (handshakeDone && /authentication/i.test(error.message))) {
     const [unusable] = login.unusable;
     if (login.tried.length === 0 && unusable)
@@ -154,7 +162,7 @@ function createSession(client: Client, host: HostConnection, stream: Duplex): Se
         const fail = (error: unknown): void =>
           reject(lost ?? createConnectionFailure(host, 'channel', { kind: 'other' }, error));
         listeners.add(reject);
-        // ssh2 throws synchronously if its socket is no longer writable.
+        // Catch exceptions here, because ssh2 throws synchronously if its socket is no longer writable.
         try {
           begin((error, channel) => {
             if (error) fail(error);
@@ -190,7 +198,7 @@ function createSession(client: Client, host: HostConnection, stream: Duplex): Se
   };
 }
 
-/** Gives a ProxyCommand time to forward the disconnect message. */
+/** How long to wait before closing the stream, so that a ProxyCommand can forward the SSH disconnect message. */
 const PROXY_FLUSH_MS = 5;
 
 /**

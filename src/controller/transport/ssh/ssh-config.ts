@@ -6,7 +6,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import SSHConfig from 'ssh-config';
 
-/** The values that apply to a host, by lower-case keyword. */
+/** The ssh_config values that apply to a host, keyed by lower-case keyword. */
 export type HostKeywords = Readonly<Record<string, readonly string[]>>;
 
 export interface SshConfigFiles {
@@ -36,8 +36,8 @@ export function parseSshConfig(text: string): SshConfigFiles {
 }
 
 /**
- * Reads an ssh_config file and expands its Include directives. A missing file is treated as empty. After an Include,
- * the enclosing Host or Match block continues.
+ * Reads an ssh_config file and replaces its Include directives with the included text. A missing file is treated as
+ * empty. Lines after an Include still belong to the Host or Match block that contains the Include.
  */
 function readWithIncludes(file: string, folder: string, home: string, depth: number): string {
   let text: string;

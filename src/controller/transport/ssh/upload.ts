@@ -1,5 +1,6 @@
 /**
- * Uploads a file by piping it to `cat` on a separate channel. This needs no SFTP subsystem and is faster (measured).
+ * Uploads a file by piping it to `cat` on a separate SSH channel. This method needs no SFTP subsystem, and was measured
+ * to be faster than SFTP.
  */
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -12,10 +13,11 @@ const UPLOAD_TIMEOUT_MS = 600_000;
 const CHUNK_BYTES = 64 * 1024;
 
 /**
- * The script that receives the file. Its arguments are the path, the size and the mode. The noclobber option prevents
- * it from overwriting a file or following a link. If the file cannot be opened, an existing file is not removed. The
- * size is checked because a lost connection looks like a normal end of input to `cat`. SIGHUP and SIGPIPE are ignored
- * so that the script can still clean up.
+ * The script that receives the file on the host. Its arguments are the path, the size and the mode.
+ * - The noclobber option prevents the script from overwriting a file or following a link.
+ * - If the path cannot be opened for writing, a file that already exists there is not removed.
+ * - The size is checked, because a lost connection looks like a normal end of input to `cat`.
+ * - SIGHUP and SIGPIPE are ignored, so that the script can still remove an incomplete file.
  */
 const RECEIVE_SCRIPT = `umask 077; LC_ALL=C; export LC_ALL
 trap '' HUP PIPE
@@ -36,7 +38,8 @@ export async function upload(
   options: UploadOptions,
 ): Promise<void> {
   if (Buffer.isBuffer(source)) return transfer(session, path, source, options);
-  // The source may fail before it is read. The error is stored in the stream and thrown on the first read.
+  // Add an empty error listener, because the source stream may fail before it is read. The error is not lost: the
+  // stream stores it and throws it on the first read.
   source.on('error', () => {});
   try {
     await transfer(session, path, source, options);

@@ -8,6 +8,7 @@ export interface WaitLimits {
 export type WaitAbortReason = { readonly kind: 'timeout'; readonly afterMs: number } | { readonly kind: 'aborted' };
 
 /**
+ * Waits for an event. The promise is rejected if the timeout expires or the signal aborts first.
  * @param createError - creates the error for a timeout or an abort
  * @param subscribe - subscribes to the event and returns a function that unsubscribes
  */

@@ -12,11 +12,14 @@ import { useKeys } from './use-keys.ts';
 export interface AppProps {
   readonly store: Store;
   readonly isAscii: boolean;
-  /** Executes an effect of a key press, such as quitting or starting an operation. */
+  /** Performs an action that a key press requested, such as quitting or starting an operation on the cluster. */
   readonly runEffect: (effect: Effect, app: ReturnType<typeof useApp>) => void;
 }
 
-/** The root component. Stacks the screen regions from top to bottom; screen/screen.ts renders their content. */
+/**
+ * The root component, which stacks the regions of the screen from top to bottom. The text of each region comes from
+ * screen/screen.ts.
+ */
 export function App({ store, isAscii, runEffect }: AppProps) {
   const model = useSyncExternalStore(store.subscribe, store.model);
   const size = useWindowSize();
@@ -32,8 +35,8 @@ export function App({ store, isAscii, runEffect }: AppProps) {
   }
   const { dialog } = model.ui;
   return (
-    // Do not set a width. After a resize, Ink paints once before React knows the new size. Lines that are too long
-    // would then wrap and shift the layout.
+    // Do not set a width on this box. After a terminal resize, Ink paints once before React knows the new size. With
+    // the old width, lines that are too long would wrap and shift the layout.
     <Box flexDirection="column" height={size.rows} overflow="hidden">
       <Lines lines={screen.header} />
       <Lines lines={[screen.tabs]} />

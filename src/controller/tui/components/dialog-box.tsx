@@ -7,7 +7,10 @@ export interface DialogBoxProps {
   readonly isAscii: boolean;
 }
 
-/** A bordered dialog. It replaces the list, so that rows behind it cannot be mistaken for a choice. */
+/**
+ * Displays a dialog with a border. The dialog replaces the table instead of covering part of it, so that table rows
+ * cannot be mistaken for choices in the dialog.
+ */
 export function DialogBox({ lines, isAscii }: DialogBoxProps) {
   return (
     <Box borderStyle={isAscii ? 'classic' : 'round'} flexDirection="column" paddingX={1} flexShrink={0}>

@@ -1,4 +1,7 @@
-/** The latest connection reports from the directors. Refreshed while the connections view is open. */
+/**
+ * The latest lists of IPVS connections that the directors reported. The lists are refreshed while the connections view
+ * of `lvsctl top` is open.
+ */
 import type { ConnectionReport } from '../../../model/status/connection-report.ts';
 
 export interface ConnectionReports {

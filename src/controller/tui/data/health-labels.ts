@@ -1,4 +1,4 @@
-/** Derives the health labels of realservers and services from one director's checks. Does no I/O. */
+/** Derives the health labels of realservers and services from the health checks of one director. Does no I/O. */
 
 import type { AgentState, CheckState, OverrideState, ServiceState } from '../../../model/status/agent-state.ts';
 import { findActiveDrain } from '../../../model/status/drain.ts';
@@ -7,7 +7,10 @@ import type { Symbols, Tone } from '../layout/theme.ts';
 const KEY_SEPARATOR = '\u0000';
 const checkIndexes = new WeakMap<readonly CheckState[], ReadonlyMap<string, readonly CheckState[]>>();
 
-/** Returns the checks of a realserver in a service. The lookup index is built once per list of checks. */
+/**
+ * Returns the health checks of a realserver in a service. For fast lookups, an index is built once for each list of
+ * checks.
+ */
 export function findChecks(
   { checks }: AgentState,
   service: string | null,
@@ -49,7 +52,10 @@ export function getRealserverHealth(
   return { word: `${symbols.master} up`, tone: 'good' };
 }
 
-/** Returns a label like `2 of 3 up`. Counts only realservers that are checked or drained. */
+/**
+ * Returns the health of a service as a label like `2 of 3 up`. Only realservers that have a health check or are drained
+ * are counted.
+ */
 export function getServiceHealth(
   state: AgentState | null,
   { name, destinations }: ServiceState,

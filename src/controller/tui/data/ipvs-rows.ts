@@ -9,9 +9,9 @@ import { getServiceId, getTrend } from './rate-history.ts';
 
 /**
  * Selects the director whose counters are shown:
- * - -1: the director that serves the service
- * - a director's index: that director
- * - the number of directors: all directors side by side
+ * - -1 selects the director that currently serves each service.
+ * - The index of a director selects that director.
+ * - A value equal to the number of directors shows all directors side by side.
  */
 export type Perspective = number;
 
@@ -54,7 +54,7 @@ export interface DestinationRow {
   readonly service: string;
   readonly shown: DirectorService;
   readonly destination: DestinationState;
-  /** The index of this destination among the destinations of `shown`. */
+  /** The index of this destination in the service's destination list on the displayed director (`shown`). */
   readonly index: number;
   readonly all: readonly (DirectorService | undefined)[];
 }
@@ -73,8 +73,8 @@ interface RowSource {
 }
 
 /**
- * Returns each service followed by its destinations. Each row is one small object, because 10,000 rows may be built
- * every second.
+ * Returns the table rows: each service followed by its destinations. Each row is only one small object, because 10,000
+ * rows may be built every second.
  */
 export function buildTableRows({ cluster, perspective, nowMs, everyMs }: RowSource): TableRow[] {
   const { directors } = cluster;
@@ -105,9 +105,9 @@ function indexServices(director: LiveDirector, isStale: boolean): Map<string, Di
 }
 
 /**
- * Creates a function that finds the director that serves a service. This is the MASTER of the service's VIP. For a
- * firewall mark service, it is the director that is MASTER of the most instances. A MASTER with stale data is still
- * used until another director reports that it is MASTER.
+ * Creates a function that returns the director that currently serves a service. Normally this is the MASTER of the
+ * service's VIP. For a firewall mark service, it is the director that is MASTER of the most VRRP instances. A MASTER
+ * with stale data is still returned until another director reports that it has become MASTER.
  */
 function createServingLookup(
   directors: readonly LiveDirector[],
@@ -125,7 +125,10 @@ function createServingLookup(
   return (all) => owners.get(all.find((placed) => placed !== undefined)?.service.address ?? '') ?? fallback;
 }
 
-/** Finds the row's destination on another director. */
+/**
+ * Finds the destination with the same address and port as the row in `entry`, which is the same service on another
+ * director.
+ */
 export function findDestination(entry: DirectorService | undefined, row: DestinationRow): DestinationState | undefined {
   const { address, port } = row.destination;
   const same = entry?.service.destinations[row.index];
@@ -138,7 +141,7 @@ export function findDestination(entry: DirectorService | undefined, row: Destina
 export const COUNTERS = ['connections', 'inPackets', 'outPackets', 'inBytes', 'outBytes'] as const;
 export type Counter = (typeof COUNTERS)[number];
 
-/** Returns the rate per second, or null if the director's data is stale. */
+/** Returns the per-second rate of one traffic counter for a row, or null if the director's data is stale. */
 export function getRate(row: TableRow, counter: Counter): number | null {
   const { service, isStale } = row.shown;
   if (isStale) return null;

@@ -9,7 +9,7 @@ import { advanceHistory, cloneHistory, type RateHistory } from './rate-history.t
 
 export interface LiveDirector {
   readonly name: string;
-  /** The latest state, which may be stale. null until the first one arrives. */
+  /** The latest state that the director reported, which may be stale. Null until the first report arrives. */
   readonly state: AgentState | null;
   /** When `state` arrived, in monotonic milliseconds. */
   readonly updatedMs: number;
@@ -46,7 +46,10 @@ export function createLiveCluster(name: string, directors: readonly string[]): L
   };
 }
 
-/** Copies the cluster for the paused display. The rate history is mutated in place, so it must be cloned. */
+/**
+ * Copies the cluster data, so that the display can show it unchanged while paused. The rate history must be cloned,
+ * because updates modify it in place.
+ */
 export function cloneCluster(cluster: LiveCluster): LiveCluster {
   return {
     ...cluster,
@@ -70,7 +73,7 @@ function updateDirector(
 ): LiveDirector {
   if (update.type === 'silent') {
     const { silence, foreign } = update.view;
-    // Escape the error text, because it may quote a malformed response.
+    // Escape control characters in the error text, because the text may quote a malformed response.
     return {
       ...liveDirector,
       silence: silence === null ? null : escapeControlChars(silence.replaceAll(/\s+/g, ' ')),
@@ -89,13 +92,14 @@ function insertEvent(events: readonly AgentEvent[], event: AgentEvent): AgentEve
 }
 
 /**
- * A director's data is stale when an update is overdue by this many milliseconds. The value is short enough to show the
- * problem within a second.
+ * A director's data counts as stale when an update is overdue by this many milliseconds. The value is small enough that
+ * a missing update becomes visible within a second.
  */
 const STALE_GRACE_MS = 750;
 
 /**
- * Returns the age of stale data in milliseconds, null if the data is current, or Infinity if no state has arrived yet.
+ * Returns the age of a director's data in milliseconds if the data is stale. Returns null if the data is current, and
+ * Infinity if no state has arrived yet.
  */
 export function getStaleAge(
   { state, silence, updatedMs }: LiveDirector,
@@ -107,7 +111,10 @@ export function getStaleAge(
   return silence !== null || age > everyMs + STALE_GRACE_MS ? age : null;
 }
 
-/** Converts the data to the form that `lvsctl status` uses. In that form, a director with stale data has no state. */
+/**
+ * Converts the live cluster data to the per-director objects that `lvsctl status` uses. If a director's data is stale,
+ * its object has no state.
+ */
 export function toDirectorViews({ directors }: LiveCluster, nowMs: number, everyMs: number): DirectorView[] {
   return directors.map((liveDirector) => {
     const { name: director, state, silence, foreign } = liveDirector;
@@ -118,7 +125,10 @@ export function toDirectorViews({ directors }: LiveCluster, nowMs: number, every
   });
 }
 
-/** Lists the alarms, those about stale data first. A director that is connecting for the first time is not an alarm. */
+/**
+ * Lists the cluster's alarms, starting with the alarms about stale data. No alarm is raised for a director while the
+ * first connection to it is still being opened.
+ */
 export function listClusterAlarms(cluster: LiveCluster, nowMs: number, everyMs: number): string[] {
   const views = toDirectorViews(cluster, nowMs, everyMs);
   if (views.every(({ state, foreign }) => state === null && foreign === undefined))

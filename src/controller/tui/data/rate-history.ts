@@ -1,12 +1,13 @@
 /** Recent connection rates of every service and realserver, for sparklines. */
 import type { AgentState, ServiceState } from '../../../model/status/agent-state.ts';
 
-/** The number of samples per service or destination. */
+/** The number of connection rate samples that are kept for each service or destination. */
 export const HISTORY_LENGTH = 24;
 
 /**
- * The samples of each service, keyed by service ID. Each array holds {@link HISTORY_LENGTH} values for the service,
- * followed by the same number of values for each destination. The oldest value comes first.
+ * The recent connection rates of each service, keyed by service ID. Each array holds {@link HISTORY_LENGTH} values for
+ * the service, followed by the same number of values for each destination. In each block of values, the oldest comes
+ * first.
  */
 export type RateHistory = Map<string, Float32Array>;
 
@@ -15,12 +16,15 @@ export function getServiceId({ protocol, address, port, mark }: ServiceState): s
   return mark === null ? `${protocol} ${address} ${port}` : `${protocol} ${mark}`;
 }
 
-/** Returns a copy that {@link advanceHistory} does not modify. */
+/** Returns a deep copy of the history, which later calls to {@link advanceHistory} on the original do not affect. */
 export function cloneHistory(history: RateHistory): RateHistory {
   return new Map([...history].map(([key, values]) => [key, values.slice()]));
 }
 
-/** Appends one sample. Mutates the history in place, to avoid copying thousands of arrays. */
+/**
+ * Appends the current connection rate of every service and destination to the history. The history is modified in
+ * place, to avoid copying thousands of arrays.
+ */
 export function advanceHistory(history: RateHistory, now: AgentState): RateHistory {
   const { services } = now.ipvs;
   for (const service of services) {
@@ -36,7 +40,7 @@ export function advanceHistory(history: RateHistory, now: AgentState): RateHisto
   return history;
 }
 
-/** Stores the current rates as the newest samples. */
+/** Stores the current connection rates of a service and its destinations as their newest samples. */
 function addRates(samples: Float32Array, { destinations }: ServiceState): void {
   let sum = 0;
   destinations.forEach((destination, index) => {
@@ -52,7 +56,10 @@ function pruneRemovedServices(history: RateHistory, services: readonly ServiceSt
   for (const key of history.keys()) if (!known.has(key)) history.delete(key);
 }
 
-/** @param row - 0 for the service, or n for its n-th destination */
+/**
+ * Returns the recent connection rates of a service or of one of its destinations, oldest first.
+ * @param row - 0 for the service, or n for its n-th destination
+ */
 export function getTrend(history: RateHistory, service: ServiceState, row: number): Float32Array {
   return (
     history.get(getServiceId(service))?.subarray(row * HISTORY_LENGTH, (row + 1) * HISTORY_LENGTH) ??

@@ -20,7 +20,11 @@ export function getLatestHostActivity(events: readonly RunEvent[]): HostActivity
   return [...hosts.values()];
 }
 
-/** @param isRunning - whether the run is still active; a host that was busy when the run ended is shown as aborted */
+/**
+ * Returns the table cell that shows a host's status in a run.
+ * @param isRunning - whether the run is still active. If the run ended while the host was busy, the host is shown as
+ * aborted.
+ */
 export function getHostStateCell(finish: string | null, isRunning: boolean, symbols: Symbols): Omit<Cell, 'span'> {
   if (finish === 'bad') return { text: `${symbols.fault} failed`, tone: 'bad' };
   if (finish !== null) return { text: `${symbols.master} ${finish === 'changed' ? 'changed' : 'ok'}`, tone: 'plain' };

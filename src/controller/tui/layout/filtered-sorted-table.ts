@@ -19,7 +19,10 @@ export interface Column<Row> {
   /** Whether the column takes the remaining width, and is truncated to it. */
   readonly isWide?: boolean;
   readonly text: (row: Row) => string;
-  /** The sort key. @default the column's text */
+  /**
+   * Returns the value by which a row is sorted in this column.
+   * @default the column's text
+   */
   readonly value?: (row: Row) => number | string;
   readonly tone?: (row: Row) => Tone;
 }
@@ -33,18 +36,24 @@ export interface TableDefinition<Row> {
    * a child.
    */
   readonly isChild?: (row: Row) => boolean;
-  /** Whether parent rows hold totals of their children. If so, a column filter ignores the parent's cells. */
+  /**
+   * Whether parent rows show the totals of their children. If true, a filter on one column is not matched against the
+   * cells of parent rows.
+   */
   readonly hasTotals?: boolean;
-  /** Optional text that replaces the row's first columns, and the number of columns that it spans. */
+  /**
+   * Returns a text that replaces the first columns of a row, and the number of columns that the text spans. Returns
+   * null for a row without such a text.
+   */
   readonly title?: (row: Row) => { readonly text: string; readonly columns: number } | null;
-  /** A line above the column titles. */
+  /** A line of text that is shown above the column titles. */
   readonly caption?: string;
   readonly empty: string;
 }
 
-/** The sort order and filter of one view. Saved between runs. */
+/** The sort order and filter of one view. These settings are saved for the next start of `lvsctl top`. */
 export interface ListSettings {
-  /** The title of the sort column. null keeps the topology's order. */
+  /** The title of the column to sort by. With null, the rows stay in the order of the topology. */
   readonly sort: string | null;
   readonly isReversed: boolean;
   readonly filter: string;
@@ -160,7 +169,10 @@ function filterGroup<Row>(
   return matching.length > 0 ? [{ head, children: matching }] : [];
 }
 
-/** Numbers sort in descending order, because operators look for the busiest rows. */
+/**
+ * Creates a function that compares two rows by one column. By default, numbers sort in descending order, because
+ * operators look for the busiest rows.
+ */
 function createComparator<Row>({ text, value = text }: Column<Row>, isReversed: boolean): (a: Row, b: Row) => number {
   const sign = isReversed ? -1 : 1;
   return (a, b) => {

@@ -1,13 +1,13 @@
 /**
- * The row filter that is typed after `/`. It is a regular expression. A leading `!` inverts the filter, and
- * `column:value` restricts it to one column. Does no I/O.
+ * Parses and applies the row filter that the operator types after `/`. The filter is a regular expression. A leading
+ * `!` inverts the filter, and `column:value` restricts the filter to one column. Does no I/O.
  */
 
 export interface Filter {
   readonly isInverted: boolean;
   /**
-   * Selects the column to search, as a lower-case prefix of a word in the column's title. With null, all columns are
-   * searched.
+   * The column to search, given as the lower-case beginning of any word in the column's title. With null, all columns
+   * are searched.
    */
   readonly column: string | null;
   readonly pattern: RegExp;
@@ -45,7 +45,10 @@ function compilePattern(text: string): RegExp {
   }
 }
 
-/** @param texts - the row's text in each column */
+/**
+ * Returns true if a row passes the filter.
+ * @param texts - the row's text in each column
+ */
 export function matchesFilter(
   { column, pattern, isInverted }: Filter,
   titles: readonly string[],

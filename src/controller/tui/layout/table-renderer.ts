@@ -7,7 +7,7 @@ import { fitToWidth, getTextWidth, truncate } from './text-width.ts';
 import type { Theme } from './theme.ts';
 
 const GAP = 2;
-/** Width of the selection and mark symbols before each row. */
+/** The width of the space before each row, in which symbols show whether the row is selected or marked. */
 const MARGIN = 2;
 const MIN_WIDE_COLUMN_WIDTH = 12;
 
@@ -28,7 +28,7 @@ export interface Grid {
 }
 
 interface Layout {
-  /** Indexes of the visible columns, in order. `widths` is indexed by column. */
+  /** The indexes of the visible columns, in order. Use these indexes to look up the column widths in `widths`. */
   readonly visible: readonly number[];
   readonly widths: readonly number[];
 }

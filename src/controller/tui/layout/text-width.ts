@@ -12,7 +12,10 @@ export function getTextWidth(text: string): number {
   return PRINTABLE_ASCII.test(text) ? text.length : stringWidth(text);
 }
 
-/** Escapes control characters and removes line breaks, because check errors can quote a realserver's response. */
+/**
+ * Makes text safe to show on one line by escaping control characters and removing line breaks. This is needed because
+ * health check errors can quote a realserver's response.
+ */
 export function toSafeLine(text: string): string {
   return PRINTABLE_ASCII.test(text) ? text : escapeControlChars(text.replaceAll(/[\r\n\t]+/g, ' '));
 }

@@ -8,7 +8,10 @@ export type Tone = 'good' | 'bad' | 'attention' | 'dim' | 'strong' | 'head' | 'p
 export interface Theme {
   readonly hasColor: boolean;
   paint(tone: Tone, text: string): string;
-  /** Highlights the selected line. That line is also marked with a symbol. */
+  /**
+   * Highlights the text of the selected line. A symbol also marks that line, so the selection is visible without
+   * colour.
+   */
   selected(text: string): string;
   readonly symbols: Symbols;
 }

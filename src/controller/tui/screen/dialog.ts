@@ -21,7 +21,7 @@ export function renderDialog(dialog: Dialog, theme: Theme, width: number, room: 
   return [...title, ...(body.length <= left ? body : cut(body.filter(Boolean), left)), ...answers];
 }
 
-/** Puts the choices side by side if they fit, otherwise one per line. */
+/** Renders the choices of a dialog: side by side if they fit, otherwise one per line. */
 function renderChoices({ choices, chosen }: Dialog, { symbols, selected }: Theme, width: number): string[] {
   const plain = choices.map(({ label }, index) =>
     truncate(`[${index === chosen ? symbols.selected : ' '} ${toSafeLine(label)}]`, width, symbols.more),

@@ -48,7 +48,8 @@ function buildTitleLine({ ui, isReadonly }: Model, context: ViewContext): Segmen
 }
 
 /**
- * Builds a director's part of the header. It shows that the director's data is current, or else how old the data is.
+ * Builds the header text for one director. The text shows either that the director's data is current or how old the
+ * data is.
  */
 function buildDirectorSegment(liveDirector: LiveDirector, { nowMs, everyMs, symbols }: ViewContext): Segment {
   if (liveDirector.foreign !== undefined)
@@ -63,8 +64,8 @@ function buildDirectorSegment(liveDirector: LiveDirector, { nowMs, everyMs, symb
 }
 
 /**
- * Builds lines like `public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100`. If a line is too long, the addresses are
- * truncated first and the roles last.
+ * Builds one header line per VRRP instance, such as `public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100`. If a
+ * line is too long, the addresses are truncated first and the roles last.
  */
 function buildInstanceLines(
   { cluster: { directors }, nowMs, everyMs, symbols }: ViewContext,
@@ -89,7 +90,8 @@ function buildInstanceLines(
 }
 
 /**
- * Builds a line like `sync  eth2  lb1 ● both ways  lb2 ✗ only receives`. Omitted if no director uses connection sync.
+ * Builds the header line for IPVS connection sync, such as `sync  eth2  lb1 ● sends and receives  lb2 ✗ only receives`. Returns
+ * no line if no director uses connection sync.
  */
 function buildSyncLine({ cluster: { directors }, nowMs, everyMs, symbols }: ViewContext): Segment[][] {
   const on = directors.flatMap((director) => {

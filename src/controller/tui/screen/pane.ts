@@ -1,6 +1,6 @@
 /**
- * Renders the panes that replace the list: help, row details and all alarms. Text is wrapped, never truncated. Does no
- * I/O.
+ * Renders the panes that are shown instead of the table: help, the details of a row, and the list of all alarms. Text
+ * is wrapped, never truncated. Does no I/O.
  */
 import { listClusterAlarms } from '../data/live-cluster.ts';
 import { formatLabelledLines } from '../layout/text-width.ts';

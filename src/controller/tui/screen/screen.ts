@@ -22,7 +22,7 @@ export interface Screen {
   readonly tabs: string;
   readonly body: readonly string[];
   readonly footer: readonly string[];
-  /** The number of visible data rows, for PgUp and PgDn. */
+  /** The number of visible data rows, which is how far PgUp and PgDn move. */
   readonly pageRows: number;
   /** The maximum scroll position of the help, details or alarms pane. Set only while a pane is open. */
   readonly maxScroll?: number;
@@ -43,7 +43,10 @@ export function renderScreen(model: Model, { columns, rows }: Size): Screen {
   return { header, tabs, pageRows: Math.max(1, room - 2), ...renderBody(model, columns, room), footer };
 }
 
-/** The header shrinks to as little as one line to make space for the dialog. */
+/**
+ * Renders the screen while a dialog is open. To make space for the dialog, the header is shortened if necessary, down
+ * to one line.
+ */
 function renderDialogScreen(model: Model, dialog: Dialog, { columns, rows }: Size): Screen {
   const footer = [model.theme.paint('dim', 'arrows select, Enter confirms, Esc cancels')];
   const room = rows - footer.length - 1 - FRAME.rows;
@@ -68,8 +71,8 @@ function renderBody(model: Model, width: number, room: number): Pick<Screen, 'bo
 }
 
 /**
- * Renders the section below the table. The section uses the lines that the table does not need. If the table is long,
- * the section gets a third of the available height.
+ * Renders the additional information that a view shows below its table. This information gets the lines that the table
+ * does not need. If the table is long, the information gets a third of the available height.
  */
 function renderAnnex(model: Model, width: number, room: number): string[] {
   const { ui, theme } = model;

@@ -1,4 +1,7 @@
-/** Maps key presses to UI actions, and to side effects that the caller must execute. Does no I/O. */
+/**
+ * Converts key presses in `lvsctl top` to changes of the UI state, and to requests that the caller must execute, such
+ * as quitting or starting a drain. Does no I/O.
+ */
 
 import { cloneCluster } from '../data/live-cluster.ts';
 import { getView, VIEWS } from '../views/registry.ts';
@@ -28,10 +31,14 @@ export type Effect =
 
 export type KeyResult = Action | Effect;
 
-/** A character, or the name of a special key such as `up`, `page-down`, `enter` or `ctrl-c`. */
+/** A pressed key: either a character, or the name of a special key such as `up`, `page-down`, `enter` or `ctrl-c`. */
 export type Key = string;
 
-/** `pageRows` and `maxScroll` come from the most recently rendered screen. */
+/**
+ * Returns the actions that a key press causes.
+ * @param pageRows - the number of rows on one page of the most recently rendered screen
+ * @param maxScroll - the largest scroll position of the pane on that screen
+ */
 export function handleKey(model: Model, key: Key, pageRows: number, maxScroll = Number.POSITIVE_INFINITY): KeyResult[] {
   const { ui } = model;
   if (key === 'ctrl-c') return [{ type: 'interrupt' }];
@@ -80,7 +87,9 @@ function handlePromptKey(model: Model, prompt: Prompt, key: Key): KeyResult[] {
   return [closed, ...(prompt.kind === 'command' ? runPromptCommand(prompt.text) : submitWeight(model, prompt.text))];
 }
 
-/** Special keys have names that are longer than one character. */
+/**
+ * Whether the key is a character rather than a special key. The names of special keys are longer than one character.
+ */
 function isCharacterKey(key: Key): boolean {
   return [...key].length === 1;
 }
@@ -180,8 +189,8 @@ function setRefreshInterval(everyMs: number | undefined): KeyResult[] {
 }
 
 /**
- * Selects the next or previous column for sorting. The cycle has one extra position before the first column, which
- * restores the order of the topology.
+ * Selects the next or previous column for sorting. The cycle has one extra position before the first column. In that
+ * position, the rows appear in the same order as in the topology.
  */
 function cycleSortColumn(model: Model, by: 1 | -1): KeyResult[] {
   const titles = [null, ...getListing(model).columns.map(({ title }) => title)];
@@ -198,7 +207,8 @@ function toggleMark(model: Model): KeyResult[] {
 }
 
 /**
- * Opens the detail view that belongs to the current view. It shows only the selected realserver, service or instance.
+ * Opens the detail view that belongs to the current view. The detail view shows only the selected realserver, service
+ * or VRRP instance.
  */
 function drillDown(model: Model): KeyResult[] {
   const { drillDownView } = getView(model.ui.place.view);
@@ -210,8 +220,8 @@ function drillDown(model: Model): KeyResult[] {
 }
 
 /**
- * Handles Esc. Each press undoes one thing, in this order: it unmarks the marked rows, clears the filter, or returns to
- * the previous view.
+ * Handles the Esc key. If rows are marked, they are unmarked. Otherwise, if a filter is set, the filter is cleared.
+ * Otherwise the UI returns to the previous view.
  */
 function goBack({ ui }: Model): KeyResult[] {
   if (ui.marks.size > 0) return [{ type: 'unmark-all' }];

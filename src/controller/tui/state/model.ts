@@ -1,4 +1,7 @@
-/** The complete state from which the screen is rendered, and selectors for the current view. Does no I/O. */
+/**
+ * Defines the complete state from which the screen of `lvsctl top` is rendered, and functions that read the current
+ * view from this state. Does no I/O.
+ */
 
 import type { ConnectionReports } from '../data/connection-reports.ts';
 import type { LiveCluster } from '../data/live-cluster.ts';
@@ -12,7 +15,7 @@ import { getListSettings, type UiState } from './ui-state.ts';
 export interface Model {
   readonly cluster: LiveCluster;
   readonly ui: UiState;
-  /** Monotonic time. */
+  /** The current time on the monotonic clock, in milliseconds. */
   readonly nowMs: number;
   readonly connections: ConnectionReports | null;
   readonly runs: readonly KnownRun[];
@@ -20,7 +23,10 @@ export interface Model {
   readonly isReadonly: boolean;
 }
 
-/** Returns the data that views render: the live data, or the frozen copy while paused. */
+/**
+ * Returns the data that the views display. This is normally the live data. While the screen is paused, it is the copy
+ * that was taken when the pause began.
+ */
 export function getViewContext({ cluster, ui, nowMs, connections, runs, theme }: Model): ViewContext {
   const { everyMs, perspective, place, frozen } = ui;
   const shown = frozen ?? { cluster, nowMs };
@@ -80,7 +86,7 @@ export function getSelectedRowDetails(model: Model): RowDetails | null {
   return getRowDetails(model, listing.keyAt(getSelectedIndex(model, listing)));
 }
 
-/** Returns the keys of the marked rows or, if none is marked, of the selected row. */
+/** Returns the keys of the marked rows. If no row is marked, returns the key of the selected row. */
 export function getTargetKeys(model: Model): string[] {
   const listing = getListing(model);
   const marked = listMarkedKeys(listing, model.ui.marks);

@@ -21,7 +21,7 @@ export type ClusterOperation =
 
 export interface Choice {
   readonly label: string;
-  /** The operation that this choice starts. null cancels the dialog. */
+  /** The operation that this choice starts. null if the choice cancels the dialog. */
   readonly operation: ClusterOperation | null;
 }
 
@@ -65,8 +65,8 @@ export function createDrainDialog(
 }
 
 /**
- * Creates the dialog for changing a weight. A change to weight 0 is executed as a drain, so that the safety checks for
- * drains apply.
+ * Creates the dialog for changing the weight of realservers. A change to weight 0 is executed as a drain, so that the
+ * safety checks for drains apply.
  */
 export function createWeightDialog(
   cluster: LiveCluster,
@@ -134,8 +134,8 @@ function formatConnectionLines({ directors }: LiveCluster, realservers: readonly
 }
 
 /**
- * Shows the weight that each service would keep, based on the current kernel weights. Services that lose quorum come
- * first.
+ * Formats one line per service with the total realserver weight that would remain after the operation. The totals are
+ * based on the current weights in the kernel. Services that would lose their quorum come first.
  */
 function formatQuorumLines(
   { directors }: LiveCluster,
@@ -169,7 +169,7 @@ function formatQuorumLines(
 }
 
 /**
- * The maximum number of lines to list. The limit keeps the dialog's title and choices visible on the smallest supported
- * screen.
+ * The maximum number of lines in a list inside a dialog. The limit keeps the dialog's title and choices visible on the
+ * smallest supported screen.
  */
 const MAX_LINES = 4;

@@ -1,16 +1,22 @@
-/** Holds the model and schedules repaints. Key presses repaint immediately; updates from directors are batched. */
+/**
+ * Stores the state of `lvsctl top` and schedules repaints of the screen. A key press causes an immediate repaint, but
+ * several updates from directors are combined into one repaint.
+ */
 import { type ClusterUpdate, getStaleAge, updateCluster } from '../data/live-cluster.ts';
 import { type Effect, handleKey, type Key } from './key-bindings.ts';
 import type { Model } from './model.ts';
 import { type Action, reduce } from './ui-state.ts';
 
 /**
- * The delay before updates are painted, in milliseconds. It grows with the paint time, so that painting uses at most
- * 1/20 of a CPU.
+ * The delay before updates are drawn on the screen, in milliseconds. The delay grows with the time that drawing takes,
+ * so that drawing uses at most 1/20 of a CPU.
  */
 const REPAINT_DELAY = { least: 100, most: 1_000, share: 20 } as const;
 
-/** How often the displayed ages are refreshed. They are shown in whole seconds. */
+/**
+ * The interval at which elapsed times on the screen, such as the age of a state, are refreshed. These times are shown
+ * in whole seconds.
+ */
 const AGE_REFRESH_MS = 1_000;
 
 export class Store {
@@ -32,7 +38,10 @@ export class Store {
 
   readonly model = (): Model => this.#model;
 
-  /** @returns the effects that the caller must execute */
+  /**
+   * Applies key presses to the UI state and repaints the screen.
+   * @returns the requests that the caller must execute, such as quitting or starting a drain
+   */
   press(keys: readonly Key[], pageRows: number, maxScroll?: number): Effect[] {
     const effects: Effect[] = [];
     for (const key of keys) {
@@ -54,14 +63,15 @@ export class Store {
     this.set({ cluster: updateCluster(this.#model.cluster, update, this.#now()) });
   }
 
-  /** Updates the model and schedules a batched repaint. */
+  /** Updates the model and schedules a delayed repaint, so that several updates share one repaint. */
   set(change: Partial<Omit<Model, 'ui'>>): void {
     this.#model = { ...this.#model, ...change };
     this.#timer ??= setTimeout(() => this.#paint(), this.#pauseMs);
   }
 
   /**
-   * Call this frequently. It advances the displayed ages, and repaints promptly when a director's data becomes stale.
+   * Schedules a repaint if the elapsed times on the screen need a refresh, or if a director's data has become stale.
+   * The caller must call this method frequently.
    */
   tick(): void {
     const { cluster, nowMs, ui } = this.#model;

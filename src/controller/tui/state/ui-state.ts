@@ -1,14 +1,20 @@
-/** The UI state of `lvsctl top` (current view, selection, sort order, dialogs) and its reducer. Does no I/O. */
+/**
+ * Defines the UI state of `lvsctl top` (current view, selection, sort order, dialogs) and the function that applies an
+ * action to this state. Does no I/O.
+ */
 
 import { nextPerspective, type Perspective, SERVING_DIRECTOR } from '../data/ipvs-rows.ts';
 import type { LiveCluster } from '../data/live-cluster.ts';
 import { DEFAULT_LIST_SETTINGS, type ListSettings } from '../layout/filtered-sorted-table.ts';
 import type { Dialog } from './operation-dialogs.ts';
 
-/** A view, and the object to which the view is restricted. Esc returns to the previous location. */
+/**
+ * A location in the UI: a view, and the object to which the view is restricted. The Esc key returns to the previous
+ * location.
+ */
 export interface ViewLocation {
   readonly view: string;
-  /** The name of the service, realserver or instance to show. null shows all of them. */
+  /** The name of the service, realserver or VRRP instance to show. If null, the view shows all objects. */
   readonly scope: string | null;
 }
 
@@ -26,7 +32,7 @@ export interface Prompt {
 export interface UiState {
   readonly place: ViewLocation;
   readonly backStack: readonly ViewLocation[];
-  /** Sort order and filter by view name. */
+  /** The sort order and the filter of each view, keyed by view name. */
   readonly looks: Readonly<Record<string, ListSettings>>;
   readonly selections: Readonly<Record<string, Selection>>;
   readonly perspective: Perspective;
@@ -59,7 +65,7 @@ export type Action =
   | { readonly type: 'set-interval'; readonly everyMs: number }
   | { readonly type: 'show-note'; readonly note: string | null };
 
-/** The settings that are saved per cluster between runs. */
+/** The UI settings that `lvsctl top` saves for each cluster and restores at its next start. */
 export interface Preferences {
   readonly view: string;
   readonly looks: Readonly<Record<string, ListSettings>>;

@@ -1,6 +1,6 @@
 /**
- * View 5: clients by connection count. The data is fetched only while the view is open, because it is expensive for a
- * director.
+ * View 5 of `lvsctl top`: the clients, sorted by their number of connections. The data is fetched only while the view
+ * is open, because collecting the data is expensive for a director.
  */
 import { formatEndpoint } from '../../../model/address.ts';
 import type { ConnectionGroup } from '../../../model/status/connection-report.ts';

@@ -1,4 +1,4 @@
-/** View 6: the directors' events, newest first. */
+/** View 6 of `lvsctl top`: the events of all directors, newest first. */
 import type { AgentEvent } from '../../../model/status/event.ts';
 import { createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
 import type { Symbols } from '../layout/theme.ts';
@@ -27,7 +27,10 @@ export const eventsView: TopView = {
   drillDownView: null,
 };
 
-/** Agents always write a Unicode arrow. Replace it with the theme's symbol, for ASCII terminals. */
+/**
+ * Replaces the Unicode arrows in an event message with the arrow symbol of the theme. Agents always write a Unicode
+ * arrow, but an ASCII terminal cannot display it.
+ */
 export function formatEventMessage(message: string, symbols: Symbols): string {
   return message.replaceAll('→', symbols.to);
 }

@@ -1,4 +1,4 @@
-/** Builds the details of a row in the services and rates views. */
+/** Builds the content of the details pane for a row of the services view or the rates view. */
 import { FORWARD_LABELS, formatServiceLine } from '../../../model/status/status-tables.ts';
 import { findChecks, findDrain } from '../data/health-labels.ts';
 import { buildTableRows, type DirectorService, getRowKey, type TableRow } from '../data/ipvs-rows.ts';

@@ -1,4 +1,7 @@
-/** View 2: traffic rates as in `ipvsadm -Ln --rate`, with a sparkline of recent values. */
+/**
+ * View 2 of `lvsctl top`: traffic rates as in `ipvsadm -Ln --rate`, with a sparkline (a small inline chart) of recent
+ * values.
+ */
 import { formatEndpoint } from '../../../model/address.ts';
 import {
   buildTableRows,
@@ -27,8 +30,8 @@ export const ratesView: TopView = {
 
 function buildTable(context: ViewContext): TableDefinition<TableRow> {
   const { cluster, perspective, symbols } = context;
-  // There is no room to show five rate columns for each director. In side-by-side mode, this view therefore shows only
-  // the director that serves each service.
+  // There is no room to show five rate columns for each director. So even if the operator has chosen to see all
+  // directors side by side, this view shows only the director that serves each service.
   const source = formatPerspective(cluster, perspective < cluster.directors.length ? perspective : SERVING_DIRECTOR);
   return {
     columns: [

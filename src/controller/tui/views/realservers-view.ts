@@ -1,4 +1,6 @@
-/** View 3: every health check of every realserver, on each director that runs it. */
+/**
+ * View 3 of `lvsctl top`: every health check of every realserver, with one row for each director that runs the check.
+ */
 import type { CheckState } from '../../../model/status/agent-state.ts';
 import { findChecks, findDrain, getRealserverHealth, markStale } from '../data/health-labels.ts';
 import { SERVING_DIRECTOR } from '../data/ipvs-rows.ts';

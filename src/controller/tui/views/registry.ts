@@ -1,4 +1,4 @@
-/** The list of all views. */
+/** The list of all views of `lvsctl top`. */
 import { connectionsView } from './connections-view.ts';
 import { eventsView } from './events-view.ts';
 import { ratesView } from './rates-view.ts';

@@ -1,4 +1,7 @@
-/** View 7: the per-host progress of `apply`, `maintain`, `play` and similar commands on this machine. */
+/**
+ * View 7 of `lvsctl top`: the progress of `lvsctl apply`, `lvsctl maintain`, `lvsctl play` and similar commands that
+ * run on this machine. The progress is shown for each target host.
+ */
 
 import { getHostStateCell, getLatestHostActivity, type HostActivity, type KnownRun } from '../data/run-progress.ts';
 import { createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
@@ -8,7 +11,10 @@ import { NO_TARGET, type TopView, type ViewContext } from './view.ts';
 interface Row {
   readonly key: string;
   readonly run: KnownRun;
-  /** The host's latest activity, or null for the row that represents the whole run. */
+  /**
+   * The latest activity of the command on the target host that this row shows. null in the summary row of the whole
+   * command.
+   */
   readonly host: HostActivity | null;
 }
 

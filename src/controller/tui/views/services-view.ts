@@ -1,4 +1,7 @@
-/** View 1: the IPVS table in the familiar layout of `ipvsadm -Ln`, with realserver names and health added. */
+/**
+ * View 1 of `lvsctl top`: the IPVS table in the layout of `ipvsadm -Ln`, with the name and health of each realserver
+ * added.
+ */
 import { formatEndpoint } from '../../../model/address.ts';
 import type { DestinationState } from '../../../model/status/agent-state.ts';
 import { FORWARD_LABELS, formatServiceLine } from '../../../model/status/status-tables.ts';
@@ -81,7 +84,10 @@ export function getRowHealth(row: TableRow, symbols: ViewContext['symbols']) {
   return isStale ? markStale(health, symbols) : health;
 }
 
-/** @param director - the director's index, or null for the director whose counters the row shows */
+/**
+ * Creates the table columns for the weight and the connection counts of one director.
+ * @param director - the index of the director. If null, each row uses the director that was selected for that row.
+ */
 function createCountColumns(director: number | null, name: string): Column<TableRow>[] {
   const getDestination = (row: DestinationRow): DestinationState | undefined =>
     director === null ? row.destination : findDestination(row.all[director], row);

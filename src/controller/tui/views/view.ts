@@ -9,7 +9,10 @@ import type { Symbols } from '../layout/theme.ts';
 
 export interface ViewContext {
   readonly cluster: LiveCluster;
-  /** Monotonic time, on the same clock as the arrival times of the directors' states. */
+  /**
+   * The current time on the monotonic clock, in milliseconds. The arrival times of the directors' states use the same
+   * clock.
+   */
   readonly nowMs: number;
   readonly everyMs: number;
   readonly perspective: Perspective;
@@ -41,9 +44,12 @@ export interface TopView {
   readonly description: string;
   readonly list: (context: ViewContext, settings: ListSettings) => Listing;
   readonly describe: (context: ViewContext, key: string) => RowDetails | null;
-  /** Extra lines about the selected row, shown below the table: a caption, then the most important lines first. */
+  /**
+   * Returns extra lines about the selected row, which are shown below the table. The first line is a caption. The other
+   * lines follow in order of importance.
+   */
   readonly annex?: (context: ViewContext, key: string) => readonly string[];
-  /** The view that Enter opens, restricted to the selected row. */
+  /** The name of the view that the Enter key opens. That view shows only the object in the selected row. */
   readonly drillDownView: string | null;
 }
 

@@ -5,7 +5,7 @@ import type { ViewContext } from './view.ts';
 
 const MAX_TRANSITIONS = 8;
 
-/** Returns the latest transitions, newest first. */
+/** Formats the latest state transitions of a VRRP instance, newest first. */
 export function formatTransitions({ cluster, symbols }: ViewContext, instance: string): string[] {
   const now = Math.max(0, ...cluster.directors.map(({ state }) => state?.at ?? 0));
   return cluster.events

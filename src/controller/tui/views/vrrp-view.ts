@@ -1,4 +1,7 @@
-/** View 4: every VRRP instance on every director, with its state, the cause, and advertisement counters. */
+/**
+ * View 4 of `lvsctl top`: every VRRP instance on every director, with its state, the cause of that state, and its
+ * advertisement counters.
+ */
 import type { InstanceState } from '../../../model/status/agent-state.ts';
 import { describePriorityAdjustments } from '../../../model/status/vrrp-tracker-status.ts';
 import { getStaleAge, type LiveDirector } from '../data/live-cluster.ts';
@@ -100,7 +103,10 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
   };
 }
 
-/** Returns the symbol, state name and colour. A stale state is shown with question marks. */
+/**
+ * Returns the table cell for a VRRP state: a symbol, the state name and a colour. If the director's data is stale, the
+ * state is shown with question marks.
+ */
 export function getVrrpStateCell(state: string | undefined, isStale: boolean, symbols: Symbols): Omit<Cell, 'span'> {
   if (state === undefined) return { text: `${symbols.unknown} unknown`, tone: 'attention' };
   const mark = state === 'MASTER' ? symbols.master : state === 'BACKUP' ? symbols.backup : symbols.fault;

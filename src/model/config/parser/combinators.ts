@@ -16,16 +16,19 @@ import { createNodeError, describeNode, type Raw, type RawMap } from './yaml-nod
 export type Json = Readonly<Record<string, unknown>>;
 
 export interface ValueParser<out T> {
-  /** Completes the phrase "expected …" in error messages. */
+  /** A description of the valid values. It completes the phrase "expected …" in error messages. */
   readonly expected: string;
   readonly json: Json;
-  /** The child parsers. `step` is a mapping key, `*` for a user-defined name, or '' for list items. */
+  /**
+   * The parsers of the nested values. In each entry, `step` is a mapping key, `*` for a user-defined name, or '' for
+   * list items.
+   */
   readonly children: readonly {
     readonly step: string;
     readonly field: Field<unknown> | null;
     readonly parser: ValueParser<unknown>;
   }[];
-  /** @returns undefined if the value is invalid; an error has then been added to `findings`. */
+  /** Parses a YAML value. If the value is invalid, adds an error to `findings` and returns undefined. */
   parse(raw: Raw, findings: Finding[]): T | undefined;
 }
 
@@ -41,11 +44,15 @@ export interface Field<out T> {
   /** The rationale for the default. */
   readonly reason: string | null;
   readonly example: string;
-  /** Returns the default value, or undefined if it depends on other keys. */
+  /** Returns the default value of this key, or undefined if the default depends on other keys. */
   readonly fallback: () => T | undefined;
 }
 
-/** @param placeholder Used if the key is missing or invalid, so that the rest of the mapping can still be validated. */
+/**
+ * Defines a required key.
+ * @param placeholder - the value to use if the key is missing or invalid, so that the rest of the mapping can still be
+ * validated
+ */
 export function required<T>(parser: ValueParser<T>, meaning: string, example: string, placeholder?: T): Field<T> {
   return {
     parser,
@@ -58,7 +65,7 @@ export function required<T>(parser: ValueParser<T>, meaning: string, example: st
   };
 }
 
-/** An optional key whose default is YAML text, parsed like user input. */
+/** Defines an optional key with a default value. The default is given as YAML text and is parsed like user input. */
 export function defaulted<T>(
   parser: ValueParser<T>,
   yaml: string,
@@ -74,7 +81,9 @@ export function defaulted<T>(
   return { parser, meaning, presence: 'optional', defaultText: yaml, reason, example, fallback };
 }
 
-/** An optional key without a fixed default. `defaultText` describes what happens if it is omitted. */
+/**
+ * Defines an optional key without a fixed default value. `defaultText` describes what happens if the key is omitted.
+ */
 export function optional<T>(
   parser: ValueParser<T>,
   defaultText: string,
@@ -97,7 +106,10 @@ function parseDefault<T>(parser: ValueParser<T>, yaml: string): T {
 type Fields = Readonly<Record<string, Field<unknown>>>;
 export type ParsedRecord<F extends Fields> = { readonly [K in keyof F]: F[K] extends Field<infer T> ? T : never };
 
-/** A mapping with fixed keys. An invalid optional key falls back to its default, so that parsing can continue. */
+/**
+ * Creates a parser for a mapping with fixed keys. An optional key with an invalid value gets its default value, so that
+ * parsing can continue.
+ */
 export function record<F extends Fields>(expected: string, fields: F): ValueParser<ParsedRecord<F>> {
   const known = Object.entries(fields);
   const children = known.map(([step, field]) => ({ step, field, parser: field.parser }));
@@ -173,7 +185,10 @@ export function reportMismatch(
   return undefined;
 }
 
-/** A mapping with user-defined keys. Entries keep their order; invalid ones are reported and skipped. */
+/**
+ * Creates a parser for a mapping with user-defined keys. The entries keep their order. Invalid entries are reported and
+ * skipped.
+ */
 export function named<T>(
   name: ValueParser<string>,
   item: ValueParser<T>,
@@ -202,7 +217,7 @@ export function named<T>(
   };
 }
 
-/** A list. Invalid items are reported and skipped. */
+/** Creates a parser for a list. Invalid items are reported and skipped. */
 export function list<T>(item: ValueParser<T>, minCount = 0): ValueParser<readonly T[]> {
   const expected = `a list in which each item is ${item.expected}`;
   return {
@@ -218,8 +233,8 @@ export function list<T>(item: ValueParser<T>, minCount = 0): ValueParser<readonl
 }
 
 /**
- * A value with several notations. The node type (scalar, list or mapping) selects the parser, so that errors stay
- * specific.
+ * Creates a parser for a value that can be written in several forms. The YAML node type (scalar, list or mapping)
+ * selects one of `parsers`, so that an error message is about the form that the user wrote.
  */
 export function alternatives<T>(
   expected: string,
@@ -239,7 +254,7 @@ export function alternatives<T>(
   };
 }
 
-/** Applies `transform` to the parsed value. */
+/** Creates a parser that runs `parser` and then applies `transform` to the parsed value. */
 export function mapped<T, U>(parser: ValueParser<T>, transform: (value: T) => U): ValueParser<U> {
   return {
     ...parser,
@@ -250,7 +265,7 @@ export function mapped<T, U>(parser: ValueParser<T>, transform: (value: T) => U)
   };
 }
 
-/** A list that may also be written as a single value: `X` means `[X]`. */
+/** Creates a parser for a list that may also be written as a single value: `X` means `[X]`. */
 export function oneOrMore<T>(item: ValueParser<T>): ValueParser<readonly T[]> {
   const single = mapped(item, (value): readonly T[] => [value]);
   return alternatives(`${item.expected}, or a list of such values`, {

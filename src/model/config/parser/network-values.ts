@@ -10,7 +10,10 @@ export const address = scalar<Address>('an IP address such as 192.0.2.10', { typ
   return typeof raw.value === 'string' ? parseAddress(raw.value) : undefined;
 });
 
-/** IFNAMSIZ is 16 including the terminating NUL. The kernel rejects '/', ':' and whitespace (dev_valid_name). */
+/**
+ * Parses a network interface name of at most 15 characters (IFNAMSIZ is 16, including the terminating NUL). '/', ':'
+ * and whitespace are not allowed, because the kernel rejects them (dev_valid_name).
+ */
 export const interfaceName: ValueParser<string> = text(
   'an interface name such as eth1',
   /^(?!\.{1,2}$)[^\s/:\0]{1,15}$/,

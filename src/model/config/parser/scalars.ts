@@ -32,8 +32,9 @@ export function scalar<T>(
 }
 
 /**
- * Parses a string in which a literal `${` must be written as `$${`. An unescaped `${` is rejected. References are
- * expanded only in keys that hold secrets, so the text would otherwise be used literally without a warning.
+ * Creates a parser for a string. A literal `${` in the string must be written as `$${`, and an unescaped `${` is
+ * rejected. The reason is that references such as `${env:NAME}` are expanded only in keys that hold secrets. In any
+ * other key, a reference would silently be used as literal text.
  */
 export function text(expected: string, pattern: RegExp = /^/): ValueParser<string> {
   const json = pattern.source === '^' ? { type: 'string' } : { type: 'string', pattern: pattern.source };
@@ -72,7 +73,7 @@ export function integer(min: number, max: number): ValueParser<number> {
   );
 }
 
-/** Accepts one of the given strings. */
+/** Creates a parser that accepts only the given strings. */
 export function oneOf<const W extends string>(...choices: readonly W[]): ValueParser<W> {
   const expected = choices.length === 1 ? `'${choices[0]}'` : `one of ${choices.join(', ')}`;
   return {
@@ -90,7 +91,10 @@ export function oneOf<const W extends string>(...choices: readonly W[]): ValuePa
 export interface DurationLimits {
   readonly min: string;
   readonly max: string;
-  /** The value must be a multiple of this, because the protocol or the kernel has no finer resolution. */
+  /**
+   * The resolution of the duration. The duration must be a multiple of this step, because the protocol or the kernel
+   * has no finer resolution.
+   */
   readonly step?: string;
 }
 
@@ -119,7 +123,7 @@ export const share: ValueParser<number> = scalar(
   },
 );
 
-/** The name of a host, group, instance or service. */
+/** Parses the name of a host, group, VRRP instance or service. */
 export const name: ValueParser<string> = text('a name (letters, digits, . _ -)', /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/);
 
 export const absolutePath: ValueParser<string> = text('an absolute path', /^\/[^\0]*$/);

@@ -6,7 +6,10 @@ import { scalar, textOrNumber } from './scalars.ts';
 
 const REFERENCE = /^\$\{(env|file|cmd):([^}]+)\}$/;
 
-/** Accepts `${env:NAME}`, `${file:path}` or `${cmd:command line}` as the whole value, or the literal secret. */
+/**
+ * Parses a secret. The whole value is either a reference (`${env:NAME}`, `${file:path}` or `${cmd:command line}`) or
+ * the secret itself.
+ */
 export const secret = scalar<SecretSource>(
   'a secret: ${env:NAME}, ${file:path}, ${cmd:command} or a literal string',
   { type: 'string' },
@@ -25,7 +28,7 @@ export const secret = scalar<SecretSource>(
 const argumentList = list(textOrNumber, 1);
 const COMMAND = 'a command written as a list: the absolute path of a program, followed by its arguments';
 
-/** The absolute path of a program, followed by its arguments. No shell is involved. */
+/** Parses a command: the absolute path of a program, followed by its arguments. The command is run without a shell. */
 export const argv: ValueParser<Argv> = {
   ...mapped(argumentList, (value): Argv => value),
   expected: COMMAND,

@@ -1,6 +1,7 @@
 /**
  * Parses YAML text into a {@link Raw} tree. Handles syntax errors, tabs, duplicate or non-scalar keys, anchors, merge
- * keys, cycles, alias bombs and tags. Never throws: errors are returned as findings.
+ * keys, cycles, tags and alias bombs (aliases that expand to a huge number of values). Errors are returned in a list
+ * and are never thrown.
  */
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument, visit, type YAMLError } from 'yaml';
 import type { Finding, Position } from '../problem.ts';
@@ -31,7 +32,10 @@ interface ParseState {
   readonly lines: LineCounter;
   readonly anchors: ReadonlyMap<string, readonly Node[]>;
   readonly findings: Finding[];
-  /** Anchors that are currently being expanded. Reaching one of them again means that there is a cycle. */
+  /**
+   * The anchored nodes that are currently being expanded. If an alias refers to one of these nodes, the document has a
+   * cycle.
+   */
   readonly open: Set<Node>;
   values: number;
   aliased: number;
@@ -44,7 +48,10 @@ interface NodeLocation {
   readonly depth: number;
 }
 
-/** @returns a null root if nothing could be parsed. There may be findings even if the root is not null. */
+/**
+ * Parses YAML text, and returns the tree together with the problems found. The root is null if nothing could be parsed.
+ * There may be problems even if the root is not null.
+ */
 export function parseYamlDocument(
   text: string,
   dialect: YamlDialect = 'core',
@@ -114,7 +121,10 @@ function toSyntaxFinding(error: YAMLError, lines: LineCounter): Finding {
   };
 }
 
-/** Groups anchors by name, in document order. YAML allows an anchor name to be redefined. */
+/**
+ * Returns the nodes that have an anchor, grouped by anchor name and in document order. One name can have several nodes,
+ * because YAML allows an anchor name to be redefined.
+ */
 function collectAnchors(root: Node): ReadonlyMap<string, readonly Node[]> {
   const anchored: (Node & { readonly anchor: string })[] = [];
   visit(root, {
@@ -167,7 +177,10 @@ function convertNode(node: unknown, location: NodeLocation, state: ParseState): 
   return { kind: 'scalar', ...located, value: scalar, source: node.source ?? String(scalar ?? '') };
 }
 
-/** Counts one value and returns true if a limit is exceeded. The error is reported only once. */
+/**
+ * Counts one more value in the document, and returns true if the document now has too many values. The error is
+ * reported only once.
+ */
 function countValueAndCheckLimit(location: NodeLocation, state: ParseState): boolean {
   state.values++;
   if (state.open.size > 0) state.aliased++;
@@ -183,7 +196,7 @@ function createNullScalar(location: NodeLocation): Raw {
   return { kind: 'scalar', path: location.path, keyPosition: location.keyPosition, position, value: null, source: '' };
 }
 
-/** Expands an alias. The values keep the line and column of the anchor, but get the key path of the alias. */
+/** Expands a YAML alias. The resulting values have the line and column of the anchor, but the key path of the alias. */
 function resolveAlias(alias: Node, anchor: string, location: NodeLocation, state: ParseState): Raw | null {
   const target = state.anchors.get(anchor)?.findLast((node) => getOffset(node) < getOffset(alias));
   if (target === undefined)

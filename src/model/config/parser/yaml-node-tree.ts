@@ -8,14 +8,14 @@ interface NodeSource {
   /** The key path, such as `services.http.checks[0]`. */
   readonly path: string;
   readonly position: Position;
-  /** Position of the key of this value; null for list items and the root. */
+  /** The position of the mapping key to which this value belongs. null for list items and for the root. */
   readonly keyPosition: Position | null;
 }
 
 export interface RawScalar extends NodeSource {
   readonly kind: 'scalar';
   readonly value: string | number | boolean | null;
-  /** The source text, without quotes. */
+  /** The scalar as it is written in the file, without quotes. */
   readonly source: string;
 }
 
@@ -34,8 +34,8 @@ export type Raw = RawScalar | RawMap | RawList;
 export type PathStep = string | number;
 
 /**
- * Returns the node at the path `steps`, or its deepest existing ancestor. Index 0 of a scalar selects the scalar
- * itself, because `listen: X` means `listen: [X]`.
+ * Returns the node at the key path `steps`. If that node does not exist, returns its deepest existing ancestor. Index 0
+ * of a scalar selects the scalar itself, because `listen: X` means `listen: [X]`.
  */
 export function findClosestNode(root: Raw, steps: readonly PathStep[]): Raw {
   let node = root;

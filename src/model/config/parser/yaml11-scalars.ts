@@ -11,11 +11,14 @@ const DECIMAL = /^[-+]?(?:0|[1-9][0-9_]*)$/;
 /** Captures the sign, then the digits of a binary (0b…), octal (0…) or hexadecimal (0x…) number. */
 const OTHER_BASES = /^([-+]?)0(?:b([01_]+)|([0-7_]+)|x([0-9a-fA-F_]+))$/;
 const FLOAT = /^(?:[-+]?[0-9][0-9_]*\.[0-9_]*|\.[0-9][0-9_]*)(?:[eE][-+][0-9]+)?$/;
-/** Base 60: hours, minutes, seconds. */
+/** Matches a base 60 number, such as `1:30:00` (hours, minutes, seconds). */
 const BASE_60 = /^([-+]?)([0-9][0-9_]*(?::[0-5]?[0-9])+)(\.[0-9_]*)?$/;
 const INFINITE = /^([-+]?)\.(?:inf|Inf|INF)$/;
 
-/** @param source a plain scalar: no quotes, block indicator or tag */
+/**
+ * Converts a YAML 1.1 scalar to a string, number, boolean or null.
+ * @param source - a plain scalar, which has no quotes, block indicator or tag
+ */
 export function parseYaml11Scalar(source: string): string | number | boolean | null {
   if (NULL.test(source)) return null;
   if (TRUE.test(source)) return true;

@@ -2,7 +2,10 @@
 import { hashName } from '../name-hash.ts';
 import type { RawTopology } from '../schema/topology.ts';
 
-/** Automatic marks start high, to avoid the small numbers that people choose by hand. */
+/**
+ * The first firewall mark that is assigned automatically. It is a large number, to avoid the small numbers that people
+ * choose manually.
+ */
 const FIRST_AUTO_MARK = 0x4c000001;
 const AUTO_MARK_COUNT = 0x40000;
 
@@ -23,7 +26,7 @@ export function assignMarks(rawTopology: RawTopology): ReadonlyMap<string, numbe
   for (const name of automatic.sort()) {
     let mark = FIRST_AUTO_MARK + (hashName(name) % AUTO_MARK_COUNT);
     while (taken.has(mark) || isProbeMark(mark, rawTopology.ipvs.probe_marks)) {
-      // The loop ends because the range has more marks than there are services.
+      // Try the next mark. The loop always ends, because the range has more marks than there are services.
       mark = mark + 1 < FIRST_AUTO_MARK + AUTO_MARK_COUNT ? mark + 1 : FIRST_AUTO_MARK;
     }
     marks.set(name, mark);

@@ -1,4 +1,7 @@
-/** Resolves a raw health check into a CheckConfig, with timing defaults from `check_defaults`. */
+/**
+ * Converts a health check as written in the topology to a CheckConfig. Missing timing options are taken from
+ * `check_defaults`.
+ */
 import { resolveCheckKind } from '../check-kinds.ts';
 import type { CheckConfig, CheckTarget, CheckTiming } from '../health-check.ts';
 import type { RawCheck } from '../schema/health-check.ts';

@@ -1,4 +1,7 @@
-/** Resolves connection sync and IPVS settings, including defaults that depend on the rest of the topology. */
+/**
+ * Builds the connection sync and IPVS settings of the configuration, including defaults that depend on the rest of the
+ * topology.
+ */
 
 import { type Address, type Family, getFamily } from '../../address.ts';
 import type { ConnectionSyncConfig, IpvsConfig } from '../config.ts';
@@ -18,8 +21,8 @@ export function resolveConnectionSync(rawTopology: RawTopology): ConnectionSyncC
 const DEFAULT_SYNC_GROUPS: Readonly<Record<Family, Address>> = { 4: '224.0.0.81' as Address, 6: 'ff02::81' as Address };
 
 /**
- * Selects the address family for connection sync. The kernel sends IPv4 multicast only from an interface that has an
- * IPv4 address (ip_vs_sync.c, bind_mcastif_addr).
+ * Selects the address family for connection sync. The family depends on the addresses of the sync interface, because
+ * the kernel sends IPv4 multicast only from an interface that has an IPv4 address (ip_vs_sync.c, bind_mcastif_addr).
  */
 function selectSyncFamily({ sync, directors }: RawTopology): Family {
   const dips = directors.flatMap(([, { dip }]) => {
@@ -30,8 +33,9 @@ function selectSyncFamily({ sync, directors }: RawTopology): Family {
 }
 
 /**
- * The socket buffer size for the kernel's sync daemon, which runs at normal priority. The default buffer holds only 277
- * messages. With that buffer, a busy BACKUP loses messages and treats closed connections as open, which delays drains.
+ * The socket buffer size for the kernel's sync daemon. The daemon runs at normal CPU priority, and the kernel's default
+ * buffer holds only 277 messages. With the default buffer, a busy BACKUP therefore loses messages and treats closed
+ * connections as open, which delays drains.
  */
 const SYNC_SOCKET_BYTES = 4 * 1024 * 1024;
 

@@ -1,4 +1,7 @@
-/** Resolves the raw topology into a Config: follows references and applies defaults that depend on other keys. */
+/**
+ * Converts the parsed topology to a Config. It follows references between sections, and applies defaults that depend on
+ * other keys.
+ */
 import type { AlertsConfig, Config, DirectorConfig, RealserverConfig, SshConfig } from '../config.ts';
 import { resolveFilePath } from '../file-path.ts';
 import type { RawTopology } from '../schema/topology.ts';
@@ -9,7 +12,10 @@ import { resolveSecretPath } from './secret-source.ts';
 import { resolveServices } from './virtual-service.ts';
 import { resolveInstances, resolveSyncGroups } from './vrrp-instance.ts';
 
-/** Always returns a Config, but it is valid only if no error was reported. */
+/**
+ * Builds the Config from the parsed topology. A Config is always returned, but it is valid only if no error was
+ * reported through `context.report`.
+ */
 export function resolveConfig(context: ResolveContext): Config {
   const { rawTopology, base } = context;
   return {

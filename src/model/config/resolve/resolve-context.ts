@@ -1,7 +1,7 @@
 import type { ProblemReporter } from '../problem-reporter.ts';
 import type { RawTopology } from '../schema/topology.ts';
 
-/** The input that all resolvers share. */
+/** The shared input of the functions that convert the parsed topology to a Config. */
 export interface ResolveContext {
   readonly rawTopology: RawTopology;
   /** The folder that relative paths are resolved against. */

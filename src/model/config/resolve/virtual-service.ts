@@ -1,4 +1,7 @@
-/** Resolves virtual services: expands groups, assigns marks, and applies scheduler and failure defaults. */
+/**
+ * Builds the virtual services of the configuration. It expands realserver groups, assigns firewall marks, and applies
+ * the defaults for schedulers and failure handling.
+ */
 import { type Family, getFamily } from '../../address.ts';
 import { waitsForPersistentClients } from '../drain-policy.ts';
 import type { CheckConfig } from '../health-check.ts';
@@ -11,7 +14,9 @@ import type { ResolveContext } from './resolve-context.ts';
 export type RawService = RawTopology['services'][number][1];
 type RawRealserverEntry = NonNullable<RawService['realservers']>[number];
 
-/** Lookup tables that are built once, because a topology may have thousands of services. */
+/**
+ * Lookup tables for building the services. They are built only once, because a topology may have thousands of services.
+ */
 interface Lookups {
   readonly rawTopology: RawTopology;
   readonly realservers: ReadonlyMap<string, RawTopology['realservers'][number][1]>;
@@ -19,8 +24,9 @@ interface Lookups {
 }
 
 /**
- * The default fail-open threshold for a service without a sorry server. With a sorry server, fail-open is off by
- * default, because the sorry server can take the clients.
+ * The default fail-open threshold for a service without a sorry server. If this fraction of the realservers fails at
+ * once, the service keeps sending traffic to them. With a sorry server, fail-open is off by default, because the sorry
+ * server can serve the clients.
  */
 const DEFAULT_FAIL_OPEN_SHARE = 0.8;
 
@@ -35,8 +41,8 @@ export function resolveServices({ rawTopology }: ResolveContext): ServiceConfig[
 }
 
 /**
- * Only sh and mh have a fallback flag, which makes them choose another realserver if the hashed one is unavailable
- * (ip_vs_sh.c, ip_vs_mh.c).
+ * Whether the scheduler has a fallback flag. Only sh and mh have this flag. It makes the scheduler choose another
+ * realserver if the realserver selected by the hash is unavailable (ip_vs_sh.c, ip_vs_mh.c).
  */
 export function hasFallbackFlag(scheduler: string): boolean {
   return scheduler === 'sh' || scheduler === 'mh';
@@ -75,9 +81,10 @@ function resolveService(name: string, raw: RawService, mark: number | null, look
 }
 
 /**
- * Returns the default action for a failed realserver. The default is `remove` if weight 0 would harm clients. This is
- * the case with the dh scheduler, which refuses the clients. It is also the case with `drain.persistent: wait`, where
- * clients stay on the failed realserver.
+ * Returns the default action for a failed realserver. This is normally `quiesce` (set weight 0). It is `remove` in the
+ * two cases in which weight 0 would harm clients:
+ * - The dh scheduler refuses the clients of a realserver with weight 0.
+ * - With `drain.persistent: wait`, persistent clients stay on the failed realserver.
  */
 function getDefaultFailAction(service: RawService): ServiceConfig['onFail']['action'] {
   return service.scheduler.name === 'dh' || waitsForPersistentClients(service) ? 'remove' : 'quiesce';
@@ -90,7 +97,10 @@ function resolvePersistence(raw: RawService): ServiceConfig['persistence'] {
   return { timeoutMs: persistence.timeout, netmask: persistence.netmask ?? hostBits };
 }
 
-/** Expands groups into one entry per realserver. A later entry overrides an earlier one, key by key. */
+/**
+ * Returns one entry for each realserver of a service, with groups expanded to their members. If a realserver appears
+ * more than once, the keys that the later entry sets override those of the earlier entry.
+ */
 function expandRealserverEntries(raw: RawService, { rawTopology, groups }: Lookups): Map<string, RawRealserverEntry> {
   const entries = new Map<string, RawRealserverEntry>();
   for (const entry of listRealserverEntries(raw, rawTopology)) {
@@ -130,7 +140,8 @@ function resolveDestinations(raw: RawService, mark: number | null, lookups: Look
   const markPort = getMarkProbePort(raw, mark);
   return [...expandRealserverEntries(raw, lookups).values()].flatMap((entry) => {
     const realserver = realservers.get(entry.name);
-    // If the realserver has no address in this family, a validation rule reports it.
+    // Prefer the realserver's address in the address family of the service. If there is no such address, a validation
+    // rule reports the error.
     const address =
       realserver?.rip.find((candidate) => getFamily(candidate) === getServiceFamily(raw)) ?? realserver?.rip[0];
     if (realserver === undefined || address === undefined) return [];
@@ -138,7 +149,8 @@ function resolveDestinations(raw: RawService, mark: number | null, lookups: Look
       {
         name: entry.name,
         address,
-        // A firewall mark service has no port. Port 0 leaves the port of each packet unchanged.
+        // A firewall mark service has no port, so the destination port defaults to 0. Port 0 leaves the port of each
+        // packet unchanged.
         port: mark === null ? (entry.port ?? null) : (entry.port ?? 0),
         weight: entry.weight ?? realserver.weight,
         upperThreshold: entry.upper_threshold ?? 0,

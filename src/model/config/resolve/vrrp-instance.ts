@@ -1,4 +1,7 @@
-/** Resolves VRRP instances and sync groups: the directors, their interfaces and source addresses, and the trackers. */
+/**
+ * Builds the VRRP instances and sync groups of the configuration, including their directors, interfaces, source
+ * addresses and trackers.
+ */
 import { type Address, type Family, getFamily, parseAddress } from '../../address.ts';
 import type { PathStep } from '../parser/yaml-node-tree.ts';
 import type { RawTopology } from '../schema/topology.ts';
@@ -9,7 +12,10 @@ import { resolveSecretPath } from './secret-source.ts';
 
 export type RawInstance = RawTopology['vrrp'][number][1];
 
-/** The directors listed in `prefer` get the priorities 110, 100, 90 and so on, with a minimum of 1. */
+/**
+ * The VRRP priority of the first director in the `prefer` list. The following directors get 100, 90 and so on, with a
+ * minimum of 1.
+ */
 const FIRST_PRIORITY = 110;
 const PRIORITY_STEP = 10;
 
@@ -149,9 +155,9 @@ function resolveInterfaceAndSource(
 }
 
 /**
- * Selects the source address of advertisements: the first address in the instance's family. Returns null for IPv6
- * multicast, which is sent from the interface's link-local address (RFC 9568 section 5.1.2.1). The director looks up
- * that address itself.
+ * Selects the source address of advertisements: the first address in the instance's address family. Returns null for
+ * IPv6 multicast, because those advertisements are sent from the interface's link-local address (RFC 9568 section
+ * 5.1.2.1). The director looks up the link-local address itself.
  */
 function selectSource(addresses: readonly Address[], raw: RawInstance): Address | null {
   const family = getInstanceFamily(raw);

@@ -7,7 +7,7 @@ import { secret } from '../parser/secrets-and-commands.ts';
 
 const thresholds = list(integer(0, 65535));
 
-/** The two numbers of net.ipv4.vs.sync_threshold. */
+/** Parses the two numbers of the sysctl net.ipv4.vs.sync_threshold. */
 const threshold: ValueParser<readonly [number, number]> = {
   ...thresholds,
   expected:
@@ -82,7 +82,10 @@ export const sync = record('connection sync settings', {
   ),
 });
 
-/** The kernel stores these timeouts in whole seconds. */
+/**
+ * Parses an IPVS connection timeout. It must be a whole number of seconds, because the kernel stores the timeout in
+ * seconds.
+ */
 const kernelTimeout = duration({ min: '1s', max: '24d', step: '1s' });
 const vsSysctl = text('the name of a sysctl under net.ipv4.vs (such as expire_nodest_conn)', /^[a-z][a-z0-9_]*$/);
 

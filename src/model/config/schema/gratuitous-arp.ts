@@ -1,4 +1,4 @@
-/** Schema of `vrrp.*.garp`. */
+/** Schema of the gratuitous ARP settings of a VRRP instance (`vrrp.*.garp`). */
 
 import { defaulted, record } from '../parser/combinators.ts';
 import { duration, integer } from '../parser/scalars.ts';

@@ -154,7 +154,10 @@ const kinds = {
   }),
 } satisfies Record<CheckKind['kind'], unknown>;
 
-/** `expect` uses the same notation as the payload: text or hex. */
+/**
+ * Builds the parser for a UDP check. The expected reply (`expect`) must use the same notation as the payload: either
+ * text or hex.
+ */
 function buildUdpCheckParser() {
   const description =
     'For a UDP check: the bytes that the reply must start with, in the same notation (text or hex) as the payload.';
@@ -191,7 +194,7 @@ function portOrTrue(): ValueParser<number | true> {
 type Kinds = typeof kinds;
 export type RawCheck = { [K in keyof Kinds]: { readonly kind: K } & Parsed<Kinds[K]> }[keyof Kinds];
 
-/** Kinds that need no argument and can be written as a single word. */
+/** The kinds of check that need no argument, and can therefore be written as a single word. */
 const BARE_KINDS = ['tcp', 'ping', 'smtp'] as const;
 const KINDS = Object.keys(kinds) as (keyof Kinds)[];
 const EXPECTED = `a check: { KIND: argument, … }, where KIND is one of ${KINDS.join(', ')}; or just one of the words ${BARE_KINDS.join(', ')}`;

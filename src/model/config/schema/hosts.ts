@@ -1,4 +1,4 @@
-/** Schema of `ssh`, `directors`, `realservers` and `groups`. */
+/** Schema of the topology sections `ssh`, `directors`, `realservers` and `groups`. */
 
 import {
   alternatives,

@@ -19,7 +19,8 @@ export const line = text('text without line breaks', /^[^\r\n\0]*$/);
 export const hostName = text('a host name', /^[A-Za-z0-9_.:[\]-]+$/);
 
 /**
- * The pattern is compiled without the `u` flag, which is closest to the syntax that nginx and keepalived users know.
+ * Parses a regular expression. It is compiled without JavaScript's `u` flag, because the syntax without that flag is
+ * closest to the syntax of nginx and keepalived.
  */
 const pattern = scalar<string>('a regular expression', { type: 'string', format: 'regex' }, (raw) => {
   if (typeof raw.value !== 'string') return undefined;

@@ -1,4 +1,4 @@
-/** Schema of `metrics`. */
+/** Schema of the topology section `metrics`. */
 
 import { optional, record } from '../parser/combinators.ts';
 import { interfaceName, port } from '../parser/network-values.ts';

@@ -43,7 +43,10 @@ export const fwmark = scalar<number | 'auto'>(
   },
 );
 
-/** The kernel stores the persistence timeout in whole seconds. */
+/**
+ * Parses the persistence timeout. It must be a whole number of seconds, because the kernel stores the timeout in
+ * seconds.
+ */
 const persistenceTime = duration({ min: '1s', max: '31d', step: '1s' });
 
 interface RawPersistence {

@@ -1,4 +1,4 @@
-/** Schema of `scripts`. */
+/** Schema of the topology section `scripts`, which defines the scripts that VRRP instances can track. */
 
 import { defaulted, optional, record, required } from '../parser/combinators.ts';
 import { duration, flag, integer, oneOf, text } from '../parser/scalars.ts';
@@ -7,8 +7,8 @@ import { argv } from '../parser/secrets-and-commands.ts';
 export const userName = text('a user name', /^[a-z_][a-z0-9_-]{0,31}$/);
 
 /**
- * The weight of a tracker. The range is the same as in keepalived, and is enough to move a priority anywhere within
- * 1–254.
+ * Parses the weight of a VRRP tracker. The range is the same as in keepalived, and is large enough to move a priority
+ * to any value from 1 to 254.
  */
 export const trackerWeight = integer(-253, 253);
 

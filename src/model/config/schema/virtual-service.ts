@@ -1,4 +1,4 @@
-/** Schema of `services`. */
+/** Schema of the topology section `services`. */
 
 import { defaulted, list, oneOrMore, optional, record, required } from '../parser/combinators.ts';
 import { listener, port } from '../parser/network-values.ts';

@@ -1,4 +1,4 @@
-/** Schema of `vrrp` and `sync_groups`. */
+/** Schema of the topology sections `vrrp` and `sync_groups`. */
 
 import {
   alternatives,

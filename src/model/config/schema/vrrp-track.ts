@@ -1,4 +1,4 @@
-/** Schema of `vrrp.*.track`. */
+/** Schema of the trackers of a VRRP instance (`vrrp.*.track`). */
 
 import { alternatives, defaulted, list, mapped, optional, record, required } from '../parser/combinators.ts';
 import { interfaceName } from '../parser/network-values.ts';

@@ -12,7 +12,7 @@ function checkServiceFamily({ config, report }: RuleContext): void {
     const index = listen.findIndex(
       (listener) => first !== undefined && getFamily(listener.address) !== getFamily(first.address),
     );
-    // Another rule reports mixed families in a service with a firewall mark.
+    // Skip services with a firewall mark, because another rule reports mixed address families in those services.
     if (index === -1 || mark !== null) continue;
     report(['services', name, 'listen', index], 'the service mixes IPv4 and IPv6 listeners', {
       expected: 'a separate service for each address family',
@@ -32,7 +32,10 @@ function checkLinkLocalListeners({ config, report }: RuleContext): void {
   }
 }
 
-/** The kernel rejects link-local destinations (ip_vs_ctl.c, __ip_vs_new_dest). */
+/**
+ * Reports realservers with a link-local address, because the kernel rejects link-local IPVS destinations (ip_vs_ctl.c,
+ * __ip_vs_new_dest).
+ */
 function checkLinkLocalRealservers({ config, report }: RuleContext): void {
   for (const { name, rips } of config.realservers) {
     for (const [index, rip] of rips.entries()) {
@@ -65,7 +68,10 @@ function checkGatewayAddresses({ config, report }: RuleContext): void {
   }
 }
 
-/** Realservers decapsulate IPv6 only on ip6tnl0, so GUE and GRE are not available for IPv6. */
+/**
+ * Reports IPv6 services that use a GUE or GRE tunnel. These tunnel types are not available for IPv6, because
+ * realservers decapsulate IPv6 packets only on the ip6tnl0 device.
+ */
 function checkIpv6TunnelType({ config, report }: RuleContext): void {
   for (const { name, mode, tunnel, listen } of config.services) {
     const isIpv6 = listen.some(({ address }) => getFamily(address) === 6);

@@ -9,13 +9,15 @@ import type { Rule, RuleContext } from './rule.ts';
 
 export interface VipAssignment {
   readonly vip: VipConfig;
-  /** The VRRP instance that holds the VIP, or null for a static VIP of a director. */
+  /** The VRRP instance to which the VIP belongs, or null for a static VIP of a director. */
   readonly instance: string | null;
   readonly director: string | null;
   readonly steps: readonly PathStep[];
 }
 
-/** Lists all VIPs with the director or instance that holds them: static VIPs first, then those of the instances. */
+/**
+ * Lists all VIPs, each with the director or VRRP instance to which it belongs. The static VIPs of directors come first.
+ */
 export function listVipAssignments(config: Config): VipAssignment[] {
   const staticVips = config.directors.flatMap(({ name, vips }) =>
     vips.map((vip, index) => ({ vip, instance: null, director: name, steps: ['directors', name, 'vips', index] })),
@@ -69,7 +71,10 @@ function checkDuplicateHostAddresses({ config, report }: RuleContext): void {
   }
 }
 
-/** A VIP may be a director's own address only if that director has priority 255 (RFC 9568 section 8.3.2). */
+/**
+ * Reports a VIP that is also the address of a realserver or a director. As an exception, a VIP may be the own address
+ * of a director that has priority 255 (RFC 9568 section 8.3.2).
+ */
 function checkVipIsNotHostAddress({ config, report }: RuleContext): void {
   const rips = new Map(
     config.realservers.flatMap((realserver) => realserver.rips.map((rip) => [rip, realserver.name] as const)),
@@ -104,7 +109,10 @@ function checkListenersUseVips({ config, report }: RuleContext): void {
   }
 }
 
-/** IPv6 addresses have no label or broadcast address, and the kernel derives their scope (net/ipv6/addrconf.c). */
+/**
+ * Reports IPv6 VIPs that set a label, a broadcast address or a scope. IPv6 addresses have no label or broadcast
+ * address, and the kernel derives the scope from the address (net/ipv6/addrconf.c).
+ */
 function checkIpv6VipSettings({ config, report }: RuleContext): void {
   for (const { vip, steps } of listVipAssignments(config)) {
     if (getFamily(vip.address) === 4) continue;
@@ -118,8 +126,9 @@ function checkIpv6VipSettings({ config, report }: RuleContext): void {
 }
 
 /**
- * Checks that the VIPs fit in one advertisement packet. The address count field is one byte (RFC 9568 section 5.2.5),
- * and the 1,452 available bytes hold at most 90 IPv6 addresses.
+ * Checks that the VIPs of an instance fit in one advertisement packet. The limit for IPv4 is 255, because the address
+ * count field is one byte (RFC 9568 section 5.2.5). The limit for IPv6 is 90, because only 1,452 bytes are available
+ * for addresses.
  */
 function checkAdvertisedVips({ config, report }: RuleContext): void {
   for (const { name, family, vips } of config.instances) {

@@ -1,14 +1,16 @@
 /**
- * Simulates the VRRP election of an instance or sync group when trackers fail. A failed tracker always lowers the
- * priority by the absolute value of its weight. A positive weight is added only while the tracker is up, and a negative
- * weight only while it is down. The simulation therefore does not try every combination of trackers. It only finds the
- * possible sums of their weights, of which there are at most 254.
+ * Simulates the VRRP election of an instance or sync group when trackers fail.
+ *
+ * A positive weight is added only while the tracker is up, and a negative weight only while the tracker is down. A
+ * failed tracker thus always lowers the priority by the absolute value of its weight. The simulation therefore does not
+ * need to try every combination of trackers. It only finds the possible sums of their weights, and there are at most
+ * 254 such sums.
  */
 import { addTrackerWeights, clampPriority, OWNER_PRIORITY } from '../vrrp-priority.ts';
 
 export interface Candidate {
   readonly director: string;
-  /** The configured priorities, one for each instance of the sync group. */
+  /** The director's configured priorities, one for each instance of the sync group. */
   readonly priorities: readonly number[];
 }
 
@@ -22,8 +24,8 @@ export interface Election {
    */
   readonly member: number;
   /**
-   * How much priority the MASTER can lose without falling below the healthy challenger. Infinity if the MASTER can
-   * never fall below the challenger.
+   * How much priority the MASTER can lose without falling below the challenger, which is the healthy director that
+   * would take over first. Infinity if the MASTER can never fall below the challenger.
    */
   readonly margin: number;
 }
@@ -40,7 +42,10 @@ export function sumPositiveWeights(trackers: readonly Weight[]): number {
   );
 }
 
-/** Pairs the MASTER with the challenger that would take over first. Returns undefined if there are no challengers. */
+/**
+ * Finds the director among `challengers` that would be the first to take over from the MASTER. Returns undefined if
+ * `challengers` is empty.
+ */
 export function simulateElection(
   master: Candidate,
   challengers: readonly Candidate[],
@@ -57,8 +62,8 @@ export function simulateElection(
 }
 
 /**
- * Computes how much priority the MASTER can lose without a failover. A tie causes no failover: with equal priorities,
- * the current MASTER stays (RFC 9568 section 6.4.2).
+ * Computes how much priority the MASTER can lose without a failover. Equal priorities cause no failover, because the
+ * current MASTER then keeps its role (RFC 9568 section 6.4.2).
  */
 function computeMargin(base: number, challengerBase: number, bonus: number): number {
   const challenger = clampPriority(challengerBase + bonus);
@@ -66,8 +71,8 @@ function computeMargin(base: number, challengerBase: number, bonus: number): num
 }
 
 /**
- * Whether positive weights raise the priorities of both healthy directors to the maximum of 254. Their configured order
- * then has no effect.
+ * Whether positive tracker weights raise both the MASTER and its challenger to the maximum priority of 254 while both
+ * are healthy. The difference between their configured priorities then has no effect.
  */
 export function isTiedByClamping({ master, challenger, member }: Election, trackers: readonly Weight[]): boolean {
   const bonus = sumPositiveWeights(trackers);
@@ -75,7 +80,8 @@ export function isTiedByClamping({ master, challenger, member }: Election, track
     ({ priorities }) => (priorities[member] ?? 0) + bonus,
   ) as [number, number];
   if (master.priorities[member] === OWNER_PRIORITY) return false;
-  // Also covers a challenger that reaches exactly 254 while the MASTER is clamped to 254.
+  // The second condition covers the case in which the challenger reaches exactly 254 and the MASTER's higher priority
+  // is limited to 254.
   return (
     challengerSum > clampPriority(challengerSum) ||
     (masterSum !== challengerSum && clampPriority(masterSum) === clampPriority(challengerSum))
@@ -83,9 +89,9 @@ export function isTiedByClamping({ master, challenger, member }: Election, track
 }
 
 /**
- * Finds other trackers that cause a failover if they fail together with `candidate`, but not if they fail without it.
- * The returned set may be empty.
- * @returns undefined if the failure of `candidate` never makes the difference
+ * Finds a set of other trackers whose failure causes a failover only if the tracker `candidate` also fails. The set may
+ * be empty.
+ * @returns undefined if there is no such set, so that the failure of `candidate` never decides a failover
  */
 export function findFailoverCombination<T extends Weight>(
   candidate: T,

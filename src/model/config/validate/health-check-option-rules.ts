@@ -4,7 +4,10 @@ import type { CheckConfig } from '../health-check.ts';
 
 type CheckProblem = readonly [message: string, expected: string];
 
-/** @param realserver - the address to probe unless the check specifies another one */
+/**
+ * Returns a problem if the target options of a check, such as its address or port, are invalid for that check.
+ * @param realserver - the address that is probed unless the check specifies another address
+ */
 export function findTargetProblem({ kind, target }: CheckConfig, realserver: Address): CheckProblem | undefined {
   const { address, port, from, mark } = target;
   const listSetKeys = (keys: Readonly<Record<string, boolean>>): string =>
@@ -45,7 +48,7 @@ export function findTargetProblem({ kind, target }: CheckConfig, realserver: Add
   ];
 }
 
-/** Rejects an `expect` value that an A or AAAA record can never contain. */
+/** Returns a problem if a DNS check expects a value (`expect`) that an A or AAAA record can never contain. */
 export function findDnsExpectProblem(check: CheckConfig): CheckProblem | undefined {
   if (check.kind !== 'dns' || check.expect === null || (check.type !== 'A' && check.type !== 'AAAA')) return undefined;
   const family = check.type === 'A' ? 4 : 6;

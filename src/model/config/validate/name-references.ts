@@ -1,6 +1,6 @@
 /**
- * Checks names that refer to other sections of the topology. The check runs on the raw tree, so that an invalid value
- * and an unknown name in the same entry are both reported.
+ * Checks names that refer to other sections of the topology. The check runs on the unvalidated YAML tree. If one entry
+ * has both an invalid value and an unknown name, both errors can therefore be reported.
  */
 
 import { createNodeError, findClosestNode, listSectionNames, type Raw } from '../parser/yaml-node-tree.ts';
@@ -13,10 +13,10 @@ interface Reference {
    * is a mapping, its `name` value is checked.
    */
   readonly path: readonly string[];
-  /** The sections that may define the name. */
+  /** The topology sections in which the referenced name may be defined. */
   readonly sections: readonly string[];
   readonly noun: string;
-  /** Set if the names are the keys of a mapping instead of list items. */
+  /** True if the referenced names are the keys of a mapping instead of the items of a list. */
   readonly keys?: true;
 }
 
@@ -43,8 +43,8 @@ export function findNameErrors(root: Raw): Finding[] {
 }
 
 /**
- * Whether the section is missing but a key with a similar name exists. That typo has already been reported, so
- * references to names in the section are not reported as additional errors.
+ * Whether a topology section is missing, but a top-level key with a similar name exists. Such a typing error has
+ * already been reported, so references to names in the missing section are not reported as additional errors.
  */
 function isMisspelt(section: string, root: Raw): boolean {
   return root.kind === 'map' && !root.entries.has(section) && suggestName(section, root.entries.keys()) !== null;

@@ -60,8 +60,8 @@ function checkReturnPath(
 }
 
 /**
- * Whether the VIP and the gateway are always on the same director. A director's own address is a valid gateway for its
- * static VIPs.
+ * Whether the service's VIP (`outside`) and the realservers' gateway address (`via`) are always on the same director.
+ * For a static VIP, an own address of the same director also meets this condition.
  */
 function staysOnSameDirector(
   config: Config,
@@ -101,9 +101,9 @@ function checkNatSorryServer({ config, report }: RuleContext): void {
 }
 
 /**
- * Reports SCTP services in NAT mode. SCTP looks up its route before it chooses a source address (net/sctp/protocol.c,
- * sctp_v4_get_dst). The policy routing rule for packets from the RIP therefore does not match, and replies bypass the
- * director. In tests, the client then aborts the connection.
+ * Reports SCTP services in NAT mode. On the realserver, SCTP looks up the route before it chooses a source address
+ * (net/sctp/protocol.c, sctp_v4_get_dst). The policy routing rule for packets from the RIP therefore does not match,
+ * and replies bypass the director. In tests, the client then aborts the connection.
  */
 function checkSctpWithNat({ config, report }: RuleContext): void {
   for (const { name, mode, listen } of config.services) {

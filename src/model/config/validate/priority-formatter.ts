@@ -3,7 +3,10 @@ import { clampPriority, OWNER_PRIORITY } from '../vrrp-priority.ts';
 import type { Election } from './election-simulation.ts';
 import type { Tracker } from './tracker-rules.ts';
 
-/** With more trackers than this, only their total is shown. */
+/**
+ * The maximum number of tracker weights that a message lists individually. With more trackers, the message shows only
+ * the sum of their weights.
+ */
 const MAX_LISTED_TERMS = 4;
 
 export class PriorityFormatter {
@@ -11,7 +14,10 @@ export class PriorityFormatter {
   readonly #bonus: number;
   readonly #instanceSuffix: string;
 
-  /** @param member - the sync group member that the message is about; null for an ungrouped instance */
+  /**
+   * Creates a formatter for one simulated election.
+   * @param member - the sync group member that the message is about; null for an instance that is not in a sync group
+   */
   constructor(election: Election, bonus: number, member: string | null) {
     this.#election = election;
     this.#bonus = bonus;
@@ -39,7 +45,7 @@ export class PriorityFormatter {
     return `when ${events} on ${master.director}, its priority is ${this.#formatHealthyPriority(base)}${terms} = ${result}`;
   }
 
-  /** Explains that the priority limit of 254 gives both directors the same priority. */
+  /** Formats a text that explains that both directors have the same priority, because priorities are limited to 254. */
   get tie(): string {
     const { master, challenger, member } = this.#election;
     const [masterText, challengerText] = [master, challenger].map(({ director, priorities }) => {
@@ -49,7 +55,7 @@ export class PriorityFormatter {
     return `while all trackers are up, ${masterText} and ${challengerText}${this.#instanceSuffix}, so neither is preferred`;
   }
 
-  /** Formats the priority while all trackers are up. */
+  /** Formats the priority that a director has while all its trackers are up. */
   #formatHealthyPriority(base: number): string {
     const sum = base + this.#bonus;
     return base === OWNER_PRIORITY || sum === clampPriority(sum)

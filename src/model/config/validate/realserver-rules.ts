@@ -45,7 +45,10 @@ function checkDestinations(context: RuleContext): void {
   }
 }
 
-/** DR and TUN forward the packet unchanged, so they cannot translate the port. */
+/**
+ * Reports a realserver port that differs from the listener's port in DR or TUN mode. These modes forward the packet
+ * unchanged, so they cannot translate the port.
+ */
 function checkDestinationPort(
   { name, mode, mark, listen }: ServiceConfig,
   { name: realserver, port }: DestinationConfig,
@@ -68,7 +71,7 @@ function checkDestinationFamily(
   { name: realserver, address }: DestinationConfig,
   context: RuleContext,
 ): void {
-  // Another rule reports services that mix IPv4 and IPv6.
+  // Skip a service whose listeners mix IPv4 and IPv6, because another rule reports that error.
   const mismatch = listen.find((listener) => getFamily(listener.address) !== getFamily(address));
   if (mismatch === undefined || new Set(listen.map((listener) => getFamily(listener.address))).size > 1) return;
   const message = `realserver ${realserver} (${address}) is not in the same address family as ${mismatch.address}`;
@@ -93,7 +96,9 @@ interface LocatedCheck {
   readonly destination: DestinationConfig;
 }
 
-/** Lists each check of each realserver in the service, with the key path at which it is defined. */
+/**
+ * Lists each health check of each realserver in the service, together with the key path at which the check is defined.
+ */
 export function listLocatedChecks(context: RuleContext, { name, realservers }: ServiceConfig): LocatedCheck[] {
   const serviceCheckCount = context.rawTopology.services.find(([service]) => service === name)?.[1].checks.length ?? 0;
   return realservers.flatMap((destination) =>
@@ -108,7 +113,10 @@ export function listLocatedChecks(context: RuleContext, { name, realservers }: S
   );
 }
 
-/** Reports each problem once per check definition, even if the check applies to many realservers. */
+/**
+ * Validates the health checks of all services. Each problem is reported once per check definition, even if the check
+ * applies to many realservers.
+ */
 function checkHealthChecks(context: RuleContext): void {
   for (const service of context.config.services) {
     const reported = new Set<string>();

@@ -16,7 +16,7 @@ export interface Rule {
    * report false problems.
    */
   readonly requires: readonly string[];
-  /** If set, references to undefined names in those sections also prevent the rule from running. */
+  /** If true, the rule also does not run when a section listed in `requires` refers to an undefined name. */
   readonly requiresValidNames?: true;
   readonly check: (context: RuleContext) => void;
 }

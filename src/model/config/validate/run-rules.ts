@@ -36,7 +36,7 @@ const RULES: readonly Rule[] = [
   ...ALERT_RULES,
 ];
 
-/** Findings from the earlier passes: invalid values and undefined names. */
+/** The problems that were found before the validation rules run: invalid values and undefined names. */
 export interface EarlierFindings {
   readonly values: readonly Finding[];
   readonly names: readonly Finding[];
@@ -52,8 +52,8 @@ export function runValidationRules(context: RuleContext, earlier: EarlierFinding
 }
 
 /**
- * Returns the key paths that a finding makes invalid. For a misspelled section name, this includes the section that was
- * meant.
+ * Returns the key paths that are invalid because of an error. If the error is a misspelled section name, the result
+ * also includes the correctly spelled section.
  */
 function listInvalidPaths({ path, suggestion }: Finding): string[][] {
   const steps = path.split(/[.[]/);
@@ -61,8 +61,8 @@ function listInvalidPaths({ path, suggestion }: Finding): string[][] {
 }
 
 /**
- * Suppresses reports about an entry (such as `services.http`) that already has errors, because it may be only partly
- * parsed.
+ * Wraps `report` so that it ignores problems in a topology entry (such as `services.http`) that already has errors.
+ * Such an entry may be only partly parsed, so further problems could be false.
  */
 function skipInvalidEntries(report: ProblemReporter, invalidPaths: readonly (readonly string[])[]): ProblemReporter {
   return (steps, message, hint) => {

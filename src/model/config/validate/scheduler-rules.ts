@@ -21,8 +21,9 @@ function checkSchedulerFlags({ rawTopology, report }: RuleContext): void {
 }
 
 /**
- * Checks for hash schedulers that refuse clients of a realserver with weight 0. In tests, sh and mh without fallback
- * refuse the clients that hash to such a realserver. dh refuses all clients of a destination address that hashes to it.
+ * Reports hash schedulers that refuse the clients of a realserver with weight 0. In tests, sh and mh without the
+ * fallback flag refuse the clients that hash to such a realserver. dh refuses all clients of a destination address that
+ * hashes to such a realserver.
  */
 function checkQuiesceWithoutFallback({ config, root, report }: RuleContext): void {
   for (const service of config.services) {
@@ -41,8 +42,9 @@ function checkQuiesceWithoutFallback({ config, root, report }: RuleContext): voi
 }
 
 /**
- * Checks the combination of `quiesce` and `drain.persistent: wait`, which sets expire_quiescent_template to 0. In
- * tests, new connections of persistent clients then still go to a realserver with weight 0.
+ * Reports services that combine the failure action `quiesce` (weight 0) with `drain.persistent: wait`. The `wait`
+ * setting sets expire_quiescent_template to 0. In tests, new connections of persistent clients then still go to the
+ * failed realserver.
  */
 function checkQuiesceWithPersistence({ config, report }: RuleContext): void {
   for (const service of config.services) {
@@ -56,8 +58,8 @@ function checkQuiesceWithPersistence({ config, report }: RuleContext): void {
 }
 
 /**
- * During the delay set in `on_fail.after`, the realserver has weight 0. This causes the same problems as the `quiesce`
- * action.
+ * Reports services in which the delay set in `on_fail.after` has no effect or harms clients. During this delay, the
+ * failed realserver has weight 0, which causes the same problems as the `quiesce` action.
  */
 function checkRemovalDelay({ config, report }: RuleContext): void {
   for (const service of config.services) {
@@ -103,8 +105,8 @@ function warnAboutHashWithPersistence({ config, report }: RuleContext): void {
 }
 
 /**
- * All persistent services must have the same `drain.persistent` setting, because net.ipv4.vs.expire_quiescent_template
- * applies to the whole director.
+ * Checks that all persistent services have the same `drain.persistent` setting. This is required because the sysctl
+ * net.ipv4.vs.expire_quiescent_template applies to the whole director.
  */
 function checkPersistentDrainModes({ config, report }: RuleContext): void {
   const persistent = config.services.filter(({ persistence }) => persistence !== null);

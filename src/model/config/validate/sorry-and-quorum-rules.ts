@@ -41,7 +41,10 @@ function checkSorryServers(context: RuleContext): void {
 
 type SorryHost = Extract<ServiceConfig['sorry'], { kind: 'host' }>;
 
-/** A check without a port uses the sorry server's port or the listeners' ports, so one of them must be set. */
+/**
+ * Reports health checks of the sorry server that have no port to probe. A check without its own port uses the port of
+ * the sorry server or of the listeners, so at least one of these ports must be set.
+ */
 function checkSorryCheckPorts(
   { name, listen }: ServiceConfig,
   { port, checks }: SorryHost,
@@ -59,7 +62,7 @@ function warnAboutUnreachableQuorum({ config, report }: RuleContext): void {
   for (const { name, realservers, quorum } of config.services) {
     const weight = realservers.reduce((sum, realserver) => sum + realserver.weight, 0);
     const needed = quorum.weight + quorum.hysteresis;
-    // Another rule reports a service whose realservers all have weight 0.
+    // Skip a service whose realservers all have weight 0, because another rule reports that case.
     if (weight === 0 || weight >= needed) continue;
     const regained = quorum.hysteresis === 0 ? `${needed}` : `${quorum.weight} + ${quorum.hysteresis}`;
     const message = `a lost quorum can never be regained: regaining the quorum needs a total weight of ${regained}, but all realservers together have only ${weight}`;

@@ -4,7 +4,10 @@ import type { InstanceConfig } from '../vrrp-instance.ts';
 import type { Rule, RuleContext } from './rule.ts';
 import { listTrackers } from './tracker-rules.ts';
 
-/** All members are MASTER on the same director, so they must list the same directors and prefer the same one. */
+/**
+ * Checks that the members of each sync group list the same directors and prefer the same director. This is required
+ * because all members are always MASTER on the same director.
+ */
 function checkSyncGroups({ config, report }: RuleContext): void {
   const groupByInstance = new Map<string, string>();
   for (const { name, members } of config.syncGroups) {
@@ -58,7 +61,10 @@ function checkMemberPreemption(group: string, members: readonly InstanceConfig[]
   });
 }
 
-/** A tracker's weight applies to the whole group, so all members must give it the same weight. */
+/**
+ * Checks that all members of a sync group give a shared tracker the same weight, because the weight applies to the
+ * whole group.
+ */
 function checkMemberWeights(members: readonly InstanceConfig[], config: Config, report: RuleContext['report']): void {
   const seen = new Map<string, { readonly weight: number; readonly instance: string }>();
   for (const instance of members) {

@@ -107,7 +107,7 @@ function checkNeverDown(
 }
 
 /**
- * Warns about tracking a service that has `only_when_master`. A director that is no longer MASTER stops checking the
+ * Warns about tracking a service that has `only_when_master`. A director that is no longer MASTER stops checking such a
  * service, so the tracker's state becomes outdated.
  */
 function warnAboutMasterOnlyService(
@@ -121,8 +121,9 @@ function warnAboutMasterOnlyService(
 }
 
 /**
- * The interface that an instance runs on is always tracked. In a sync group, the interfaces of the other members are
- * always tracked too.
+ * Reports a non-zero weight on a tracked interface that the VRRP instance itself runs on. The weight has no effect,
+ * because a failure of that interface always puts the instance into FAULT. The same applies to the interfaces of the
+ * other members of a sync group.
  */
 function checkTrackedVrrpInterfaces({ config, report }: RuleContext): void {
   for (const instance of config.instances) {

@@ -19,7 +19,7 @@ import { PriorityFormatter } from './priority-formatter.ts';
 import type { Rule, RuleContext } from './rule.ts';
 import { explainAlwaysDown, listTrackers, type Tracker } from './tracker-rules.ts';
 
-/** Instances that fail over together, with their trackers. */
+/** VRRP instances that fail over together, with their trackers. This is either a sync group or a single instance. */
 interface FailoverUnit {
   readonly members: readonly InstanceConfig[];
   /** The sync group name, or null for an ungrouped instance. */
@@ -70,8 +70,8 @@ function checkTrackerWeights({ config, report }: RuleContext): void {
   for (const unit of listFailoverUnits(config)) {
     const { candidates, trackers, members } = unit;
     const [preferred] = candidates;
-    // Skip these cases. The priorities of peers that lvsctl does not manage are unknown. Another rule reports sync
-    // group members that have different directors.
+    // Skip the cases that cannot be simulated. If lvsctl does not manage the peers, their priorities are unknown. If
+    // the members of a sync group have different directors, another rule reports that error.
     if (preferred === undefined || members.some(hasOnlyUnmanagedPeers) || !haveSameDirectors(members)) continue;
     if (candidates.length === 1) {
       for (const { label, steps } of trackers) {

@@ -2,8 +2,8 @@
 import type { Rule, RuleContext } from './rule.ts';
 
 /**
- * A realserver has one GRE device per address. The device accepts either packets with a checksum or packets without
- * one, but not both.
+ * Reports services that use different GRE checksum settings for the same realserver. A realserver has one GRE device
+ * per address. The device accepts either packets with a checksum or packets without one, but not both.
  */
 function checkGreChecksums({ config, report }: RuleContext): void {
   const first = new Map<string, { readonly service: string; readonly checksum: boolean }>();

@@ -22,7 +22,10 @@ import type { Rule, RuleContext } from './rule.ts';
 
 type CheckProblem = readonly [message: string, expected: string];
 
-/** Reports one problem per check definition, even if the check applies to many realservers. */
+/**
+ * Validates the health checks that go through the VIP (`via: vip`). Reports one problem per check definition, even if
+ * the check applies to many realservers.
+ */
 function checkInPathChecks(context: RuleContext): void {
   const { config, report } = context;
   for (const service of config.services) {
@@ -51,7 +54,10 @@ function listSorryChecks({ name, sorry }: ServiceConfig): LocatedServerCheck[] {
   }));
 }
 
-/** A check must not use a reserved mark or the mark of a service, because IPVS would intercept the probe. */
+/**
+ * Returns a problem if a health check uses a firewall mark that is reserved for the agent or belongs to a service. IPVS
+ * would intercept a probe with such a mark.
+ */
 function findMarkProblem({ target: { mark } }: CheckConfig, { ipvs, services }: Config): CheckProblem | undefined {
   if (mark === null) return undefined;
   const { first, last } = getReservedMarks(ipvs);
@@ -126,8 +132,8 @@ function findInPathProblem(
 }
 
 /**
- * Checks that there are enough firewall marks and source ports for the checks with `via: vip`. Each path to a
- * realserver needs its own mark, and its own source ports on each listener.
+ * Checks that there are enough firewall marks and source ports for the health checks with `via: vip`. Each combination
+ * of realserver and forwarding method needs its own mark. It also needs its own source ports on each listener.
  */
 function checkProbeCapacity({ config, report }: RuleContext): void {
   const all = listInPathProbes(config.services);

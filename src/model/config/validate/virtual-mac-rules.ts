@@ -26,7 +26,10 @@ function checkVirtualMacSettings({ config, report }: RuleContext): void {
   }
 }
 
-/** If a VIP is also a director's own address, two interfaces would answer ARP for it with different MAC addresses. */
+/**
+ * Reports `virtual_mac` for a VIP that is also a director's own address. Two interfaces would answer ARP requests for
+ * that address, with different MAC addresses.
+ */
 function checkAddressOwners({ config, report }: RuleContext): void {
   const dips = new Set(config.directors.flatMap((director) => director.dips.map(({ address }) => address)));
   for (const { name, virtualMac, vips, extraVips } of config.instances) {
@@ -42,7 +45,10 @@ function checkAddressOwners({ config, report }: RuleContext): void {
   }
 }
 
-/** The virtual interface is named after VRID and family only, so two instances on one director can conflict. */
+/**
+ * Reports two instances on one director whose virtual MAC interfaces would have the same name. This can happen because
+ * the name depends only on the VRID and the address family.
+ */
 function checkInterfaceNameConflicts({ config, report }: RuleContext): void {
   const reported = new Set<string>();
   for (const { name: director } of config.directors) {
@@ -53,7 +59,7 @@ function checkInterfaceNameConflicts({ config, report }: RuleContext): void {
       if (!virtualMac.enabled || router === undefined) continue;
       const interfaceName = getVirtualInterfaceName(family, vrid);
       const other = seen.get(interfaceName);
-      // Another rule reports a duplicate VRID on the same interface.
+      // Skip two instances on the same interface, because another rule reports their duplicate VRID.
       if (other !== undefined && getRouterInterface(other, director) !== router.interface && !reported.has(name)) {
         const message = `the virtual MAC interface ${interfaceName} on ${director} is already used by instance ${other.name}`;
         report(['vrrp', name, 'vrid'], message, { expected: 'another VRID from 1 to 255' });

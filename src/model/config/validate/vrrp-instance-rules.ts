@@ -5,7 +5,10 @@ import type { ProblemHint } from '../problem-reporter.ts';
 import type { InstanceConfig } from '../vrrp-instance.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
-/** On one network segment, VRID and address family identify a virtual router (RFC 9568 section 5.2.3). */
+/**
+ * Reports instances that use the same VRID and address family on one network. These two values identify a virtual
+ * router, so the combination must be unique (RFC 9568 section 5.2.3).
+ */
 function checkDuplicateVrids({ config, report }: RuleContext): void {
   const seen = new Map<string, string>();
   for (const { name, vrid, family, speakers } of config.instances) {
@@ -24,7 +27,10 @@ function checkDuplicateVrids({ config, report }: RuleContext): void {
 
 type KeyReporter = (key: string, message: string, hint?: ProblemHint) => void;
 
-/** The interval field holds centiseconds in 12 bits (RFC 9568 section 5.2.7). */
+/**
+ * The longest advertisement interval in VRRP version 3. The packet stores the interval as centiseconds in 12 bits (RFC
+ * 9568 section 5.2.7).
+ */
 const MAX_V3_INTERVAL_MS = 40_950;
 
 function checkVersionLimits(instance: InstanceConfig, reportKey: KeyReporter): void {

@@ -3,7 +3,10 @@ import type { CheckConfig, CheckTiming, HttpExpectation } from '../../../../mode
 import { type ConfNode, formatSeconds, includeIf, quoteWord } from './conf-syntax.ts';
 import type { UnsupportedSettings } from './unsupported-settings.ts';
 
-/** Builds the timing lines, omitting those that the checker inherits from its virtual_server. */
+/**
+ * Builds the timing lines of a checker, such as `delay_loop`. Omits the lines that the checker inherits from its
+ * virtual_server.
+ */
 export function buildTimingLines(timing: CheckTiming, inherited: CheckTiming | null = null): string[] {
   const lines = (checkTiming: CheckTiming) => [
     `delay_loop ${formatSeconds(checkTiming.intervalMs)}`,
@@ -20,11 +23,14 @@ export interface CheckerContext {
   readonly timing: CheckTiming;
   /** The port that the keepalived checker connects to by default. */
   readonly port: number;
-  /** The key path for reports, such as `services.http.checks`. */
+  /** The topology key to name when a setting cannot be exported, such as `services.http.checks`. */
   readonly path: string;
 }
 
-/** Returns an empty list if keepalived has no equivalent checker. */
+/**
+ * Builds the keepalived checker block for a health check. Returns an empty list if keepalived has no equivalent
+ * checker.
+ */
 export function buildCheckerBlock(
   check: CheckConfig,
   context: CheckerContext,

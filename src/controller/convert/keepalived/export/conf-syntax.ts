@@ -20,8 +20,8 @@ export function quoteWord(text: string): string {
 }
 
 /**
- * Quotes a command for keepalived, which splits at spaces except inside single quotes. Returns undefined if an argument
- * cannot be quoted.
+ * Quotes a command for keepalived.conf. keepalived splits a command at spaces, except inside single quotes. Returns
+ * undefined if an argument cannot be quoted.
  */
 export function quoteCommand(argv: readonly string[]): string | undefined {
   if (argv.some((candidate) => /['"\\\n]/.test(candidate) || candidate === '')) return undefined;

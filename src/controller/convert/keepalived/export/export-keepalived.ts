@@ -15,7 +15,8 @@ export interface ExportResult {
 }
 
 /**
- * @param config the configuration; its secrets must be resolved if they are to be written
+ * Converts the configuration to one keepalived.conf per director.
+ * @param config the configuration; if `secrets` is `shown`, its secret references must already be resolved
  * @param secrets whether to write passwords into the files
  */
 export function exportKeepalived(config: Config, secrets: 'shown' | 'left out'): ExportResult {
@@ -55,7 +56,10 @@ function buildDirectorBlocks(
   ];
 }
 
-/** `lvs_sync_daemon` names no vrrp_instance, so that both sync daemons run on every director, as with lvsctl. */
+/**
+ * Builds the lines of `global_defs`. The `lvs_sync_daemon` line names no vrrp_instance, so that every director runs
+ * both the master and the backup sync daemon, as it does with lvsctl.
+ */
 function buildGlobalLines(
   { sync, ipvs, directors, services, instances }: Config,
   director: string,

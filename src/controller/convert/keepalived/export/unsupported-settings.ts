@@ -3,16 +3,16 @@ import type { Argv } from '../../../../model/config/vrrp-instance.ts';
 import { quoteCommand } from './conf-syntax.ts';
 
 export interface UnsupportedSetting {
-  /** The key path, such as `services.http.slow_start`. */
+  /** The topology key of the setting, such as `services.http.slow_start`. */
   readonly path: string;
-  /** The reason, and what keepalived does instead. */
+  /** Why the setting cannot be exported, and what keepalived does instead. */
   readonly why: string;
 }
 
 export class UnsupportedSettings {
   readonly #all = new Map<string, UnsupportedSetting>();
 
-  /** The settings without duplicates, in the order in which they were added. */
+  /** The unsupported settings collected so far, without duplicates, in the order in which they were added. */
   get all(): readonly UnsupportedSetting[] {
     return [...this.#all.values()];
   }

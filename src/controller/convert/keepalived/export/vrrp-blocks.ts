@@ -52,7 +52,10 @@ function buildNotifyLines(notify: NotifyConfig, path: string, unsupported: Unsup
   );
 }
 
-/** @param pass the password in plain text, or null to leave it out */
+/**
+ * Builds the `vrrp_instance` block of one director.
+ * @param pass the password in plain text, or null to leave it out
+ */
 export function buildInstanceBlock(
   instance: InstanceConfig,
   router: VrrpRouterConfig,

@@ -23,7 +23,7 @@ const MODES: Readonly<Record<string, Mode>> = {
   enforce: 'enforce',
 };
 
-/** Adds a note and returns undefined if the block has no usable key. */
+/** Parses an `auth_hmac` block. If the block has no usable key, adds an import note and returns undefined. */
 export function parseAuthHmac(statement: Statement, notes: ImportNotes): HmacSettings | undefined {
   const { at } = statement;
   const keys = new Map<string, string>();

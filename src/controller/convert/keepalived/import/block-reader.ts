@@ -11,7 +11,7 @@ import { splitCommand } from './tokenizer.ts';
 /** Maps a keyword to the function that converts its statement. */
 export type KeywordHandlers = Readonly<Record<string, (statement: Statement) => void>>;
 
-/** Maps a known but skipped keyword to the kind and text of its note. */
+/** Maps each keyword that the importer knows but skips to the kind and text of the note that the user sees. */
 export type SkippedKeywords = Readonly<Record<string, readonly [kind: ImportNote['kind'], why: string]>>;
 
 export function readBlock(
@@ -43,7 +43,10 @@ export function getBlockStatements({ block }: Statement): readonly Statement[] {
   return block ?? [];
 }
 
-/** Parses seconds, which may be fractional, into milliseconds. Adds a note and returns undefined if invalid. */
+/**
+ * Parses a number of seconds, which may be fractional, into milliseconds. If the number is invalid, adds an import note
+ * and returns undefined.
+ */
 export function parseSecondsAsMs(statement: Statement, notes: ImportNotes, index = 1): number | undefined {
   const seconds = parseNumber(statement, notes, index, /^\d{1,9}(\.\d{1,6})?$/);
   return seconds === undefined ? undefined : Math.round(seconds * 1000);
@@ -81,7 +84,8 @@ export function escapeSecretSyntax(text: string): string {
 }
 
 /**
- * Parses a command into an argument list. Adds a note and returns undefined unless the program has an absolute path.
+ * Parses a command into an argument list. If the program's path is not absolute, adds an import note and returns
+ * undefined.
  */
 export function parseCommand(statement: Statement, notes: ImportNotes, index = 1): Draft | undefined {
   const words = splitCommand(statement.words[index] ?? '');

@@ -18,7 +18,7 @@ import type { ImportNotes } from './import-notes.ts';
 import { SKIPPED_IN_CHECKER, SKIPPED_IN_URL } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
 
-/** The timing entries of a check, by topology key. */
+/** The timing settings of a health check, indexed by their key in the topology. */
 export type Timing = Readonly<Record<string, Entry>>;
 
 /** What a check inherits from its real_server. */
@@ -32,8 +32,8 @@ export interface InheritedCheckSettings {
 }
 
 /**
- * Handles the timing keywords, which are valid in a virtual_server, a real_server and a checker. Results are stored in
- * `state`.
+ * Returns the handlers for the timing keywords, which are valid in a virtual_server, a real_server and a checker. The
+ * handlers store the parsed values in `state`.
  */
 export function createTimingHandlers(state: { timing: Timing }, notes: ImportNotes): KeywordHandlers {
   const put = (at: Origin, key: string, value: string | number | undefined): void => {
@@ -179,7 +179,10 @@ function parseVirtualHost(statement: Statement, state: { virtualhost: Entry | nu
 
 type CheckEntries = readonly (Entry | null)[];
 
-/** Builds the kind-specific entries of each resulting check. */
+/**
+ * Builds the topology entries that depend on the type of the checker. Returns one list of entries for each check that
+ * the checker is converted to.
+ */
 function buildKindEntries(
   keyword: string,
   statement: Statement,
@@ -247,7 +250,10 @@ function parseStatus(word: string): number | string {
   return /^\d+$/.test(word) ? Number(word) : word;
 }
 
-/** Builds the target and timing entries. The port is omitted if it equals lvsctl's default. */
+/**
+ * Builds the entries that say where and how often a health check connects. The port is omitted if it equals lvsctl's
+ * default.
+ */
 function buildTargetAndTiming(
   state: CheckerState,
   inherited: InheritedCheckSettings,

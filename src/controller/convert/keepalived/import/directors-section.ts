@@ -14,7 +14,10 @@ export interface DirectorAddress {
   readonly address: Address;
 }
 
-/** A documentation prefix (RFC 5737). No host has such an address, so `apply` fails until the user replaces it. */
+/**
+ * The prefix of the placeholder addresses for directors whose address is unknown. It is reserved for documentation (RFC
+ * 5737), so no host has such an address. `lvsctl apply` therefore fails until the user replaces the placeholder.
+ */
 const PLACEHOLDER = '192.0.2.';
 /** The IPv6 documentation prefix (RFC 3849). */
 const PLACEHOLDER_V6 = '2001:db8::';
@@ -31,7 +34,7 @@ export function buildDirectorsSection(
       const dips = new Map<string, Set<string>>();
       const own = given.filter(({ director }) => director === name);
       const sides = routers.flatMap((router) => router.sides.filter(({ director }) => director === name));
-      // Keep the order of the instances, because VRRP uses the first `dip` by default.
+      // Keep the order of the instances, because VRRP uses the first director address (`dip`) by default.
       for (const { instance } of sides) {
         const { interface: interfaceName, source } = instance;
         if (interfaceName === null) continue;
@@ -63,7 +66,11 @@ function addPlaceholderAddress(
   notes.add('decide', at, `vrrp_instance ${instance}`, reason);
 }
 
-/** @param at the origin of the director's first instance, where problems with this director are reported */
+/**
+ * Builds the entry of one director in the `directors` section.
+ * @param at the file and line of the director's first vrrp_instance; problems with this director are reported at that
+ * line
+ */
 function buildDirectorEntry(name: string, dips: ReadonlyMap<string, ReadonlySet<string>>, at: Origin | null): Entry {
   const addresses = [...dips.values()].flatMap((all) => [...all]);
   const hasPlaceholder = addresses.some(

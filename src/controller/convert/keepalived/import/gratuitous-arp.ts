@@ -5,8 +5,8 @@ import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
 
 /**
- * The converted settings, by topology key. One keepalived setting provides the values of both topology keys `count` and
- * `again`.
+ * The converted gratuitous ARP settings, indexed by topology key. keepalived's `garp_master_repeat` provides the value
+ * of two topology keys: `count` and `again`.
  */
 export type GarpSettings = Readonly<Record<string, Entry>>;
 

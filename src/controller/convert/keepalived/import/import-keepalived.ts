@@ -1,7 +1,7 @@
 /**
  * Converts one or two keepalived.conf files into a valid topology, plus notes on everything that was not imported. The
- * importer validates the topology that it has drafted. It removes and reports each item that fails validation, and
- * repeats this until the topology is valid.
+ * importer first generates a topology and validates it. Each item that fails validation is removed and reported. The
+ * importer repeats these steps until the topology is valid.
  */
 
 import type { Address } from '../../../../model/address.ts';
@@ -26,7 +26,10 @@ import { type IncludeResolver, parseStatements, type SourceFile } from './statem
 import { buildSyncGroupsSection, buildVrrpSection } from './vrrp-section.ts';
 
 export interface ImportRequest {
-  /** The files and their director names. A null name is derived from the file. */
+  /**
+   * The keepalived.conf files, each with the name of its director. If a name is null, it is derived from the file's
+   * name or its `router_id`.
+   */
   readonly files: readonly { readonly director: string | null; readonly file: SourceFile }[];
   readonly include: IncludeResolver;
   /** Director addresses that the files do not contain. */
@@ -40,7 +43,10 @@ export interface ImportRequest {
 }
 
 export interface ImportResult {
-  /** null if the import failed; at least one note then has the kind `wrong`. */
+  /**
+   * The imported topology, or null if the import failed. After a failure, at least one of the `notes` has the kind
+   * `wrong`.
+   */
   readonly topology: { readonly text: string; readonly config: Config; readonly warnings: readonly Problem[] } | null;
   readonly notes: readonly ImportNote[];
 }
@@ -54,8 +60,8 @@ export function importKeepalived(request: ImportRequest): ImportResult {
 }
 
 /**
- * Derives a missing director name from the file name (`lb1.conf` → lb1), or from `router_id` if the file is named
- * keepalived.conf.
+ * Parses the keepalived.conf of each director. A missing director name is derived from the file name (`lb1.conf` gives
+ * lb1), or from `router_id` if the file is named keepalived.conf.
  */
 function parseDirectorFiles({ files, include }: ImportRequest, notes: ImportNotes): ImportedDirector[] {
   const taken = new Set(files.flatMap(({ director }) => director ?? []));
@@ -97,8 +103,8 @@ function buildDraft(directors: readonly ImportedDirector[], request: ImportReque
 }
 
 /**
- * A fwmark service cannot be imported: lvsctl creates the marking rules itself, and keepalived.conf does not say which
- * packets to mark.
+ * Adds an import note and returns true if the service uses a fwmark. Such a service cannot be imported, because lvsctl
+ * creates the marking rules itself, and keepalived.conf does not say which packets to mark.
  */
 function reportIfFwmarkService({ key, draft, at }: Entry, notes: ImportNotes): boolean {
   const hasFwmark = draft.kind === 'map' && draft.entries.some((candidate) => candidate.key === 'fwmark');
@@ -135,7 +141,10 @@ function buildRealserversSection(
   );
 }
 
-/** Merges the `sync` and `ipvs` sections. The first file that defines a section wins. */
+/**
+ * Merges the `sync` and `ipvs` sections of all directors. If several files define a section, the section from the first
+ * file is used.
+ */
 function mergeGlobalSections(directors: readonly ImportedDirector[], notes: ImportNotes): Entry[] {
   const found = new Map<string, Entry>();
   for (const part of directors.flatMap(({ keepalived }) => keepalived.sections)) {
@@ -216,8 +225,8 @@ function pruneUntilValid(first: Draft, notes: ImportNotes): ImportResult['topolo
 }
 
 /**
- * Selects the item to remove for a problem: the rejected value, or the smallest enclosing item that can be removed
- * safely.
+ * Selects the item to remove from the generated topology to fix a validation problem. This is the rejected value
+ * itself, or the smallest enclosing item that can be removed safely.
  */
 function findItemToRemove(problem: Problem, draft: Draft, notes: ImportNotes): Item | undefined {
   const parts = findItemsOnPath(draft, problem.path);

@@ -14,9 +14,9 @@ export interface ImportNote {
    * - `harmless`: the statement is not imported, but this has no effect.
    */
   readonly kind: 'wrong' | 'lost' | 'decide' | 'harmless';
-  /** The statement from the file, truncated. */
+  /** The keepalived.conf statement that the note is about, shortened if it is long. */
   readonly what: string;
-  /** The reason, and what to do about it. */
+  /** The reason for the note, and what the user should do. */
   readonly why: string;
 }
 

@@ -24,7 +24,7 @@ export interface KeepalivedConfig {
   /** The sync groups. Members are the instance names used in this file. */
   readonly groups: readonly { readonly name: string; readonly members: readonly string[]; readonly part: Entry }[];
   readonly scripts: readonly Entry[];
-  /** The `sync` and `ipvs` sections. */
+  /** The topology sections `sync` and `ipvs`, converted from this file. */
   readonly sections: readonly Entry[];
   readonly services: readonly KeepalivedService[];
 }
@@ -112,8 +112,8 @@ function createGlobalHandlers(globals: Globals, notes: ImportNotes): KeywordHand
 }
 
 /**
- * Converts `lvs_sync_daemon INTERFACE [[inst] INSTANCE] [id N] …`. As in lvsctl, the ID defaults to the VRID of the
- * instance.
+ * Converts `lvs_sync_daemon INTERFACE [[inst] INSTANCE] [id N] …`. Both keepalived and lvsctl use the VRID of the
+ * instance as the default sync ID.
  */
 function parseSyncDaemon({ words, at }: Statement, notes: ImportNotes): Entry {
   const keys: Readonly<Record<string, 'number' | 'text'>> = {

@@ -8,9 +8,9 @@ import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
 
 export interface KeepalivedListener {
-  /** null for a firewall mark. */
+  /** The address that the virtual_server listens on, or null if it uses a firewall mark. */
   readonly address: Address | null;
-  /** 0 means any port. */
+  /** The port that the virtual_server listens on. 0 means any port. */
   readonly port: number;
   readonly mark: number | null;
 }

@@ -17,8 +17,8 @@ export interface VirtualRouter {
 }
 
 /**
- * Matches instances across files by VRID and address family. If one file has two instances with the same VRID and
- * family, the interface must match too.
+ * Groups the `vrrp_instance` blocks of all files into virtual routers, by VRID and address family. If one file has two
+ * instances with the same VRID and family, the interface must match too.
  */
 export function mergeVirtualRouters(directors: readonly ImportedDirector[]): VirtualRouter[] {
   const sides = directors.flatMap(({ name, keepalived }) =>
@@ -78,7 +78,10 @@ export function findHighestPrioritySide({ sides }: VirtualRouter): VirtualRouter
   return [...sides].sort((a, b) => b.instance.priority - a.instance.priority)[0];
 }
 
-/** Merges the entries of several files by key. The first file wins, and each difference is reported. */
+/**
+ * Merges the topology entries from several files by key. If the files differ, the value from the first file is used and
+ * the difference is reported.
+ */
 export function mergeEntries(sides: readonly (readonly Entry[])[], what: string, notes: ImportNotes): Entry[] {
   const [first = [], ...others] = sides;
   for (const other of others) {
@@ -104,10 +107,13 @@ function reportDifference(current: Entry, other: Entry | undefined, what: string
   );
 }
 
-/** Address → name of the realserver. */
+/** Maps the address of each realserver to its name. */
 export type RealserverNames = ReadonlyMap<Address, string>;
 
-/** Uses the names that the user gave, and numbers the other realservers rs1, rs2 … in order of appearance. */
+/**
+ * Assigns a name to each realserver. Names that the user gave are used first. The other realservers are named rs1, rs2
+ * … in order of appearance.
+ */
 export function assignRealserverNames(
   directors: readonly ImportedDirector[],
   given: RealserverNames,

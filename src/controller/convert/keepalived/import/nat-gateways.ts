@@ -1,12 +1,15 @@
-/** Guesses which VIP each NAT realserver uses as its gateway, because keepalived.conf does not contain this. */
+/**
+ * Guesses which VIP each NAT realserver uses as its gateway, because keepalived.conf does not contain the gateways of
+ * realservers.
+ */
 
 import { type Address, commonPrefixLength, getFamily, isLinkLocal, parseAddress } from '../../../../model/address.ts';
 import type { Draft } from '../../topology-draft.ts';
 import type { ImportedDirector, VirtualRouter } from './merge-directors.ts';
 
 /**
- * A gateway address must have at least this many leading bits in common with the realserver's address. Larger subnets
- * are rare.
+ * The minimum number of leading bits that a gateway address must have in common with the realserver's address. A
+ * shorter common prefix would imply an unusually large subnet.
  */
 const MIN_COMMON_PREFIX = { 4: 16, 6: 48 } as const;
 

@@ -31,7 +31,10 @@ export function createNotifyHandlers(notifyState: NotifyState, notes: ImportNote
   );
 }
 
-/** lvsctl runs all commands of one `notify` section as the same user, so the first user in the file wins. */
+/**
+ * Parses the user name of a notify command. lvsctl runs all commands of one `notify` section as the same user, so only
+ * the first user in the file is imported.
+ */
 export function parseUser(statement: Statement, index: number, into: { user: Entry | null }, notes: ImportNotes): void {
   const [name, group] = statement.words.slice(index);
   if (name === undefined) return;

@@ -51,7 +51,7 @@ export function parseRealServer(
     return undefined;
   }
   const serverPort = words[2] === undefined ? null : (parseInteger(server, notes, 2) ?? null);
-  // DR and TUN cannot change the port (keepalived's ipvs_cmd).
+  // Only NAT can forward to a different port. DR and TUN cannot (see ipvs_cmd in keepalived's source).
   const translatesPort = service.mode === 'nat' && serverPort !== null && serverPort !== servicePort;
   const parts: Entry[] = translatesPort ? [entry('port', serverPort, at)] : [];
   const inherited = { timing: service.timing, virtualhost: service.virtualhost };
@@ -86,7 +86,10 @@ export function parseRealServer(
   return { at, address, parts, checks: checkers.flatMap((checker) => parseChecker(checker, checkSettings, notes)) };
 }
 
-/** lvsctl has one notify command for all realservers of a service, so the first one in the file wins. */
+/**
+ * Parses the `notify_up` or `notify_down` command of a real_server. In lvsctl, all realservers of a service share one
+ * such command, so only the first command in the file is imported.
+ */
 function parseNotifyCommand(
   key: 'up' | 'down',
   statement: Statement,

@@ -1,5 +1,6 @@
 /**
- * keepalived keywords that the importer knows but skips, each with its effect (`lost` or `harmless`) and the reason.
+ * Lists the keepalived keywords that the importer knows but skips. Each has a reason, and is marked `lost` if skipping
+ * it changes the behaviour, or `harmless` if not.
  */
 import type { SkippedKeywords } from './block-reader.ts';
 

@@ -8,10 +8,10 @@ import { ImportNotes } from './import-notes.ts';
 import { type TokenizedLine, tokenizeLine } from './tokenizer.ts';
 
 export interface Statement {
-  /** Never empty. */
+  /** The keyword of the statement, followed by its arguments. The list is never empty. */
   readonly words: readonly string[];
   readonly at: Origin;
-  /** null if the statement has no block. */
+  /** The statements between the braces that follow this statement, or null if no braces follow. */
   readonly block: readonly Statement[] | null;
 }
 
@@ -30,11 +30,13 @@ const LINE_CONTINUATION = /\\[ \t\r]*$/;
 
 interface OpenBlock {
   readonly statements: Statement[];
-  /** The origin of the statement that opened the block; null for the top level. */
+  /** The file and line of the statement that opened the block, or null for the top level. */
   readonly at: Origin | null;
 }
 
-/** Never throws. Syntax errors become notes of kind `wrong`. */
+/**
+ * Parses a keepalived.conf file into statements. Never throws: a syntax error becomes an import note of kind `wrong`.
+ */
 export function parseStatements(
   file: SourceFile,
   include: IncludeResolver,

@@ -1,6 +1,6 @@
 /** Splits one line of keepalived.conf into statements and braces, removing quotes and comments. */
 
-/** Each element is the words of a statement, or a brace. */
+/** The tokens of one line. Each element is either a brace or the list of words of one statement. */
 export type TokenizedLine = readonly (readonly string[] | '{' | '}')[];
 
 const MAX_LINE_LENGTH = 65_536;

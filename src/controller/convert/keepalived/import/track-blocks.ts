@@ -17,8 +17,9 @@ import { parseUser } from './notify-commands.ts';
 import type { Statement } from './statement-parser.ts';
 
 /**
- * @param into collects the items for each key of the topology's `track` section; the items are written as a list, so
- * the `key` of each Entry is ignored
+ * Returns the handlers for the `track_*` blocks.
+ * @param into receives the tracked items, grouped by their key in the topology's `track` section. Each group is written
+ * as a list, so the `key` field of each Entry is ignored.
  */
 export function createTrackHandlers(into: Map<string, Entry[]>, notes: ImportNotes): KeywordHandlers {
   const take = (kind: string) => (statement: Statement) => {

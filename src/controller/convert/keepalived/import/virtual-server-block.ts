@@ -110,7 +110,10 @@ function toDraftList(drafts: readonly Draft[], at: Origin): Draft {
   return { kind: 'list', items: drafts.map((draft) => ({ draft, at })) };
 }
 
-/** Returns the checks if all realservers have the same ones. Returns null if they differ or there are none. */
+/**
+ * Returns the health checks that all realservers share. Returns null if the realservers have different checks or no
+ * checks.
+ */
 function findSharedChecks(destinations: readonly KeepalivedDestination[]): readonly Draft[] | null {
   const [first] = destinations;
   if (first === undefined || first.checks.length === 0) return null;
@@ -204,7 +207,10 @@ function parseTunnel(words: readonly string[], at: Origin, notes: ImportNotes): 
   );
 }
 
-/** A netmask without a timeout enables persistence with keepalived's default timeout (check_parser.c). */
+/**
+ * Converts the persistence timeout and netmask of a virtual_server. A netmask without a timeout enables persistence
+ * with keepalived's default timeout (check_parser.c).
+ */
 function parsePersistence(
   state: ServiceState,
   at: Origin,

@@ -30,7 +30,7 @@ export interface KeepalivedInstance {
   readonly transport: 'unicast' | 'multicast';
   readonly source: Address | null;
   readonly peers: readonly Address[];
-  /** Version 2 only. */
+  /** The password for VRRP authentication, which exists only in VRRP version 2. */
   readonly pass: { readonly at: Origin; readonly text: string } | null;
   readonly signing: HmacSettings | null;
   /** The topology entries that must be the same on all directors. */
@@ -69,7 +69,7 @@ interface InstanceState {
   signing?: HmacSettings;
 }
 
-/** Adds a note and returns undefined if the instance has no VRID or no VIP. */
+/** Parses a `vrrp_instance` block. If the instance has no VRID or no VIP, adds an import note and returns undefined. */
 export function parseInstance(
   statement: Statement,
   defaults: InstanceDefaults,
@@ -166,7 +166,10 @@ function resolveVersion(state: InstanceState, family: Family, defaults: Instance
   return version;
 }
 
-/** In keepalived, `state MASTER` without a priority means priority 255, the address owner (vrrp.c). */
+/**
+ * Returns the priority of the instance. In keepalived, `state MASTER` without a priority means 255, which is the
+ * priority of the address owner (vrrp.c).
+ */
 function resolvePriority({ priority, isMaster }: InstanceState): number {
   return priority ?? (isMaster ? 255 : 100);
 }

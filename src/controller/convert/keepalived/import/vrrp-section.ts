@@ -33,7 +33,7 @@ function buildInstanceEntry(
     `vrrp_instance ${name}`,
     notes,
   );
-  // Use the delay of the highest-priority director, because only that one preempts.
+  // Use the `preempt_delay` of the director with the highest priority, because only that director preempts.
   const delay = preferredSide?.instance.shared.find(({ key }) => key === 'preempt_delay');
   const [vrid, ...rest] = delay === undefined ? shared : [...shared, delay];
   const at = preferredSide?.instance.at ?? null;
@@ -55,8 +55,9 @@ const PEERS_COMMENT =
   'DECIDE: these VRRP peers are not directors in this topology. To manage them, import their keepalived.conf too.';
 
 /**
- * Builds the `interface` entry, or omits it if the default is correct. The default is the interface of each director's
- * first `dip` entry, which the importer takes from that director's first instance.
+ * Builds the `interface` entry of a VRRP instance, or omits the entry if the default is correct. The default is the
+ * interface of each director's first address (`dip`). The importer takes that address from the director's first
+ * instance.
  */
 function buildInterfaceEntry({ sides }: VirtualRouter, routers: readonly VirtualRouter[]): Entry[] {
   const [first] = sides;
@@ -158,7 +159,10 @@ function buildVariableName(prefix: string, router: string): string {
   return `${prefix}_${router.replaceAll(/[^A-Za-z0-9]/g, '_').toUpperCase()}`;
 }
 
-/** Merges sync groups that have the same members, even if their names differ between the files. */
+/**
+ * Builds the `sync_groups` section. Sync groups that have the same members are merged, even if their names differ
+ * between the files.
+ */
 export function buildSyncGroupsSection(
   directors: readonly ImportedDirector[],
   routers: readonly VirtualRouter[],
