@@ -9,7 +9,7 @@ const INTRODUCTION = `This page lists every Prometheus metric of lvsctl. [Monito
 - A metric without samples is left out of the output. For example, \`lvs_override_weight\` appears only while an override
   exists.
 - \`lvsctl metrics\` adds the label \`director\` to every series.
-- Labels never identify clients, so the topology limits the number of series.
+- Labels never identify clients, so the number of series depends on the configuration, not on the number of clients.
 - If the IPVS table has more than ${MAX_DESTINATIONS.toLocaleString('en')} destinations, their metrics are summed for each virtual service. The labels
   \`realserver\` and \`destination\` are then empty.`;
 

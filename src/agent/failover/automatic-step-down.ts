@@ -130,12 +130,7 @@ export class AutomaticStepDown {
       failing.length === 0 ? null : this.#options.findHealthierPeer(buildPeerQuery(instance, stored));
     if (healthierPeer === null) {
       if (before !== undefined)
-        this.#log(
-          'notice',
-          'vrrp.deferral_ended',
-          name,
-          `${name}: no longer leaving the MASTER role to another director`,
-        );
+        this.#log('notice', 'vrrp.deferral_ended', name, `${name}: this director no longer avoids the MASTER role`);
       return null;
     }
     const cause = `most checks of service ${failing.join(' and ')} fail here but pass on ${healthierPeer}`;

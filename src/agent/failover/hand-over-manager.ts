@@ -155,7 +155,7 @@ export class HandOverManager {
       journal.log(
         'info',
         'vrrp.relay_started',
-        `${instance}: relaying unknown connections to the previous MASTER ${to}`,
+        `${instance}: relaying connections that are not synced yet to the previous MASTER ${to}`,
         {
           instance,
           to,

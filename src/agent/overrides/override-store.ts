@@ -59,7 +59,7 @@ export class OverrideStore {
       options,
       REMOVALS_FILE,
       removalsSchema,
-      'a peer may restore drains that were already removed',
+      'drains that were already removed may be synced back from another director',
     );
     // Reconcile the two files when loading them. After a crash between writing one file and the other, they can contain
     // both an override and the marker of its removal (its tombstone).

@@ -53,7 +53,7 @@ export class PeerMonitor {
         this.#journal.log(
           'notice',
           'config.outdated_hold_released',
-          'an outdated configuration no longer keeps this director from becoming MASTER',
+          'this director may become MASTER again: it is no longer waiting for a newer configuration',
           { generation },
         );
       }
@@ -66,7 +66,7 @@ export class PeerMonitor {
       this.#journal.log(
         'warning',
         'config.outdated',
-        `the configuration is outdated, so this director avoids becoming MASTER until it receives ${reason}; run \`lvsctl apply\``,
+        `the configuration is outdated, so this director avoids becoming MASTER. Run \`lvsctl apply\` to install ${reason}`,
         { director },
       );
     }

@@ -134,7 +134,7 @@ function expandHostEntry(pattern: string, child: Raw, findings: Finding[]) {
   }
   if (child.kind !== 'map' && !isNull(child)) {
     const hint = child.kind === 'scalar' && child.source.includes('=') ? ': key=value is INI syntax' : '';
-    const expected = 'a mapping of variables, or no value';
+    const expected = 'a mapping of variables, which may be left out';
     findings.push(createNodeError(child, `${describeNode(child)} is not a valid value for a host${hint}`, expected));
     return NO_HOSTS;
   }

@@ -52,20 +52,22 @@ export const EVENT_CODES = {
   'check.weight_changed': 'A script check reported a new weight for a realserver.',
 
   'config.activated': 'A new configuration is active.',
-  'config.load_failed': 'A stored configuration is unreadable or invalid.',
+  'config.load_failed': 'A configuration file on the director is unreadable or invalid.',
   'config.outdated': 'Another director has a newer configuration, so this director avoids becoming MASTER.',
-  'config.outdated_hold_released': 'An outdated configuration no longer keeps this director from becoming MASTER.',
+  'config.outdated_hold_released':
+    'This director may become MASTER again, because it is no longer waiting for a newer configuration.',
   'config.rolled_back': 'A new configuration could not be applied and was rolled back.',
   'config.write_failed': 'The last good configuration could not be saved or restored.',
 
   'ipvs.drained_removed': 'Entries were removed from the IPVS table after their drain finished or timed out.',
   'ipvs.expire_failed':
     'Before handing over the MASTER role, the agent could not remove closed connections from the IPVS connection table.',
-  'ipvs.external_change': 'The IPVS table differed from the desired table for no known reason and was corrected.',
+  'ipvs.external_change':
+    'The IPVS table was changed unexpectedly, probably by another program. The agent restored it.',
   'ipvs.flush_failed': '`on_start: flush` is set, but the agent could not clear the IPVS table.',
   'ipvs.flushed': 'The agent cleared the IPVS table because `on_start: flush` is set.',
   'ipvs.relay_marks_failed':
-    'The agent could not install the firewall marks that forward connections to the previous MASTER during a hand-over.',
+    'The agent could not install the firewall rules that it needs to relay connections to the previous MASTER during a hand-over.',
   'ipvs.settings_failed': 'Firewall marks, timeouts or connection sync daemons could not be set up.',
   'ipvs.table_failed': 'The IPVS table could not be read or changed.',
   'ipvs.table_recovered': 'The IPVS table matches the configuration again after an error.',

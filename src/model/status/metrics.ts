@@ -124,7 +124,7 @@ const INSTANCE: readonly Row<InstanceState>[] = [
   ['gauge', 'lvs_vrrp_priority', 'Effective VRRP priority, including tracker weights.', ({ priority }) => priority],
   ['gauge', 'lvs_vrrp_base_priority', 'Configured VRRP priority.', ({ basePriority }) => basePriority],
   ['counter', 'lvs_vrrp_transitions_total', 'Number of state changes of the VRRP instance since the VRRP process started.', ({ transitions }) => transitions],
-  ['gauge', 'lvs_vrrp_foreign_owners', 'Number of address conflicts: VIPs of the instance that another host was found to be using.', ({ owners = [] }) => owners.length],
+  ['gauge', 'lvs_vrrp_foreign_owners', 'Number of VIPs of the instance that another host is also using (address conflicts).', ({ owners = [] }) => owners.length],
   ['gauge', 'lvs_vrrp_strangers', 'Number of VRRP routers that advertised the same VRID in the last minute and are not in the topology or have different settings.', ({ strangers = [] }) => strangers.length],
   ['counter', 'lvs_vrrp_adverts_sent_total', 'Number of VRRP advertisements sent.', ({ advertsSent }) => advertsSent],
   ['counter', 'lvs_vrrp_adverts_received_total', 'Number of VRRP advertisements received and accepted.', ({ advertsReceived }) => advertsReceived],

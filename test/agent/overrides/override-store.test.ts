@@ -107,6 +107,6 @@ it('ignores a corrupt file and logs what was lost', () => {
   writeFileSync(join(folder, 'removals.json'), '[{}]');
   expect(store().all).toEqual([drain({ realserver: 'web2' })]);
   expect(lines.join()).toContain(
-    'removals.json, so a peer may restore drains that were already removed: removals[0].realserver',
+    'removals.json, so drains that were already removed may be synced back from another director: removals[0].realserver',
   );
 });

@@ -63,13 +63,13 @@ function evaluateResponse(
   onMismatch: (answer: DnsAnswer) => void = () => {},
 ): void {
   if (bytes.length < 2 || Buffer.from(bytes).readUInt16BE() !== id) {
-    current.stage = 'received only responses to other queries';
+    current.stage = 'received DNS responses, but none matched the query';
     return;
   }
   try {
     const answer = decodeAnswer(bytes);
     if (!isAnswerTo(answer, id, check)) {
-      current.stage = 'received only responses to other queries';
+      current.stage = 'received DNS responses, but none matched the query';
       return;
     }
     const problem = findAnswerProblem(answer, check);

@@ -78,7 +78,7 @@ export class EffectExecutor {
         this.#transition(effect, after);
         break;
       case 'unexpected':
-        log('error', 'internal error: ignored an event that is not valid in this state', { ...effect });
+        log('error', 'internal error: ignored an event that is not valid in the current VRRP state', { ...effect });
     }
   }
 

@@ -41,7 +41,9 @@ export class VirtualAddresses {
     this.#logChange(
       what,
       'warning',
-      isUsable ? undefined : `timed out waiting for the ${what}: clients may receive ICMP redirects`,
+      isUsable
+        ? undefined
+        : `timed out waiting for the ${what}: until the kernel adds this route, it treats the VIP as another host's address and may send ICMP redirects to clients`,
     );
   }
 

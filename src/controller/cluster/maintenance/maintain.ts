@@ -228,7 +228,10 @@ async function returnToService(
   };
   if (workResult === undefined || workResult.outcome === 'left')
     return result('left', {
-      ...createHostFailure(name, workResult?.note ?? 'the result of the work is unknown'),
+      ...createHostFailure(
+        name,
+        workResult?.note ?? 'it is not known whether the maintenance command or playbook succeeded',
+      ),
       kind: 'interrupted',
     });
   if (workResult.outcome === 'failed') return result('failed', workResult.failure);

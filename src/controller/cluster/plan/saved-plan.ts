@@ -87,7 +87,7 @@ export function describePlanDrift(before: SavedPlan['hosts'], now: SavedPlan['ho
       ...dropped.map(({ sign, what }) => `no longer needed: ${sign} ${what}`),
     ];
     return [
-      `${name}: ${differences.slice(0, MAX_LISTED_CHANGES).join('; ') || 'the same changes now need different commands, because lvsctl or the host has changed'}`,
+      `${name}: ${differences.slice(0, MAX_LISTED_CHANGES).join('; ') || 'the planned commands are out of date, because lvsctl or the host has changed'}`,
     ];
   });
 }

@@ -37,11 +37,11 @@ export function formatFinalNotes({ ended, hosts, skipped, generation }: ApplySum
 }
 
 function formatAbsentDirectors(absent: readonly string[], generation: number): string {
-  return `skipped unreachable ${absent.join(' and ')}: a skipped director stays BACKUP when it returns, until lvsctl apply updates it to generation ${generation}; obsolete settings stay on the realservers until then`;
+  return `skipped unreachable ${absent.join(' and ')}. Run lvsctl apply again when all directors are reachable.\nA skipped director stays BACKUP until it gets configuration generation ${generation}.\nObsolete settings stay on the realservers until all directors are updated.`;
 }
 
 function formatUnmanagedDirector({ host }: HostPlan): string {
-  return `skipped ${host}, which still runs keepalived: run lvsctl migrate ${host}; obsolete settings stay on the realservers until then`;
+  return `skipped ${host}, which still runs keepalived: run lvsctl migrate ${host}.\nObsolete settings stay on the realservers until all directors are migrated.`;
 }
 
 function formatHeldInstances({ target, facts }: HostRun): string[] {

@@ -14,7 +14,9 @@ function printRefusal(output: Output, { instances, from, to }: FailoverMove, los
   output.error(
     `failover of ${instances.join(' and ')} refused, ${from} stays MASTER: ${formatConnectionCount(lost)} not synced to ${to} would be lost`,
   );
-  output.note(`hint: retry in a moment, when more may be synced, or accept the loss with --allow-loss ${lost}`);
+  output.note(
+    `hint: retry in a moment, when more connections may be synced, or accept the loss with --allow-loss ${lost}`,
+  );
 }
 
 function printSuccess(

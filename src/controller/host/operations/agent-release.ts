@@ -107,7 +107,7 @@ export const agentReleaseOperation: Operation = {
     const older = listObsoleteReleases(agent, desired);
     if (older.length > 0) {
       const names = older.map((release) => release.slice(0, 12)).join(', ');
-      changes.push({ sign: '-', what: `release ${names}`, why: 'only two releases are kept' });
+      changes.push({ sign: '-', what: `release ${names}`, why: 'only two agent releases are kept on a director' });
     }
     const partialUploads = agent.leftovers.filter((path) => path !== `${AGENT_PATHS.releases}/${desired}`);
     changes.push(...partialUploads.map((what) => ({ sign: '-', what, why: 'left by an interrupted upload' }) as const));

@@ -77,7 +77,7 @@ function findConfigChangeReason({ agent }: HostFacts, { configHash, generation }
   if (agent.state.config.hash !== configHash) return 'the topology has changed';
   return agent.state.config.generation === generation
     ? null
-    : 'the content is the same, but the agent has an older generation number';
+    : 'only the generation number of the configuration needs an update';
 }
 
 function findAgentStartReason(

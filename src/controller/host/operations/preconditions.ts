@@ -126,7 +126,9 @@ function checkLinkLocalAddresses({ instances, vips }: DesiredDirector, { address
 
 function describeUnsupportedMachine(machine: string | null): string {
   const known = machine === null || machine === 'x86_64' || machine === 'aarch64';
-  const what = known ? 'has no glibc loader for either architecture' : `is ${machine}`;
+  const what = known
+    ? 'has no glibc for x86_64 or aarch64 (its dynamic loader, ld-linux, was not found)'
+    : `is ${machine}`;
   return `the agent requires x86_64 or aarch64 with glibc, but this host ${what}. Use a different host as director.`;
 }
 

@@ -34,14 +34,18 @@ const REASONS: readonly (readonly [key: string, value: string | null, reason: st
     '0',
     'persistent clients stay on their realserver until persistence expires',
   ],
-  ['net.ipv4.vs.expire_nodest_conn', '0', 'connections survive if a removed realserver returns quickly'],
+  [
+    'net.ipv4.vs.expire_nodest_conn',
+    '0',
+    'open connections survive if a realserver is removed from IPVS and soon added again',
+  ],
   ['net.ipv4.vs.expire_nodest_conn', '1', 'connections to a removed realserver are closed immediately'],
   [
     'net.ipv4.vs.backup_only',
     '0',
     'a BACKUP must keep forwarding, because it sends checks through IPVS and may be MASTER for another VIP',
   ],
-  ['net.ipv4.vs.sloppy_tcp', '0', 'only a SYN opens a connection, except during a handover'],
+  ['net.ipv4.vs.sloppy_tcp', '0', 'IPVS must create TCP connections only for SYN packets, except during a handover'],
   ['net.ipv4.vs.sync_sock_size', null, 'with a larger buffer, fewer connection sync messages are lost under load'],
   [
     'net.ipv4.vs.sync_threshold',

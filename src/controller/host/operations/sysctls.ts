@@ -29,7 +29,7 @@ export const setSysctls: Operation = {
       differs.map(([key, value]) => ({
         sign: '~',
         what: `sysctl ${key} = ${value}`,
-        why: `${live[key] === undefined ? 'exists once the module or device is added' : `currently ${live[key]}`}${explainSysctl(key, value)}`,
+        why: `${live[key] === undefined ? 'not available until its kernel module or interface is added' : `currently ${live[key]}`}${explainSysctl(key, value)}`,
       })),
       differs.length === 0
         ? []

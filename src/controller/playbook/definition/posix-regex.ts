@@ -148,7 +148,9 @@ export function toSedReplacement(
     return `\\${group}`;
   });
   if (missing !== null)
-    return { problem: `'${missing}' is not a group of '${python}', or is beyond the 9 groups that sed supports` };
+    return {
+      problem: `cannot use the back-reference '${missing}': it must refer to one of the first 9 capture groups of the regular expression '${python}'`,
+    };
   return {
     sed: `s${SED_DELIMITER}${regex.pattern}${SED_DELIMITER}\\n${text}\\n${SED_DELIMITER}${regex.ignoresCase ? 'I' : ''}`,
   };

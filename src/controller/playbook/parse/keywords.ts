@@ -130,7 +130,7 @@ export const UNSUPPORTED_HINTS: Readonly<Record<string, string>> = {
   order: 'hosts always run in inventory order',
   debugger: 'lvsctl has no playbook debugger',
   timeout: "use the module's timeout argument, or the timeout(1) command",
-  delegate_facts: "facts are always assigned to the task's own host",
+  delegate_facts: 'facts are always stored for the host that the task belongs to, not for the delegate_to host',
   gather_subset: 'lvsctl gathers a fixed set of facts, and only if the playbook uses them',
   gather_timeout: 'lvsctl gathers a fixed set of facts, and only if the playbook uses them',
   fact_path: 'lvsctl gathers a fixed set of facts, and only if the playbook uses them',

@@ -16,7 +16,7 @@ export const TEMPLATE_FUNCTIONS: Readonly<Record<string, (options: LookupOptions
       const [first = 0, last, step = 1] = args.map(Number);
       const [from, to] = last === undefined ? [0, first] : [first, last];
       const length = Math.max(0, Math.ceil((to - from) / (step || 1)));
-      if (length > 1_000_000) throw new TemplateError('the range is too long');
+      if (length > 1_000_000) throw new TemplateError('range() would produce too many numbers');
       return Array.from({ length }, (_item, at) => from + at * step);
     },
   }),

@@ -141,7 +141,7 @@ function createSession(host: HostConnection, args: readonly string[], close: () 
     forward: async () => {
       throw createConnectionFailure(host, 'channel', {
         kind: 'settings',
-        why: 'a jump host cannot use the openssh transport if the target host uses ssh2',
+        why: 'the jump host uses the openssh transport, but the target host uses ssh2; set the openssh transport for both',
       });
     },
     get lost() {

@@ -23,7 +23,7 @@ const NAVIGATION_KEYS: readonly (readonly [string, string])[] = [
 const OPERATION_KEYS: readonly (readonly [string, string])[] = [
   ['space', 'mark a row; Esc clears all marks'],
   ['D U', 'drain or undrain the marked or selected realservers'],
-  ['W', 'set their weight in this service'],
+  ['W', 'set the weight of the marked or selected realservers'],
   ['F', 'fail over a VRRP instance'],
   ['', 'each operation shows its impact and asks for confirmation'],
 ];

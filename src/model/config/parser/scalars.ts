@@ -102,7 +102,7 @@ export interface DurationLimits {
 export function duration(limits: DurationLimits = { min: '1ms', max: '30d' }): ValueParser<number> {
   const [min, max, step] = [limits.min, limits.max, limits.step ?? '1ms'].map((item) => parseDuration(item) ?? 0);
   const stepText = limits.step === undefined ? '' : ` in steps of ${limits.step}`;
-  const expected = `a duration such as 250ms, 1s or 5m, from ${limits.min} to ${limits.max}${stepText}`;
+  const expected = `a duration such as ${limits.step === '1s' ? '30s' : '250ms, 1s'} or 5m, from ${limits.min} to ${limits.max}${stepText}`;
   return scalar<number>(expected, { type: 'string', pattern: DURATION_PATTERN.source }, (raw) => {
     if (typeof raw.value === 'number') {
       return { because: `has no unit; write ${raw.source}s for seconds or ${raw.source}ms for milliseconds` };

@@ -48,7 +48,7 @@ export const sync = record('connection sync settings', {
   threshold: defaulted(
     threshold,
     '[2, 50]',
-    'Sets at which packets a connection is synced to the other directors, written as [N, PERIOD]. A connection is first synced at its Nth packet, and then again every PERIOD packets (net.ipv4.vs.sync_threshold).',
+    'When and how often a connection is synced to the other directors, written as [N, PERIOD]. A connection is first synced at its Nth packet, and then again every PERIOD packets (net.ipv4.vs.sync_threshold).',
     'By default a connection is first synced at its second packet, so it is synced even if it becomes idle right after the handshake. An earlier sync is not possible, because the kernel does not sync the first packet (the SYN).',
     '[2, 50]',
   ),
@@ -141,15 +141,15 @@ export const ipvs = record('IPVS settings', {
     markRange,
     '0x4c560000/16',
     'The range of firewall marks reserved for the agent. The agent uses one mark for each realserver that has a `via: vip` check. The agent also uses the last marks of the range during planned failovers. Services and checks must not use these marks, and `lvsctl status` does not show them.',
-    'This range is the default because other software is unlikely to use this range (0x4c56 is "LV" in ASCII).',
+    'Other software is unlikely to use the firewall marks in the default range (0x4c56 is "LV" in ASCII).',
     '0x4c570000/16',
   ),
   sysctl: defaulted(
     named(vsSysctl, textOrNumber),
     '{}',
     'IPVS sysctls to set on the directors, written without the prefix net.ipv4.vs. They override these defaults of lvsctl: conn_reuse_mode 3 (with DR or TUN), expire_quiescent_template 1, expire_nodest_conn 0, backup_only 0, sloppy_tcp 0 and sync_sock_size 4194304. The agent may set expire_nodest_conn to 1 while a realserver with weight 0 still has connections. It also enables sloppy_tcp during a planned failover.',
-    'lvsctl sets conn_reuse_mode to 3 so that IPVS chooses a realserver again when a client reuses a source port. Otherwise the new connection could go to a drained realserver. lvsctl sets expire_nodest_conn to 0 because the value 1 would let a single failed check drop open connections.',
-    '{ expire_nodest_conn: 1 }',
+    'This key is empty by default, because lvsctl already sets the IPVS sysctls that draining and failover need. Override them with care. Without conn_reuse_mode 3, a client that reuses a source port can reach a drained realserver. With expire_nodest_conn 1, a single failed check can drop open connections.',
+    '{ sync_sock_size: 8388608 }',
   ),
 });
 

@@ -52,7 +52,7 @@ export const garp = record('gratuitous ARP settings', {
         duration({ min: '0s', max: '10m' }),
         '5s',
         'The delay between the last advertisement of the lower-priority MASTER and the second round of gratuitous ARP.',
-        'The default equals the default delay before a new MASTER sends its second round of gratuitous ARP (`again_after`).',
+        'The default is the same as for `again_after`, because both keys set the delay before a second round of gratuitous ARP.',
         '1s',
       ),
     }),

@@ -61,7 +61,7 @@ export const persistence = alternatives<RawPersistence>('a duration, or { timeou
       persistenceTime,
       '5m',
       "How long a client stays assigned to the same realserver after the client's last connection.",
-      "The default of 5m keeps a user on one realserver, because most pauses between a user's requests are shorter.",
+      'The default is 5m, because most users send their next request within that time and so stay on the same realserver.',
       '6m',
     ),
     netmask: optional(

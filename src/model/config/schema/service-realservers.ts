@@ -97,7 +97,7 @@ export const sorry = alternatives<'local' | RawSorry>('local, or { address, port
       checks,
       '[]',
       'Health checks for the sorry server. While these checks fail, no traffic is sent to the sorry server.',
-      'The sorry server has no checks by default, because clients get an error either way: from a failed sorry server, or from having none.',
+      'The sorry server has no checks by default, because there is no further fallback: if the sorry server fails, clients get an error even if a check detects the failure.',
       '[{ tcp: 8080 }]',
     ),
   }),

@@ -50,7 +50,7 @@ export const script = record('a script', {
     integer(1, 100),
     '1',
     'How many runs in a row must succeed before a failed script counts as up again.',
-    'By default one successful run is enough, because the recovery of a script causes no failover unless `preempt` is enabled.',
+    'By default one successful run is enough. Marking a script up too early does little harm, because a recovered director takes the MASTER role back only if `preempt` is enabled.',
     '2',
   ),
   fall: defaulted(

@@ -158,7 +158,7 @@ export const service = record('a virtual service', {
         '30s',
       ),
     }),
-    'a failed realserver gets weight 0 immediately. If its clients would not move to other realservers at weight 0, the realserver is deleted from the IPVS table instead',
+    'a failed realserver gets weight 0 immediately. With the dh scheduler or `drain.persistent: wait`, the realserver is deleted from the IPVS table instead',
     'What happens to a realserver whose health checks fail.',
     '{ action: remove, after: 30s }',
   ),

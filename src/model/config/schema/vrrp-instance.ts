@@ -109,13 +109,13 @@ export const instance = record('a VRRP instance', {
     duration({ min: '10ms', max: '255s', step: '10ms' }),
     '1s',
     'The time between VRRP advertisements. A BACKUP takes over after three missed advertisements plus a short delay that depends on its priority (the skew time). Version 3 allows 10ms to 40950ms; version 2 allows only whole seconds.',
-    'The default is 1s, because an agent can then restart without causing a failover. A shorter interval makes failovers faster: with 100ms, a failover takes about 0.4s.',
+    'The default is 1s, because a BACKUP then waits about 3s before it takes over. That is long enough for the agent on the MASTER to restart without a failover. A shorter interval makes failovers faster: with 100ms, a failover takes about 0.4s.',
     '100ms',
   ),
   source: optional(
     address,
     "the director's first `dip` address that is on the instance's interface and in the address family of `vips`; for IPv6 multicast, the link-local address of the interface",
-    'The source address of VRRP advertisements. The setting applies only to the director that lists this address in its `dip`.',
+    'The source address of VRRP advertisements. The address must be in the `dip` of one director. The other directors keep their default source address.',
     '198.51.100.11',
   ),
   garp: defaulted(

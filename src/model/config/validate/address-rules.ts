@@ -91,7 +91,8 @@ function checkVipIsNotHostAddress({ config, report }: RuleContext): void {
     const speakers = config.instances.find(({ name }) => name === instance)?.speakers ?? [];
     if (speakers.some((speaker) => speaker.director === director && speaker.priority === 255)) continue;
     report(steps, `${vip.address} cannot be a VIP: it is the address of director ${director}`, {
-      expected: 'an address that no host uses, or priority 255 (address owner) for the director that has this address',
+      expected:
+        'an unused address; alternatively, give priority 255 (address owner) to the director that has this address',
     });
   }
 }

@@ -55,7 +55,7 @@ function checkListenerOptions({ config, report }: RuleContext): void {
       // The kernel accepts port 0 only for a persistent service (ip_vs_ctl.c, do_ip_vs_set_ctl).
       if (port === 0 && persistence === null) {
         report(steps, 'port 0 (any port) requires `persistence`', {
-          expected: 'a port other than 0, or `persistence` in this service',
+          expected: 'a port from 1 to 65535; alternatively, add `persistence` to this service',
         });
       }
       if (onePacket && protocol !== 'udp') {

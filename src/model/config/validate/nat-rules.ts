@@ -53,7 +53,7 @@ function checkReturnPath(
     report(steps, `NAT replies of service ${service.name} use the gateway ${gateway.via}, ${reason}`, {
       expected:
         inside?.instance === null || outside.instance === null || inside === undefined
-          ? 'a gateway address that is on the same director, or in the same VRRP instance, as the VIP of the service'
+          ? 'a gateway that stays with the VIP of the service: both in one VRRP instance, or both static VIPs of one director'
           : `a sync group that contains the instances ${outside.instance} and ${inside.instance}`,
     });
   }

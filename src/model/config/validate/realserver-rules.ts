@@ -61,7 +61,7 @@ function checkDestinationPort(
     [...findRealserverEntryPath(context, name, realserver), 'port'],
     `mode ${mode} cannot translate port ${mismatch.port} to ${port}`,
     {
-      expected: `no \`port\` for the realserver, or mode: nat`,
+      expected: `mode: nat; alternatively, remove \`port\` from the realserver`,
     },
   );
 }

@@ -75,7 +75,9 @@ function checkRemovalDelay({ config, report }: RuleContext): void {
       });
     } else if (refusesClientsAtWeightZero(service)) {
       const expected =
-        scheduler === 'dh' ? 'no `after`' : '`fallback: true` for the scheduler, or `on_fail` without the `after` key';
+        scheduler === 'dh'
+          ? 'no `after`'
+          : '`fallback: true` for the scheduler; alternatively, remove `after` from `on_fail`';
       reportAfter(
         `a failed realserver has weight 0 during the delay set in \`after\`, and scheduler ${scheduler} without fallback refuses its clients`,
         {
@@ -83,7 +85,7 @@ function checkRemovalDelay({ config, report }: RuleContext): void {
         },
       );
     } else if (waitsForPersistentClients(service)) {
-      const expected = '`on_fail` without the `after` key, or drain: { persistent: move }';
+      const expected = 'drain: { persistent: move }; alternatively, remove `after` from `on_fail`';
       reportAfter(
         'with `drain.persistent: wait`, persistent clients would stay on the failed realserver during the delay set in `after`',
         { expected },

@@ -32,7 +32,7 @@ function checkSorryServers(context: RuleContext): void {
       report(
         'port',
         `mode ${sorry.mode} cannot translate the port to ${sorry.port}`,
-        'no `port` for the sorry server, or mode: nat',
+        'mode: nat; alternatively, remove `port` from the sorry server',
       );
     }
     checkSorryCheckPorts(service, sorry, context);

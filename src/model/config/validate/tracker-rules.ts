@@ -131,7 +131,7 @@ function checkTrackedVrrpInterfaces({ config, report }: RuleContext): void {
       if (kind !== 'interfaces' || weight === 0) continue;
       const fault =
         'so that interface is always tracked: if it goes down, the instance goes to FAULT and the weight has no effect';
-      const hint = { expected: 'weight 0, or an interface that the instance does not run on' };
+      const hint = { expected: 'weight 0; alternatively, track an interface that the instance does not run on' };
       if (runsOnInterface(instance, name)) {
         report([...steps, 'weight'], `instance ${instance.name} runs on ${label}, ${fault}`, hint);
         continue;

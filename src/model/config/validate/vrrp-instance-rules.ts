@@ -106,7 +106,8 @@ function checkTransport(instance: InstanceConfig, reportKey: KeyReporter): void 
       'source',
       `${routed.source} is not link-local, but IPv6 multicast advertisements must have a link-local source`,
       {
-        expected: 'no `source` key (the director then uses its link-local address), or transport: unicast',
+        expected:
+          'transport: unicast; alternatively, remove `source`, so that the director uses its link-local address',
       },
     );
   }

@@ -182,10 +182,10 @@ describe('dns', () => {
       'A',
       null,
       (request) => [request],
-      /within 100 ms \(received only responses to other queries\)$/,
+      /within 100 ms \(received DNS responses, but none matched the query\)$/,
     ],
-    ['another id', 'A', null, otherId, /within 100 ms \(received only responses to other queries\)$/],
-    ['another name', 'A', null, otherName, /within 100 ms \(received only responses to other queries\)$/],
+    ['another id', 'A', null, otherId, /within 100 ms \(received DNS responses, but none matched the query\)$/],
+    ['another name', 'A', null, otherName, /within 100 ms \(received DNS responses, but none matched the query\)$/],
     ['a closed port', 'A', null, () => 'ECONNREFUSED', /is not listening on this port/],
   ])('fails on %s', async (_title, type, wanted, answer, error) => {
     expect(await runProbe(check(type, wanted), answer)).toMatchObject(failing(error));

@@ -70,7 +70,7 @@ describe('a saved plan', () => {
       plan({ changes: [CHANGE, { sign: '~', what: 'sysctl a = 1', why: 'is 0' }] }),
       'web1: new change: ~ sysctl a = 1 (is 0)',
     ],
-    [plan({ steps: [] }), 'web1: the same changes now need different commands, because lvsctl or the host has changed'],
+    [plan({ steps: [] }), 'web1: the planned commands are out of date, because lvsctl or the host has changed'],
   ])('describes how the plan has changed', (now, expected) => {
     expect(describePlanDrift(SAVED.hosts, toSavedHosts([now], digest))).toEqual([expected]);
   });

@@ -84,7 +84,10 @@ services:
 
   it.each<[string, HostFacts]>([
     ['systemd, which is not running', system({ systemd: false })],
-    ['has no glibc loader for either architecture', system({ architecture: null })],
+    [
+      'has no glibc for x86_64 or aarch64 (its dynamic loader, ld-linux, was not found)',
+      system({ architecture: null }),
+    ],
     ['this host is riscv64', system({ architecture: null, machine: 'riscv64' })],
     ['glibc 2.28 or later, but this host has 2.27', system({ glibc: '2.27' })],
     ['libstdc++', system({ libstdcxx: false })],

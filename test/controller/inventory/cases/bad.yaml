@@ -12,7 +12,7 @@ all:
 all:
   hosts:
     web1: ansible_host=192.0.2.1
-#! 3:11: all.hosts.web1: 'ansible_host=192.0.2.1' is not a valid value for a host: key=value is INI syntax (expected a mapping of variables, or no value)
+#! 3:11: all.hosts.web1: 'ansible_host=192.0.2.1' is not a valid value for a host: key=value is INI syntax (expected a mapping of variables, which may be left out)
 --- # an unknown key in a group
 all:
   host: { web1: }

@@ -108,6 +108,8 @@ describe('regular expressions', () => {
       sed: expect.stringContaining('\\n\\2=\\3 \\& \\\\\\n'),
     });
     expect(toSedReplacement('(a*?)b', '\\1')).toMatchObject({ problem: expect.stringContaining('lazy quantifier') });
-    expect(toSedReplacement('a', '\\1')).toMatchObject({ problem: expect.stringContaining('is not a group') });
+    expect(toSedReplacement('a', '\\1')).toMatchObject({
+      problem: expect.stringContaining('must refer to one of the first 9 capture groups'),
+    });
   });
 });

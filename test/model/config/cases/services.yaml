@@ -35,8 +35,8 @@ services:
   x: { listen: 10.0.0.9:80, mode: dr, realservers: [{ name: web1, port: 8080 }] }
   y: { listen: [10.0.0.9:81, 10.0.0.9:82], mode: tun, realservers: [{ name: web1, port: 81 }] }
   z: { listen: 10.0.0.9:83, mode: dr, realservers: [{ name: web1, port: 83 }] }
-#! 5:73: services.x.realservers[0].port: mode dr cannot translate port 80 to 8080 (expected no `port` for the realserver, or mode: nat)
-#! 6:89: services.y.realservers[0].port: mode tun cannot translate port 82 to 81 (expected no `port` for the realserver, or mode: nat)
+#! 5:73: services.x.realservers[0].port: mode dr cannot translate port 80 to 8080 (expected mode: nat; alternatively, remove `port` from the realserver)
+#! 6:89: services.y.realservers[0].port: mode tun cannot translate port 82 to 81 (expected mode: nat; alternatively, remove `port` from the realserver)
 --- # no realservers, none in the address family, or all with weight 0
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
@@ -71,7 +71,7 @@ services:
   w: { listen: 10.0.0.9:82, mode: dr, one_packet: true, persistence: { netmask: 64 } }
 #! 5:105: services.x.realservers[0].lower_threshold: `lower_threshold` (10) must be less than `upper_threshold` (10)
 #! 6:84: services.y.realservers[0].lower_threshold: `lower_threshold` requires `upper_threshold`
-#! 7:16: services.z.listen: port 0 (any port) requires `persistence` (expected a port other than 0, or `persistence` in this service)
+#! 7:16: services.z.listen: port 0 (any port) requires `persistence` (expected a port from 1 to 65535; alternatively, add `persistence` to this service)
 #! 8:51: services.w.one_packet: `one_packet` works only with UDP, but this service listens on tcp
 #! 8:81: services.w.persistence.netmask: the prefix length /64 is too long for IPv4 (expected a prefix length of at most 32)
 --- # invalid scheduler options
@@ -99,7 +99,7 @@ services:
   w: { listen: 10.0.0.9:83, mode: dr, scheduler: { name: mh, fallback: false }, on_fail: { action: remove, after: 30s } }
 #! 6:57: warning: services.y.on_fail.after: the delay set in `after` has no effect with `action: quiesce`, which sets weight 0 immediately (expected action: remove, or more `retries` in the checks)
 #! 7:72: services.z.on_fail.after: a failed realserver has weight 0 during the delay set in `after`, and scheduler dh without fallback refuses its clients (expected no `after`)
-#! 8:115: services.w.on_fail.after: a failed realserver has weight 0 during the delay set in `after`, and scheduler mh without fallback refuses its clients (expected `fallback: true` for the scheduler, or `on_fail` without the `after` key)
+#! 8:115: services.w.on_fail.after: a failed realserver has weight 0 during the delay set in `after`, and scheduler mh without fallback refuses its clients (expected `fallback: true` for the scheduler; alternatively, remove `after` from `on_fail`)
 --- # persistent clients would stay on a failed realserver
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
@@ -109,7 +109,7 @@ services:
   y: { listen: 10.0.0.9:81, mode: dr, persistence: 5m, drain: { persistent: wait }, on_fail: { action: quiesce } }
   z: { listen: 10.0.0.9:82, mode: dr, persistence: 5m, drain: { persistent: wait }, on_fail: { after: 30s } }
 #! 6:104: services.y.on_fail.action: with `drain.persistent: wait`, persistent clients would stay on a failed realserver, because `action: quiesce` only sets its weight to 0 (expected action: remove, or drain: { persistent: move })
-#! 7:103: services.z.on_fail.after: with `drain.persistent: wait`, persistent clients would stay on the failed realserver during the delay set in `after` (expected `on_fail` without the `after` key, or drain: { persistent: move })
+#! 7:103: services.z.on_fail.after: with `drain.persistent: wait`, persistent clients would stay on the failed realserver during the delay set in `after` (expected drain: { persistent: move }; alternatively, remove `after` from `on_fail`)
 --- # persistent services with different drain modes
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
@@ -175,9 +175,9 @@ vrrp:
   outside: { vrid: 1, vips: [10.0.0.9], extra_vips: [10.1.0.8], prefer: [lb1, lb2] }
   inside: { vrid: 2, interface: eth2, vips: [10.1.0.9], prefer: [lb1, lb2] }
 services: { http: { listen: 10.0.0.9:80, mode: nat } }
-#! 5:36: realservers.web2.gateway: NAT replies of service http use the gateway 10.1.0.254, which is not a VIP of any VRRP instance or director (expected a gateway address that is on the same director, or in the same VRRP instance, as the VIP of the service)
+#! 5:36: realservers.web2.gateway: NAT replies of service http use the gateway 10.1.0.254, which is not a VIP of any VRRP instance or director (expected a gateway that stays with the VIP of the service: both in one VRRP instance, or both static VIPs of one director)
 #! 6:36: realservers.web3.gateway: NAT replies of service http use the gateway 10.1.0.9, which does not fail over together with 10.0.0.9 (expected a sync group that contains the instances outside and inside)
-#! 7:36: realservers.web4.gateway: NAT replies of service http use the gateway 10.1.0.1, which is not a VIP of any VRRP instance or director (expected a gateway address that is on the same director, or in the same VRRP instance, as the VIP of the service)
+#! 7:36: realservers.web4.gateway: NAT replies of service http use the gateway 10.1.0.1, which is not a VIP of any VRRP instance or director (expected a gateway that stays with the VIP of the service: both in one VRRP instance, or both static VIPs of one director)
 #! 12:19: services.http: realserver web1 has no `gateway`, but NAT replies must return through the director (expected gateway: ADDRESS under realservers.web1, where ADDRESS is a VIP that the directors have on the realserver's network)
 --- # NAT on a single director, with its own address as the gateway
 cluster: a
@@ -212,7 +212,7 @@ services:
   v: { listen: 10.0.0.9:0, mode: dr, persistence: { timeout: 1m }, sorry: { address: 10.0.0.3, checks: [{ tcp: true }, { tcp: 80 }] } }
 #! 5:57: services.x.sorry.address: the sorry server 10.0.0.2 is also realserver web1 of this service (expected a host that is not a realserver of the service)
 #! 5:77: warning: services.x.quorum: a lost quorum can never be regained: regaining the quorum needs a total weight of 2 + 1, but all realservers together have only 2
-#! 6:73: services.y.sorry.port: mode dr cannot translate the port to 8080 (expected no `port` for the sorry server, or mode: nat)
+#! 6:73: services.y.sorry.port: mode dr cannot translate the port to 8080 (expected mode: nat; alternatively, remove `port` from the sorry server)
 #! 6:89: warning: services.y.quorum: a lost quorum can never be regained: regaining the quorum needs a total weight of 3, but all realservers together have only 2
 #! 8:57: services.w.sorry.address: the sorry server 2001:db8::3 is not in the same address family as 10.0.0.9 (expected a sorry server in the address family of the service)
 #! 9:105: services.v.sorry.checks[0]: the tcp check needs a port, because the service listens on port 0 (any port) (expected `port: NUMBER` in the check)

@@ -90,7 +90,7 @@ vrrp:
   one: { vrid: 1, interface: eth1, vips: [10.0.0.9], prefer: [lb1, lb2], preempt: true, track: { interfaces: [{ name: eth1, weight: -20 }, eth0] } }
   two: { vrid: 2, vips: [10.0.0.8], prefer: [lb1, lb2], preempt: true, track: { interfaces: [eth1, { name: eth0, weight: -20 }] } }
   three: { vrid: 3, interface: eth1, vips: [10.0.0.7], prefer: [lb1, lb2], track: { interfaces: [eth1] } }
-#! 4:133: vrrp.one.track.interfaces[0].weight: instance one runs on interface eth1, so that interface is always tracked: if it goes down, the instance goes to FAULT and the weight has no effect (expected weight 0, or an interface that the instance does not run on)
+#! 4:133: vrrp.one.track.interfaces[0].weight: instance one runs on interface eth1, so that interface is always tracked: if it goes down, the instance goes to FAULT and the weight has no effect (expected weight 0; alternatively, track an interface that the instance does not run on)
 --- # duplicate tracker
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }

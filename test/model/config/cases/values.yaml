@@ -48,8 +48,8 @@ ipvs: { timeouts: { tcp: 1500ms, udp: 5min } }
 #! 3:41: check_defaults.timeout: '2 s' is not valid here (expected a duration such as 250ms, 1s or 5m, from 100ms to 1d)
 #! 3:59: check_defaults.retry_delay: '1.0001s' is not valid here (expected a duration such as 250ms, 1s or 5m, from 0s to 1d)
 #! 3:76: check_defaults.warmup: '-1s' is not valid here (expected a duration such as 250ms, 1s or 5m, from 0s to 1d)
-#! 4:26: ipvs.timeouts.tcp: '1500ms' is not valid here (expected a duration such as 250ms, 1s or 5m, from 1s to 24d in steps of 1s)
-#! 4:39: ipvs.timeouts.udp: '5min' is not valid here (expected a duration such as 250ms, 1s or 5m, from 1s to 24d in steps of 1s)
+#! 4:26: ipvs.timeouts.tcp: '1500ms' is not valid here (expected a duration such as 30s or 5m, from 1s to 24d in steps of 1s)
+#! 4:39: ipvs.timeouts.udp: '5min' is not valid here (expected a duration such as 30s or 5m, from 1s to 24d in steps of 1s)
 --- # invalid addresses
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.256 } }, lb2: { dip: { eth/1: 10.0.0.2 } }, lb3: { dip: { eth1: 10.0.0.3/24 } }, lb4: { dip: 10.0.0.4 }, lb5: { dip: { eth1: [] } }, lb6: { dip: { eth1: [10.0.0.6, "fe80::6%eth1"] } } }

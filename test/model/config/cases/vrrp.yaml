@@ -43,7 +43,7 @@ vrrp: { one: { vrid: 1, vips: [10.0.0.3, 10.0.0.1], prefer: [lb1, lb2] } }
 #! 2:68: directors.lb2.dip.eth1: 10.0.0.1 is already the address of lb1
 #! 3:54: realservers.web2.rip: 10.0.0.3 is already the address of web1
 #! 4:32: vrrp.one.vips[0]: 10.0.0.3 cannot be a VIP: it is the address of realserver web2
-#! 4:42: vrrp.one.vips[1]: 10.0.0.1 cannot be a VIP: it is the address of director lb2 (expected an address that no host uses, or priority 255 (address owner) for the director that has this address)
+#! 4:42: vrrp.one.vips[1]: 10.0.0.1 cannot be a VIP: it is the address of director lb2 (expected an unused address; alternatively, give priority 255 (address owner) to the director that has this address)
 --- # an address owner with priority 255
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
@@ -147,7 +147,7 @@ vrrp:
 #! 3:108: directors.lb1.vips[0].scope: the scope of an IPv6 address cannot be set; the kernel derives it from the address (expected no `scope`)
 #! 4:50: directors.lb2.dip.eth2[1]: 2001:db8::1 is already the address of lb1
 #! 6:8: vrrp.one.interface: director lb1 has no IPv6 `dip` to send advertisements from (found 10.0.0.1)
-#! 7:110: vrrp.two.source: 2001:db8::1 is not link-local, but IPv6 multicast advertisements must have a link-local source (expected no `source` key (the director then uses its link-local address), or transport: unicast)
+#! 7:110: vrrp.two.source: 2001:db8::1 is not link-local, but IPv6 multicast advertisements must have a link-local source (expected transport: unicast; alternatively, remove `source`, so that the director uses its link-local address)
 #! 8:79: vrrp.three.vips[0].label: an IPv6 address cannot have a label (expected no `label`)
 #! 8:100: vrrp.three.vips[0].broadcast: an IPv6 address cannot have a broadcast address (expected no `broadcast`)
 #! 8:144: vrrp.three.version: VRRP version 2 supports only IPv4 (expected version: 3)

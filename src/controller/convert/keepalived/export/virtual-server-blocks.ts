@@ -151,7 +151,7 @@ function reportServiceSettings(service: ServiceConfig, unsupported: UnsupportedS
   unsupported.addIf(
     onFail.afterMs > 0,
     `${path}.on_fail.after`,
-    'not supported; keepalived handles a failed realserver without a delay',
+    'not supported; keepalived cannot delay the removal of a failed realserver',
   );
   unsupported.addIf(
     onlyWhenMaster,

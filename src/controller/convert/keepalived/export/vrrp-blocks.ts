@@ -174,7 +174,7 @@ function reportInstanceSettings(instance: InstanceConfig, unsupported: Unsupport
   unsupported.addIf(
     garp.count !== garp.again,
     `${path}.garp.again`,
-    'keepalived uses the same packet count for both rounds of gratuitous ARP, so `count` applies to both',
+    'keepalived uses the same packet count for both rounds of gratuitous ARP, so `garp.count` is also used for the second round',
   );
   unsupported.addIf(track.services.length > 0, `${path}.track.services`, 'keepalived cannot track services');
   unsupported.addIf(track.files.length > 0, `${path}.track.files`, TRACK_FILE_REASON);

@@ -206,7 +206,7 @@ function buildKindEntries(
       at,
       formatStatement(statement),
       keyword === 'UDP_CHECK'
-        ? 'the check has no payload, and lvsctl does not send a random one'
+        ? 'the UDP check has no payload; keepalived then sends random data, but lvsctl requires a fixed payload'
         : 'the check has no usable misc_path',
     );
     return [];

@@ -74,7 +74,7 @@ function parseAddressRange(text: string): readonly Address[] | string {
   return count > 0n && count <= BigInt(MAX_RANGE_SIZE) ? expandRange(from, Number(count)) : RANGE_SIZE_REASON;
 }
 
-const RANGE_SIZE_REASON = `the range must contain 1 to ${MAX_RANGE_SIZE} addresses, because the topology lists each one`;
+const RANGE_SIZE_REASON = `the range must contain 1 to ${MAX_RANGE_SIZE} addresses, because each address becomes a separate entry in the topology`;
 
 function expandRange(from: Address, count: number): Address[] {
   const start = addressToBigInt(from);

@@ -157,7 +157,7 @@ export function mergeServices(
         'decide',
         first.at,
         `virtual_server (${name})`,
-        'missing from the other file; the topology puts it on both directors',
+        'found in only one of the two keepalived.conf files; the topology applies it to both directors',
       );
     const entriesPerFile = copies.map((service) => {
       const realservers = buildRealserverList(service, names);

@@ -51,7 +51,7 @@ export function parseUser(statement: Statement, index: number, into: { user: Ent
       'lost',
       statement.at,
       `group ${group}`,
-      'a group cannot be set; commands run with the groups of their user',
+      'lvsctl cannot set a Unix group for a command; the command runs with the groups of its user',
     );
 }
 

@@ -4,9 +4,9 @@
  */
 import type { SkippedKeywords } from './block-reader.ts';
 
-const ALWAYS_ENABLED = 'lvsctl always does this';
+const ALWAYS_ENABLED = 'this setting is not needed, because lvsctl always behaves this way';
 
-const ROUTES = 'lvsctl moves only addresses; use a `notify` command to set routes and rules';
+const ROUTES = 'lvsctl moves only VIPs at a failover; use a `notify` command to set routes and rules';
 
 export const SKIPPED_IN_INSTANCE: SkippedKeywords = {
   virtual_routes: ['lost', ROUTES],
@@ -14,7 +14,10 @@ export const SKIPPED_IN_INSTANCE: SkippedKeywords = {
   use_vmac_addr: ['lost', 'use_vmac_addr is not supported'],
   use_ipvlan: ['lost', 'lvsctl does not support ipvlan'],
   dont_track_primary: ['lost', "lvsctl always tracks the instance's own interface"],
-  track_process: ['lost', 'track a script that runs pgrep instead (`scripts`)'],
+  track_process: [
+    'lost',
+    'lvsctl cannot track a process directly; add a pgrep command under `scripts` and track that script',
+  ],
   track_bfd: ['lost', 'lvsctl does not support BFD'],
   track_file: ['lost', 'lvsctl tracks only whether a file exists, not the number in it (`track.files`)'],
   native_ipv6: ['harmless', 'the address family is derived from the addresses'],
@@ -32,14 +35,14 @@ export const SKIPPED_IN_INSTANCE: SkippedKeywords = {
   ],
   higher_prio_send_advert: ['harmless', ALWAYS_ENABLED],
   unicast_ttl: ['lost', 'lvsctl always sends advertisements with TTL 255'],
-  unicast_fault_no_peer: ['harmless', 'the peers come from the topology'],
+  unicast_fault_no_peer: ['harmless', 'lvsctl takes the list of VRRP peers from the topology'],
   old_unicast_checksum: ['lost', 'the checksum of keepalived 1.3.6 and older is not supported'],
   down_timer_adverts: [
     'lost',
     'a BACKUP always takes over after three missed advertisements plus the skew time, as RFC 9568 specifies',
   ],
   linkbeat_use_polling: ['harmless', 'lvs-agent receives link changes from the kernel and does not need to poll'],
-  kernel_rx_buf_size: ['harmless', 'lvs-agent sizes its own buffers'],
+  kernel_rx_buf_size: ['harmless', 'lvs-agent sets its socket buffer sizes automatically'],
   notify_priority_changes: ['lost', 'priority changes are logged as events and run no `notify` command'],
   notify_master_rx_lower_pri: ['lost', 'lvsctl runs no command for this event; it is logged to the journal'],
   notify_deleted: ['lost', 'use notify_stop (`notify.stop`) instead'],
@@ -53,9 +56,9 @@ export const SKIPPED_IN_VIRTUAL_SERVER: SkippedKeywords = {
   smtp_alert: ['harmless', 'alerts are sent if `alerts` is configured'],
   snmp_name: ['harmless', 'lvsctl does not support SNMP; metrics use the names from the topology'],
   ip_family: ['harmless', 'the address family is derived from the addresses'],
-  'flag-1': ['lost', 'use the named flag instead, such as sh-port or sh-fallback'],
-  'flag-2': ['lost', 'use the named flag instead, such as sh-port or sh-fallback'],
-  'flag-3': ['lost', 'use the named flag instead, such as sh-port or sh-fallback'],
+  'flag-1': ['lost', 'use the name of the scheduler flag instead of its number, such as sh-port or sh-fallback'],
+  'flag-2': ['lost', 'use the name of the scheduler flag instead of its number, such as sh-port or sh-fallback'],
+  'flag-3': ['lost', 'use the name of the scheduler flag instead of its number, such as sh-port or sh-fallback'],
 };
 
 export const SKIPPED_IN_REAL_SERVER: SkippedKeywords = {
@@ -74,7 +77,7 @@ export const SKIPPED_IN_CHECKER: SkippedKeywords = {
   log_all_failures: ['harmless', 'the agent always records the last failure of each check'],
   fast_recovery: ['harmless', 'each url becomes a separate check'],
   http_protocol: ['harmless', 'lvsctl always uses HTTP/1.1'],
-  bind_if: ['lost', 'the interface is determined by the address'],
+  bind_if: ['lost', 'lvsctl selects the network interface from the IP address'],
   min_reply_length: ['lost', 'lvsctl does not check the length of the reply'],
   max_reply_length: ['lost', 'lvsctl does not check the length of the reply'],
   host: ['lost', 'write a separate check for each host'],
@@ -82,7 +85,10 @@ export const SKIPPED_IN_CHECKER: SkippedKeywords = {
 };
 
 export const SKIPPED_IN_URL: SkippedKeywords = {
-  regex_no_match: ['lost', 'lvsctl supports only expressions that must match; invert the expression'],
+  regex_no_match: [
+    'lost',
+    'lvsctl cannot require that a regular expression does not match; rewrite it to match a healthy response',
+  ],
   regex_options: ['lost', REGEX],
   regex_stack: ['harmless', REGEX],
   regex_min_offset: ['lost', REGEX],
@@ -107,11 +113,11 @@ export const SKIPPED_IN_GLOBAL_DEFS: SkippedKeywords = {
     'scripts run as lvs-script by default, and as root only if no other user can modify them',
   ],
   vrrp_skip_check_adv_addr: ['harmless', 'lvsctl does not compare the address lists in advertisements'],
-  vrrp_check_unicast_src: ['harmless', 'lvsctl always does this'],
+  vrrp_check_unicast_src: ['harmless', 'this setting is not needed, because lvsctl always behaves this way'],
   vrrp_strict: ['harmless', 'lvsctl has no strict mode'],
   vrrp_iptables: ['harmless', 'lvsctl always accepts packets addressed to a VIP'],
   vrrp_ipsets: ['harmless', 'lvsctl always accepts packets addressed to a VIP'],
-  vrrp_higher_prio_send_advert: ['harmless', 'lvsctl always does this'],
+  vrrp_higher_prio_send_advert: ['harmless', 'this setting is not needed, because lvsctl always behaves this way'],
   vrrp_notify_fifo: ['lost', 'use `notify.any` or the event stream (GET /v1/events?follow) instead'],
   vrrp_notify_fifo_script: ['lost', 'use `notify.any`'],
   notify_fifo: ['lost', 'use `notify.any` or the event stream (GET /v1/events?follow) instead'],
@@ -150,7 +156,10 @@ export const SKIPPED_IN_SYNC_GROUP: SkippedKeywords = {
     'lost',
     'add the tracker to one instance of the group instead; the tracker then applies to the whole sync group',
   ],
-  track_process: ['lost', 'track a script that runs pgrep instead (`scripts`)'],
+  track_process: [
+    'lost',
+    'lvsctl cannot track a process directly; add a pgrep command under `scripts` and track that script',
+  ],
   track_file: ['lost', 'lvsctl tracks only whether a file exists, not the number in it (`track.files`)'],
 };
 
@@ -160,7 +169,10 @@ export const SKIPPED_AT_TOP_LEVEL: SkippedKeywords = {
   static_rules: ['lost', 'lvsctl does not manage routing rules on directors'],
   vrrp_track_file: ['lost', 'lvsctl tracks only whether a file exists, not the number in it (`track.files`)'],
   track_file: ['lost', 'lvsctl tracks only whether a file exists, not the number in it (`track.files`)'],
-  vrrp_track_process: ['lost', 'track a script that runs pgrep instead (`scripts`)'],
+  vrrp_track_process: [
+    'lost',
+    'lvsctl cannot track a process directly; add a pgrep command under `scripts` and track that script',
+  ],
   garp_group: ['lost', 'set `garp.interval` in the instances instead'],
   bfd_instance: ['lost', 'lvsctl does not support BFD; `advert_interval: 100ms` detects a failed MASTER in 0.4s'],
   net_namespace: ['lost', "the agent always runs in the host's network namespace"],
