@@ -2,13 +2,14 @@
  * Entry point of a director's VRRP process: `node vrrp.mjs [--config FILE] [--socket PATH] [--handover FILE]
  * [--protections FILE] [--clocks FILE] [--record] [--in-turn]`.
  *
- * --protections names the file that stores the state of HMAC key rotations. --record immediately starts recording VRRP
- * activity for debugging, in the folder recordings/ next to the configuration. With --in-turn, the process is a standby
- * (agent/native/twin.c) and changes nothing until it is activated through standard input.
+ * - --protections names the file that stores the progress of key changes for HMAC-signed advertisements.
+ * - --record starts recording VRRP activity for debugging, in the folder recordings/ next to the configuration.
+ * - --in-turn starts a spare process that is ready to replace the active VRRP process (see agent/native/twin.c). The
+ * spare changes nothing until it is activated through standard input.
  *
- * SIGTERM and SIGINT stop the process. If the marker file named by --handover exists, the process first hands over its
- * MASTER roles to other directors, which takes at most 5 s. Otherwise the VIPs stay assigned, and the next VRRP process
- * continues to use them.
+ * SIGTERM and SIGINT stop the process. If the file named by --handover exists, the process first hands over its MASTER
+ * roles to other directors, which takes at most 5 s. Otherwise the stop is treated as a restart, and the VIPs stay
+ * assigned.
  */
 import { Socket } from 'node:net';
 import { parseArgs } from 'node:util';
@@ -42,16 +43,16 @@ const log = (level: Level, message: string, fields?: Fields): void => {
   process.stdout.write(formatLogLine(level, message, fields));
 };
 
-// An uncaught exception is a bug. Exit, so that the next VRRP process can take over the VIPs before the master_down
-// timers of the peers expire.
+// An uncaught exception is a bug. Exit immediately, so that a replacement VRRP process on this director can resume the
+// advertisements before the BACKUP directors time out and take over.
 process.on('uncaughtException', (error) => {
   log('error', 'the VRRP process is exiting because of an unexpected error', { error: error.stack ?? error.message });
   process.exit(1);
 });
 
 const rawio = loadRawio();
-// Return unused heap memory to the operating system. The systemd unit makes Node.js compile the whole program at
-// start-up (--no-lazy). This leaves megabytes of freed memory, which malloc would otherwise keep.
+// Return unused heap memory to the operating system. Node.js runs with --no-lazy, so it compiles the whole program at
+// start-up. The compiler uses megabytes of temporary memory, which malloc would otherwise keep.
 rawio.trimHeap();
 if (values['in-turn']) {
   const twin = new Socket({ fd: 0, readable: true, writable: true });

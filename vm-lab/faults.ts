@@ -1,5 +1,5 @@
 /**
- * Injects faults into the lab: power failure, reboot, disconnected link, packet delay and loss, and a frozen machine.
+ * Injects faults into the test lab: power failure, reboot, disconnected link, packet delay and loss, and a frozen VM.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { dropConnection, tryRun } from './exec.ts';

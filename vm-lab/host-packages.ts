@@ -1,6 +1,6 @@
 /**
- * Lists the programs that the lab needs on the local machine, with their Debian packages. Missing packages are
- * installed automatically if the user has permission. Otherwise the install command is printed.
+ * Lists the programs that the test lab needs on the computer that hosts its VMs, with their Debian packages. Missing
+ * packages are installed automatically if the user has permission. Otherwise the install command is printed.
  */
 import { access, constants } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -23,8 +23,8 @@ const REQUIRED_PROGRAMS: PackageRequirements = {
   'ssh-keygen': 'openssh-client',
   'mkfs.ext4': 'e2fsprogs',
   tar: 'tar',
-  // Users test the lab's services with these local programs, because the lab's client is a network namespace of the
-  // local machine.
+  // These programs are for testing the lab's services by hand. They must be installed on the host computer, because the
+  // lab's client is not a VM but a network namespace on that computer.
   curl: 'curl',
   ping: 'iputils-ping',
 };

@@ -1,6 +1,6 @@
 /**
- * The lab's hosts and addresses: five machines on three networks, plus the client, which is a network namespace of the
- * local machine. All lab addresses are defined here; the files in inventory/topologies use the same values.
+ * The hosts and addresses of the test lab: five VMs on three networks, plus a client, which is a network namespace on
+ * the host computer. All lab addresses are defined here; the files in inventory/topologies use the same values.
  */
 
 import { LabError } from './lab-error.ts';
@@ -33,8 +33,8 @@ export function getAddress(host: Host, network: Network): string {
 }
 
 /**
- * Extra IPv4 addresses of the client on the `front` network. Tests use them as source addresses, so that new traffic
- * cannot match connection entries from an earlier run.
+ * Extra IPv4 addresses of the lab's client on the `front` network. Tests use them in turn as source addresses, so that
+ * new connections cannot match IPVS connection entries left by an earlier test.
  */
 export const CLIENT_SOURCES: readonly string[] = Array.from({ length: 50 }, (_, index) => `10.77.1.${201 + index}`);
 
@@ -50,9 +50,9 @@ export function getAddress6(host: Host, network: Network): string {
 }
 
 /**
- * Returns the MTU of a network in bytes. The management network uses jumbo frames, because a lab machine's CPU load
- * depends on the number of packets. With an MTU of 1,500, uploading the agent would take 41 s of a director's CPU time.
- * The other networks use the standard MTU.
+ * Returns the MTU of a lab network in bytes. The management network uses jumbo frames, because every packet costs much
+ * CPU time in a User-Mode Linux VM. With an MTU of 1,500, uploading the agent to a director would take 41 s of CPU
+ * time. The other networks use the standard MTU.
  */
 export function getMtu(network: Network): number {
   return network === 'mgmt' ? 9_000 : 1_500;
@@ -73,8 +73,8 @@ export function getMacAddress(host: Host, network: Network): string {
 }
 
 /**
- * Returns the memory size of a machine in MiB. Directors get more memory, because they run the agent's two processes.
- * The local machine allocates only the pages that are actually used.
+ * Returns the memory size of a lab VM in MiB. Directors get more memory, because they run the agent (a supervisor
+ * process and a VRRP process). The host computer allocates only the pages that the VM actually uses.
  */
 export function getMemoryMib(machine: Machine): number {
   return isDirector(machine) ? 384 : 256;

@@ -33,8 +33,8 @@ export const IMAGE_PACKAGES = [
 ] as const;
 
 /**
- * The systemd units that are masked in the image. They would start background work during a test, or slow down the boot
- * (a fork takes about 10 ms in a lab machine).
+ * The systemd units that are masked in the VM image. They would start background work during a test or slow down the
+ * boot. Starting a process is slow in a lab VM: a fork takes about 10 ms.
  */
 const MASKED_UNITS = [
   'apt-daily.timer',

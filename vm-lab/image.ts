@@ -61,9 +61,9 @@ async function build(path: string, progress: ProgressReporter): Promise<void> {
 }
 
 /**
- * Removes unused images and the leftover files of interrupted builds from the cache. A file is removed only after it
- * has been unused for a day. This delay protects the image of a lab that is still starting and has not yet named the
- * image in its state file (up.json).
+ * Removes unused VM images and the leftovers of interrupted builds from the cache. An image is in use if a lab's state
+ * file (up.json) names it. A lab writes that file only after it has booted, so files that were accessed in the last day
+ * are kept too.
  */
 async function pruneCache(): Promise<void> {
   const names = await readdir(getCacheDir());

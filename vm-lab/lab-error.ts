@@ -1,7 +1,7 @@
 /** An expected lab failure, with a message for the user. Any other exception from the lab code is a bug. */
 export class LabError extends Error {
   override readonly name = 'LabError';
-  /** Exit code: 5 for invalid input or usage, 1 for a failure on the local machine. */
+  /** The exit code: 5 for invalid input or usage, 1 for a failure on the computer that runs the lab. */
   readonly code: 1 | 5;
   /** Suggested next steps, one per line. */
   readonly hints: readonly string[];

@@ -27,8 +27,8 @@ export interface LabPaths {
   readonly proxy: string;
   readonly inventory: string;
   /**
-   * The file that counts the client source addresses used so far, so that the next traffic run uses a different
-   * address.
+   * The file that stores a counter for choosing the client's source IP address, so that consecutive load tests use
+   * different addresses.
    */
   readonly sources: string;
 }

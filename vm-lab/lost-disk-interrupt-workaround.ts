@@ -1,11 +1,11 @@
 /**
- * Works around a User-Mode Linux bug that occasionally loses a disk interrupt while the network is busy. The kernel's
- * I/O event handler keeps events in one array, which a concurrent event overwrites. A process that waits for the disk,
- * for example in an fsync or a login, then hangs until another disk request completes. This can take 5 s or more. At
- * 500 pings per second, one disk request in 1,500 is affected.
+ * Works around a User-Mode Linux bug that occasionally loses a disk interrupt while the network is busy. The kernel
+ * stores pending I/O events in a single array, so a concurrent event can overwrite the disk's event. A process that
+ * waits for the disk, for example in fsync, then hangs until the next disk interrupt. This can take 5 s or more. At 500
+ * pings per second, one disk request in 1,500 is affected.
  *
- * To end such a hang quickly, each machine reads one disk block ten times per second, without waiting for earlier
- * reads.
+ * Each VM therefore starts an asynchronous disk read ten times per second. The interrupt of that read also wakes any
+ * hanging process.
  */
 
 /**

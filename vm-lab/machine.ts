@@ -49,8 +49,8 @@ export async function findKernelPids(namespace: Namespace, machine: Machine): Pr
 }
 
 /**
- * Freezes or resumes a machine by sending a signal to its kernel process. The machine's programs need no signal. The
- * kernel traces these programs, so they wait while the kernel is stopped.
+ * Freezes or resumes a lab VM by sending a signal to its User-Mode Linux kernel process. The programs inside the VM
+ * need no signal. That kernel controls them through ptrace, so they block while it is stopped.
  */
 export async function signalMachine(
   namespace: Namespace,

@@ -1,8 +1,8 @@
 /**
- * Creates the lab's networks: one bridge per network in the `fabric` namespace, and one veth pair per interface. The
- * machine's end of a pair has a name like `lb1-front`, and the machine reads from it through AF_PACKET. The bridge's
- * end has a name like `lb1-front.p`. The client is not a virtual machine, so it uses its end of each pair directly as
- * its ethN interface.
+ * Creates the lab's networks. Each network is a bridge in a separate network namespace named `fabric`, and each host is
+ * attached to it with a veth pair. A VM's end of the pair has a name like `lb1-front`, and the VM accesses it through
+ * an AF_PACKET socket. The bridge's end has a name like `lb1-front.p`. The lab's client is a network namespace, not a
+ * VM, so it uses its end directly as ethN.
  */
 import {
   CLIENT_SOURCES,

@@ -1,8 +1,8 @@
 /**
- * Adds packet delay and loss with netem. netem runs inside a lab machine, because the local kernel may lack it.
- * Outgoing packets are shaped directly, and incoming packets are first redirected through an `ifb` interface. The
- * active settings are saved in the lab directory, so that delay and loss can be combined and `lvsctl lab heal` can
- * remove them.
+ * Adds packet delay and loss with netem. netem runs inside the lab VM, because the host's kernel may lack it. netem
+ * handles only outgoing packets, so incoming packets are first redirected through an `ifb` interface. The active
+ * settings are saved in the lab directory, so that delay and loss can be combined and `lvsctl lab heal` can remove
+ * them.
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -56,8 +56,8 @@ export async function readImpairments(paths: LabPaths): Promise<Impairment[]> {
 }
 
 /**
- * Removes the delay and loss settings selected by `matches` from the saved list, without changing any machine. Use this
- * after a power failure or a reboot, which has already cleared the settings on the machine.
+ * Deletes the saved packet delay and loss settings that `matches` selects, without running any command in a VM. Use
+ * this after a VM was powered off or rebooted, which has already removed its netem configuration.
  */
 export async function forgetImpairments(paths: LabPaths, matches: (impairment: Impairment) => boolean): Promise<void> {
   await writeImpairments(

@@ -1,8 +1,8 @@
 /**
- * Enlarges the socket buffers that queue frames for a machine while its kernel is busy. The default buffer of 208 KiB
- * is full after 250 small frames. At 500 connections per second, a pause of 0.1 s would then lose whole connections,
- * which does not happen with a real network card. User-Mode Linux has no option for the buffer size, so another process
- * duplicates the sockets with pidfd_getfd(2) and resizes them.
+ * Enlarges the buffers of the host sockets through which a lab VM receives Ethernet frames. The default of 208 KiB
+ * holds only 250 small frames. At 500 connections per second, a VM that is busy for 0.1 s would lose connections,
+ * unlike a server with a real network card. User-Mode Linux has no option for the buffer size, so a helper process
+ * obtains the sockets with pidfd_getfd(2) and resizes them.
  */
 import { execa } from 'execa';
 

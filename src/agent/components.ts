@@ -39,7 +39,7 @@ export interface ComponentsOptions
   readonly vrrpSocket: string;
 }
 
-/** Operations that involve several components, implemented by the supervisor. */
+/** Callbacks that the supervisor provides for tasks that involve several of its components. */
 export interface SupervisorHooks {
   /**
    * Applies a configuration, or no configuration if null.

@@ -67,8 +67,8 @@ export class Supervisor {
   }
 
   /**
-   * Waits for the last state transitions of the VRRP process, which is stopping together with the supervisor. The
-   * notifications for those transitions then come before the notifications for the agent's own stop.
+   * Waits until the VRRP process has stopped all its instances, or until a timeout. This is used when the whole agent
+   * stops, so that the last VRRP state changes are notified before the agent's own stop.
    */
   async #waitForVrrpShutdown(): Promise<void> {
     const { clock } = this.#options;
@@ -140,8 +140,9 @@ export class Supervisor {
   }
 
   /**
-   * Runs periodic work. Also allows the VRRP process to become MASTER once IPVS is programmed and every check has an
-   * initial result.
+   * Runs each time the IPVS table has been reconciled with the configuration. Checks that the VRRP process is alive,
+   * removes expired overrides and bans on becoming MASTER, and steps down if a peer is healthier. Also allows the VRRP
+   * instances to become MASTER once IPVS is programmed and every health check has a first result.
    */
   #onReconciled(): void {
     const { vrrpClient, overrides, holdManager, handOvers, ipvsController, stepDown } = this.#components;

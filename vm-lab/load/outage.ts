@@ -2,11 +2,11 @@
 import type { Gap } from './request-statistics.ts';
 
 /**
- * Returns the longest period in which all started requests failed, or 0 ms if none failed. The period is measured
- * between the start times of the successful requests before and after it. The result is therefore never too short, and
- * at most two intervals too long.
+ * Returns the longest outage, which is a series of consecutive failed requests. Its duration is 0 ms if no request
+ * failed. An outage is measured from the start of the last successful request before it to the start of the first one
+ * after it. This overestimates the real outage by at most two request intervals.
  * @param failedMs - the scheduled start times of the failed requests, in any order; they must differ by multiples of
- * the interval
+ * `intervalMs`
  */
 export function findLongestOutage(failedMs: readonly number[], intervalMs: number): Gap {
   let longest: Gap = { fromMs: 0, toMs: 0, ms: 0 };

@@ -1,7 +1,7 @@
 /**
- * Sends single TCP or UDP requests, which the code calls visits. Each request is sent after the previous response has
- * arrived, so that the choices of an IPVS scheduler do not depend on timing. Requests are organized in groups. The
- * groups run concurrently, each against its own service.
+ * Sends TCP or UDP requests one at a time. Each request waits for the previous response, so that the choices of an IPVS
+ * scheduler do not depend on timing. Several such sequences (groups) can run concurrently, each against its own
+ * service.
  */
 import { createSocket, type Socket as DatagramSocket } from 'node:dgram';
 import type { Socket } from 'node:net';
@@ -17,8 +17,8 @@ export interface VisitGroup {
   readonly to: readonly string[];
   readonly count: number;
   /**
-   * Whether sockets stay open until all requests of the group are done. If true, no TCP connection is closed earlier,
-   * and all UDP requests are sent from one port of the first source address.
+   * Whether to keep sockets open until the whole sequence of requests is done. If true, all TCP connections stay open,
+   * and all UDP requests share one socket on the first address in `from`.
    */
   readonly isHeld: boolean;
 }

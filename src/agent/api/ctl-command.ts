@@ -26,15 +26,15 @@ interface CtlRequest {
   readonly path: string;
   readonly body?: unknown;
   /**
-   * How to wait for the requested operation. If this field is set, the command polls the agent's state until the
-   * operation has finished.
+   * How to wait for the result of a request that takes time, such as a drain or a failover. If this field is set, the
+   * command polls the agent's state until the result is known.
    */
   readonly watch?: StateWatch | undefined;
 }
 
 /**
- * How long the command waits while the agent reports no hand-over of the MASTER role in progress. This timeout does not
- * apply during a hand-over, because the VRRP process then enforces its own deadline.
+ * How long `lvs-agent ctl` waits for a requested failover. The timeout is ignored while the agent reports that the
+ * MASTER role is being handed over, because the VRRP process then enforces its own deadline.
  */
 const HAND_OVER_TIMEOUT_MS = 10_000;
 const POLL_INTERVAL_MS = 200;
@@ -68,8 +68,8 @@ export async function runCtl(socketPath: string, argv: readonly string[], write 
 }
 
 /**
- * Polls the agent's state until the requested operation has finished. Polling continues after a connection error,
- * because the operation survives a restart of the agent.
+ * Polls the agent's state until the requested drain or failover has finished. Connection errors are retried, because a
+ * drain or failover continues while the agent restarts.
  */
 async function waitForOutcome(socketPath: string, { pollMs, evaluate }: StateWatch): Promise<CtlResponse> {
   const startedMs = performance.now();

@@ -36,8 +36,8 @@ export function buildDrainRequest(
 }
 
 /**
- * Returns the polling rules for waiting until the drained realservers have no connections. Persistence templates are
- * reported, but the command does not wait for the templates to expire.
+ * Returns the polling rules for waiting until the drained realservers have no connections. The command also reports
+ * IPVS persistence templates, but does not wait for them to expire.
  */
 function watchDrain(
   names: readonly string[],

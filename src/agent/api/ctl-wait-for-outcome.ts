@@ -9,8 +9,8 @@ export interface CtlResponse {
 }
 
 /**
- * The rules for waiting for an operation. The command polls the agent's state until `evaluate` returns a response. A
- * response with status 409 means that the operation did not succeed.
+ * How `lvs-agent ctl` waits for a drain or a failover. The command polls the agent's state until `evaluate` returns a
+ * response. HTTP status 409 in that response means that the drain or failover did not succeed.
  */
 export interface StateWatch {
   readonly pollMs: number;

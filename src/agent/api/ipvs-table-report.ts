@@ -107,16 +107,16 @@ export class TableReport {
 }
 
 /**
- * True for the IPVS services that the agent creates for its own use, on reserved firewall marks. They are not shown to
- * operators.
+ * True for the helper IPVS services that carry health probes, or that forward existing connections to the old MASTER
+ * after a failover. They use reserved firewall marks and are not shown to operators.
  */
 export function isHidden(config: Config | null, { service: { id } }: Pick<ServiceEntry, 'service'>): boolean {
   return config !== null && id.kind === 'mark' && isReservedMark(config, id.mark);
 }
 
 /**
- * Lists the destinations that are draining before removal. Omits the IPVS services that the agent creates for its own
- * use.
+ * Lists the realserver entries that stay in the IPVS table only until their connections end. Omits the entries of the
+ * agent's helper services, which are hidden from operators.
  */
 export function listDrainingEntries(config: Config | null, { entries, leaving }: TableView): readonly string[] {
   if (leaving.length === 0) return leaving;
@@ -190,8 +190,8 @@ function buildDestinationState(
   const { address, port, forward, weight } = entry.destination;
   const { connections, inPackets, outPackets, inBytes, outBytes } = entry.stats;
   const { active, inactive, persistent, rates } = entry;
-  // Report the forwarding method "bypass" as "local". The kernel uses "bypass" for the dh and sh schedulers when there
-  // is no destination, but that method has never been seen in a table dump.
+  // Report the forwarding method "bypass" as "local". The kernel uses "bypass" when the dh or sh scheduler finds no
+  // realserver for a packet. This value has never been seen in the IPVS table itself.
   const shown = forward === 'bypass' ? 'local' : forward;
   const isSame =
     before !== undefined &&

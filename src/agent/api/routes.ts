@@ -135,8 +135,8 @@ const weightRequestSchema = z.object({
   reason: z.optional(z.nullable(z.string())),
 });
 /**
- * Schema of a request to remove drains and other weight overrides. A null item in `services` selects the override that
- * applies to all services. That item does not affect overrides that were set for a single service.
+ * Schema of a request to remove drains and other weight overrides. An override applies either to one service or to all
+ * services. A null item in `services` removes only the override for all services.
  */
 const undrainSchema = z.object({
   realservers: namesSchema,
@@ -164,8 +164,8 @@ async function drain({ supervisor, wall }: ApiContext, { body }: ApiRequest): Pr
 }
 
 /**
- * Sets a weight override, which /v1/undrain removes again. Weights have their own route because an older agent would
- * ignore a `weight` field on /v1/drain and drain the realserver.
+ * Overrides the weight of realservers until /v1/undrain is called. This is a separate route and not a `weight` field of
+ * /v1/drain, because an older agent would ignore that field and drain the realserver.
  */
 async function setWeight({ supervisor, wall }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
   const { realservers, services, weight, owner, reason = null } = validate(weightRequestSchema, body, 'weight');

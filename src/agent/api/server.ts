@@ -32,8 +32,8 @@ export async function startControlServer(path: string, agent: ApiContext): Promi
     },
   );
   server.maxConnections = MAX_CONNECTIONS;
-  // Allow half-open connections, because `lvs-agent stdio` closes its sending side after the request and still expects
-  // the response.
+  // Allow half-open connections. Requests over SSH arrive through the proxy command `lvs-agent stdio`, which closes its
+  // sending side after the request and then waits for the response.
   Object.assign(server, { httpAllowHalfOpen: true });
   server.on('clientError', (error, socket) => {
     const { body } = new HttpError('malformed_request', error.message);

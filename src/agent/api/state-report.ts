@@ -25,7 +25,10 @@ import type { InstanceReport, TrackerKind } from '../vrrp/protocol/supervisor-me
 export interface StateInputs {
   readonly config: Config | null;
   readonly self: string;
-  /** The draining destinations and the errors of the IPVS table. The table's entries are in `services`. */
+  /**
+   * The realserver entries that are draining before removal, and the errors from updating the IPVS table. The content
+   * of the table is in `services`.
+   */
   readonly table: Pick<TableView, 'leaving' | 'errors'>;
   readonly services: readonly ServiceState[];
   readonly checks: readonly CheckState[];

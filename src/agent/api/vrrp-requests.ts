@@ -16,7 +16,7 @@ export class VrrpRequests {
   }
 
   /**
-   * Requests a hand-over of the MASTER role.
+   * Asks the VRRP process to hand over the MASTER role of this instance to another director.
    * @throws HttpError
    */
   stepDown(instance: string): void {
@@ -33,8 +33,8 @@ export class VrrpRequests {
   }
 
   /**
-   * Tells the VRRP process to stop serving the connections that were opened before a hand-over (to end the lame-duck
-   * period). Call this when no connection needs this director any more.
+   * Ends the lame-duck period of an instance. In that period, a former MASTER keeps serving its existing connections,
+   * which the new MASTER forwards to it. Call this when no such connection is left.
    * @throws HttpError
    */
   endLameDuck(instance: string): void {

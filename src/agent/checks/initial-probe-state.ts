@@ -19,8 +19,8 @@ export type PreviousHealthLookup = (
 ) => Omit<InitialProbeState, 'weight'> | undefined;
 
 /**
- * Returns a function that looks up the health status of a realserver under the prober's current list of probes (its
- * plan). Use the function before the prober switches to a new plan.
+ * Returns a function that looks up a realserver's health status under the current check configuration. Use that
+ * function before the prober receives a new configuration.
  */
 export function snapshotHealth(
   prober: Pick<Prober, 'plan' | 'getCombinedHealth'>,
@@ -41,10 +41,10 @@ export function snapshotHealth(
 }
 
 /**
- * Computes the initial state of the probes of a new configuration.
- * @param getPrevious - looks up a realserver's previous health status; null when the agent has just started. At
- * start-up, a realserver that is missing from an existing IPVS service is assumed to have failed. After start-up, such
- * a realserver is assumed to be new.
+ * Computes the initial state of the probes of a new configuration. A realserver may be missing from its existing IPVS
+ * service. At agent start-up, it is then assumed to have been removed for failing its checks. At any later time, it is
+ * assumed to be new.
+ * @param getPrevious - looks up a realserver's health status under the old configuration; null at agent start-up
  */
 export function buildInitialStates(
   config: Config,
@@ -82,8 +82,8 @@ function inferFromPrevious(
 
 /**
  * Infers the initial probe state from the realserver's weight in the IPVS table.
- * @param missingMs - how long a realserver that is missing from the table is assumed to have been down. This is the
- * delay after which `on_fail` removes a realserver. null means that a missing realserver is new.
+ * @param missingMs - the downtime to assume if the realserver is missing from the table. It equals the time after which
+ * a failed realserver is removed (`on_fail`). If null, a missing realserver is treated as new.
  */
 function inferFromWeight(weight: KernelWeight, missingMs: number | null): InitialProbeState | undefined {
   if (weight === 'missing') return missingMs === null ? undefined : { verdict: 'down', weight: null, forMs: missingMs };

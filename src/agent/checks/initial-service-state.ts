@@ -12,8 +12,8 @@ import type { ServiceHealth, ServiceMember } from './health/service-health.ts';
 
 /**
  * Infers the initial health state of a service from the weights in the kernel's IPVS table.
- * @param notifiedQuorum - the quorum state that was last passed to the notify commands. That state still applies while
- * the total healthy weight is between the two hysteresis limits.
+ * @param notifiedQuorum - the quorum state last reported to the user's notify scripts. It is needed because quorum has
+ * hysteresis: near the threshold, the weights alone do not determine the state.
  */
 export function inferServiceHealth(
   service: ServiceConfig,
@@ -24,8 +24,9 @@ export function inferServiceHealth(
   const servingSince = findServingRealservers(service, weights).map(
     ({ name, lowestWeight, weight, hasCheckWeight }): [string, number] => [
       name,
-      // If a check sets the weight, a low weight does not prove that a slow start is running. Whether to resume a slow
-      // start is therefore decided later, when the check reports its weight.
+      // A low kernel weight normally means that the realserver is still in slow start. If a health check sets the
+      // weight, the check may have chosen that low value. In that case, decide about slow start later, when the check
+      // has reported its weight.
       nowMs - estimateServedMs(lowestWeight, hasCheckWeight ? lowestWeight : weight, service.slowStartMs),
     ],
   );
@@ -40,8 +41,8 @@ export function inferServiceHealth(
 }
 
 /**
- * Returns the kernel weights of the realservers whose weight is set by a check. These weights can reveal an unfinished
- * slow start, during which the kernel weight is lower than the weight that the check sets.
+ * Returns the kernel weights of the realservers whose weight is set by a health check. If the check later reports a
+ * higher weight, the agent was restarted during the realserver's slow start and can resume it.
  */
 export function findCheckControlledWeights(service: ServiceConfig, weights: KernelWeights): Map<string, number> {
   const set =
@@ -52,7 +53,8 @@ export function findCheckControlledWeights(service: ServiceConfig, weights: Kern
 }
 
 /**
- * Resumes the slow starts of a previous agent process once the checks have reported their target weights.
+ * Resumes the slow starts that an agent restart interrupted. This applies to realservers whose weight is set by a
+ * health check, because their full weight is unknown until the check has run.
  * @param adoptedWeights - the kernel weights at start-up. A realserver is deleted from this map when its slow start is
  * resumed.
  */

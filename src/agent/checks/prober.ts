@@ -17,8 +17,9 @@ import { createCachedClock } from './probes/cached-clock.ts';
 import type { InPathProbe } from './probes/via-vip-probe.ts';
 
 /**
- * The maximum number of concurrent probes in each pool, chosen to stay below the file descriptor limit. UDP probes that
- * expect no reply always wait for seconds, so they have their own pool (`silent`) and do not delay other probes.
+ * The maximum number of concurrent probes, chosen to stay below the file descriptor limit. UDP probes that expect no
+ * reply wait for seconds each. They have a separate limit (`silent`), so that they cannot delay all other probes
+ * (`prompt`).
  */
 const MAX_CONCURRENT = { prompt: 1_000, silent: 2_000 } as const;
 type ProbePool = keyof typeof MAX_CONCURRENT;

@@ -40,8 +40,8 @@ interface OverrideIndex {
   readonly list: readonly Override[];
   readonly byRealserver: ReadonlyMap<string, readonly Override[]>;
   /**
-   * Start of the period in which this index of weight overrides is valid, in epoch ms. The period ends at `untilMs`. No
-   * override expires within the period.
+   * When the cached lookup table of weight overrides becomes valid, in epoch ms. It stays valid until `untilMs`,
+   * because no override expires between these two times.
    */
   readonly fromMs: number;
   readonly untilMs: number;

@@ -42,8 +42,8 @@ interface ServiceRecord {
   readonly rules: ServiceRules;
   health: ServiceHealth;
   /**
-   * The realserver weights that were in the kernel at start-up. They may be too low because the previous agent process
-   * had not finished a slow start. Such a slow start ends at `untilMs` at the latest.
+   * The realserver weights found in the kernel at agent start-up. They are used to resume slow starts that the restart
+   * interrupted. After `untilMs` they are ignored, because any such slow start has ended by then.
    */
   readonly adopted: { readonly weights: Map<string, number>; readonly untilMs: number };
   /** The realserver states that `health` was computed from; null before the first evaluation. */
@@ -92,8 +92,8 @@ export class ServicePolicies {
     for (const record of this.#services.values()) {
       const { service, rules, adopted } = record;
       const snapshot = this.#members.getSnapshot(service);
-      // Skip an unchanged service, unless it is in fail-open, because fail-open can end through the passing of time
-      // alone.
+      // Skip a service whose realserver states are unchanged. A service in fail-open is never skipped, because
+      // fail-open can end on a timeout without any state change.
       if (snapshot === record.snapshot && record.health.failOpen.open === null) continue;
       record.snapshot = snapshot;
       const before =
@@ -140,8 +140,8 @@ export class ServicePolicies {
       const { service, health, reported } = record;
       const sorry = this.#members.getSorryHealth(service);
       const inputs = [health, sorry, offset];
-      // Reuse the last reported state, unless a slow start is running, because a slow start ends through the passing of
-      // time alone.
+      // Reuse the last reported state if its inputs are unchanged. Always rebuild it during a slow start, because a
+      // slow start ends after a fixed time without any input changing.
       if (reported?.state.rising.length === 0 && inputs.every((input, index) => input === reported.inputs[index]))
         return reported.state;
       const state = buildPolicyState(service, health, sorry, nowMs, toEpochMs);

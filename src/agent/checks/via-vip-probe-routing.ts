@@ -45,14 +45,14 @@ export interface ProbePathsOptions {
   /** The file that stores the assigned marks and source ports. It is valid until reboot. */
   readonly leasesPath: string;
   /**
-   * Returns the instances whose MASTER role this director has handed over, but whose old connections it still serves.
-   * The VIPs of these instances are on the loopback interface. A strict reverse-path filter therefore drops probe
-   * replies that arrive from those VIPs on another interface.
+   * Returns the VRRP instances that have just handed over the MASTER role. To finish serving existing connections, this
+   * director keeps their VIPs on its loopback interface. Probe replies from those VIPs arrive on another interface, so
+   * a strict reverse-path filter drops them.
    */
   readonly lameDucks: () => readonly string[];
   /**
-   * Returns a counter that increases whenever the agent changes an IPVS service that it created for its own use. These
-   * services use reserved firewall marks.
+   * Returns a counter of changes to the agent's helper IPVS services, such as those that route probes. If the counter
+   * changes during a probe, the probe may have been misrouted.
    */
   readonly changes: () => number;
 }
@@ -69,9 +69,9 @@ export class ProbePaths implements PathReservations {
   readonly #options: ProbePathsOptions;
   /** Each probe path (the route through IPVS to one realserver) with its firewall mark, by path key. */
   readonly #markedPaths = new Map<string, MarkedPath>();
-  /** Source ports in use, keyed by listener and port. */
+  /** The source ports that running probes use. Each key combines the probed VIP and port with the source port. */
   readonly #busyPorts = new Set<string>();
-  /** The source port that each probe path used last, keyed by its assigned port range. */
+  /** For each realserver's range of source ports, the index of the port that a probe used last. */
   readonly #lastPortIndex = new Map<string, number>();
   readonly #failures = new Map<string, { readonly count: number; readonly reason: string }>();
   #leases: StoredLeases;
@@ -157,10 +157,10 @@ export class ProbePaths implements PathReservations {
   }
 
   /**
-   * Checks that IPVS routes the probe to the right realserver. Returns why the probe's result cannot be trusted, or
-   * null if it can be trusted.
-   * @param isAfterProbe - true if the probe has run, in which case the kernel keeps the probe's connection entry for at
-   * least ten seconds
+   * Checks that IPVS routes the probe to the right realserver.
+   * @param isAfterProbe - true if the probe has already run. IPVS must then have a connection entry for it, because the
+   * kernel keeps such entries for at least ten seconds.
+   * @returns why the probe's result cannot be trusted, or null if it can
    */
   async #verifyPath(
     spec: ProbeSpec,
@@ -183,8 +183,8 @@ export class ProbePaths implements PathReservations {
   }
 
   /**
-   * Chooses a source port for a probe. The ports are used round-robin, so that the previous connection on a port has
-   * expired everywhere before the port is reused.
+   * Chooses a source port for a probe. Ports are used round-robin, so that the director and the realserver have time to
+   * forget a connection before its port is reused.
    */
   #takePort(spec: ProbeSpec): number | undefined {
     const name = this.#getPortLeaseKey(spec);
@@ -225,9 +225,9 @@ export class ProbePaths implements PathReservations {
   }
 
   /**
-   * Returns the key under which a probe's source ports are assigned. The key includes the firewall mark, so a new mark
-   * gets new ports. The old ports would not work: their connection entries point to a deleted destination, so the
-   * kernel drops the packets.
+   * Returns the key under which a probe's source ports are assigned. The key includes the firewall mark, so a probe
+   * with a new mark also gets new ports. The old ports still have IPVS connection entries that point to the deleted
+   * service of the old mark, so the kernel would drop packets from them.
    */
   #getPortLeaseKey(spec: ProbeSpec): string {
     const key = spec.path === undefined ? '' : formatPathKey(spec.path);

@@ -7,8 +7,9 @@ import type { KeyRotations } from '../vrrp/protocol/key-rotation.ts';
 const hmacSettings = z.nullable(z.object({ mode: hmacModeSchema, key: hmacKeySchema }));
 
 /**
- * Schema of the HMAC key rotation state. For each instance it contains the configured HMAC settings (`wanted`), the
- * settings used for sending (`sends`), and the old settings that are still accepted (`former`).
+ * Schema of the rotation state of the HMAC keys that sign VRRP advertisements. Each instance has the configured
+ * settings (`wanted`), the settings it currently signs with (`sends`), and old settings that it still accepts
+ * (`former`).
  */
 export const rotationStatesSchema: z.ZodMiniType<KeyRotations> = dictionary(
   z.object({ wanted: hmacSettings, sends: hmacSettings, former: z.array(hmacSettings) }),

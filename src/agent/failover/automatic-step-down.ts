@@ -53,8 +53,8 @@ export class AutomaticStepDown {
   #servicesCache: { readonly config: StoredConfig['config']; readonly services: InstanceServices } | null = null;
   #deferrals: ReadonlyMap<string, Deferral> = new Map();
   /**
-   * The cached value of `degradedVips`, or null before the first evaluation. Until then, all services count as
-   * degraded.
+   * Caches `degradedVips`: the instances that have a service with too few healthy realservers. Null until health is
+   * first evaluated. While it is null, every service counts as unhealthy.
    */
   #degradedVips: readonly string[] | null = null;
 
@@ -63,8 +63,8 @@ export class AutomaticStepDown {
   }
 
   /**
-   * The instances with a service whose realservers this director cannot reach well. Each instance is identified by its
-   * first VIP.
+   * The instances that have a degraded service, each identified by its first VIP. A service is degraded if, on this
+   * director, it lacks quorum, is in fail-open, or has less than half of its undrained realservers up.
    */
   get degradedVips(): readonly string[] {
     const { config } = this.#options.stored() ?? {};
@@ -174,8 +174,8 @@ export class AutomaticStepDown {
 }
 
 /**
- * Builds the query that is used to find a healthier peer. The query covers the instance and the other members of its
- * sync group.
+ * Builds the criteria for finding another director that is healthy enough to take over an instance. That director must
+ * also be able to take over all other instances in the same sync group.
  */
 function buildPeerQuery(
   instance: InstanceConfig,

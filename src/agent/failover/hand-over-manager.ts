@@ -61,14 +61,15 @@ export interface HandOverManagerOptions {
 }
 
 /**
- * The sysctls that let IPVS accept packets from the middle of a TCP connection. The new MASTER needs this to forward
- * existing connections to the old MASTER. The resulting connection entries are not synced to the peers. See
- * sync_threshold in ip_vs_sync.c.
+ * The sysctls that a new MASTER needs in order to forward existing connections to the old MASTER after a planned
+ * failover. `sloppy_tcp` lets IPVS accept packets from the middle of a TCP connection. `sync_persist_mode` keeps the
+ * resulting connection entries from being synced to the other directors (see sync_threshold in ip_vs_sync.c).
  */
 const RELAY_SYSCTLS = { 'net.ipv4.vs.sloppy_tcp': '1', 'net.ipv4.vs.sync_persist_mode': '1' };
 /**
- * The sysctl that makes IPVS sync a connection to the peers on every packet. It is set on the old MASTER after a
- * hand-over. The load is low, because the old MASTER receives only the packets that the new MASTER forwards.
+ * The sysctl that makes IPVS sync a connection to the other directors on every packet. The old MASTER sets it after a
+ * planned failover, while the new MASTER forwards existing connections to it. The load stays low, because the old
+ * MASTER receives no other client traffic.
  */
 const LAME_DUCK_SYSCTLS = { 'net.ipv4.vs.sync_threshold': '0 1' };
 
@@ -103,8 +104,9 @@ export class HandOverManager {
   }
 
   /**
-   * The firewall rules that mark packets for forwarding to the old MASTER. The list also covers instances that this
-   * director may take over later, because there is little time to install rules during a hand-over.
+   * The firewall rules that a new MASTER needs in order to forward existing connections to the old MASTER. The rules
+   * mark the packets of those connections. They are installed in advance for every instance that this director could
+   * take over, because installing them during a failover would take too long.
    */
   get markings(): readonly FwmarkRule[] {
     const config = this.#options.config();
@@ -136,8 +138,8 @@ export class HandOverManager {
   }
 
   /**
-   * Starts forwarding existing connections to the old MASTER at address `to`. The VRRP process waits for the
-   * `relay-ready` message before it takes over.
+   * Prepares a planned takeover: makes this director forward existing connections to the current MASTER at address
+   * `to`. Then sends `relay-ready` to the VRRP process, which waits for that message before it becomes MASTER.
    */
   async prepareRelay(instance: string, to: string): Promise<void> {
     const { journal, config, apply, send } = this.#options;
@@ -166,8 +168,9 @@ export class HandOverManager {
   }
 
   /**
-   * Expires the entries of closed connections in this director's IPVS connection table. Otherwise a connection that was
-   * opened on the old MASTER from a reused client port would match a stale entry on this director.
+   * Expires the entries of closed connections in this director's IPVS connection table before it becomes MASTER. A
+   * client may have reused the source port of a closed connection for a new one through the old MASTER. The stale entry
+   * would then send those packets to the wrong realserver.
    */
   async #expireClosedConnections(config: Config, name: string): Promise<void> {
     const { self, closed, journal } = this.#options;
@@ -209,7 +212,10 @@ export class HandOverManager {
     return ended.length;
   }
 
-  /** Updates the list of standby instances and the temporary sysctls. Called for every report from the VRRP process. */
+  /**
+   * Handles a status report from the VRRP process. Records the instances for which this director is not MASTER, and
+   * updates the sysctls that are set temporarily during a planned failover.
+   */
   onReport(instances: readonly InstanceReport[]): void {
     this.#standbyInstances = instances.flatMap(({ name, state }) => (state === 'MASTER' ? [] : [name]));
     this.#updateSysctls(instances);
@@ -289,9 +295,9 @@ export class HandOverManager {
   }
 
   /**
-   * Ends the lame-duck period (serving old connections after a hand-over) of each instance that has no connections
-   * left. The instance must already have been a lame duck at the previous reconciliation, because the first
-   * reconciliation may have read the IPVS table before the hand-over.
+   * Ends the lame-duck period of each instance that has no connections left. In that period, a former MASTER keeps
+   * serving its existing connections. The first call after a hand-over never ends the period, because its connection
+   * counts may have been read before the hand-over.
    */
   #endLameDucks(instances: readonly InstanceReport[]): void {
     const { send } = this.#options;
@@ -307,8 +313,9 @@ export class HandOverManager {
   }
 
   /**
-   * Sets the temporary sysctls for hand-overs. Connections are not synced on every packet if this director is still
-   * MASTER of another instance, because the director then has too many connections.
+   * Sets the sysctls that are needed temporarily during a planned failover. The old MASTER normally syncs its remaining
+   * connections on every packet. It does not if it is still MASTER of another instance, because the sysctl applies to
+   * all traffic and would cause too much load.
    */
   #updateSysctls(instances: readonly InstanceReport[]): void {
     const config = this.#options.config();

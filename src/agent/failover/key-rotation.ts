@@ -24,13 +24,14 @@ import {
 import type { InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 
 /**
- * How long to keep accepting an old key. The key is dropped only if, for this whole time, all directors have had the
- * same configuration and no advertisement has used the old key. Peers report their configuration every second.
+ * How long to keep accepting VRRP advertisements signed with an old HMAC key. The key is dropped when two conditions
+ * have held for this long: all directors have the same configuration, and no advertisement uses the old key. Directors
+ * report their configuration every second.
  */
 const RETIRE_DELAY_MS = 60_000;
 /**
- * How long to keep accepting an old key when the instance has a VRRP router that lvsctl does not manage. This delay is
- * longer because that router must be updated by hand.
+ * How long to keep accepting advertisements signed with an old HMAC key if the instance includes a VRRP router that
+ * lvsctl does not manage. The delay is long because the key on that router must be changed by hand.
  */
 const RETIRE_DELAY_FOREIGN_MS = 600_000;
 /**
@@ -73,8 +74,9 @@ export class KeyRotator {
   }
 
   /**
-   * Moves each key rotation to its next phase when that is possible. Called periodically, and whenever a message from a
-   * peer arrives.
+   * Advances the rotation of the HMAC keys that sign VRRP advertisements. An instance starts signing with the new key
+   * once all directors have it, and later stops accepting the old key. Called periodically and for every message from
+   * another director.
    */
   advance(): void {
     this.#update((name, state, instance) => {

@@ -100,8 +100,8 @@ export class HoldManager {
   }
 
   /**
-   * Removes the holds (restrictions on becoming MASTER) that match the instance and the owner. If both are null, the
-   * automatic hold for an outdated configuration is removed too.
+   * Removes the holds (restrictions on becoming MASTER) that match the instance and the owner. If both are null, it
+   * also removes the hold that the agent places automatically when this director's configuration is outdated.
    * @returns the number of holds removed
    * @throws if the holds cannot be saved
    */
@@ -132,8 +132,9 @@ export class HoldManager {
   }
 
   /**
-   * Whether a hold (a restriction on becoming MASTER) stays active after its expiry time, because a peer is MASTER for
-   * its VIPs. Just after start-up the peers have not reported yet, so a peer is assumed to be MASTER.
+   * Whether an expired hold still keeps this director from becoming MASTER. This is the case while another director is
+   * MASTER for the VIPs in the hold's `whileServed` list. Just after start-up no director has reported yet, so another
+   * director is assumed to be MASTER.
    */
   #isExtended(hold: HoldRecord): boolean {
     const status = this.#getPeerMasterStatus(hold);
@@ -155,8 +156,8 @@ export class HoldManager {
       );
       return toVrrpHold({ ...hold, until }, (epochMs) => Math.round(epochMs - offsetMs));
     });
-    // These restrictions on becoming MASTER end if no other director advertises as MASTER (`endsAlone`), because a
-    // degraded MASTER is better than no MASTER.
+    // These entries leave the MASTER role to a healthier director. `endsAlone` cancels them if no other director
+    // advertises as MASTER, because a degraded MASTER is better than none.
     const deferrals = this.#options
       .getDeferrals()
       .map(({ instance, reason }) => ({ instance, reason, untilMs: null, endsAlone: true }));

@@ -20,9 +20,9 @@ export interface HoldRecord {
   /** Expiry time in epoch ms. */
   readonly until: number;
   /**
-   * The VIPs of the virtual router. If this field is set, this director may not become MASTER while a peer reports
-   * being MASTER for one of these VIPs, even after `until`. While no peer reports that, the restriction is suspended,
-   * because the VIPs would otherwise have no MASTER.
+   * If set, the restriction on becoming MASTER applies only while another director reports being MASTER for one of
+   * these VIPs. It then lasts even beyond `until`. At other times it is suspended, so that the VIPs are not left
+   * without a MASTER.
    */
   readonly whileServed?: readonly string[] | undefined;
 }
@@ -39,8 +39,8 @@ export const holdsSchema: z.ZodMiniType<readonly HoldRecord[]> = z.array(
 );
 
 /**
- * The default duration of a hold (a restriction on becoming MASTER): 10 minutes. This is longer than `lvsctl apply`
- * takes to get from one director to the next, but short enough that a forgotten hold does little harm.
+ * How long a request keeps this director from becoming MASTER by default: 10 minutes. That gives `lvsctl apply` enough
+ * time to move on to the next director, while a forgotten request still expires soon.
  */
 export const DEFAULT_HOLD_MS = 600_000;
 const MAX_HOLD_MS = 86_400_000;

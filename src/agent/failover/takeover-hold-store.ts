@@ -13,8 +13,8 @@ export interface HoldStoreOptions {
   /** Returns the current time in epoch ms. */
   readonly wall: () => number;
   /**
-   * Returns true if a hold (a restriction on becoming MASTER) must stay active after its expiry time. See
-   * `whileServed`.
+   * Returns true if an expired hold must still keep this director from becoming MASTER, because another director is
+   * serving the VIPs listed in the hold's `whileServed`.
    */
   readonly isExtended: (hold: HoldRecord) => boolean;
 }

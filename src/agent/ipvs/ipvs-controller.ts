@@ -145,8 +145,8 @@ export class IpvsController {
       this.#loop.notifyReconciled();
       const settingsDone = this.#reconcileSettings(true);
       if (stored?.config.services.some(({ mark }) => mark !== null)) await settingsDone;
-      // No service needs firewall marks, so do not wait for the firewall rules, timeouts and sync daemons to be set up.
-      // On a busy host the firewall commands can exceed the start-up timeout.
+      // No service needs firewall marks, so finish start-up while the firewall rules, timeouts and sync daemons are set
+      // up in the background. On a busy host, waiting for the firewall commands could exceed the start-up timeout.
       else settingsDone.catch((error: Error) => this.#logFailure(error));
     });
     this.#loop.start();
@@ -201,8 +201,8 @@ export class IpvsController {
   }
 
   /**
-   * Reconciles the IPVS table like {@link reconcile}, and also installs any missing firewall marks that a hand-over
-   * needs.
+   * Reconciles the IPVS table like {@link reconcile}, and also installs any missing firewall mark rules. A new MASTER
+   * needs these rules to forward existing connections to the old MASTER.
    */
   async reconcileWithMarks(cause: string): Promise<void> {
     await Promise.all([this.reconcile(cause), this.hasMarks ? undefined : this.#reconcileSettings(true)]);

@@ -30,8 +30,8 @@ export class IpvsSettings {
   #sync: SyncState | null = null;
   #hasNoMarks = false;
   /**
-   * The firewall mark rules that were last applied, as JSON. If the wanted rules differ from these, they are applied
-   * without reading the firewall first.
+   * The firewall mark rules that were last applied, as JSON. If the desired rules have changed since then, the firewall
+   * is known to be outdated and is rewritten without being read first.
    */
   #appliedMarks = '';
   #relayMarkError: string | null = null;
@@ -42,8 +42,9 @@ export class IpvsSettings {
   }
 
   /**
-   * Why the firewall marks for hand-overs could not be installed, or null if there is no such error. The error is
-   * reported here only if no service needs marks, because the failure then affects only hand-overs.
+   * Why the firewall rules for forwarding existing connections to the old MASTER could not be installed, or null. It is
+   * set only if no service uses firewall marks. Otherwise the failure also breaks services, and is returned as a
+   * reconciliation error.
    */
   get relayMarkError(): string | null {
     return this.#relayMarkError;

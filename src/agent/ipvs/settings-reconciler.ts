@@ -18,8 +18,8 @@ import type { FwmarkRule } from './table/fwmark-rules.ts';
  */
 const SETTINGS_INTERVAL_MS = 10_000;
 /**
- * After a role change, the firewall marks for the next hand-over are updated after this delay, so that the update does
- * not slow down the failover.
+ * How long to wait after a VRRP role change before updating the firewall rules that prepare the next planned failover.
+ * The delay keeps the slow firewall commands from competing with the current failover.
  */
 const RELAY_MARKS_DELAY_MS = 2_000;
 

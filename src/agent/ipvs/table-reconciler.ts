@@ -33,15 +33,17 @@ export interface TableReconcilerOptions {
    */
   readonly withdrawn: () => ReadonlySet<string>;
   /**
-   * True for the IPVS services that the agent creates for its own use, on reserved firewall marks. They are left out of
-   * the saved list of managed services, so changing them never waits for the disk.
+   * True for the agent's helper IPVS services, which carry health probes or forward connections to the old MASTER.
+   * Unlike other managed services, they are recognised by their reserved firewall marks and are not recorded in a file.
+   * Creating or deleting one therefore needs no slow disk write.
    */
   readonly isInternal: (id: ServiceId) => boolean;
   /** Runs `work` so that the kernel expires the connections of deleted destinations. */
   readonly withConnectionExpiry: <T>(work: () => Promise<T>) => Promise<T>;
   /**
-   * Sets whether the kernel chooses a new destination when a client reuses a source port. The function is called with
-   * true while such clients could otherwise stay on a destination with weight 0.
+   * Sets whether the kernel chooses a new realserver when a client reuses the source port of an old connection. This is
+   * turned on while a realserver with weight 0 still has connection entries, because such clients would otherwise stay
+   * on it.
    */
   readonly setRescheduling: (isOn: boolean) => void;
 }
@@ -67,8 +69,9 @@ export class TableReconciler {
   #savedOwnership: string;
   #view: TableView = { entries: [], leaving: [], errors: [] };
   /**
-   * The desired table and the kernel's table at the last run that found nothing to change and nothing draining. An
-   * unchanged table is the same object, so the next run can compare by identity instead of by content.
+   * The desired table and the kernel's table from the last reconciliation that had nothing to change or drain. Each
+   * table stays the same object until its content changes. If both objects are still current, the full comparison can
+   * be skipped.
    */
   #converged: { readonly desired: readonly DesiredService[]; readonly entries: readonly ServiceEntry[] } | null = null;
   #internalChangeCount = 0;
@@ -175,8 +178,8 @@ export class TableReconciler {
     // does not recognise as its own.
     this.#setOwnership({ ...this.#owned, ...owned });
     if (changes.map(getServiceId).some(isInternal)) this.#internalChangeCount += 1;
-    // Update the rescheduling sysctl (expire_nodest_conn) before the changes as well as after them. This matters
-    // because a destination that is deleted while the sysctl is on loses its connections.
+    // Update the sysctl expire_nodest_conn before changing the table, and not only afterwards. If the sysctl were left
+    // on needlessly, deleting a realserver would drop its connections.
     this.#updateRescheduling(entries, desired);
     const apply = () => ipvs.apply(changes);
     const results = await (leavesStaleUdpFlows(changes, desired, entries) ? withConnectionExpiry(apply) : apply());
@@ -227,7 +230,7 @@ function classifyChanges(changes: readonly IpvsChange[], reason: string | null):
   if (reason !== null) return { code: 'ipvs.table_updated', cause: reason };
   const isOnlyRemovals = changes.every(({ op }) => op === 'delete-service' || op === 'delete-destination');
   if (isOnlyRemovals) return { code: 'ipvs.drained_removed', cause: 'drain finished or timed out' };
-  // Do not change this text. In release 0.1.0, `lvsctl doctor` looks for the text and not for the event code.
+  // Do not change this text: `lvsctl doctor` from release 0.1.0 recognises this event by its text and not by its code.
   return { code: 'ipvs.external_change', cause: 'something else has changed the table' };
 }
 

@@ -32,8 +32,8 @@ export class TemporarySysctls {
   readonly #getConfiguredValue: (name: string) => string | undefined;
   #changes: Readonly<Record<string, SysctlChange>>;
   /**
-   * Temporary sysctl values that a previous agent process set. They stay in place until this process sets or releases
-   * these sysctls.
+   * Temporary sysctl values that were left in place when the agent restarted. They are kept until this process has
+   * decided whether it still needs them.
    */
   readonly #inherited: Map<string, string>;
   #wanted: Settings = {};
@@ -45,8 +45,8 @@ export class TemporarySysctls {
 
   /**
    * Creates the manager of temporary sysctl changes.
-   * @param getConfiguredValue - returns the topology's value for a sysctl. If that value equals the temporary value,
-   * the original value is not restored.
+   * @param getConfiguredValue - returns the permanent value that the topology sets for a sysctl. A temporary change is
+   * not undone if the topology now requires that same value.
    */
   constructor(
     sysctls: Sysctls,
@@ -118,8 +118,8 @@ export class TemporarySysctls {
   }
 
   /**
-   * Sets a temporary sysctl value again if another program, such as `sysctl --system`, has reset the sysctl. Values
-   * that a previous agent process set are skipped, because they may be obsolete.
+   * Sets a temporary sysctl value again if another program, such as `sysctl --system`, has reset it. Skips values left
+   * over from before an agent restart, because they may no longer be needed.
    */
   #reapply(name: string, { before, now }: SysctlChange): void {
     if (!this.#inherited.has(name) && this.#sysctls.read(name) === before) this.#write(name, now);

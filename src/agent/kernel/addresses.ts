@@ -35,8 +35,8 @@ export interface AddressEvents {
   onLink(link: Link, change: 'new' | 'deleted'): void;
   onAddress(address: KernelAddress, change: 'new' | 'deleted'): void;
   /**
-   * Called when kernel events were lost (buffer overrun). The listener must then read all interfaces and addresses
-   * again.
+   * Called when kernel events were lost because the socket buffer overflowed. This callback must read all interfaces
+   * and addresses again.
    */
   onLost(): void;
 }

@@ -67,8 +67,8 @@ const CLOSED_STATES = /^(FIN_WAIT|TIME_WAIT|CLOSE|CLOSE_WAIT|LAST_ACK)$/;
 
 /**
  * Parses one line of /proc/net/ip_vs_conn.
- * @param listeners - VIPs in the kernel's notation
- * @returns undefined if the connection is to another address or is not closed
+ * @param listeners - the VIPs to look for, formatted as in that file
+ * @returns undefined unless the line is a closed TCP connection to one of these VIPs
  */
 export function parseClosedConnection(line: string, listeners: ReadonlySet<string>): SyncedConnection | undefined {
   const [protocol, client = '', clientPort = '', virtual = '', virtualPort = '', destination = '', port = '', state] =

@@ -22,14 +22,14 @@ import { formatListedName, type Listing } from './ipvs-proc-listing.ts';
 import { type Dump, decodeDump } from './netlink-socket.ts';
 
 /**
- * Limits for refreshing services that appear unchanged. Each read of the table refreshes a few services in turn, so
- * that all services are refreshed within `readings` reads. At most `services` services are refreshed per read, so a
- * large table needs more reads.
+ * Limits for refreshing cached IPVS services that appear unchanged. Each read of the table queries a few of them in
+ * rotation, aiming to cover all within `readings` reads. One read queries at most `services` of them, so a large table
+ * takes longer.
  */
 const FULL_REFRESH = { readings: 8, services: 50 } as const;
 /**
- * After a service has changed, its destinations are queried again in this many further reads. This is needed because
- * the kernel sums its counters only every two seconds, and does so separately for a service and for its destinations.
+ * After a service has changed, this many further reads of the table bypass the cache for its realservers. The kernel
+ * updates its counters only every two seconds, so a realserver's counters can change later than the service's.
  */
 const REREADS_AFTER_CHANGE = 6;
 /** How many services have their destinations queried before the reader yields to the event loop. */
@@ -68,7 +68,7 @@ interface CachedService {
   readonly listed: string | undefined;
   readonly dump: Dump;
   readonly entry: ServiceEntry;
-  /** How many more reads will query this service's destinations. */
+  /** How many more reads of the table will fetch this service's realservers from the kernel instead of the cache. */
   readonly rereadsLeft: number;
 }
 

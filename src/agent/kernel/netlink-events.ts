@@ -90,9 +90,10 @@ interface Watch {
 }
 
 /**
- * Reads the queued events and passes them to the handlers. After a buffer overrun, the queued events are stale and are
- * skipped. {@link NetlinkEventHandlers.onLost} is then called only when the queue is empty. A listener that reloaded
- * earlier would miss the events dropped in the meantime (net/netlink/af_netlink.c, NETLINK_S_CONGESTED).
+ * Reads the queued events and passes them to the handlers. After a buffer overrun, it discards events until the queue
+ * is empty, and only then calls {@link NetlinkEventHandlers.onLost} to trigger a full reload. An earlier reload could
+ * miss changes, because the kernel keeps dropping events until the queue is empty (net/netlink/af_netlink.c,
+ * NETLINK_S_CONGESTED).
  */
 function read(rawio: Rawio, fd: number, watch: Watch, handlers: NetlinkEventHandlers): void {
   for (let count = 0; watch.open && count < MAX_READS_PER_WAKEUP; count++) {
@@ -110,8 +111,8 @@ function read(rawio: Rawio, fd: number, watch: Watch, handlers: NetlinkEventHand
 }
 
 /**
- * Decodes a datagram and passes its messages to the handlers. A malformed datagram counts as lost events, so the
- * listener reloads all interfaces and addresses.
+ * Decodes a datagram and passes its messages to the handlers. For a malformed datagram it calls `onLost`, whose handler
+ * then reads all interfaces and addresses again.
  */
 function deliver(datagram: Uint8Array, handlers: NetlinkEventHandlers): void {
   let messages: NetlinkMessage[];

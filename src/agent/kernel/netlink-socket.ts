@@ -45,7 +45,10 @@ const RECEIVE_BYTES = 65_536;
 const RECEIVE_BUFFER_BYTES = 8 * 1024 * 1024;
 /** How many times to try a dump if the table changes while it is being read. */
 const MAX_DUMP_ATTEMPTS = 5;
-/** The highest netlink sequence number. Numbering restarts before it exceeds 31 bits, but never within a batch. */
+/**
+ * The highest netlink sequence number (31 bits). If a batch of requests would reach it, numbering restarts before that
+ * batch.
+ */
 const MAX_SEQUENCE = 0x7fff_ffff;
 
 export interface NetlinkRequest {

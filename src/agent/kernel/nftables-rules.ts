@@ -22,8 +22,8 @@ export function buildNftScript(rules: readonly MarkRule[]): string {
 
 function formatNftRule({ address, protocol, port, mark, midstream }: MarkRule): string {
   const destination = `${getFamily(address) === 4 ? 'ip' : 'ip6'} daddr ${address}`;
-  // Leave out the protocol match if the rule matches TCP flags. A flags match implies the protocol, so nft would omit
-  // the redundant match from its listing.
+  // Leave out the protocol match if the rule matches TCP flags, because the flags already imply TCP. nft omits such a
+  // redundant match when it lists the rule.
   const anyPort = midstream ? [] : [`meta l4proto ${protocol}`];
   const ports = port === 0 ? anyPort : [`${protocol} dport ${port}`];
   const flags = midstream ? [`tcp flags & (${FLAGS.join(' | ')}) != syn`] : [];

@@ -14,7 +14,7 @@ import { listVrrpSocketOptions } from './vrrp-socket-options.ts';
 
 /**
  * The size of the receive buffer. It is larger than the longest VRRP packet: 60 bytes (IPv4 header) + 8 bytes (VRRP
- * header) + 255 addresses of 16 bytes + the HMAC trailer.
+ * header) + 255 addresses of 16 bytes + an optional HMAC signature appended to the advertisement.
  */
 const RECEIVE_BYTES = 8192;
 /**

@@ -72,8 +72,9 @@ function listAddresses(socket: NetlinkSocket): KernelAddress[] {
 }
 
 /**
- * The wait for new IPv6 addresses to become usable is limited by a number of sleeps, not by elapsed time. The reason is
- * that while a virtual machine is paused, its clock advances but the kernel's work queue does not run.
+ * How many times to sleep while waiting for the kernel to activate new IPv6 addresses. The limit counts sleeps and not
+ * elapsed time. If the host is a VM that gets paused, a time limit could expire before the kernel has had a chance to
+ * run.
  */
 const MAX_SLEEPS = 50;
 const SLEEP_MS = 1;

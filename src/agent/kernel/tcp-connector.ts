@@ -200,8 +200,8 @@ function startConnect(rawio: Rawio, { address, port, from, mark }: TcpTarget): n
     () => (mark === null ? 0 : rawio.setsockopt(fd, SOL_SOCKET, SO_MARK, encodeInt(mark))),
     // Always close with a reset, so that no TIME_WAIT entry remains.
     () => rawio.setsockopt(fd, SOL_SOCKET, SO_LINGER, NO_LINGER),
-    // Without SO_REUSEADDR, a second connection from the same fixed port to another listener would fail. The option is
-    // not needed for ports that the kernel chooses.
+    // SO_REUSEADDR lets several connections to different targets bind the same fixed source port. The option is not
+    // needed when the kernel chooses the port.
     () => (fixedPort ? rawio.setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, ON) : 0),
     () => (from === null ? 0 : rawio.bind(fd, encodeInetSockaddr(from.address ?? any, from.port, 0))),
     () => rawio.connect(fd, encodeInetSockaddr(address, port, 0)),

@@ -92,7 +92,7 @@ function listIpv6Options({ group, transport, sendsOnly }: VrrpSocketOptions, ifi
     set(IPV6_MULTICAST_LOOP, 0),
     set(IPV6_MULTICAST_ALL, 0),
     set(IPV6_MULTICAST_IF, ifindex),
-    // Without FREEBIND, a link-local source address must be on the sending interface.
+    // IPV6_FREEBIND lets a send-only socket use a link-local source address that belongs to another interface.
     sendsOnly ? set(IPV6_FREEBIND, 1) : set(IPV6_ADD_MEMBERSHIP, encodeMembership(group, ifindex)),
   ];
 }

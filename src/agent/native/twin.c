@@ -175,8 +175,8 @@ static void on_signal(int number) {
   switch (number) {
     case SIGHUP:
       /*
-       * An upgrade replaces the active process. If no process is active, no replacement is needed, because the next
-       * process that starts already runs the new version.
+       * An upgrade must replace the active child process only if there is one. Otherwise the next child that starts
+       * runs the new version anyway.
        */
       is_upgrading = active != NULL && !is_stopping;
       kill_standby();
@@ -191,7 +191,10 @@ static void on_signal(int number) {
   }
 }
 
-/* Takes the next step for the current state. Returns the poll timeout in ms, or -1 for no timeout. */
+/*
+ * Starts, activates or stops a child process as needed, so that one child is active and a second one waits as a
+ * preloaded spare. Returns the poll timeout in ms, or -1 for no timeout.
+ */
 static int reconcile(const sigset_t *old_mask) {
   process *active = find_process(ACTIVE), *standby = find_process(STANDBY), *loading = find_process(LOADING);
   if (is_stopping) return -1;
@@ -200,7 +203,10 @@ static int reconcile(const sigset_t *old_mask) {
     return 0;
   }
   if (is_upgrading && standby != NULL) {
-    /* Stop the active process. The standby is activated after the active process has exited. */
+    /*
+     * To upgrade, stop the active process. The preloaded spare process, which runs the new version, is activated once
+     * the active one has exited.
+     */
     kill(active->pid, SIGTERM);
     is_upgrading = false;
     return -1;

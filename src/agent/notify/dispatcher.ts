@@ -27,9 +27,14 @@ export interface NotificationDispatcherOptions {
   readonly journal: Journal;
   readonly runProgram: RunProgram;
   readonly prober: Pick<Prober, 'plan' | 'getState'>;
-  /** Folder of notified.json, alerted.json and the `alerts` spool. */
+  /**
+   * The folder for notification state that must survive a reboot: notified.json, alerted.json and the undelivered
+   * alerts in `alerts`.
+   */
   readonly stateFolder: string;
-  /** Folder of services-notified.json. */
+  /**
+   * The folder for services-notified.json, which stores the last notified states of the services until the next reboot.
+   */
   readonly runtimeFolder: string;
 }
 
@@ -78,7 +83,10 @@ export class NotificationDispatcher {
     this.#transitions.onTransition(transition);
   }
 
-  /** Handles the first report after connecting to the VRRP process. */
+  /**
+   * Logs the current state of each VRRP instance, and notifies about state changes that were missed. Call it with the
+   * first status report after connecting to the VRRP process.
+   */
   onConnected(instances: readonly InstanceReport[]): void {
     const { clock, journal } = this.#options;
     for (const { name, state, cause, since } of instances) {
@@ -91,7 +99,10 @@ export class NotificationDispatcher {
     this.#transitions.onConnected(instances, clock.wall());
   }
 
-  /** Handles the report that the VRRP process sends every second. */
+  /**
+   * Logs the unknown VRRP routers that have appeared or disappeared. Call it with the status report that the VRRP
+   * process sends every second.
+   */
   onReport(instances: readonly InstanceReport[]): void {
     this.#unknownRouters.onReport(instances);
   }
@@ -123,7 +134,7 @@ export class NotificationDispatcher {
     });
   }
 
-  /** True if all known instances have stopped. */
+  /** True if all known VRRP instances have stopped on this director. */
   get areStopped(): boolean {
     return this.#transitions.areStopped;
   }

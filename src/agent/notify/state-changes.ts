@@ -35,7 +35,7 @@ export class StateChangeTracker {
     this.#onChange = onChange;
   }
 
-  /** True if all known instances have stopped. */
+  /** True if all known VRRP instances have stopped on this director. */
   get areStopped(): boolean {
     return [...this.#states.values()].every((state) => state === 'STOP');
   }

@@ -1,6 +1,6 @@
 /**
- * Describes the instances and sync groups that notify commands and alerts refer to (their subjects), and the states
- * that are reported for them. Does no I/O.
+ * Describes the VRRP instances and sync groups that notify commands and alerts report on, and their possible states.
+ * The code calls these instances and groups subjects. Does no I/O.
  */
 import type { Config } from '../../model/config/config.ts';
 import type { NotifyConfig } from '../../model/config/vrrp-instance.ts';

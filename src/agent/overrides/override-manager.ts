@@ -129,7 +129,10 @@ export class OverrideManager {
     this.#options.journal.log('notice', code, message, { realserver });
   }
 
-  /** Lists every realserver and service pair for which these realservers could have an override. */
+  /**
+   * Lists the realserver and service pairs that could have a drain or weight override. If `services` is null, each
+   * realserver is paired with each of its services, and also with null, which means all services.
+   */
   #listTargets(realservers: readonly string[], services: readonly (string | null)[] | null): OverrideTarget[] {
     const getServiceNames = (realserver: string): string[] =>
       (this.#options.config()?.services ?? [])

@@ -85,9 +85,10 @@ export class OverrideStore {
   }
 
   /**
-   * Removes overrides and saves a removal marker (a tombstone) for each.
-   * @param remoteTargets - further realserver and service pairs to write tombstones for, because a peer may have
-   * overrides that this director has not received
+   * Removes drains and weight overrides. Saves a removal marker (a tombstone) for each, so that the peers remove it
+   * too.
+   * @param remoteTargets - further realserver and service pairs that get a marker. A peer may have overrides for them
+   * that this director has not received.
    * @returns the removed overrides
    * @throws if the files cannot be written
    */

@@ -8,7 +8,8 @@ import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import type { Peer } from './peer-state.ts';
 
 /**
- * The maximum age of a peer's health report. This director does not give up the MASTER role because of an older report.
+ * The maximum age of a peer's health report. This director gives up the MASTER role to a healthier peer only if that
+ * peer's report is no older than this.
  */
 const MAX_MESSAGE_AGE_MS = 3_000;
 

@@ -1,13 +1,13 @@
 /**
- * Builds the holds for a director whose configuration is outdated. A hold is a rule that keeps a director from becoming
- * MASTER.
+ * Keeps a director whose configuration is outdated from becoming MASTER. This is done with two kinds of rules, called
+ * holds. Does no I/O.
  *
- * One hold covers all instances. It ends when no MASTER advertises, because an outdated MASTER is better than no
- * MASTER.
+ * The general hold applies to all VRRP instances. It ends when no MASTER advertises, because an outdated MASTER is
+ * better than none.
  *
- * An instance gets a second hold while a peer reports, in its peer sync messages, that it is MASTER of that instance.
- * The second hold is needed because the new configuration may use different VRRP parameters, so this director may not
- * receive that peer's advertisements. Does no I/O.
+ * An instance also gets its own hold while a peer's status messages say that the peer is MASTER for it. Missing
+ * advertisements prove nothing in that case: the peer's newer configuration may use VRRP parameters that this director
+ * does not accept.
  */
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
@@ -15,8 +15,8 @@ import type { Peer } from './peer-state.ts';
 import { findMasterPeer } from './peer-state.ts';
 
 /**
- * The lifetime of a hold (a rule that keeps this director from becoming MASTER) that applies while a peer is MASTER.
- * The supervisor renews the hold every second, so the hold expires if the supervisor dies.
+ * How long a peer's report that it is MASTER keeps this director, whose configuration is outdated, from becoming
+ * MASTER. The supervisor renews this ban every second. The time limit ends the ban if the supervisor dies.
  */
 export const PEER_MASTER_HOLD_MS = 15_000;
 

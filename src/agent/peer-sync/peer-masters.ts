@@ -1,19 +1,19 @@
 /**
- * Tracks the VIPs for which the peers report being MASTER. This information is used by holds (rules that keep this
- * director from becoming MASTER) that have the `whileServed` field.
+ * Tracks the VIPs for which other directors report being MASTER. This is needed for rules that keep this director from
+ * becoming MASTER only while another director serves the VIPs (holds with `whileServed`).
  */
 import type { Peer } from './peer-state.ts';
 
 /**
- * How long a peer's report that it is MASTER stays valid. The time must cover a restart of the peer's supervisor. A
- * restarting supervisor sends nothing at first, and then reports no MASTER role until its VRRP process responds. The
- * time equals ten messages, and losing that many in a row indicates a real failure.
+ * How long a peer's report that it is MASTER stays valid. Peers report every second, so ten missing reports indicate a
+ * real failure. The time also covers a restart of the peer's supervisor, which cannot report its MASTER roles until it
+ * has reconnected to its VRRP process.
  */
 const CLAIM_LIFETIME_MS = 10_000;
 
 /**
- * Whether a peer is MASTER for a set of VIPs. `unknown` means that some peer has not been sending reports for long
- * enough to rule out that it is MASTER.
+ * Whether another director is MASTER for a set of VIPs. `unknown` means that none has said so, but some director's
+ * status messages began too recently (or never) to be sure.
  */
 export type PeerMasterStatus = 'served' | 'not served' | 'unknown';
 

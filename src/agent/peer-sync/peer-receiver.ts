@@ -75,8 +75,8 @@ export class PeerReceiver {
   }
 
   /**
-   * Notes that a message was rejected. The rejection is ignored while valid messages still arrive from the peer,
-   * because the rejected datagram may be forged or signed with an old key.
+   * Logs and stores why a peer's message was rejected. Does nothing while valid messages still arrive from that peer,
+   * because the rejected datagram may then be forged or signed with an old key.
    */
   #reject(peer: Peer, reason: string): undefined {
     const { director, lastMessage, lastRejection } = peer;

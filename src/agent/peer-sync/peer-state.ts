@@ -24,19 +24,23 @@ export interface LocalState {
   readonly digest: string;
   /** The first VIP of each instance for which this director is MASTER. */
   readonly masters: readonly string[];
-  /** The first VIP of each instance whose realservers this director cannot reach well. */
+  /**
+   * The first VIP of each VRRP instance that has a degraded service on this director. A service is degraded if it lacks
+   * quorum, or if fewer than half of its undrained realservers are up.
+   */
   readonly degradedVips: readonly string[];
 }
 
 /** A message whose timestamp differs from the local clock by more than this is rejected as a possible replay. */
 const MAX_CLOCK_SKEW_MS = 60_000;
 /**
- * How long replay protection remembers a peer's last message. After this time, any captured message is too old to be
- * accepted. The last message can then be forgotten, so that a peer whose clock went backwards is accepted again.
+ * How long a peer's last message is remembered in order to detect replays. After this time, a replayed message is
+ * rejected anyway because of its old timestamp. Forgetting the message lets a peer be accepted again after its clock
+ * went backwards.
  */
 const REPLAY_WINDOW_MS = 2 * MAX_CLOCK_SKEW_MS;
 /**
- * A peer counts as unreachable after this long without a message. The time equals ten messages, and losing that many in
+ * A peer counts as unreachable after this long without a message. Peers send one message per second, and losing ten in
  * a row indicates a real failure.
  */
 const PEER_TIMEOUT_MS = 10_000;
@@ -56,8 +60,9 @@ export function findMessageProblem(
 }
 
 /**
- * Returns whether a message is newer than the peer's last accepted message, and is therefore not a replay. The message
- * counter restarts with each agent process, and messages from an older process are never accepted again.
+ * Returns whether a message is newer than the peer's last accepted message, and is therefore not a replay. The start
+ * times of the sending agent processes are compared first. The message counters decide only within one process, because
+ * each process starts counting anew.
  */
 export function isNewMessage(message: PeerSyncMessage, lastMessage: PeerMessage | null, nowMs: number): boolean {
   if (lastMessage === null || nowMs - lastMessage.atMs > REPLAY_WINDOW_MS) return true;

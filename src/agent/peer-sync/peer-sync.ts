@@ -25,7 +25,10 @@ import { getPeerAlarms, isInSync, isSilent, type LocalState, type Peer } from '.
 import { SignedTransport } from './signed-transport.ts';
 
 const BROADCAST_INTERVAL_MS = 1_000;
-/** Rate limit for replies to a peer whose overrides differ. */
+/**
+ * A peer whose drains or weight overrides differ gets an immediate reply, but only if nothing was sent to it for this
+ * long. This limits the rate of replies.
+ */
 const MIN_REPLY_INTERVAL_MS = 200;
 /**
  * How long to collect received overrides before merging them. A long override list arrives in many datagrams, and this
@@ -48,7 +51,10 @@ export interface PeerSyncOptions {
   readonly overrideSet: () => OverrideSet;
   /** Returns the first VIP of each instance for which this director is MASTER. */
   readonly masters: () => readonly string[];
-  /** Returns the first VIP of each instance whose realservers this director cannot reach well. */
+  /**
+   * Returns the first VIP of each VRRP instance that has a degraded service on this director. A service is degraded if
+   * it lacks quorum, or if fewer than half of its undrained realservers are up.
+   */
   readonly degradedVips: () => readonly string[];
   /**
    * Merges the overrides received from a peer. This callback must call {@link PeerSync.broadcast} if anything changed.
@@ -150,7 +156,10 @@ export class PeerSync {
     return lastMessage?.generation === generation && lastMessage.hash === hash;
   }
 
-  /** Returns a peer that has recently reported good reachability for all the queried instances, or null. */
+  /**
+   * Returns a peer that has recently reported all services of the queried VRRP instances as healthy, or null if there
+   * is none.
+   */
   findHealthierPeer(query: HealthierPeerQuery): string | null {
     return findHealthierPeer(this.#receiver.peers, query, this.#getTimes().nowMs);
   }
@@ -246,8 +255,8 @@ export class PeerSync {
   }
 
   /**
-   * Returns what a starting director is waiting for before it may become MASTER, or null once the wait is over. There
-   * is no wait without a key, because no message could be verified.
+   * Returns a description of the peer message that a starting director must receive before it may become MASTER, or
+   * null if it need not wait. Without the cluster's shared key there is no wait, because no message could be verified.
    */
   #getStartupHoldReason(): string | null {
     const peers = this.#receiver.peers;

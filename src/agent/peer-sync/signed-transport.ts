@@ -59,8 +59,8 @@ export class SignedTransport {
   }
 
   /**
-   * Sends a message once for each key, starting with the oldest key. A peer that has only the old key accepts the first
-   * copy and then ignores the second.
+   * Sends one signed copy of a message for each key, oldest key first. During a key change, a peer that has only the
+   * old key accepts the first copy and ignores the second.
    */
   send(bytes: Uint8Array, to: Address): void {
     for (const key of this.#keys.all.toReversed()) this.#open?.socket.send(signDatagram(bytes, key), to);

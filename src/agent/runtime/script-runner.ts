@@ -1,6 +1,6 @@
 /**
- * Runs a program from the topology as its configured user, without the agent's capabilities (see lvs-run.c). The
- * program gets its own process group, which is killed on timeout.
+ * Runs a program from the topology as its configured user. A user other than root does not get the agent's Linux
+ * capabilities (see lvs-run.c). The program gets its own process group, which is killed on timeout.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { RunScript } from '../failover/tracked-scripts.ts';
@@ -118,7 +118,8 @@ function execute(helper: string, program: Program, signal: AbortSignal): Promise
 }
 
 function spawnProgram(helper: string, { run: argv, user, environment, keepsOutput }: Program): ChildProcess {
-  // A root script inherits the capabilities of the agent's unit. Scripts of other users run through lvs-run.
+  // A script that runs as root inherits the agent's Linux capabilities. For other users, the helper lvs-run switches
+  // user and drops the capabilities.
   const [file = '', ...args] = user === 'root' ? argv : [helper, user, '--', ...argv];
   return spawn(file, args, {
     cwd: '/',

@@ -44,7 +44,10 @@ export class Reader {
     return this.#view.getUint32(this.#advance(4));
   }
 
-  /** Reads a 64-bit unsigned integer in network byte order. The result is exact up to 2^53. */
+  /**
+   * Reads a 64-bit unsigned integer in network byte order. Values above 2^53 are rounded, because the result is a
+   * JavaScript number.
+   */
   u64(): number {
     return Number(this.#view.getBigUint64(this.#advance(8)));
   }
@@ -61,7 +64,10 @@ export class Reader {
     return this.#view.getInt32(this.#advance(4), true);
   }
 
-  /** Reads a 64-bit unsigned integer in host byte order. The result is exact up to 2^53. */
+  /**
+   * Reads a 64-bit unsigned integer in host byte order. Values above 2^53 are rounded, because the result is a
+   * JavaScript number.
+   */
   u64Host(): number {
     return Number(this.#view.getBigUint64(this.#advance(8), true));
   }

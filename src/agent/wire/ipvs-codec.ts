@@ -71,7 +71,7 @@ const COMMANDS: Readonly<Record<IpvsChange['op'], number>> = {
   'delete-destination': CMD.deleteDestination,
 };
 
-/** Encodes the request that dumps a service's destinations. */
+/** Encodes a request that lists the realservers of an IPVS service. The kernel calls them destinations. */
 export function encodeDestinationDump(id: ServiceId): Uint8Array {
   return encodeCommand(CMD.getDestination, (out) => out.nested(CMD_ATTR.service, (inner) => putIdentity(inner, id)));
 }
@@ -120,7 +120,7 @@ function decodeNetmask(family: Family, attributes: Attributes): number {
 }
 
 /**
- * Decodes a service and its counters, without its destinations.
+ * Decodes an IPVS service and its counters, without its realservers.
  * @throws MalformedError
  */
 export function decodeService(payload: Uint8Array): Omit<ServiceEntry, 'destinations'> {
@@ -205,7 +205,7 @@ export function decodeDestination(payload: Uint8Array, serviceFamily: Family): D
 }
 
 /**
- * Decodes the tunnel settings of a destination. If the tunnel attributes are missing, the type is IPIP, because kernels
+ * Decodes the tunnel settings of a realserver. If the tunnel attributes are missing, the type is IPIP, because kernels
  * before 5.2 support only IPIP and omit these attributes.
  */
 function decodeTunnel(attributes: Attributes): Tunnel {

@@ -28,7 +28,7 @@ const TCP = 6;
 const CLOSED = 6;
 /**
  * The connection flags IP_VS_CONN_F_INACTIVE, IP_VS_CONN_F_NOOUTPUT and IP_VS_CONN_F_DROUTE. With INACTIVE, the kernel
- * ignores the message if the connection now has another destination.
+ * ignores the sync message if it has since assigned the connection to another realserver.
  */
 const FLAGS = 0x0100 | 0x0080 | 0x0003;
 /**

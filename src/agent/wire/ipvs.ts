@@ -28,7 +28,7 @@ export interface IpvsService {
   readonly persistence: { readonly timeoutMs: number; readonly prefixLength: number } | null;
 }
 
-/** The forwarding method of a destination. Only the kernel itself sets `local` and `bypass`. */
+/** How IPVS forwards packets to a realserver. Only the kernel itself sets `local` and `bypass`. */
 export type Forwarding = 'dr' | 'nat' | 'tun' | 'local' | 'bypass';
 
 export interface Tunnel {
@@ -123,7 +123,9 @@ export function serviceKey(id: ServiceId): string {
   return `${id.protocol} ${destinationKey(id)}`;
 }
 
-/** Returns a string that identifies a destination, such as `10.77.1.21:80` or `[2001:db8::1]:80`. */
+/**
+ * Returns a string that identifies a realserver within an IPVS service, such as `10.77.1.21:80` or `[2001:db8::1]:80`.
+ */
 export function destinationKey({ address, port }: DestinationId): string {
   return formatEndpoint(address, port);
 }

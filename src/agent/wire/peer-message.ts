@@ -50,8 +50,9 @@ export interface PeerSyncMessage {
    */
   readonly masters: readonly string[];
   /**
-   * The first address of each virtual router that has a service whose realservers are poorly reachable from the sender.
-   * null if the sender does not report reachability.
+   * The first VIP of each virtual router that has a degraded service on the sender. A service is degraded if it lacks
+   * quorum, or if fewer than half of its undrained realservers are up. null if the sender's release does not report
+   * this.
    */
   readonly degradedVips: readonly string[] | null;
   readonly entries: readonly PeerOverrideEntry[];

@@ -149,8 +149,8 @@ export function encodeMacvlan({ name, baseIndex, mac }: MacvlanRequest): Uint8Ar
 }
 
 /**
- * Encodes a request to set the description (alias) of a link. This request and the next three identify the link by
- * name, because the index of a new link is not known yet.
+ * Encodes a request to set the description (alias) of a link. The request identifies the link by name, because the
+ * index of a newly created link is not known yet.
  */
 export function encodeAlias(name: string, alias: string): Uint8Array {
   return encodeLink({}, { ifname: name, ifalias: alias });

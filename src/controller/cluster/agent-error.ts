@@ -2,8 +2,8 @@
 import { parseRawHttpResponse } from '../host/facts/http-response.ts';
 
 /**
- * Parses the output of a script step that sent a request to the agent. Returns the error, or null if the request
- * succeeded.
+ * Parses the raw HTTP response that a shell script on a director received from the agent. Returns the error message, or
+ * null if the request succeeded.
  */
 export function parseAgentError(output: string): string | null {
   const response = parseRawHttpResponse(output);

@@ -14,8 +14,8 @@ export const HOST_LOG = '/var/log/lvsctl.log';
 const MAX_LOG_BYTES = 1_048_576;
 
 /**
- * Builds the steps that append the changes to the log file on the host.
- * @param signature - the user and the operation, such as `ops@desk: apply of shop`
+ * Builds the shell commands that append the changes to the log file on the host.
+ * @param signature - who makes the changes and why, such as `ops@desk: apply of shop`
  */
 export function buildLogSteps(signature: string, changes: readonly Change[], now = new Date()): Step[] {
   if (changes.length === 0) return [];

@@ -19,10 +19,9 @@ const START_TIME_FUNCTION = `start_time() {
 }`;
 
 /**
- * Defines the shell function `dead_connection_pids PID`. If the SSH connection of the shell with that PID is dead, the
- * function prints the ancestor processes that have the connection open. The function uses ss(8), which shows the
- * milliseconds since the last data and the last ACK. This check is needed because the kernel would detect a dead
- * connection only after two hours (TCP keepalive).
+ * Defines the shell function `dead_connection_pids PID`, which tests whether the SSH connection of that shell is dead.
+ * If so, it prints the PIDs of the shell's ancestors that hold the connection's socket. It reads the connection's idle
+ * time from ss(8). The kernel's TCP keepalive would detect the dead connection only after two hours.
  */
 const DEAD_CONNECTION_FUNCTION = `dead_connection_pids() {
   ancestors=
@@ -58,10 +57,11 @@ const DEAD_CONNECTION_FUNCTION = `dead_connection_pids() {
 }`;
 
 /**
- * Builds a script that kills the remaining processes of a stale lock's holder and then removes the lock. A lock is
- * stale if the shell that holds it has exited or has a dead SSH connection. If several lvsctl runs find the stale lock,
- * only the run that succeeds in creating a marker folder removes the lock. That run first checks that the lock has not
- * changed.
+ * Builds a script that removes the cluster lock if it is stale. The lock is stale if the shell that holds it has exited
+ * or has a dead SSH connection. In the second case, the script also kills that shell.
+ *
+ * Several lvsctl processes may find the stale lock at once. Each tries to create the same marker folder, and only the
+ * one that succeeds removes the lock. Before that, it checks that the lock still has the same holder.
  */
 export function buildSweepScript(folder: string): string {
   return `${START_TIME_FUNCTION}

@@ -27,8 +27,8 @@ export interface ReadOptions {
   readonly connect: Connect;
   readonly signal?: AbortSignal;
   /**
-   * The hash of the agent release for this machine's architecture. If a director already has that release, lvsctl does
-   * not read the host information that is needed only for an upload.
+   * The hash of the agent release for the controller's CPU architecture. A director that already has this release needs
+   * no upload, so the checks that prepare an upload are skipped there.
    */
   readonly release: Promise<string | null>;
 }

@@ -20,7 +20,7 @@ const HISTORY_FILE_PATTERN = /^\d{8}T\d{9}Z-.*\.ndjson$/;
 export interface RunHeader {
   /** The name of the cluster. For a playbook run, this field names the playbook instead. */
   readonly cluster: string;
-  /** The operation, such as `apply of shop`. */
+  /** A description of what the run does, such as `apply of shop`. */
   readonly why: string;
   /** The user who started the run, as user@machine. */
   readonly who: string;

@@ -21,7 +21,10 @@ interface KernelService {
   readonly port: number;
 }
 
-/** Returns one IPVS service per listener, or a single one for a firewall mark. */
+/**
+ * Returns the IPVS services for a topology service: one for each VIP and port, or a single one if it uses a firewall
+ * mark.
+ */
 function listKernelServices({ listen, mark }: ServiceConfig): KernelService[] {
   const isV6 = listen.some(({ address }) => getFamily(address) === 6);
   if (mark !== null) return [{ words: `-f ${mark}${isV6 ? ' -6' : ''}`, port: 0 }];

@@ -82,8 +82,10 @@ function omitGlobFlag({ message, suggestion }: { message: string; suggestion: st
 }
 
 /**
- * Splits a pattern into terms. A colon separates terms, with three exceptions: inside brackets, in a host name that is
- * an IPv6 address, and in a regex if the pattern is comma-separated.
+ * Splits an Ansible host pattern into terms at commas and colons. A colon does not split in these places:
+ * - inside brackets
+ * - in a host name that is an IPv6 address
+ * - in a `~regex` term, if the pattern uses commas as separators
  */
 function splitPattern(pattern: string, known: KnownNames): PatternTerm[] {
   const hasCommas = pattern.includes(',');

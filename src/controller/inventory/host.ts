@@ -19,7 +19,10 @@ export interface Host {
   readonly knownHostsFiles: readonly string[] | null;
   readonly hostKeyPolicy: 'strict' | 'accept-new' | 'off' | null;
   readonly identitiesOnly: boolean | null;
-  /** `openssh` connects with the system's ssh(1). `local` runs commands on this machine without SSH. */
+  /**
+   * How to reach the host: `ssh2` uses the built-in SSH library, and `openssh` uses the system's ssh(1). `local` runs
+   * commands without SSH, on the computer that runs lvsctl.
+   */
   readonly transport: 'ssh2' | 'openssh' | 'local' | null;
   /** How to become root. Null means `none` if the user is root, otherwise `sudo`. */
   readonly become: 'none' | 'sudo' | 'doas' | null;

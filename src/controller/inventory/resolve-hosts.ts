@@ -34,9 +34,9 @@ export function resolveInventoryHosts(inventory: Inventory | null): Host[] {
 }
 
 /**
- * Returns the topology's hosts, followed by the remaining hosts of the inventory. Only the topology decides membership
- * of `directors` and `realservers`, because inventory groups with these names may contain spare hosts or hosts of
- * another cluster.
+ * Returns the hosts of the topology file, followed by the other hosts of the Ansible inventory. The groups `directors`
+ * and `realservers` are always taken from the topology file. Inventory groups with these names are ignored, because
+ * they may contain spare hosts or hosts of another cluster.
  */
 export function resolveAllHosts(config: Config, inventory: Inventory | null): Host[] {
   const topologyHosts = resolveHosts(config, inventory);
@@ -168,8 +168,8 @@ function toHostKeyPolicy(value: string | undefined): Host['hostKeyPolicy'] {
 }
 
 /**
- * Returns the host's privilege escalation method (sudo or doas), or null if the inventory sets none. `ansible_become:
- * false` only leaves the method unset. It does not disable escalation, because lvsctl always needs root.
+ * Returns the host's privilege escalation method (sudo or doas), or null if the inventory sets none. Unlike in Ansible,
+ * `ansible_become: false` does not turn escalation off, because lvsctl always needs root.
  */
 function getBecomeMethod(host: InventoryHost): Host['become'] {
   const method = getVariable(host, 'becomeMethod');

@@ -13,8 +13,8 @@ export interface VarsFile {
   /** The directory that contains group_vars and host_vars. */
   readonly folder: string;
   /**
-   * The name of the file or directory directly under group_vars or host_vars, such as `web` or `web.yml`. All files in
-   * a directory have the same `entry`, and are listed in precedence order.
+   * The name of the file or directory directly under group_vars or host_vars, such as `web` or `web.yml`. For a file
+   * inside `group_vars/web/`, it is `web`. Files that share this name are listed in precedence order.
    */
   readonly entry: string;
 }

@@ -5,13 +5,13 @@ export const EXIT = {
   unexpected: 1,
   /** A host failed during `lvsctl apply` or `lvsctl play`, or `lvsctl plan` found differences. */
   failed: 2,
-  /** A safety check stopped the run. */
+  /** A safety check stopped the command. */
   policy: 3,
   /** Some hosts were unreachable, but none failed. */
   unreachable: 4,
   /** Invalid input or usage. */
   badInput: 5,
-  /** Another run holds the cluster lock. */
+  /** Another lvsctl process holds the cluster lock. */
   lockHeld: 6,
   /** lvsctl rejected a host key, or a host rejected the login. */
   accessDenied: 7,
@@ -21,8 +21,8 @@ export const EXIT = {
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
 
 /**
- * The result of a run or of one host, before it is mapped to an exit code. Two outcomes, failure and differences found,
- * share exit code 2 but have different precedence.
+ * The result of a command, or of its work on one host. It is more specific than the exit code: `failed` and
+ * `differences` both give exit code 2, but rank differently when several results are combined.
  */
 export type Outcome =
   | 'done'
@@ -54,9 +54,9 @@ const CODES: ReadonlyMap<Outcome, ExitCode> = new Map(RANKS);
 const RANK: ReadonlyMap<Outcome, number> = new Map(RANKS.map(([outcome], rank) => [outcome, rank]));
 
 /**
- * Returns the exit code of the outcome with the highest precedence. Codes 130 and 1 have the highest precedence,
- * because they mean that the run itself ended abnormally. The other codes follow in this order: 7, 6, 5, 3, 2 (failed),
- * 4, 2 (differences found), 0.
+ * Returns the exit code for the most serious of the given outcomes. From most to least serious: interrupted (130),
+ * unexpected error (1), access denied (7), cluster locked (6), invalid input (5), stopped by a safety check (3), failed
+ * (2), unreachable (4), differences found (2), success (0).
  */
 export function toExitCode(outcomes: Iterable<Outcome>): ExitCode {
   let worst: Outcome = 'done';

@@ -24,8 +24,9 @@ export interface Progress {
 }
 
 /**
- * Creates the progress renderer for a terminal. The default renderer in this file erases its lines at the end. The
- * renderer in tui/hosts-progress.ts leaves its lines on the screen.
+ * A function that creates a progress display for an interactive terminal. Callers can pass one to replace the default
+ * display, which erases its lines when it ends. For example, the display in tui/hosts-progress.ts leaves them on the
+ * screen.
  */
 export type LiveProgressFactory = (output: Output) => Progress;
 

@@ -33,8 +33,8 @@ let logFile: string | null = null;
 const lastEventByHost = new Map<string, Omit<RunEvent, 'at'>>();
 
 /**
- * Appends an event to the run log. Does nothing if lvsctl runs from source code instead of a build. Only tests run
- * lvsctl from source code, and test runs must not appear in the operator's list of runs.
+ * Appends a progress event to the log file that `lvsctl top` displays. Does nothing unless lvsctl is a bundled build.
+ * This keeps tests, which execute the source files directly, out of the operator's history.
  */
 export function logRun(event: Omit<RunEvent, 'at'>): void {
   if (process.env['LVSCTL_VERSION'] === undefined) return;

@@ -1,6 +1,6 @@
 /**
- * Tells the drains that a playbook created apart from all other drains, so that the playbook removes only its own
- * drains. A playbook recognizes its drains by their `reason` text. Does no I/O.
+ * Distinguishes the realserver drains that a playbook created from those that others created, so that the playbook
+ * removes only its own. The `reason` text of a drain identifies its creator. Does no I/O.
  */
 
 import type { AgentState } from '../../model/status/agent-state.ts';
@@ -8,9 +8,9 @@ import { findActiveDrain } from '../../model/status/drain.ts';
 import type { DrainTarget } from '../cluster/drain/drain-plan.ts';
 
 /**
- * Removes from a drain request the services in which someone else has already drained the realserver. These are the
- * services that have a drain with a different reason and no end time. Otherwise the playbook could create one drain for
- * all services, and removing that drain later would also remove the existing drains.
+ * Excludes from a drain request the services in which someone else has already drained the realserver. Such a drain is
+ * recognized by having a different reason text and no end time. Without this, the playbook could create a single drain
+ * for all services. Undoing that drain later would also undo the other person's drains.
  */
 export function excludeForeignDrains(
   states: readonly AgentState[],
@@ -30,8 +30,8 @@ export function excludeForeignDrains(
 export interface UndrainDecision {
   readonly target: DrainTarget;
   /**
-   * The services whose drains must be removed on the directors. Null removes all drains, and an empty list removes
-   * none. A null entry in the list selects only the drain that covers all services.
+   * The services in which to undrain the realserver. Null means every drain of the realserver, and an empty list means
+   * none. A null item in the list stands for a drain that was created without naming a service.
    */
   readonly services: readonly (string | null)[] | null;
   /**

@@ -1,7 +1,7 @@
 /**
- * Shows the progress of a run as a table with one line per host, redrawn in place. The table looks like the runs view
- * of `lvsctl top`. Full error messages and messages about the whole run are printed above the table. The table stays on
- * the screen at the end.
+ * Shows the progress of a command such as `lvsctl apply` as a table with one line per host, redrawn in place. The
+ * layout matches view 7 of `lvsctl top`. Full error messages, and messages that concern no single host, are printed
+ * above the table. The table stays on the screen when the command ends.
  */
 
 import { escapeControlChars } from '../output/escape-control-characters.ts';
@@ -21,8 +21,8 @@ const TICK_MS = 1_000;
 export interface HostProgressRow extends HostActivity {
   readonly beganAt: number;
   /**
-   * The overall status (`finish`) and the messages (`all`) of the steps that the host has finished. Null until the host
-   * finishes its first step.
+   * The results of the tasks that have finished on this host: their combined status (`finish`) and their messages
+   * (`all`). Null if no task has finished yet.
    */
   readonly ended: { readonly finish: string; readonly all: readonly string[] } | null;
 }
@@ -37,7 +37,10 @@ export interface HostsProgressOptions {
 }
 
 export interface HostsProgress extends Progress {
-  /** Resumes the display after `pause`. Redraws the lines of busy hosts and removes the lines of all other hosts. */
+  /**
+   * Shows the progress table again after `pause` has hidden it. Only hosts for which `isBusy` returns true keep their
+   * line.
+   */
   resume(isBusy: (host: string) => boolean): void;
 }
 
@@ -89,8 +92,8 @@ function updateRow(before: HostProgressRow | undefined, { host, what, finish, at
 }
 
 /**
- * Returns a list with the row to show for the host at the end of the run. The list is empty if the host finished no
- * step.
+ * Returns the host's row for the summary that stays on the screen when the command ends. The result has one row, or is
+ * empty if no task has finished on the host.
  */
 function toFinalRows(hostAtWork: HostProgressRow): HostProgressRow[] {
   return hostAtWork.ended === null

@@ -13,7 +13,10 @@ type Raw<Kind extends KindName> = Extract<RawCheck, { kind: Kind }>;
 interface CheckKindProperties<Kind extends KindName> {
   /** The transport protocol of the probe. If null, this kind of check has no port and does not support `via: vip`. */
   readonly protocol: 'tcp' | 'udp' | null;
-  /** Whether starting a probe takes so much CPU time that it would delay a batch of other probes. */
+  /**
+   * Whether starting a probe of this kind takes much CPU time, as for HTTPS. Such probes are not started together with
+   * other probes, because they would delay them.
+   */
   readonly isExpensive: boolean;
   /** Converts a check as written in the topology to the options that the check has in the validated configuration. */
   readonly resolve: (raw: Raw<Kind>) => Check<Kind>;

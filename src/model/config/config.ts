@@ -1,11 +1,11 @@
 /**
- * The validated topology: defaults are applied, ranges are checked, references are resolved, and durations are integer
- * milliseconds. Code outside this folder never sees the raw topology. A Config is plain JSON, and lvsctl sends it to
- * the agents unchanged.
+ * Defines Config, the validated form of the topology file. Defaults are applied, ranges are checked, references are
+ * resolved, and durations are integer milliseconds. Code outside this folder uses only this form. A Config is plain
+ * JSON, and lvsctl sends it unchanged to the agent on each director.
  *
- * The types are inferred from the schemas. The agent uses the schemas to reject a corrupt or malicious document. lvsctl
- * imports only the types, so it does not need to load zod for them. Fields that the agent does not validate are marked
- * `unchecked`.
+ * The agent uses the zod schemas in this file to reject a corrupt or malicious configuration. It does not validate
+ * fields that are marked `unchecked`. lvsctl imports only the types inferred from the schemas, which avoids loading
+ * zod.
  */
 import * as z from 'zod/mini';
 import type { Address } from '../address.ts';
@@ -48,8 +48,9 @@ export interface RealserverConfig {
   readonly rips: readonly Address[];
   readonly weight: number;
   /**
-   * The gateway through which the realserver sends replies in NAT mode. With scope `rip`, lvsctl adds a policy routing
-   * rule for packets from the RIP. With scope `host`, lvsctl also changes the default route.
+   * The gateway through which the realserver sends replies in NAT mode. With scope `rip`, a policy routing rule sends
+   * packets from the realserver's own IP address (RIP) through the gateway. With scope `host`, the gateway also becomes
+   * the default route.
    */
   readonly gateway: { readonly via: Address; readonly scope: 'rip' | 'host' } | null;
   readonly groups: readonly string[];
@@ -108,8 +109,8 @@ const ipvsSchema = z.object({
   onStart: z.literal(['adopt', 'flush']),
   onStop: z.literal(['keep', 'flush']),
   /**
-   * The range of firewall marks reserved for health checks that go through the VIP (`via: vip`). It is given as a base
-   * value and a prefix length of the 32-bit mark.
+   * The firewall marks that are reserved for health checks that go through the VIP (`via: vip`). The range is written
+   * like an IP network: it contains all 32-bit marks whose first `prefixLength` bits equal those of `base`.
    */
   probeMarks: z.object({ base: integer(0, 0xffff_ffff), prefixLength: integer(0, 32) }),
   /**
@@ -136,8 +137,8 @@ const metricsSchema = z.object({
 export type MetricsConfig = Infer<typeof metricsSchema>;
 
 /**
- * Accepts only the secret source `literal`. lvsctl replaces references to secrets with their values before it sends a
- * configuration, so the agent needs no other source.
+ * Accepts only secrets that are given as a literal value. The agent never receives references such as `${env:NAME}`,
+ * because lvsctl resolves them before it sends the configuration.
  */
 const literalSource = matching<SecretSource['source']>((source) => source === 'literal', 'literal');
 /**

@@ -1,6 +1,7 @@
 /**
- * Finds reasons why draining realservers (setting weight 0) would harm a service. The rules are based on the source of
- * the kernel's schedulers (ip_vs_sh.c, ip_vs_mh.c, ip_vs_dh.c) and were confirmed by measurement.
+ * Checks whether draining realservers (setting weight 0) would make the scheduler refuse clients or make the service
+ * lose its quorum. The scheduler rules are based on the kernel source (ip_vs_sh.c, ip_vs_mh.c, ip_vs_dh.c) and were
+ * confirmed in tests.
  */
 import type { ServiceConfig } from './virtual-service.ts';
 
@@ -22,7 +23,8 @@ interface PersistenceSettings {
 }
 
 /**
- * Returns one message for each reason why the drain would harm the service. An empty list means that the drain is safe.
+ * Returns one message for each reason why a drain is unsafe: the scheduler would refuse clients, or the service would
+ * lose its quorum. An empty list means that the drain is safe.
  * @param draining - names of the realservers that will get weight 0
  * @param serving - names of the realservers whose weight is now above 0, including those to be drained
  */

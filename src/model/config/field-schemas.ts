@@ -66,8 +66,8 @@ export function unchecked<T>() {
 }
 
 /**
- * The longest allowed duration: one year. A longer duration is assumed to be a mistake. A limit is also needed because
- * timer values have only 53 bits.
+ * The longest allowed duration: one year. A longer duration is assumed to be a mistake. The limit also keeps timer
+ * arithmetic exact, because JavaScript numbers lose integer precision above 2^53.
  */
 export const MAX_DURATION_MS = 31_622_400_000;
 

@@ -40,8 +40,8 @@ const targetSchema = z.object({
   via: z.literal(['rip', 'vip']),
 });
 /**
- * The destination and source of a probe. If the destination address or port is null, the probe uses the address or port
- * of the realserver.
+ * Where a health check connects to, and from which source. If `address` or `port` is null, the realserver's address or
+ * port is used.
  */
 export type CheckTarget = Infer<typeof targetSchema>;
 

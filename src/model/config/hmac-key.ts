@@ -13,8 +13,8 @@ export interface HmacKey {
 }
 
 /**
- * The key length limits, which are the same as in keepalived. The minimum is long enough to resist quantum attacks,
- * which halve the strength of a key.
+ * The length limits of the HMAC key, which are the same as in keepalived. A quantum computer would halve the effective
+ * key length, so the minimum of 256 bits still leaves 128 bits of security.
  */
 const [MIN_KEY_BYTES, MAX_KEY_BYTES] = [32, 64] as const;
 
@@ -44,8 +44,8 @@ function decodeHex(digits: string): Uint8Array {
 }
 
 /**
- * Computes a key ID by hashing the key with FNV-1a (draft-eastlake-fnv), so that a new key usually gets a new ID
- * automatically.
+ * Derives a key ID from 1 to 255 from the key's FNV-1a hash (draft-eastlake-fnv). A changed key then almost always has
+ * a different ID, so the user does not have to assign one.
  */
 function deriveKeyId(bytes: Uint8Array): number {
   let hash = 0x811c_9dc5;

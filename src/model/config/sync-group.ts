@@ -1,7 +1,8 @@
 /**
- * Applies the settings of a sync group to one of its VRRP instances. All members fail over together, so the tracker
- * weights of one member apply to all members. The group preempts if any member is configured to preempt. The FAULT
- * state needs no handling here, because a FAULT of one member already spreads to all members.
+ * Merges the tracker and preemption settings within a VRRP sync group, whose instances must fail over together. A
+ * tracker with a non-zero weight on one instance changes the priority of all instances. If one instance has preemption
+ * enabled, all of them preempt. Trackers with weight 0 are not copied: they cause FAULT, which already spreads to the
+ * whole group.
  */
 import type { Config } from './config.ts';
 import type { InstanceConfig } from './vrrp-instance.ts';

@@ -12,8 +12,8 @@ import type { Listener } from './listener.ts';
 import type { Mode, ServiceConfig } from './virtual-service.ts';
 
 /**
- * A probe path: the way in which IPVS forwards probes to one realserver. Each path needs one firewall mark. All
- * services and listeners that use the path share this mark.
+ * Describes how IPVS forwards a health check that goes through the VIP: to which realserver, and with which forwarding
+ * method. Each such path has one firewall mark, which all services that use the path share.
  */
 export interface ProbePath {
   /** Address family of the VIP. */
@@ -41,8 +41,8 @@ export interface ProbeEndpoint {
 }
 
 /**
- * Returns the listeners that a check with `via: vip` probes. These are all listeners with the check's protocol. If the
- * check specifies a port, the port must match too.
+ * Returns the VIPs and ports that a health check with `via: vip` connects to. These are the service's `listen` entries
+ * that use the check's protocol. If the check specifies a port, the entry must accept that port too.
  */
 export function listProbeEndpoints({ kind, target }: CheckConfig, listen: readonly Listener[]): ProbeEndpoint[] {
   const protocol = CHECK_KINDS[kind].protocol;
@@ -77,8 +77,9 @@ export function formatPathKey({ family, address, port, mode, tunnel }: ProbePath
 }
 
 /**
- * A probe through the VIP: the listener that it connects to, and the way in which IPVS forwards it to a realserver
- * (`path`). The probe's IPVS connection entry depends on both.
+ * A health check probe that goes through the VIP. `endpoint` is the VIP and port that the probe connects to. `path` is
+ * the realserver and forwarding method that IPVS uses for it. Together they determine the probe's IPVS connection
+ * entry.
  */
 export interface InPathProbe {
   readonly path: ProbePath;
@@ -130,9 +131,9 @@ export function getReservedMarks({ probeMarks: { base, prefixLength } }: Config[
 }
 
 /**
- * Counts the reserved firewall marks that are available for probes. The last marks of the reserved range, one per VRRP
- * instance, are not available. During a planned failover, the new MASTER uses those last marks to forward existing
- * connections to the previous MASTER.
+ * Returns how many of the reserved firewall marks are available for health checks that go through the VIP. One mark per
+ * VRRP instance, at the end of the range, is set aside for an extension to VRRP: after a planned failover, the new
+ * MASTER forwards existing connections to the old MASTER, and uses that mark to select their packets.
  */
 export function countProbeMarks({ ipvs, instances }: Pick<Config, 'ipvs' | 'instances'>): number {
   const { first, last } = getReservedMarks(ipvs);
@@ -140,16 +141,21 @@ export function countProbeMarks({ ipvs, instances }: Pick<Config, 'ipvs' | 'inst
 }
 
 /**
- * The source ports of probes that go through the VIP. They are above Linux's ephemeral range (ip_local_port_range ends
- * at 60999). An IPVS connection entry left by another program therefore cannot send a probe to the wrong realserver.
+ * The source ports of health checks that go through the VIP. They are above Linux's ephemeral range
+ * (ip_local_port_range ends at 60999), so other programs do not normally use them. Otherwise a check could match
+ * another program's leftover IPVS connection entry and reach the wrong realserver.
  */
 export const PROBE_PORTS = { first: 61_000, last: 65_535 } as const;
 
 /**
- * The number of source ports that are reserved for probing one realserver through one listener. A port is never used
- * for another realserver or forwarding method, so a leftover IPVS connection entry always leads to the same realserver.
+ * The number of source ports reserved for checking one realserver through one VIP and port. IPVS remembers a closed
+ * connection for a while, and may send a new one from the same source port to the same realserver. Each realserver and
+ * forwarding method therefore has its own ports.
  */
 export const PORTS_PER_PATH = 4;
 
-/** The maximum number of realservers that can be probed through one listener. */
+/**
+ * The maximum number of realservers that can be health-checked through one VIP and port. The available source ports set
+ * this limit.
+ */
 export const MAX_PATHS_PER_LISTENER = Math.floor((PROBE_PORTS.last - PROBE_PORTS.first + 1) / PORTS_PER_PATH);

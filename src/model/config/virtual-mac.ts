@@ -20,11 +20,12 @@ export function getVirtualInterfaceName(family: Family, vrid: number): string {
 }
 
 /**
- * The IPv4 sysctls of the virtual MAC interface. The route to the interface's network goes through the underlying
- * interface, which is the reason for the first two settings:
- * - rp_filter is 2, because strict reverse path filtering (1) would drop incoming packets. The kernel uses the higher
- * of the `all` value and the interface's value.
+ * The IPv4 sysctls of the macvlan interface that carries the VRRP virtual MAC address. The route to the local network
+ * uses the parent interface, so route-based filters must be relaxed on the macvlan:
+ * - rp_filter is 2 (loose), because strict mode (1) would drop incoming packets. The kernel uses the higher of this
+ * value and the `all` value.
  * - arp_filter is 0, because enabling it would suppress all ARP replies.
- * - arp_ignore is 1, so that the interface does not answer ARP requests for the director's own address.
+ *
+ * arp_ignore is 1, so that the macvlan does not answer ARP requests for the director's own address.
  */
 export const VIRTUAL_INTERFACE_IPV4_SYSCTLS = { rp_filter: 2, arp_filter: 0, arp_ignore: 1 } as const;

@@ -51,8 +51,8 @@ const destinationSchema = z.object({
   name: nameSchema,
   address: addressSchema,
   /**
-   * The destination port. If null, the port of each listener is used. Only NAT mode can change the port. In a firewall
-   * mark service the default is 0, which leaves the port unchanged.
+   * The port on the realserver. If null, it is the same port that the client connected to on the VIP. Only NAT mode can
+   * change the port. In a firewall mark service the default is 0, which leaves the port unchanged.
    */
   port: z.nullable(portSchema),
   weight: weightSchema,
@@ -85,8 +85,8 @@ export const serviceSchema = z.object({
   name: nameSchema,
   listen: nonEmptyList(listenerSchema),
   /**
-   * The firewall mark of the service, or null if it uses none. With a mark, all listeners form a single IPVS service.
-   * The topology value `auto` has already been replaced with a number.
+   * The firewall mark of the service, or null if it uses none. With a mark, all VIPs and ports of the service form a
+   * single IPVS service. `fwmark: auto` in the topology has already been replaced with a number.
    */
   mark: z.nullable(markSchema),
   mode: modeSchema,
@@ -115,8 +115,9 @@ export const serviceSchema = z.object({
     onStop: addedLater(z.literal(['down', 'none'])),
   }),
   /**
-   * The fail-open threshold, from 0 to 1. If this fraction of the realservers fails within one check interval, the
-   * realservers that were last healthy keep receiving traffic. The value 1 disables fail-open.
+   * The fail-open threshold, from 0 to 1. If this fraction of the healthy realservers fails at about the same time, the
+   * health check itself is probably broken, so those realservers keep receiving traffic. The value 1 disables
+   * fail-open.
    */
   failOpenShare: addedLater(decimal(0, 100)),
   sorry: addedLater(z.nullable(sorrySchema)),

@@ -19,9 +19,10 @@ export interface VrrpParameters {
   /** A 16-bit hash of the version 2 password: enough to detect a change, too short to reveal the password. */
   readonly secret: string | null;
   /**
-   * A 16-bit hash of the HMAC key and mode. It is needed to detect a director that is added during a key rotation: the
-   * existing directors still accept the previous key, but the new director does not know that key. Agents of older
-   * releases omit this field.
+   * A 16-bit hash of the key and mode for HMAC signing of advertisements, an extension to VRRP. It is used to detect
+   * that one configuration change both replaces the key and adds a director. The added director would know only the new
+   * key, and would reject advertisements that are still signed with the old key. Agents of older releases omit this
+   * field.
    */
   readonly hmac?: string | null | undefined;
   /**
@@ -51,8 +52,9 @@ export function getVrrpParameters(instance: InstanceConfig): VrrpParameters {
 }
 
 /**
- * Compares the parameter sets `before` and `after`. Describes each difference that would make routers reject each
- * other's advertisements. Returns an empty list if the sets are compatible.
+ * Compares the VRRP parameters before and after a configuration change. Returns one description for each difference
+ * that would make updated and not yet updated directors reject each other's advertisements. An empty list means that
+ * the change is compatible.
  */
 export function findVrrpIncompatibilities(before: VrrpParameters, after: VrrpParameters): string[] {
   const describeChange = (label: string, from: unknown, to: unknown): string[] =>
@@ -72,9 +74,10 @@ export function findVrrpIncompatibilities(before: VrrpParameters, after: VrrpPar
 }
 
 /**
- * Finds incompatible changes to the set of directors. With unicast, adding or removing a director is incompatible,
- * because advertisements from an unknown source are rejected. With multicast, the only incompatible change is adding a
- * director while the HMAC key changes.
+ * Finds changes to the list of directors that would cause rejected advertisements. A changed source address is always
+ * reported. With unicast, so is an added or removed director, because unknown senders are rejected. With multicast, an
+ * added director is reported only if the HMAC key for signing advertisements changes too, because that director lacks
+ * the old key.
  */
 function findRouterChanges(before: VrrpParameters, after: VrrpParameters): string[] {
   const names = [...new Set([...Object.keys(before.speakers), ...Object.keys(after.speakers)])];

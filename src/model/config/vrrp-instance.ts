@@ -57,8 +57,10 @@ export type VrrpRouterConfig = Infer<typeof routerSchema>;
 
 const garpSchema = z.object({
   /**
-   * Gratuitous ARP is sent in three stages. First, `count` packets are sent immediately. After `againAfterMs`, the
-   * number of packets set in `again` is sent. After that, `refreshCount` packets are sent every `refreshMs`.
+   * Gratuitous ARP is sent in three stages:
+   * - `count` packets immediately
+   * - `again` packets after `againAfterMs`
+   * - `refreshCount` packets every `refreshMs` from then on
    */
   count,
   againAfterMs: durationSchema,
@@ -77,8 +79,8 @@ const garpSchema = z.object({
 export type GarpConfig = Infer<typeof garpSchema>;
 
 /**
- * The schema of the commands that run when the VRRP state changes. The schema accepts any command, so only the
- * permissions of the account in `user` limit what a command can do.
+ * The schema of the commands that run when the VRRP state changes. The commands are not restricted in any way. They run
+ * with the permissions of the account named in `user`.
  */
 const notifySchema = z.object({
   master: z.nullable(argvSchema),

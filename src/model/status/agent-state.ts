@@ -26,8 +26,8 @@ const holdState = z.object({
   reason: z.string().nullable(),
   since: z.number(),
   /**
-   * The time at which the block on becoming MASTER ends. If null, there is no fixed end time, and the block lasts as
-   * long as its condition (such as `whileServed`) is true.
+   * The time at which this director may become MASTER again. If null, there is no fixed time, and the director is
+   * blocked until a condition ends, such as another director being MASTER for the VIPs in `whileServed`.
    */
   until: z.number().nullable(),
   /**
@@ -93,7 +93,8 @@ export const agentState = z.object({
     services: z.array(serviceState),
   }),
   /**
-   * One entry for each planned failover whose existing connections this director still forwards to the previous MASTER.
+   * The connection forwarding that is active on this director, with one entry per planned failover. As an extension to
+   * VRRP, the new MASTER forwards existing connections to the old MASTER so that they are not broken.
    */
   relays: z
     .array(
@@ -108,8 +109,8 @@ export const agentState = z.object({
     )
     .optional(),
   /**
-   * The sysctls that the agent has changed temporarily for a planned failover or a drain. Sysctls that the agent has
-   * just restored are also included.
+   * The sysctls that the agent overrides temporarily during a planned failover or a drain, with their original
+   * (`before`) and current (`now`) values. Sysctls that the agent has just restored are also listed.
    */
   lent: z.record(z.string(), z.object({ before: z.string(), now: z.string() })).optional(),
   /**

@@ -27,7 +27,10 @@ export const alert = z.object({
   to: z.string(),
   /** The cause of the state change, in one sentence. */
   cause: z.string(),
-  /** Whether the change was detected late, because it happened while the agent's supervisor process was not running. */
+  /**
+   * Whether the alert is late, because the agent process that sends alerts (the supervisor) was not running when the
+   * state changed.
+   */
   late: z.boolean(),
   /** A one-sentence summary of the alert. */
   message: z.string(),

@@ -7,7 +7,7 @@ import { z } from 'zod';
 const connectionGroup = z.object({
   protocol: z.string(),
   client: z.string(),
-  /** The address and port that the client connected to. */
+  /** The VIP and port that the client connected to. */
   listener: z.string(),
   /** Address and port of the realserver. */
   realserver: z.string(),

@@ -12,7 +12,7 @@ export interface ConnectionCounts {
 }
 
 /**
- * Returns a realserver's connection counts on one director, summed over all listeners of the given services. Also
+ * Returns a realserver's connection counts on one director, summed over all VIPs and ports of the given services. Also
  * returns the realserver's highest weight in these services.
  */
 export function countConnections(

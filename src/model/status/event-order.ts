@@ -38,8 +38,8 @@ export class EventQueue {
   }
 
   /**
-   * Removes and returns the events that have been buffered long enough. Buffered events with an earlier timestamp than
-   * those events are also removed and returned.
+   * Removes and returns the events whose buffering time has expired. To keep the output in time order, any buffered
+   * event with an earlier timestamp is returned with them, even if it arrived only recently.
    */
   take(nowMs: number): AgentEvent[] {
     const due = this.#held.filter(({ since }) => nowMs - since >= this.#holdMs).map(({ event }) => event.at);

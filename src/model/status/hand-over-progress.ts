@@ -5,7 +5,10 @@
 import type { InstanceState } from './agent-state.ts';
 
 export interface HandOverProgress {
-  /** Whether the MASTER has reported that the hand-over has started. */
+  /**
+   * Whether the current MASTER has reported that it has started to hand over its role to another director (planned
+   * failover).
+   */
   readonly hasBegun: boolean;
   readonly outcome: 'waiting' | 'given' | 'kept';
 }

@@ -17,8 +17,8 @@ export const trackerState = z.object({
 });
 
 /**
- * The VRRP parameters that must match between directors. `speakers` lists the VRRP routers. See the VRRP compatibility
- * rules in the config folder.
+ * The VRRP parameters that must match on all directors of an instance. `speakers` maps each director's name to the
+ * source address of its advertisements. See model/config/vrrp-compatibility.ts.
  */
 const protocolParameters = z.object({
   vrid: z.number().int(),
@@ -34,8 +34,8 @@ const protocolParameters = z.object({
 
 const hmacState = z.object({
   /**
-   * The configured HMAC mode. `off` means that signing is being disabled, but other directors may still sign their
-   * advertisements.
+   * The configured mode of HMAC signing for advertisements, an extension to VRRP. `off` appears while signing is being
+   * turned off: it is no longer configured here, but other directors may still sign.
    */
   mode: z.enum(['receive', 'permissive', 'enforce', 'off']),
   /** The ID of the HMAC key in the configuration. */
@@ -48,11 +48,14 @@ const hmacState = z.object({
    */
   agreed: z.boolean(),
   /**
-   * Whether the last change of the HMAC settings is complete, so that advertisements with the previous settings are no
-   * longer accepted.
+   * Whether the latest change to the key or mode for signing VRRP advertisements is complete. Until then,
+   * advertisements that use the old key or mode are still accepted.
    */
   settled: z.boolean(),
-  /** When an advertisement with the previous HMAC settings was last accepted, or null if this never happened. */
+  /**
+   * When this director last accepted a VRRP advertisement that still used the old signing key or mode after a change of
+   * the HMAC settings. null if this never happened.
+   */
   formerAt: z.number().nullable(),
 });
 
@@ -78,7 +81,10 @@ export const instanceState = z.object({
   advertsReceived: z.number().int(),
   /** Number of rejected packets, by reason. */
   dropped: z.record(z.string(), z.number().int()),
-  /** The start-up condition that must be met before the instance may become MASTER, or null if there is none. */
+  /**
+   * What the instance is waiting for before it may become MASTER, such as the check that no other host already uses its
+   * VIPs. null if it is not waiting.
+   */
   waitingFor: z.string().nullable(),
   /**
    * The number of state changes since the VRRP process started. Older agents report neither this field nor `trackers`.
@@ -98,8 +104,9 @@ export const instanceState = z.object({
   /** The source address and time of the last rejected packet, for each rejection reason. */
   lastDropped: z.record(z.string(), z.object({ source: z.string(), at: z.number() })).optional(),
   /**
-   * Other hosts that were already using the instance's VIPs before the instance first became MASTER. Such a conflict
-   * puts the instance into FAULT. Absent if an older VRRP process is running.
+   * Other hosts that already use the instance's VIPs. As an extension to VRRP, a director runs a duplicate address
+   * check before it first becomes MASTER, and a conflict puts the instance into FAULT. Absent if the VRRP process is
+   * from an older release.
    */
   owners: z.array(z.object({ address: z.string(), interface: z.string(), mac: z.string().nullable() })).optional(),
   /**
@@ -123,8 +130,8 @@ export const instanceState = z.object({
   /** The configured VRRP protocol parameters. Older agents do not report them. */
   speech: protocolParameters.optional(),
   /**
-   * The HMAC state, or null if advertisements are not signed. It contains no keys, only key IDs, which are visible in
-   * every advertisement.
+   * The state of HMAC signing for advertisements, an extension to VRRP. null if signing is not used. The state reveals
+   * no secrets: it contains only key IDs, which are also sent in every signed advertisement.
    */
   hmac: hmacState.nullable().optional(),
   /**

@@ -1,5 +1,6 @@
 /**
- * Computes and applies differences between JSON values. The state stream sends these patches instead of the full state.
+ * Computes and applies differences between JSON values. An agent streams these patches instead of repeating its full
+ * state.
  *
  * A patch is one of:
  * - a scalar, which replaces the old value
@@ -7,8 +8,8 @@
  * - `[]`, which deletes the field
  * - an object of patches by key; for an array, the keys are indexes and `length` truncates the array
  *
- * If two values are the same object (`===`), their contents are not compared. Applying a patch reuses the unchanged
- * objects instead of copying them. The code that produces and consumes states relies on both properties.
+ * For speed, computing a patch skips objects that are identical (`===`). Applying a patch reuses unchanged objects, so
+ * callers can detect changes with `===`.
  */
 
 export type Patch = string | number | boolean | null | readonly unknown[] | { readonly [key: string]: Patch };

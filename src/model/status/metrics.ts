@@ -23,9 +23,9 @@ export interface ProcessUsage {
 }
 
 /**
- * The maximum number of IPVS destinations that get their own metrics. With more destinations, IPVS metrics are summed
- * per service and the `destination` label is empty. In both cases, the number of series depends only on the topology,
- * never on the clients.
+ * The maximum number of realserver entries in the IPVS table that get their own metrics. Above this limit, IPVS metrics
+ * are summed per service and the `destination` label is empty. The number of Prometheus series never depends on the
+ * clients.
  */
 export const MAX_DESTINATIONS = 2_000;
 
@@ -108,7 +108,7 @@ const PEER: readonly Row<PeerState>[] = [
 const AGENT: readonly Row<AgentState>[] = [
   ['gauge', 'lvs_agent_start_time_seconds', 'Unix time at which the agent started.', ({ startedAt }) => startedAt / 1000],
   ['gauge', 'lvs_config_generation', 'Generation number of the active configuration.', ({ config }) => config.generation],
-  ['gauge', 'lvs_config_refused', '1 if the last configuration sent to the agent was rejected or rolled back, otherwise 0.', ({ config }) => Number(config.error !== null)],
+  ['gauge', 'lvs_config_refused', '1 if the most recent configuration was rolled back or could not be loaded from disk, otherwise 0.', ({ config }) => Number(config.error !== null)],
   ['gauge', 'lvs_alarms', 'Number of active alarms on the agent. Run lvsctl status to see them.', ({ alarms }) => alarms.length],
   ['gauge', 'lvs_vrrp_process_up', '1 if the VRRP process responds, otherwise 0.', ({ vrrp }) => Number(vrrp.alive)],
   ['gauge', 'lvs_vrrp_lateness_last_seconds', 'How late the most recent timer of the VRRP process fired, compared with its scheduled time.', ({ vrrp }) => vrrp.latenessMs.last / 1000],

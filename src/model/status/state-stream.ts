@@ -20,8 +20,8 @@ export function applyStreamLine(before: AgentState | null, line: unknown): Agent
   if (typeof line !== 'object' || line === null) throw new Error('the line is not a JSON object');
   const value =
     'state' in line ? line.state : 'patch' in line && before !== null ? applyPatch(before, line.patch) : null;
-  // Return `value` itself rather than the result of zod. That result is a copy, so it would lack unknown fields, and
-  // unchanged objects could no longer be recognized with `===`.
+  // Return the original `value` instead of the copy that zod creates. The copy would lose fields that the schema does
+  // not know, and callers could no longer detect unchanged objects with `===`.
   if (agentState.safeParse(omitValidatedItems(before, value)).success) return value as AgentState;
   const [issue] = agentState.safeParse(value).error?.issues ?? [];
   throw new Error(
@@ -36,9 +36,9 @@ function isFields(value: unknown): value is Fields {
 }
 
 /**
- * Returns `value` without the list items that were already validated in the previous state. Even with ten thousand
- * realservers, only a few items then need validation. A value with an unexpected structure is kept, so that the schema
- * rejects it.
+ * Returns a copy of the new agent state (`value`) for faster validation. The copy omits list items that were already
+ * validated as part of the preceding state (`before`). Even with ten thousand realservers, only a few items then
+ * remain. Malformed parts are kept, so that validation fails.
  */
 function omitValidatedItems(before: AgentState | null, value: unknown): unknown {
   if (before === null || !isFields(value) || !isFields(value['ipvs'])) return value;
@@ -67,8 +67,8 @@ function filterChangedItems(
 }
 
 /**
- * Whether `before` and `after` differ only in their numbers, and every integer is still an integer. In that case,
- * `after` is valid if `before` was valid.
+ * Whether two JSON values are equal except for numeric values, and no integer has become a fraction. If so, and
+ * `before` has passed schema validation, `after` does not need to be validated.
  */
 function hasSameStructure(before: unknown, after: unknown): boolean {
   if (before === after) return true;

@@ -114,8 +114,8 @@ export function collectClusterAlarms(views: readonly DirectorView[]): string[] {
   );
   const names = [...new Set(views.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []))];
   const instances = names.flatMap((name) => findMasterAlarm(name, views));
-  // A director that runs keepalived sends no messages to the agents, so suppress the alarms about these missing
-  // messages. Alarms have no code, so they are matched by their text, which is the same in all agent releases.
+  // Hide the alarms about a missing peer agent if that peer runs keepalived, since it has no agent that could respond.
+  // Alarms are plain strings, so they are matched by their wording, which is the same in all agent releases.
   const expectedAlarms = views.flatMap(({ director, foreign }) =>
     foreign ? [`: ${formatSilentPeer(director)} `] : [],
   );

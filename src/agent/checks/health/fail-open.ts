@@ -21,10 +21,7 @@ export interface FailOpenRules {
   readonly share: number;
   /** The time window within which realserver failures count as simultaneous. */
   readonly windowMs: number;
-  /**
-   * The longest time that the checks need to report all realservers as up, when the realservers recover at the same
-   * moment.
-   */
+  /** The longest delay between the recovery of a realserver and the moment when its checks report it as up. */
   readonly settleMs: number;
 }
 
@@ -62,10 +59,11 @@ export interface RealserverSample {
 export const INITIAL_FAIL_OPEN_STATE: FailOpenState = { up: new Set(), failedAtMs: new Map(), open: null };
 
 /**
- * Computes the fail-open rules of a service from the timing of its checks. Probes are spread over their interval. If
- * all realservers fail, each failure is therefore first seen within one interval, and the failed probe is then retried
- * `retries` times. The time window also allows for timeouts, because a realserver that times out goes down later than
- * one that refuses connections.
+ * Computes the fail-open rules of a service, which keep realservers in service when nearly all of them fail at once.
+ *
+ * The checks detect simultaneous failures at different times. Probes are spread over their interval, each failed probe
+ * is retried `retries` times, and a timeout takes longer than a refused connection. The time window for "at once" is
+ * therefore the slowest possible detection minus the fastest.
  */
 export function computeFailOpenRules({ failOpenShare, realservers }: ServiceConfig): FailOpenRules {
   const timings = realservers.flatMap(({ checks }) => checks.map(({ timing }) => timing));
@@ -106,8 +104,8 @@ export function updateFailOpen(
     before.open === null
       ? tryStartFailOpen(rules, up, failedAtMs, nowMs)
       : continueFailOpen(before.open, rules, up, failedAtMs, nowMs);
-  // Realservers that still fail when fail-open ends have failed individually. Forget their failure times, so that they
-  // cannot start a new fail-open.
+  // When fail-open ends, the checks are known to work, so any realserver that still fails is really down. Forget the
+  // failure times, so that these realservers cannot trigger fail-open again.
   const hasEnded = before.open !== null && open === null;
   return { up, failedAtMs: hasEnded ? new Map() : failedAtMs, open };
 }

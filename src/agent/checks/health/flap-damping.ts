@@ -9,8 +9,8 @@ import type { CheckTiming } from '../../../model/config/health-check.ts';
 /** A realserver that has been up for this long is no longer flapping. */
 const STABLE_AFTER_MS = 300_000;
 /**
- * The longest time for which a flapping realserver must pass its check before it comes up. The time can be longer only
- * if the configured `rise` alone takes longer.
+ * The longest time for which flap damping makes a recovered realserver wait before it counts as up. This limit never
+ * reduces the configured number of required successes (`rise`).
  */
 const MAX_DAMPING_MS = 300_000;
 

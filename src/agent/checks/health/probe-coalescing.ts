@@ -9,17 +9,17 @@ import type { CheckState } from './check-state.ts';
 import type { ProbeSpec } from './probe-plan.ts';
 
 /**
- * How far ahead to look for probes that are almost due, and the maximum batch size. Larger batches would reach the
- * realservers as bursts.
+ * Limits for running health probes in batches. A probe that is due within `aheadMs` may join a batch early, until the
+ * batch has `size` probes. Larger batches would reach the realservers as bursts.
  */
 export const COALESCING = { aheadMs: 50, size: 32 } as const;
 /** The fraction of its interval by which a probe may run early. */
 const MAX_EARLY_SHARE = 1 / 20;
 
 /**
- * Whether a probe may run early, in a batch with other probes. A check that is about to change status may not run
- * early, because its retry delay must be respected. Script probes and TLS probes may not run early either, because they
- * would delay the batch.
+ * Whether a probe may run early, in a batch with other probes. It may not while its check is confirming a status
+ * change, because the configured delay between those probes must be kept. Script and TLS probes never run early,
+ * because they are slow to start and would delay the batch.
  */
 export function canCoalesce(
   { check, timing }: ProbeSpec,

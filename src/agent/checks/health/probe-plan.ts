@@ -18,8 +18,8 @@ export interface ProbeSpec {
   readonly port: number;
   readonly timing: CheckTiming;
   /**
-   * The route through IPVS to one realserver. It is set only for `via: vip` probes. For these probes, `address` and
-   * `port` are a VIP and port on which the service listens.
+   * The realserver that IPVS must forward this probe to, and how. Set only for `via: vip` probes, which are sent to the
+   * VIP like client traffic. `address` and `port` are then the service's VIP and port.
    */
   readonly path?: ProbePath;
 }

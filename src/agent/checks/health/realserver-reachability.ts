@@ -5,19 +5,19 @@
 import type { ServiceHealth, ServiceRules } from './service-health.ts';
 
 /**
- * How well this director can reach the realservers of a service:
+ * The reachability of a service's realservers from this director:
  * - `well`: the service has quorum, and at least half of its undrained realservers are up.
- * - `failing`: nearly all realservers fail their checks (fail-open), and have done so for long enough that every other
- * director could have detected the same failure.
+ * - `failing`: nearly all realservers fail their checks (fail-open). This has lasted long enough that the other
+ * directors would have reported the same failure if they had it too.
  * - `poor`: any other case.
  */
 export type Reachability = 'well' | 'poor' | 'failing';
 
-/** The time for a status change to reach the other directors. */
+/** The time allowed for a director to report a change in realserver health to the other directors. */
 const PEER_SYNC_DELAY_MS = 3_000;
 
 /**
- * Rates how well this director can reach the realservers of one service.
+ * Rates whether enough realservers of one service pass their health checks on this director.
  * @param undrainedCount - the number of realservers that should be serving
  */
 export function evaluateReachability(

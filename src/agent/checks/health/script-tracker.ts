@@ -13,8 +13,8 @@ export interface ScriptTrackerState {
    */
   readonly contraryResults: number;
   /**
-   * Whether script results have confirmed the state. Until then, the state is only the configured initial value and
-   * must not replace a state that was known earlier.
+   * True once results of the script have confirmed the state. Before that, the state is only the configured initial
+   * value, so it must not overwrite a state that the VRRP process already knows.
    */
   readonly isSettled: boolean;
 }

@@ -41,7 +41,7 @@ export interface ServiceMember {
   readonly sinceMs: number;
   /** The weight that the realserver has when it is healthy. It is 0 if the realserver is drained. */
   readonly weight: number;
-  /** Why the realserver is down, or null if the realserver is not down. */
+  /** Why the realserver is down. It is null if the realserver is not down, or is only presumed down. */
   readonly error: string | null;
 }
 
@@ -96,7 +96,8 @@ export function updateServiceHealth(
   const canServe = sorry === 'up' || (sorry === 'unknown' && before.isSorryActive);
   const isSorryActive = rules.hasSorry && quorum === 'down' && canServe;
   const serving = isSorryActive ? [] : undrained.filter(isHealthy);
-  // A realserver that fail-open kept in service did not really fail, so it skips slow start.
+  // Skip slow start for a realserver that stays in service despite failing checks (fail-open). The check is then
+  // assumed to be at fault, so the realserver needs no time to warm up.
   const getServingSince = ({ name }: ServiceMember): number =>
     before.servingSince.get(name) ?? (isKeptByFailOpen({ failOpen }, name) ? Number.NEGATIVE_INFINITY : nowMs);
   return {

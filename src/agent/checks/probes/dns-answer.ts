@@ -20,8 +20,8 @@ export function isAnswerTo({ id, isResponse, question }: DnsAnswer, sentId: numb
 
 /**
  * Checks a DNS response against the expectations of the check.
- * @returns the problem, or undefined if the response passes. The text continues a sentence that starts with the
- * server's address.
+ * @returns undefined if the response passes. Otherwise a phrase such as `answered NXDOMAIN`, which the caller appends
+ * to the server's address.
  */
 export function findAnswerProblem({ rcode, records }: DnsAnswer, { type, expect }: DnsCheck): string | undefined {
   if (rcode !== 0) return `answered ${RCODES[rcode] ?? `with response code ${rcode}`}`;

@@ -3,7 +3,10 @@
  * distinguish the sockets of two such probes, so one probe could receive the response to the other.
  */
 
-/** The last queued task for each pair of endpoints. */
+/**
+ * The most recently queued UDP probe for each pair of source and target. The next probe for that pair waits for this
+ * promise.
+ */
 const queues = new Map<string, Promise<unknown>>();
 
 /**

@@ -15,8 +15,8 @@ export interface PathReservation {
   readonly from: { readonly address: Address; readonly port: number };
   /**
    * Releases the reserved firewall mark and source port.
-   * @param unsent - why nothing was sent, or null if the probe was sent
-   * @returns why the probe's result must be ignored, or null if the result is valid
+   * @param unsent - the local error that kept the probe from being sent, or null if it was sent
+   * @returns null if the probe's result is valid; otherwise the reason to ignore the result
    */
   release(unsent: string | null): Promise<string | null>;
 }
@@ -30,8 +30,9 @@ export interface PathReservations {
 export type InPathProbe = (signal: AbortSignal) => Promise<ProbeResult | SkippedProbe>;
 
 /**
- * Creates a `via: vip` probe, which reserves a firewall mark and a source port for each run.
- * @param createProbe - creates a probe that uses the mark and source address in its target
+ * Creates a `via: vip` probe, which is sent to the VIP. Before each attempt it reserves a firewall mark and a source
+ * port, which make IPVS forward it to one specific realserver.
+ * @param createProbe - creates the underlying probe from a spec that includes the mark and the source address
  */
 export function createInPathProbe(
   spec: ProbeSpec,

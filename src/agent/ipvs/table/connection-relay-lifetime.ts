@@ -20,7 +20,8 @@ export interface RelayObservation {
   readonly isMaster: boolean | undefined;
   readonly connections: number;
   /**
-   * Whether connection sync is on. The new MASTER then learns about each connection that passes through the old MASTER.
+   * Whether IPVS connection sync is on. With sync, the new MASTER learns the connections that it forwards to the old
+   * MASTER, so it can stop forwarding early.
    */
   readonly syncs: boolean;
   readonly advertIntervalMs: number;

@@ -43,9 +43,9 @@ interface RelayedListener {
 }
 
 /**
- * Finds the director that sends advertisements from `source`. Link-local source addresses are not in the configuration,
- * so `source` may be unknown. If exactly one other director has no configured source address, an unknown address is
- * attributed to that director. The exception is an address of a router that lvsctl does not manage.
+ * Finds the director that sends advertisements from `source`. A director that uses a link-local source address has no
+ * source in the configuration. If exactly one other director is in that situation, an unknown address is attributed to
+ * it. Addresses of routers that lvsctl does not manage are never attributed this way.
  */
 export function findDirectorBySource(config: Config, self: string, name: string, source: Address): string | undefined {
   const { speakers = [], foreignPeers = [] } = config.instances.find((instance) => instance.name === name) ?? {};
@@ -102,8 +102,9 @@ export function isReservedMark({ ipvs }: Config, mark: number): boolean {
 }
 
 /**
- * Returns the firewall mark for the packets of an instance that are forwarded to the previous MASTER. These marks are
- * allocated from the end of the reserved range. `via: vip` probes use the rest of the range.
+ * Returns the firewall mark that a new MASTER uses to forward an instance's existing connections to the old MASTER.
+ * These marks come from the end of the agent's reserved range. Health probes that go through the VIP use the rest of
+ * the range.
  */
 function getRelayMark({ ipvs, instances }: Config, instance: InstanceConfig): number {
   const { first, last } = getReservedMarks(ipvs);
@@ -132,8 +133,9 @@ function listRelayedListeners(config: Config, { vips, extraVips }: InstanceConfi
 }
 
 /**
- * Returns the director's address that best matches the VIP's network. Packets are forwarded to that address, because a
- * strict reverse-path filter expects client packets on that network.
+ * Returns the director's own address on the network closest to the VIP. After a planned failover, the new MASTER
+ * forwards existing connections to that address. On another network, a strict reverse-path filter would drop the client
+ * packets.
  */
 function findDipForVip({ dips }: DirectorConfig, vip: VipConfig): Address | undefined {
   const sameFamily = dips.filter(({ address }) => getFamily(address) === getFamily(vip.address));
@@ -144,15 +146,15 @@ function findDipForVip({ dips }: DirectorConfig, vip: VipConfig): Address | unde
 }
 
 /**
- * The persistence timeout of the IPVS service that forwards connections to the previous MASTER. The timeout is longer
- * than any pause within a request, although an expired persistence template does no harm.
+ * The persistence timeout of the IPVS service that forwards existing connections to the old MASTER after a planned
+ * failover. The exact value is not critical. It is chosen to be longer than any pause within a client request.
  */
 const PERSISTENCE_MS = 60_000;
 /**
- * The drain timeout of the IPVS service that forwards connections to the previous MASTER. It is 0, so the service is
- * deleted as soon as forwarding ends. The remaining connection entries belong to connections whose last packets were
- * forwarded. If these entries stayed, they would match new connections from the same ports for minutes, and send them
- * to a director that no longer accepts them.
+ * The drain timeout of the IPVS service that forwards existing connections to the old MASTER after a planned failover.
+ * It is 0, so the service is deleted as soon as forwarding ends. Otherwise the entries of finished connections would
+ * stay for minutes. A new connection from the same client port would match such an entry and be sent to the old MASTER,
+ * which no longer accepts it.
  */
 const DRAIN_MS = 0;
 

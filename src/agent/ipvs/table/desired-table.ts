@@ -154,10 +154,11 @@ function toIpvsService(service: ServiceConfig, id: ServiceId): IpvsService {
 }
 
 /**
- * Whether clients stay on a realserver that has weight 0. If so, a failed realserver must be deleted from the table.
- * There are two such cases:
- * - The service is persistent, and its drains wait for persistent clients.
- * - UDP clients keep their source port. UDP has no handshake at which the kernel would choose a new realserver.
+ * Whether clients keep using a realserver after its weight is set to 0. If so, a failed realserver must be deleted from
+ * the table instead. This is true for:
+ * - Persistent services that are configured to let persistent clients stay during a drain.
+ * - UDP services. Clients keep their source port, and there is no handshake at which the kernel would choose a new
+ * realserver.
  */
 function hasStickyClients(service: ServiceConfig, id: ServiceId): boolean {
   const protocols = id.kind === 'address' ? [id.protocol] : service.listen.map(({ protocol }) => protocol);
@@ -184,8 +185,8 @@ function computeWeight(
   const isAlive = verdict === 'up' || (verdict === 'unknown' && service.start === 'up') || isFailOpen(name);
   const { action, afterMs } = service.onFail;
   const shouldRemove = verdict === 'down' && (action === 'remove' ? forMs >= afterMs : isSticky);
-  // Keep a drained realserver in the table, because its connections continue and the drain progress is read from the
-  // table. The exception is a failed realserver whose clients would stay on it despite weight 0 (`isSticky`).
+  // Keep a drained realserver in the table even if it fails, because its connections continue and the drain's progress
+  // is read from the table. Remove it only if weight 0 would not move its clients to another realserver (`isSticky`).
   if (!isAlive && shouldRemove && (overrideWeight !== 0 || isSticky)) return 'removed';
   if (isSorryActive) return quiescesRealservers(service) || overrideWeight === 0 ? 0 : 'leaving';
   if (!isAlive) return 0;

@@ -11,8 +11,8 @@ import { destinationKey, type ServiceEntry, serviceKey } from '../../wire/ipvs.t
 import type { DesiredService } from './desired-table.ts';
 
 /**
- * Whether any connection entry still points to a destination with weight 0. Destinations that `on_fail: remove` is
- * about to delete are ignored, because their connections should wait for the realserver to return. UDP is also ignored,
+ * Whether any connection entry still points to a realserver with weight 0. Failed realservers that `on_fail: remove` is
+ * about to delete are ignored, because their connections should be kept in case they recover. UDP is also ignored,
  * because it has no handshake at which the kernel could choose a new realserver.
  * @param isOwned - whether the agent manages the service with this {@link serviceKey}
  */

@@ -20,8 +20,8 @@ export interface Lease {
 export type Leases = Readonly<Record<string, Lease>>;
 
 /**
- * Assigns a number to each name in `wanted`, and returns the updated assignments. A name gets no number if all `count`
- * numbers are taken.
+ * Assigns a number to each of the given names, and returns the updated assignments. A name gets no number if all
+ * `count` numbers are taken.
  */
 export function assignLeases(before: Leases, wanted: readonly string[], count: number, wallMs: number): Leases {
   const names = new Set(wanted);

@@ -8,7 +8,7 @@ import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import { type ServiceEntry, serviceKey } from '../../wire/ipvs.ts';
 import { buildDesiredTable } from './desired-table.ts';
 
-/** The part of a VRRP instance's state that this module needs. */
+/** The VRRP state of an instance, which decides whether this director serves the instance's VIPs. */
 export interface InstanceRole {
   readonly name: string;
   readonly state: string;
@@ -46,8 +46,9 @@ function createInKernelFilter(kernel: readonly ServiceEntry[]): (service: Servic
 }
 
 /**
- * Returns a function that tests whether this director serves a VIP of a service. After a planned failover, the previous
- * MASTER still counts as serving the VIPs until the last connection that is forwarded to it has ended.
+ * Returns a function that tests whether this director serves a VIP of a service. After a planned failover, the new
+ * MASTER forwards existing connections to the old MASTER. The old MASTER counts as serving the VIPs until those
+ * connections have ended.
  */
 function createHasVipFilter(
   config: Config,

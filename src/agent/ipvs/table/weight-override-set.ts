@@ -48,8 +48,9 @@ export function serializeOverrideSet(set: OverrideSet, wallMs: number): string {
 }
 
 /**
- * Gives each override a timestamp later than that of any known entry for the same realserver and service. The current
- * time is not always enough, because the director that wrote the known entry may have had a clock that was ahead.
+ * Gives each weight override a timestamp that is later than any known entry for the same realserver and service, so
+ * that it wins when directors merge their entries. The current time may be too early for that, because another
+ * director's clock may be ahead.
  */
 export function stampOverrides(overrides: readonly Override[], known: OverrideSet): Override[] {
   return overrides.map((override) => ({ ...override, since: findNextTimestamp(override, override.since, known) }));

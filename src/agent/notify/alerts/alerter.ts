@@ -50,7 +50,8 @@ export class Alerter {
     this.#deliveries = createChannels(alerts, origin.director).map((channel) => new Delivery(channel, this.#options));
     for (const name of ['mail', 'webhook'] as const)
       if (!this.#channelNames.includes(name)) this.#options.spool.abandon(name);
-    // Wait for the previous deliveries to stop, so that no alert is sent twice.
+    // Wait until the senders that use the old alert settings have stopped. Otherwise an old and a new sender could both
+    // send the same alert.
     this.#previousStopped = Promise.all([
       this.#previousStopped,
       ...previous.map((delivery) => delivery.stop(false)),

@@ -51,7 +51,10 @@ function buildServiceEntry(service: string, all: readonly HealthEntry[]): Health
   return { realserver: null, service, verdict, cause };
 }
 
-/** Replaces each `unknown` status with its previous value, because a reconfigured check has no result yet. */
+/**
+ * Replaces each `unknown` health status with the last known status. A check is `unknown` for a short time after it is
+ * reconfigured, and that must not count as a change in health.
+ */
 export function keepKnownHealth(before: HealthSnapshot, now: HealthSnapshot): HealthSnapshot {
   return new Map(
     [...now].map(([key, entry]) => [key, entry.verdict === 'unknown' ? (before.get(key) ?? entry) : entry]),

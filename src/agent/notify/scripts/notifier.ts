@@ -164,7 +164,8 @@ export class Notifier {
       last?.state ?? null,
       this.#origin,
     );
-    // If the previous process exited in the middle of this change, run only the commands that it did not finish.
+    // If the agent exited while it ran the notify commands for this state change, run only the commands that did not
+    // finish.
     const unfinished = last?.state === change.to && last.left.length > 0 ? last.left : null;
     const commands = unfinished === null ? all : all.filter(({ name }) => unfinished.includes(name));
     const remember = (left: readonly NotifyCommand[]): void =>

@@ -1,7 +1,7 @@
 /**
- * Runs the commands of services: `quorum.up`, `quorum.down` and the realserver `notify` commands. As with VRRP
- * instances, the commands for one quorum or realserver run in order and once per change. The last notified states are
- * kept only until reboot, because the effects of the commands do not survive a reboot either.
+ * Runs the notify commands of services: `quorum.up`, `quorum.down` and the `notify` commands of realservers. The
+ * commands for one quorum or realserver run in order, and once per state change. The last notified states are forgotten
+ * at a reboot. The commands then run again, because a reboot also undoes their effects.
  */
 import { join } from 'node:path';
 import type { Config } from '../../../model/config/config.ts';
@@ -67,9 +67,9 @@ export class ServiceNotifier {
   }
 
   /**
-   * Runs the commands for any state changes after a service's health has been evaluated. Commands run only for actual
-   * check results, not for assumed states. A realserver that fails its checks but is kept in service by the fail-open
-   * setting is not reported as down.
+   * Runs the notify commands for the quorum and the realservers of a service, if their states have changed. Only real
+   * health check results count, not states that are assumed until a result arrives. A failing realserver is not
+   * reported as down while it stays in service because nearly all realservers are failing (fail-open).
    */
   onEvaluated(service: ServiceConfig, members: readonly ServiceMember[], health: ServiceHealth): void {
     if (health.quorum !== 'unknown') {

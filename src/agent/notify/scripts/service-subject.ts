@@ -1,6 +1,6 @@
 /**
- * Describes the things whose state changes run service commands (the subjects): a service's quorum, or one of its
- * realservers. Does no I/O.
+ * Describes the service quorums and realservers that can have notify commands. The code calls them subjects. Does no
+ * I/O.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';

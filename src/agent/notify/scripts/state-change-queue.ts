@@ -19,9 +19,8 @@ export interface QueueResult<M> {
 }
 
 /**
- * Adds a state change to the queue.
- * @param last - the state that precedes all queued changes. This is the state whose commands are running or, if none
- * are running, the state that was notified last.
+ * Adds a state change to the queue. If the queue is full, all older changes are dropped.
+ * @param last - the state whose notify commands are running or, if none are running, the last notified state
  */
 export function enqueueChange<M extends AnyStateChange>(
   waiting: readonly M[],
@@ -32,7 +31,10 @@ export function enqueueChange<M extends AnyStateChange>(
   return collapseQueue([...waiting, change], last);
 }
 
-/** Reduces the queue to its final change. That change is also dropped if its state equals `last`. */
+/**
+ * Drops all queued state changes except the newest. The newest is dropped too if it returns to `last`, the state whose
+ * notify commands were started most recently.
+ */
 export function collapseQueue<M extends AnyStateChange>(
   waiting: readonly M[],
   last: NotifiedState | undefined,

@@ -1,6 +1,6 @@
 /**
- * Sends duplicate address probes (ARP requests or neighbour solicitations). Listens for replies only while a round of
- * probes is running.
+ * Checks whether another host already uses a VIP, by sending ARP requests or neighbour solicitations for it. Listens
+ * for replies only while such a check is running.
  */
 
 import { type Address, type Family, getFamily } from '../../../model/address.ts';
@@ -32,7 +32,7 @@ interface ProbedLink {
 export class AddressProber {
   readonly #options: AddressProberOptions;
   readonly #logChange: ReturnType<typeof createChangeLogger>;
-  /** Functions that stop the listeners, keyed by interface and address family. */
+  /** Functions that stop listening for ARP or neighbour discovery replies, keyed by interface and address family. */
   readonly #listening = new Map<string, () => void>();
 
   constructor(options: AddressProberOptions) {
@@ -41,8 +41,8 @@ export class AddressProber {
   }
 
   /**
-   * Sends a duplicate address probe for each address. Does nothing on an interface without a MAC, such as the loopback
-   * or a tunnel.
+   * Asks the network whether another host already uses these addresses, with one ARP or neighbour discovery probe each.
+   * Does nothing on an interface without a MAC, such as the loopback or a tunnel.
    * @param addresses - the addresses to probe, which must all have the same address family
    */
   probe(interfaceName: string, addresses: readonly Address[]): void {

@@ -80,8 +80,8 @@ function peek({ pending }: InterfaceQueue): PendingAnnouncement | undefined {
 }
 
 /**
- * Returns the earliest time for the next announcement. The previous and the next announcement each have a minimum
- * interval, and the longer one applies.
+ * Returns the earliest time at which an interface may send its next gratuitous ARP or neighbour advertisement. The
+ * frame sent last and the waiting frame may require different minimum gaps. The longer gap applies.
  */
 function earliestSendMs({ lastAtMs, lastIntervalMs }: InterfaceQueue, { intervalMs }: PendingAnnouncement): number {
   return lastAtMs + Math.max(lastIntervalMs, intervalMs);

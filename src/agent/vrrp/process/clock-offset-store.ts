@@ -1,7 +1,8 @@
 /**
- * Saves the clock offsets that are used to sign and verify advertisements, so that the next VRRP process can continue
- * with them. Without the offsets, peers could reject the new process's advertisements as replays, and the new process
- * could reject the MASTER's advertisements. The file is in /run because the offsets are valid for one boot only.
+ * Saves clock offsets across a restart of the VRRP process. HMAC-signed advertisements carry a timestamp against
+ * replays, and each offset converts the local monotonic time to one sender's timestamps. Without the offsets, a
+ * restarted process and its peers could reject each other's advertisements. The file is in /run because the offsets are
+ * valid for one boot only.
  */
 
 import { renameSync, writeFileSync } from 'node:fs';
@@ -14,13 +15,13 @@ export interface ClockOffsets {
   /** When the offsets were saved, in CLOCK_MONOTONIC ms. */
   readonly atMs: number;
   /**
-   * This director's clock offset for each instance: the timestamp in its advertisements minus the monotonic time, in
-   * ms.
+   * For each instance, the timestamp that this director puts in its HMAC-signed advertisements minus its monotonic
+   * time, in ms.
    */
   readonly signing: Readonly<Record<string, number>>;
   /**
-   * The clock offset of each sender, keyed by instance and source address: the timestamp in the sender's advertisements
-   * minus the local monotonic time, in ms.
+   * The timestamp in each peer's HMAC-signed advertisements minus the local monotonic time, in ms. Keyed by instance
+   * and source address.
    */
   readonly senders: Readonly<Record<string, Readonly<Record<string, number>>>>;
 }

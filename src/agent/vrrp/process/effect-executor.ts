@@ -92,15 +92,15 @@ export class EffectExecutor {
     const senderSetup = [after, before]
       .flatMap(({ instances }) => instances[instance]?.setup ?? [])
       .find((setup) => setup.interface === interfaceName && setup.vrid === vrid && setup.version === version);
-    // An instance that has released its VIPs sends from the real MAC, so that switches do not learn the virtual MAC on
-    // this port.
+    // After releasing its VIPs, an instance advertises from the real MAC. Otherwise switches would send traffic for the
+    // virtual MAC to this host. An advertisement with priority 0 still uses the virtual MAC.
     const isVirtual = advertisement.priority === 0 || after.instances[instance]?.holdsAddresses === true;
     if (senderSetup !== undefined) this.#options.sockets.send(senderSetup, advertisement, isVirtual);
   }
 
   #prepareRelay({ instance, to }: Extract<Effect, { type: 'prepare-relay' }>): void {
-    // Only the supervisor can set up the forwarding of existing connections to the old MASTER. If no supervisor is
-    // connected, report the forwarding as ready, so that the instance does not wait for it.
+    // Before a planned takeover, the supervisor sets up IPVS to forward existing connections to the old MASTER. If no
+    // supervisor is connected, report this as done, so that the takeover does not wait for it.
     if (!this.#options.notifySupervisor({ type: 'relay', instance, to }))
       this.#options.dispatch({ type: 'relay-ready', instance });
   }

@@ -55,7 +55,10 @@ export interface LoopDependencies {
   readonly afterInput: (fn: () => void) => void;
   /** Content hash of the running release. */
   readonly release: string;
-  /** Passes HMAC clock offsets from one process to the next. If undefined, they are not saved. */
+  /**
+   * Saves the clock offsets for the timestamps in HMAC-signed advertisements, so that they survive a restart of this
+   * process. If undefined, they are not saved.
+   */
   readonly clocks?: ClockOffsetStore;
 }
 
@@ -109,7 +112,8 @@ export class VrrpLoop {
     const sockets = new VrrpSockets(network, onPacket, this.#authenticator.sign, log);
     this.#sockets = sockets;
     this.#multicastMonitor = new MulticastMonitor(network, onPacket, log);
-    // Run the timers first, so that a MASTER that has stalled steps down before queued announcements are sent.
+    // Run the VRRP timers before sending queued gratuitous ARPs. If the process was paused so long that a peer has
+    // taken over, the instance then steps down and does not announce the VIPs.
     const beforeBatch = (): void => this.#dispatch({ type: 'time' });
     this.#announcer = new Announcer({ frames, clock, log, beforeBatch });
     this.#virtual = new VirtualAddresses(addresses, this.#announcer, log);
@@ -162,8 +166,8 @@ export class VrrpLoop {
     this.#dispatch({
       type: 'config',
       setups: instances,
-      // Look for VIPs that a previous process left in the kernel only for the first configuration. After that, all VIPs
-      // in the kernel were added by this process.
+      // Only at start-up, look for VIPs that the previous VRRP process left in the kernel. At later configuration
+      // changes, all VIPs in the kernel belong to this process.
       ...(isFirst ? findInheritedAddresses(instances, named, nowMs) : { found: {} }),
       probes: true,
     });
@@ -286,8 +290,9 @@ export class VrrpLoop {
     const own = listOwnAddresses(host, this.#vips);
     const hasNewAddress = [...own].some((candidate) => !this.#ownAddresses.has(candidate));
     this.#ownAddresses = own;
-    // Apply the configuration again in two cases. If the host has a new address, a VIP may now belong on the interface
-    // of that address. If a link-local source address is gone, another link-local address may replace it.
+    // Apply the configuration again if the host has a new address, because a VIP in the same subnet may now belong on
+    // that interface. Also do so if an instance has lost its link-local source address, because another one may replace
+    // it.
     const interfaces = this.#getInterfaceStates(host);
     const needsReconfigure = hasNewAddress || hasLostLinkLocal(interfaces, this.#setups());
     if (needsReconfigure && this.#config !== undefined) this.configure(this.#config.config, this.#config.self);

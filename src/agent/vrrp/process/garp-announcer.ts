@@ -14,8 +14,8 @@ export interface AnnouncerOptions {
   readonly clock: Clock;
   readonly log: Log;
   /**
-   * Called before each delayed batch of announcements. If the process has stalled and an instance is no longer MASTER,
-   * that instance can then cancel its announcements.
+   * Called before each delayed batch of gratuitous ARPs or neighbour advertisements. It lets an instance cancel them if
+   * it lost the MASTER role while the process was paused.
    */
   readonly beforeBatch: () => void;
 }

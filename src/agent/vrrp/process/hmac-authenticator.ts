@@ -35,7 +35,10 @@ import type { ClockOffsetStore } from './clock-offset-store.ts';
 import type { Log } from './journal-log.ts';
 import type { Sign } from './raw-sockets.ts';
 
-/** Clock offsets are saved every 10 s, and immediately when one changes by 500 ms or more. */
+/**
+ * The clock offsets for the timestamps in signed advertisements are saved to a file every 10 s. They are saved
+ * immediately when one changes by 500 ms or more.
+ */
 const [SAVE_INTERVAL_MS, SAVE_ON_DRIFT_MS] = [10_000, 500] as const;
 
 const hmac: HmacSha256 = (key, bytes) => createHmac('sha256', key).update(bytes).digest();
@@ -50,8 +53,8 @@ interface InstanceHmacState {
   clock: SigningClock | undefined;
   readonly senders: Map<Address, SenderState>;
   /**
-   * When this instance last accepted an advertisement that is valid only under the previous HMAC settings
-   * (CLOCK_MONOTONIC ms).
+   * When this instance last accepted an advertisement from a peer that still uses the HMAC key or mode of an earlier
+   * configuration (CLOCK_MONOTONIC ms).
    */
   formerKeySeenMs: number | null;
 }
@@ -63,7 +66,10 @@ export class HmacAuthenticator {
   readonly #instances = new Map<string, InstanceHmacState>();
   #stored: KeyRotations = {};
   #savedAtMs = Number.NEGATIVE_INFINITY;
-  /** The offsets saved last, keyed by instance and source. */
+  /**
+   * The clock offsets (advertisement timestamp minus local monotonic time) that were last written to the file, keyed by
+   * instance and source address.
+   */
   readonly #savedOffsets = new Map<string, number>();
 
   constructor(clock: Clock, log: Log, offsetStore: ClockOffsetStore | undefined) {
@@ -91,8 +97,8 @@ export class HmacAuthenticator {
   }
 
   /**
-   * Applies the rotation state stored by the supervisor to the current instances, and remembers it for later
-   * configurations.
+   * Applies the progress of each HMAC key change, as stored by the supervisor, to the running instances. The progress
+   * is also remembered for later configurations.
    */
   setKeyRotations(rotations: KeyRotations): void {
     this.#stored = rotations;
@@ -159,7 +165,10 @@ export class HmacAuthenticator {
     };
   }
 
-  /** Saves the clock offsets for the next process. */
+  /**
+   * Updates the saved clock offsets one last time, so that a restarted VRRP process can continue the timestamps of
+   * signed advertisements.
+   */
   stop(): void {
     if (this.#savedAtMs !== Number.NEGATIVE_INFINITY) this.#saveOffsets();
   }
@@ -180,8 +189,8 @@ export class HmacAuthenticator {
   }
 
   /**
-   * Creates the HMAC state of an instance. If a previous process saved clock offsets, the state starts from those
-   * offsets.
+   * Creates the state for signing and verifying an instance's advertisements. After a restart, their timestamps
+   * continue from the clock offsets that the previous VRRP process saved.
    */
   #createState(name: string): InstanceHmacState {
     const saved = this.#offsetStore?.read(this.#clock.now());

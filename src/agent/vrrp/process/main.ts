@@ -100,9 +100,9 @@ export function isHandoverRequested({ handover }: VrrpProcessPaths): boolean {
 }
 
 /**
- * Delays becoming MASTER after start-up, because a director with peers may have missed a configuration change while it
- * was down. The director keeps the VIPs that the previous process left. It takes no other MASTER role until the
- * supervisor has reported which instances must not become MASTER (the holds), or until two seconds have passed.
+ * Delays becoming MASTER after start-up, because this director may have missed a configuration change while it was
+ * down. The delay ends when the supervisor reports which instances may become MASTER, or after two seconds. Instances
+ * that were MASTER just before a restart of this process keep their VIPs.
  */
 function holdUntilSupervisorReports(loop: VrrpLoop, { config }: VrrpProcessPaths, { clock }: LoopDependencies): void {
   if (!existsSync(join(dirname(config), 'exchange.key'))) return;

@@ -1,13 +1,13 @@
 /**
- * Standby side of the protocol with native/twin.c, which runs two VRRP processes. One is active; the other is fully
- * loaded and waits on standard input. A crashed process is therefore replaced in milliseconds, without Node's start-up
- * time.
+ * Lets a spare VRRP process wait until it is needed. The parent program (native/twin.c) runs one active process and one
+ * spare, which is fully loaded and waits on standard input. If the active process crashes, the spare replaces it in
+ * milliseconds, without Node's start-up time.
  */
 import type { Duplex } from 'node:stream';
 
 /**
- * Tells the parent process (native/twin.c) that this process has loaded, and resolves when the parent activates this
- * process. If the parent exits first, calls `onEnd` and never resolves.
+ * Waits as a spare VRRP process. Tells the parent (native/twin.c) that loading is complete, and resolves when the
+ * parent makes this process the active one. If the parent exits first, calls `onEnd` and never resolves.
  */
 export function waitForActivation(twin: Duplex, onEnd: () => void): Promise<void> {
   return new Promise((resolve) => {
@@ -16,7 +16,8 @@ export function waitForActivation(twin: Duplex, onEnd: () => void): Promise<void
     twin.once('data', () => {
       twin.removeListener('end', onEnd);
       twin.removeListener('error', onEnd);
-      // After activation, ignore errors and input on this stream, so that it cannot block the exit.
+      // This process is now the active VRRP process. Discard further input and errors from the parent, so that this
+      // stream cannot keep the process from exiting.
       twin.on('error', () => undefined);
       twin.resume();
       resolve();

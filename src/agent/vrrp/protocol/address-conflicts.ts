@@ -1,4 +1,4 @@
-/** Uses the replies to duplicate address probes to find hosts that already use a VIP. Does no I/O. */
+/** Finds other hosts that already use a VIP, from their replies to ARP or neighbour discovery probes. Does no I/O. */
 import { type Address, getFamily } from '../../../model/address.ts';
 import type { InstanceSetup } from './instance-setup.ts';
 import type { TrackedState } from './tracked-state.ts';
@@ -21,16 +21,16 @@ export interface ProbeTargets {
   /** The VIPs to check for conflicts. */
   readonly wanted: readonly Address[];
   /**
-   * Addresses that are probed only to learn MACs: one address of this host, and the addresses of the other directors.
-   * The replies reveal the MACs of proxy ARP routers and of directors.
+   * Addresses that are probed only to recognise replies that are not conflicts. Probing the other directors' addresses
+   * reveals their MACs. Probing one address of this host reveals proxy ARP routers, because only they answer for it.
    */
   readonly identifying: readonly Address[];
 }
 
 /**
- * Returns the addresses to probe on each interface.
- * @param vips - the VIPs of all instances. A VIP moves between hosts, so it cannot be used to learn the MAC of a
- * particular host.
+ * Returns, for each interface, the addresses to probe when checking whether another host uses the VIPs.
+ * @param vips - the VIPs of all instances. They move between hosts, so they are never probed to learn the MAC of a
+ * particular director.
  */
 export function listProbeTargets(
   addresses: readonly Address[],

@@ -15,8 +15,8 @@ export function onBackupAdvertisement(instance: Instance, event: EventOf<'advert
   // The MASTER is resigning: wait only for the skew time.
   if (priority === 0) {
     const { setup, relay } = updated;
-    // Extension: during a hand-over, the MASTER repeats its priority-0 advertisement every interval. Only the first of
-    // these starts the timer.
+    // Extension: a MASTER that hands over its role keeps serving, and repeats priority 0 until a peer takes over.
+    // Ignore the repeats, because each would restart the takeover timer.
     if (relay?.to === event.source && relay.handsOver) return noEffects(updated);
     const dueMs = nowMs + skewMs(setup.version, updated.priority, updated.masterAdvertMs);
     const waiting = chain(releaseAddresses(updated), (next) =>
@@ -47,9 +47,9 @@ export function onBackupAdvertisement(instance: Instance, event: EventOf<'advert
 }
 
 /**
- * Stores the priority of the MASTER that sent an advertisement. Extension: an instance that handed over its role on
- * request may preempt again once the new MASTER's priority drops, because the drop means that a tracker has failed on
- * the new MASTER.
+ * Stores the priority in the MASTER's advertisement. Extension: an instance that gave up the MASTER role on request
+ * does not preempt. That restriction ends here if the new MASTER's priority drops, because this means that one of its
+ * trackers has failed.
  */
 function recordAdvertisement(
   instance: Instance,
@@ -59,8 +59,8 @@ function recordAdvertisement(
   const updated = { ...instance, advertsReceived: instance.advertsReceived + 1, heardAtMs: nowMs };
   const { priority } = advertisement;
   if (priority === 0) return updated;
-  // Compare only priorities from the same sender. In a split brain, the lower priority of a second MASTER does not mean
-  // that the first MASTER's priority has dropped.
+  // Detect a priority drop only between advertisements from the same sender. In a split brain, two MASTERs with
+  // different priorities would otherwise look like one MASTER whose priority has dropped.
   const before = source === updated.master ? (updated.masterPriority ?? 0) : 0;
   return { ...updated, masterPriority: priority, yielded: updated.yielded && priority >= before };
 }
@@ -89,8 +89,8 @@ export function onBackupTimer(instance: Instance, _event: EventOf<'time'>, nowMs
   // Extension: not yet allowed to become MASTER, so wait one more interval.
   if (instance.waitingFor !== null)
     return noEffects({ ...instance, master: null, masterDownAtMs: nowMs + instance.masterAdvertMs });
-  // Extension: wait until forwarding of existing connections to the old MASTER (the relay) is set up. The old MASTER
-  // keeps serving in the meantime.
+  // Extension: delay the takeover until IPVS is ready to forward existing connections to the old MASTER, so that they
+  // do not break. The old MASTER keeps serving in the meantime.
   const untilMs = getRelayWaitEndMs(instance, nowMs);
   if (untilMs !== undefined) return awaitRelay(instance, masterDownAtMs, untilMs);
   // Extension: the members of a sync group become MASTER together.
@@ -132,8 +132,9 @@ export function onBackupPriorityChange(instance: Instance, { priority }: EventOf
 }
 
 /**
- * Postpones the takeover by a BACKUP. Extension: this is used when a peer with the correct key is advertising, but its
- * packets are dropped because of clock skew. Without the delay, a wrong clock would cause a second MASTER.
+ * Postpones the takeover by a BACKUP. Extension: advertisements can be signed and timestamped, and are dropped if the
+ * sender's clock is wrong. A valid signature still proves that the MASTER is alive, so taking over would create a
+ * second MASTER.
  */
 export function postponeTakeover(instance: Instance, nowMs: number): Instance {
   const waitsUntilMs = Math.max(instance.masterDownAtMs ?? 0, nowMs + getMasterDownMs(instance));

@@ -40,7 +40,10 @@ export function newProbing(addresses: readonly Address[], nowMs: number): Probin
   return { addresses, sinceMs: null, sent: 0, nextAtMs: null, againAtMs: nowMs, claims: [], owners: [] };
 }
 
-/** Advances probing for every instance whose next step is due. */
+/**
+ * Continues each instance's check for other hosts that use its VIPs: sends the probes that are due, or evaluates the
+ * replies.
+ */
 export function advanceProbes(draft: RouterDraft): void {
   for (const [name, probing] of Object.entries(draft.probing)) {
     const instance = draft.get(name);
@@ -90,12 +93,18 @@ function setProbing(draft: RouterDraft, name: string, probing: Probing | undefin
   draft.probing = probing === undefined ? others : { ...others, [name]: probing };
 }
 
-/** Returns when the next probing step is due, or null while the interface is down. */
+/**
+ * Returns when the check for other hosts that use the VIPs must next send a probe or evaluate the replies. Returns null
+ * while the interface is down.
+ */
 export function getProbingDeadlineMs(probing: Probing, instance: Instance, around: TrackedState): number | null {
   return probing.nextAtMs ?? getRoundStartMs(probing, instance, around);
 }
 
-/** Returns the links on which probe replies are currently expected. */
+/**
+ * Returns the links on which an instance is waiting for ARP or neighbour discovery replies, to learn whether another
+ * host uses its VIPs.
+ */
 export function listProbedLinks({
   probing = {},
   instances,
@@ -110,8 +119,10 @@ export function listProbedLinks({
 }
 
 /**
- * Runs the next step of duplicate address detection for an instance.
- * @returns the new probing state, or undefined if the addresses are unused or no longer belong to the instance
+ * Continues an instance's check for other hosts that use its VIPs: sends the next probe if it is due, or evaluates the
+ * replies.
+ * @returns the new state of the check, or undefined if no other host uses the VIPs or they no longer belong to the
+ * instance
  */
 function advance(draft: RouterDraft, probing: Probing, instance: Instance): Probing | undefined {
   const { nowMs, around } = draft;
@@ -147,8 +158,9 @@ function finishRound(
 }
 
 /**
- * Returns when to start the round of probes, so that it ends together with the link-up delay. This gives switches the
- * most time to start forwarding frames.
+ * Returns when to start probing for other hosts that use the VIPs. After its link comes up, an instance waits for a
+ * configured time before it may become MASTER. The probes are sent at the end of that wait, when the switch port is
+ * most likely to forward frames.
  */
 function getRoundStartMs({ againAtMs }: Probing, { setup }: Instance, { interfaces }: TrackedState): number | null {
   const { upSinceMs = null } = interfaces[setup.interface] ?? {};

@@ -115,11 +115,12 @@ function getTrackerStatus(
 }
 
 /**
- * Extension: decides whether an instance may become MASTER yet. Its link must have been up for a while, to allow for
- * the spanning tree protocol. The first health check and tracker results must have arrived.
+ * Decides whether an instance may become MASTER yet (an extension to the RFC). Its link must have been up long enough
+ * for the spanning tree protocol to enable the switch port. The first health check and tracker results must have
+ * arrived.
  *
- * The instance waits for script and file trackers regardless of their weight. Otherwise its priority could briefly be
- * too high, which would cause a preemption followed by a second failover.
+ * The instance waits for all script and file trackers, whatever their weight. Without their results, its priority could
+ * be too high. It would then preempt the MASTER, only to lose the role again.
  */
 function evaluateStartGate(
   setup: InstanceSetup,
@@ -167,8 +168,8 @@ function trackLostAddresses(before: InterfaceFacts | undefined, { addresses }: I
 }
 
 /**
- * Returns a healthy state for each tracked script of the instances that stay MASTER across a process restart. Otherwise
- * the initial state set in a script's `start` key could cause a failover.
+ * Returns a healthy initial state for the tracked scripts of instances that stay MASTER across a process restart. This
+ * overrides each script's configured initial state (`start`), which could be unhealthy and cause a failover.
  */
 export function assumeScriptsHealthy(setups: readonly InstanceSetup[]): Readonly<Record<string, TrackerState>> {
   const scripts = setups.flatMap(({ track }) => track.scripts).filter(({ start }) => start !== undefined);

@@ -1,7 +1,7 @@
 /**
- * The successor's side of the planned hand-over (hand-over.ts). Before the successor takes over from a director that is
- * still serving, the successor's supervisor sets up a relay. The relay forwards existing connections to the old MASTER.
- * The successor waits for the relay only while the old MASTER is alive.
+ * Keeps existing connections alive when a BACKUP takes over from a director that is still serving (hand-over.ts).
+ * Before the takeover, the BACKUP asks its supervisor to forward those connections to the old MASTER. The code calls
+ * this forwarding the relay. The BACKUP waits for it only while the old MASTER is alive.
  */
 import type { Address } from '../../../model/address.ts';
 import { RELAY_TIMEOUT_MS } from './hand-over.ts';
@@ -10,10 +10,10 @@ import { isManagedPeer } from './peers.ts';
 import { getMasterDownMs, noEffects } from './state-transitions.ts';
 
 /**
- * Asks the supervisor to forward existing connections to the current MASTER at address `to`, before this instance takes
- * over.
- * @param dueMs - when to take over from a MASTER that is handing over. It is null when this instance preempts the
- * MASTER, because the master_down timer then sets the time.
+ * Prepares a takeover from a MASTER that is still serving. Asks the supervisor to forward existing connections to that
+ * MASTER, at address `to`, so that they do not break.
+ * @param dueMs - when to take over, if the MASTER has sent priority 0. null if this instance is preempting, because the
+ * master_down timer then sets the time.
  */
 export function prepareRelay(instance: Instance, to: Address, dueMs: number | null, nowMs: number): Step {
   const { setup, relay } = instance;
@@ -31,8 +31,8 @@ export function prepareRelay(instance: Instance, to: Address, dueMs: number | nu
 }
 
 /**
- * Returns how long the takeover waits for the supervisor to set up forwarding to the old MASTER (the relay). The result
- * is a deadline, or undefined if there is no need to wait.
+ * Returns the latest time to which a takeover is postponed, or undefined if it need not wait. The takeover waits for
+ * the supervisor to set up the forwarding of existing connections to the old MASTER.
  */
 export function getRelayWaitEndMs(instance: Instance, nowMs: number): number | undefined {
   const { relay, heardAtMs } = instance;
@@ -45,8 +45,8 @@ export function getRelayWaitEndMs(instance: Instance, nowMs: number): number | u
 }
 
 /**
- * Postpones the Active_Down_Timer, which fired at `firedMs`. The takeover waits until forwarding to the old MASTER (the
- * relay) is set up, but no longer than until `untilMs`.
+ * Postpones a takeover that was due at `firedMs`, until `untilMs` at the latest. This gives the supervisor time to set
+ * up the forwarding of existing connections to the old MASTER.
  */
 export function awaitRelay(instance: Instance, firedMs: number, untilMs: number): Step {
   const { relay } = instance;

@@ -20,8 +20,8 @@ import { becomeBackup, becomeInactive, chain, noEffects, releaseAddresses, resig
 import { masterDownMs } from './timer-intervals.ts';
 
 /**
- * Time allowed for the supervisor to set up forwarding to the old MASTER (the relay). The supervisor must add an IPVS
- * service, and wait a second for the kernel to expire closed connections.
+ * How long a takeover waits for the supervisor to set up the forwarding of existing connections to the old MASTER. The
+ * supervisor must add an IPVS service, and wait a second for the kernel to expire closed connections.
  */
 export const RELAY_TIMEOUT_MS = 3_000;
 /**
@@ -30,9 +30,9 @@ export const RELAY_TIMEOUT_MS = 3_000;
  */
 const LAME_DUCK_MS = 600_000;
 /**
- * How long the old MASTER keeps serving its existing connections when the VRRP process stops. This is shorter than
- * {@link LAME_DUCK_MS} because no process is left to end the period early. It ends only when the lifetime of the VIPs
- * expires.
+ * How long a director still serves its existing connections after it has handed over the MASTER role and its VRRP
+ * process has exited. The VIPs stay on the loopback for this time. It is shorter than {@link LAME_DUCK_MS} because no
+ * process is left to remove the VIPs when the last connection ends.
  */
 const LAME_DUCK_AFTER_STOP_MS = 60_000;
 /** Maximum hand-over time during a stop. The systemd unit's timeout is twice as long. */
@@ -53,8 +53,8 @@ export function handOver(instance: Instance, plan: HandOverPlan, nowMs: number):
 }
 
 /**
- * Starts a hand-over. If a hand-over is already running, it continues, but its cause and outcome are taken from the new
- * `plan`.
+ * Starts handing over the MASTER role: the instance sends priority 0 and keeps serving. If it is already handing over,
+ * `plan` replaces the cause and the state to enter afterwards.
  */
 function beginHandOver(instance: Instance, plan: HandOverPlan, byMs: number, nowMs: number): Step {
   const { setup, handingOver: before } = instance;
@@ -107,9 +107,9 @@ export function stepDownFor(instance: Instance, successor: Address, cause: strin
 }
 
 /**
- * Sends one more advertisement after releasing the VIPs, like keepalived's vrrp_higher_prio_send_advert. Otherwise the
- * remaining MASTER may never notice the split brain, and would not correct the neighbours' ARP caches. This is not
- * needed after a hand-over.
+ * Sends one last advertisement after losing to a second MASTER, like keepalived's vrrp_higher_prio_send_advert. This
+ * tells the winner about the split brain, so that it corrects the neighbours' ARP caches. Nothing is sent after a
+ * planned hand-over.
  */
 function sendFinalAdvertisement(instance: Instance, nowMs: number): Step {
   return instance.handingOver === null ? send(instance, nowMs) : noEffects(instance);
@@ -186,8 +186,8 @@ function becomeLameDuck(instance: Instance, nowMs: number): Step {
 }
 
 /**
- * Shortens the lifetime of the VIPs on the loopback when the process stops after a hand-over. The VIPs stay there until
- * the kernel removes them.
+ * Shortens the time for which a former MASTER keeps its VIPs on the loopback to serve existing connections. This is
+ * done when the VRRP process stops. The kernel removes the VIPs when that time is over.
  */
 export function shortenLameDuck(instance: Instance, nowMs: number): Step {
   if (instance.lameDuck === null) return noEffects(instance);

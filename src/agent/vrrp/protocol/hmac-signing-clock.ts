@@ -11,11 +11,14 @@
 import { aheadMs, incrementSequence, isAfter, sequenceAt } from './hmac-sequence.ts';
 
 /**
- * The signing clock is reset to the wall clock after this long without an advertisement, because by then no receiver is
- * tracking the signing clock.
+ * After this long without sending a signed advertisement, the timestamps restart from the wall clock. The jump is safe
+ * because receivers no longer rely on the earlier timestamps by then.
  */
 const IDLE_RESET_MS = 60_000;
-/** If the signing clock is ahead of the wall clock by more than this, it is stepped back instead of slowed down. */
+/**
+ * If the clock for advertisement timestamps is ahead of the wall clock by more than this, it is set back at once. A
+ * smaller lead is corrected by slowing the clock down.
+ */
 export const MAX_SLEW_MS = 86_400_000;
 
 export interface SigningClock {
@@ -35,9 +38,10 @@ export interface ClockReading {
 }
 
 /**
- * Returns the sequence number for the next advertisement, and the updated signing clock.
- * @param allPeersManaged - whether all receivers are directors that lvsctl manages. If they are not (for example with
- * keepalived), a clock that is ahead by more than the accepted time window is stepped back immediately.
+ * Returns the timestamp-based sequence number for the next signed advertisement, and the updated clock for these
+ * timestamps.
+ * @param allPeersManaged - whether all receivers are lvsctl directors. Other receivers, such as keepalived, drop
+ * timestamps more than `windowMs` in the future. If there are any, a clock that is so far ahead is set back at once.
  */
 export function nextSequence(
   clock: SigningClock | undefined,
@@ -49,8 +53,8 @@ export function nextSequence(
   const timeMs = nowMs + offsetMs;
   const stamp = sequenceAt(timeMs);
   const last = clock?.last ?? null;
-  // After the clock was stepped far back, the last sequence number is outside every receiver's time window, so do not
-  // continue counting from that number.
+  // Normally the sequence number must exceed the last one. The exception is a clock that was set far back: the last
+  // number then lies so far in the future that receivers would reject it.
   const grows = last === null || isAfter(stamp, last) || aheadMs(last, timeMs) > windowMs;
   const sequence = grows ? stamp : incrementSequence(last);
   return { clock: { offsetMs, atMs: nowMs, last: sequence }, sequence };

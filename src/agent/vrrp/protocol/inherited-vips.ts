@@ -16,8 +16,8 @@ export interface FoundAddress {
 }
 
 /**
- * The VIPs that the previous process left in the kernel, by instance. If it left VIPs on the loopback after a
- * hand-over, `silentMs` is their remaining lifetime.
+ * The VIPs that the previous VRRP process left in the kernel, by instance. A former MASTER keeps its VIPs on the
+ * loopback for a while to serve existing connections. `silentMs` is the remaining lifetime of such VIPs.
  */
 export interface InheritedAddresses {
   readonly found: Readonly<Record<string, FoundAddressState>>;
@@ -69,8 +69,8 @@ export function classifyFoundAddresses(
 }
 
 /**
- * Returns the remaining lifetime of VIPs that the previous process left on the loopback after a hand-over
- * (hand-over.ts), or undefined if there are none.
+ * Returns the remaining lifetime of the instance's VIPs on the loopback, or undefined if there are none. The previous
+ * VRRP process moved them there to serve existing connections after giving up the MASTER role (hand-over.ts).
  */
 function getLameDuckRemainingMs(setup: InstanceSetup, kernel: readonly FoundAddress[]): number | undefined {
   const moved = setup.addresses

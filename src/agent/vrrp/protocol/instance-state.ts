@@ -36,13 +36,13 @@ export interface Relay {
   readonly handsOver: boolean;
   readonly isReady: boolean;
   /**
-   * The deadline for setting up the forwarding to the old MASTER. After this time, the BACKUP takes over without that
-   * forwarding.
+   * The latest time to which the BACKUP postpones its takeover. Until then, it waits for the supervisor to set up the
+   * forwarding of existing connections to the old MASTER.
    */
   readonly patienceEndsMs: number;
   /**
-   * When the BACKUP would take over if it did not have to wait for the forwarding to the old MASTER to be set up. null
-   * if that time is not known yet.
+   * When the takeover was originally due, or null if that is not known yet. The takeover may happen later, because the
+   * BACKUP first sets up the forwarding of existing connections to the old MASTER.
    */
   readonly dueMs: number | null;
 }
@@ -103,8 +103,8 @@ export interface Instance {
    */
   readonly lameDuck: { readonly untilMs: number } | null;
   /**
-   * The state of the forwarding of existing connections to the old MASTER, or null if no forwarding was requested. Used
-   * only in the BACKUP state.
+   * The progress of setting up IPVS to forward existing connections to the old MASTER, so that they survive a planned
+   * takeover. null if this was not requested. Used only in the BACKUP state.
    */
   readonly relay: Relay | null;
   readonly advertsSent: number;
@@ -122,7 +122,8 @@ export type InstanceEvent =
   /**
    * Starts the instance.
    * - `isMoved`: the VIPs are moving to another MAC, so they must be announced.
-   * - `silentMs`: the remaining lifetime of VIPs that the previous process left on the loopback after a hand-over.
+   * - `silentMs`: the remaining lifetime of VIPs on the loopback. The previous VRRP process moved them there to serve
+   * existing connections after giving up the MASTER role.
    */
   | {
       readonly type: 'startup';
@@ -191,9 +192,12 @@ export type Effect =
   | AddressesEffect<'add-addresses'>
   | AddressesEffect<'refresh-addresses'>
   | { readonly type: 'delete-addresses'; readonly instance: string; readonly addresses: readonly VirtualAddress[] }
-  /** Moves the VIPs from their interfaces to the loopback, without announcing them. */
+  /**
+   * Moves the VIPs from their interfaces to the loopback. A former MASTER can then serve its existing connections
+   * without answering ARP for the VIPs.
+   */
   | AddressesEffect<'silence-addresses'>
-  /** Removes the VIPs from the loopback. */
+  /** Removes the VIPs from the loopback, where a former MASTER kept them to serve its existing connections. */
   | { readonly type: 'unsilence-addresses'; readonly instance: string; readonly addresses: readonly VirtualAddress[] }
   /**
    * Asks the supervisor to forward existing connections to the old MASTER at address `to`. The reply is a `relay-ready`
@@ -218,7 +222,10 @@ export type Effect =
       readonly rounds: number;
       readonly intervalMs: number;
     }
-  /** Sends duplicate address probes on an interface (duplicate-address-detection.ts). */
+  /**
+   * Sends ARP or neighbour discovery probes on an interface, to find out whether another host already uses the VIPs
+   * (duplicate-address-detection.ts).
+   */
   | {
       readonly type: 'probe';
       readonly instance: string;

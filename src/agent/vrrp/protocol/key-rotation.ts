@@ -88,7 +88,11 @@ export function getHmacSettings({ hmac }: Pick<InstanceConfig, 'hmac'>): HmacSet
   return hmac === null ? null : { mode: hmac.mode, key: hmac.key.value };
 }
 
-/** Whether a packet signed with `key` (null if unsigned) is accepted only because of earlier settings. */
+/**
+ * Whether a packet is valid only under the HMAC settings of an earlier configuration, which are still accepted during a
+ * key change.
+ * @param key - the key that signed the packet, or null if the packet is unsigned
+ */
 export function isFormerKey({ wanted }: KeyRotation, key: HmacKey | null): boolean {
   if (wanted === null) return key !== null;
   if (key === null) return wanted.mode === 'enforce';

@@ -30,8 +30,9 @@ export function onMasterAdvertisement(instance: Instance, event: EventOf<'advert
 }
 
 /**
- * Handles two MASTERs that both hand over at the same time (an extension to the RFC). They would wait for each other,
- * and both would keep the VIPs. This instance therefore cancels its hand-over, if it is allowed to stay MASTER.
+ * Handles two MASTERs that both send priority 0 and keep serving until a peer takes over (an extension to the RFC).
+ * Each would wait for the other, and both would keep the VIPs. This instance therefore resumes its normal priority, if
+ * it is allowed to stay MASTER.
  */
 function onMutualHandOver(instance: Instance, other: Address, nowMs: number): Step {
   if (instance.handingOver?.otherwise !== 'go-on') return noEffects(instance);

@@ -19,10 +19,11 @@ export function isSameRouter(before: InstanceSetup, after: InstanceSetup): boole
 }
 
 /**
- * Whether a MASTER can stay MASTER, with its VIPs in place, when new settings make it a different virtual router (for
- * example, a new VRID). The other directors must get the new settings first. They then reject the MASTER's
- * advertisements until the MASTER has the new settings too, so they must be kept from becoming MASTER
- * (takeover-hold.ts).
+ * Whether a MASTER can keep its role and its VIPs when new settings change the virtual router's identity, such as its
+ * VRID. This is possible if the VIPs stay the same.
+ *
+ * The BACKUP directors must get the new settings first. They then reject the MASTER's advertisements until it is
+ * updated too, so they must be kept from taking over (takeover-hold.ts).
  */
 export function canKeepAddresses(before: InstanceSetup, after: InstanceSetup): boolean {
   const isSame = (address: VirtualAddress): boolean => contains(after.addresses, address);
@@ -34,7 +35,10 @@ export function changesMac(before: InstanceSetup, after: InstanceSetup): boolean
   return before.virtualMac !== undefined && before.virtualMac.mac !== after.virtualMac?.mac;
 }
 
-/** Returns the addresses as they would be on the virtual MAC interface of `after`. */
+/**
+ * Returns the VIPs of the old settings, with the old virtual MAC interface replaced by the one in the new settings
+ * (`after`).
+ */
 function mapToNewVirtualMac({ addresses, virtualMac }: InstanceSetup, after: InstanceSetup): readonly VirtualAddress[] {
   const [from, to] = [virtualMac?.interface, after.virtualMac?.interface];
   if (from === undefined || to === undefined) return addresses;
@@ -114,8 +118,8 @@ function getMasterIfStillAccepted(
 }
 
 /**
- * Returns the actions that remove the VIPs that are no longer configured. The VIPs are removed both from their
- * interfaces and from the loopback.
+ * Returns the actions that remove the VIPs that are no longer configured. This includes VIPs that a former MASTER keeps
+ * on the loopback to serve its existing connections.
  */
 function removeObsoleteAddresses(
   { holdsAddresses, lameDuck, setup: before }: Instance,

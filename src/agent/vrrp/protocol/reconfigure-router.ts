@@ -33,7 +33,8 @@ export function reconfigureRouter(
   }
   for (const setup of added) draft.put(newInstance(setup, draft.nowMs));
   if (probes) {
-    // Do not probe for VIPs that are still on this host's loopback after a hand-over.
+    // Skip the duplicate address check for VIPs on the loopback. They are there because this director was MASTER until
+    // recently, and still serves its existing connections.
     const unseen = added.filter(
       (setup) => silentMs[setup.name] === undefined && getFoundStateInGroup(draft, setup, setups, found) === 'absent',
     );

@@ -25,19 +25,20 @@ export interface ClockTolerance {
   /** The advertisement interval. */
   readonly intervalMs: number;
   /**
-   * The threshold for accepting a backward step of a sender's clock. The step is accepted only if the sender's time was
-   * at least this far ahead of the local wall clock. See {@link getSetBackThresholdMs}.
+   * How far ahead of the local wall clock a sender's timestamps must have been before they may jump back. Any smaller
+   * jump back counts as a replay. See {@link getSetBackThresholdMs}.
    */
   readonly setBackMs: number;
 }
 
 /**
- * Returns how far ahead a sender's time must have been before a step back is accepted.
+ * Returns how far ahead of the local clock a sender's advertisement timestamps must have been before they may jump
+ * back. Any other jump back counts as a replay.
  *
- * Directors that lvsctl manages step their signing clock back only by a day or more (hmac-signing-clock.ts), so the
- * threshold is half a day. This stops an attacker from replaying packets of a director whose clock was only slightly
- * ahead. keepalived steps back whenever its time is outside the accepted time window, so with keepalived peers the
- * threshold equals that window.
+ * lvsctl directors set their timestamps back only by a day or more (hmac-signing-clock.ts), so their threshold is half
+ * a day. An attacker therefore cannot replay packets of a director whose clock was only slightly ahead. keepalived sets
+ * its timestamps back as soon as they exceed the tolerated clock skew (`windowMs`), so that is the threshold with
+ * keepalived peers.
  * @param allPeersManaged - whether lvsctl manages all senders
  */
 export function getSetBackThresholdMs(allPeersManaged: boolean, windowMs: number): number {
@@ -94,7 +95,8 @@ export function checkFreshness(
 }
 
 /**
- * Restores the state that a previous process saved, so that packets sent before the save are rejected.
+ * Restores a sender's replay protection state after a restart of the VRRP process. Advertisements with timestamps from
+ * before `atMs` are then rejected.
  * @param atMs - when the state was saved (CLOCK_MONOTONIC ms)
  */
 export function restoreSenderState(offsetMs: number, atMs: number): SenderState {

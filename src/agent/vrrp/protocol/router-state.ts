@@ -29,8 +29,9 @@ export type RouterEvent =
   /**
    * Applies the first configuration or a changed one. The following fields apply only to new instances:
    * - `found`: the state of each instance's VIPs in the kernel.
-   * - `silentMs`: the remaining lifetime of VIPs that are on the loopback after a hand-over.
-   * - `probes`: whether to run duplicate address detection for VIPs that were not found in the kernel.
+   * - `silentMs`: the remaining lifetime of VIPs that a former MASTER keeps on the loopback to serve existing
+   * connections.
+   * - `probes`: whether to check that no other host uses the VIPs that are missing from the kernel.
    */
   | {
       readonly type: 'config';
@@ -90,15 +91,16 @@ export interface Probing {
   /** Number of probes sent in the current round. */
   readonly sent: number;
   /**
-   * The next deadline in the current round of probes, or null between rounds. The deadline is the time of the next
-   * probe or the end of the round. After a reply has arrived, the deadline is the end of the master_down interval.
+   * When the check for other hosts that use the VIPs must continue, or null between two rounds of probes. This is the
+   * time of the next probe or the end of the round. If the round found such a host, the round lasts at least until
+   * the master_down interval ends, because an advertisement may still show that the host is the MASTER.
    */
   readonly nextAtMs: number | null;
   /** The earliest time at which the next round of probes may start. */
   readonly againAtMs: number;
   /**
-   * The replies received in the current round of probes. They include replies for the VIPs. They also include replies
-   * for the addresses that are probed only to learn the MAC addresses of directors and proxy ARP routers.
+   * The replies to the current round of ARP or neighbour discovery probes. Replies for the VIPs may reveal a conflict.
+   * Replies for other addresses reveal the MACs of directors and proxy ARP routers, which do not count as conflicts.
    */
   readonly claims: readonly Claim[];
   /** The other hosts that use one of the VIPs, as found by the last completed round of probes. */

@@ -174,7 +174,7 @@ function stepDownIfStalled(instance: Instance, event: InstanceEvent, nowMs: numb
   if (state !== 'MASTER' || lastAdvertMs === null || event.type === 'shutdown') return undefined;
   const limitMs = masterDownMs(setup.version, priority, toldIntervalMs);
   const silentMs = nowMs - lastAdvertMs;
-  // No other router can have replaced an instance that has no peers, so such an instance stays MASTER.
+  // A unicast instance without peers stays MASTER, because no other router can have taken over.
   if (silentMs <= limitMs || (setup.transport === 'unicast' && hasNoPeers(setup))) return undefined;
   const cause = `VRRP process stalled: no advertisement sent for ${Math.round(silentMs)} ms, longer than master_down (${Math.round(limitMs)} ms)`;
   const waitMs = toldIntervalMs + skewMs(setup.version, priority, toldIntervalMs);
@@ -227,9 +227,9 @@ function countDrop(instance: Instance, { reason }: EventOf<'dropped'>): Step {
 /**
  * Counts a packet that a MASTER has dropped.
  *
- * Extension to the RFC: during a hand-over, a packet that is signed with the correct key proves that a successor has
- * taken over. This applies even if the packet was dropped because of clock skew. Without this rule, the hand-over would
- * time out and this instance would compete with the successor.
+ * Extension to the RFC: a MASTER that hands over its role keeps serving until a peer advertises. An advertisement with
+ * a valid HMAC signature counts for this even if it was dropped for a wrong timestamp. Otherwise the hand-over would
+ * time out, and there would be two MASTERs.
  */
 function onMasterPacketDropped(instance: Instance, event: EventOf<'dropped'>, nowMs: number): Step {
   const { instance: counted } = countDrop(instance, event);
@@ -254,9 +254,9 @@ function setGate(instance: Instance, { waitingFor }: EventOf<'gate'>): Step {
 /**
  * Handles the event that allows or forbids a BACKUP to become MASTER.
  *
- * When becoming MASTER is forbidden, the instance discards its request to forward existing connections to the old
- * MASTER. The instance repeats that request once it may become MASTER again. A sync group member that was ready to
- * become MASTER is no longer ready, and checks again after each advertisement interval.
+ * A ban cancels the preparations for a takeover. The instance forgets that it asked the supervisor to forward existing
+ * connections to the old MASTER, and asks again after the ban. A sync group member stops counting as ready, and checks
+ * the ban again every advertisement interval.
  */
 function onBackupGateChange(instance: Instance, event: EventOf<'gate'>, nowMs: number): Step {
   if (event.waitingFor === null) return setGate(instance, event);

@@ -148,7 +148,10 @@ export function becomeInactive(instance: Instance, state: 'FAULT' | 'INIT', nowM
   return { instance: enterState(next, state, nowMs, cause), effects: [createTransitionEffect(instance, state, cause)] };
 }
 
-/** Adds the VIPs to their interfaces. If the VIPs are also on the loopback, they are removed from there afterwards. */
+/**
+ * Adds the VIPs to their interfaces. A former MASTER may still have them on the loopback to serve its existing
+ * connections. They are removed from there afterwards.
+ */
 function addAddresses(instance: Instance): Effect[] {
   const { name, addresses } = instance.setup;
   const added: Effect = {

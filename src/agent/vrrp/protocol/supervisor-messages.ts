@@ -41,11 +41,14 @@ export type ToVrrp =
    * new state to its file.
    */
   | { readonly type: 'protections' }
-  /** The reply to the `relay` message, which asks the supervisor to forward existing connections to the old MASTER. */
+  /**
+   * Tells the VRRP process that IPVS is ready to forward existing connections to the old MASTER, so the takeover can
+   * proceed. This is the reply to the `relay` message.
+   */
   | { readonly type: 'relay-ready'; readonly instance: string }
   /**
-   * Tells a former MASTER to remove the instance's VIPs from the loopback. The message is sent when no connections to
-   * these VIPs remain on this director, or when all of those connections have been synced to the new MASTER.
+   * Tells a former MASTER to remove the VIPs from the loopback, where it kept them to serve its existing connections.
+   * The message is sent when those connections have all ended or have been synced to the new MASTER.
    */
   | { readonly type: 'end-lame-duck'; readonly instance: string }
   /**

@@ -19,10 +19,9 @@ export interface Hold {
    */
   readonly untilMs: number | null;
   /**
-   * Whether the instance may become MASTER despite this hold once no advertisement has arrived for {@link
-   * ALONE_AFTER_MASTER_DOWNS} × master_down. The value true is used because serving with an old configuration is better
-   * than not serving. The value false is needed during a configuration change that makes the instance reject the
-   * MASTER's advertisements.
+   * If true, this ban on becoming MASTER ends when no advertisement has arrived for {@link ALONE_AFTER_MASTER_DOWNS} ×
+   * master_down. Use true for an outdated configuration, because an outdated MASTER is better than none. Use false
+   * during a configuration change that makes the instance reject the advertisements of a live MASTER.
    */
   readonly endsAlone: boolean;
 }

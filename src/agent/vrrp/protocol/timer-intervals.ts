@@ -40,11 +40,11 @@ export function addressRefreshMs(advertIntervalMs: number): number {
 export const FIRST_RESULTS_TIMEOUT_MS = 10_000;
 
 /**
- * The number of duplicate address probes (PROBE_NUM in RFC 5227 section 1.1). The RFC spaces the probes at least a
- * second apart, but a shorter interval is used here.
+ * How many probes are sent to check that no other host uses a VIP (PROBE_NUM in RFC 5227 section 1.1). The RFC spaces
+ * the probes at least a second apart, but a shorter interval is used here.
  */
 export const PROBE_COUNT = 3;
 export const PROBE_INTERVAL_MS = 200;
 
-/** Duration of one round of duplicate address probes, including the wait for replies. */
+/** The duration of one check that no other host uses the VIPs: all probes, and the wait for replies. */
 export const PROBE_ROUND_MS = PROBE_COUNT * PROBE_INTERVAL_MS;

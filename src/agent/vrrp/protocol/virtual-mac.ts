@@ -31,8 +31,8 @@ export function moveToVirtualMac(
 }
 
 /**
- * Returns the interface for duplicate address probes. With a virtual MAC this is the base interface, because the
- * virtual MAC interface is down until the instance has added its VIPs.
+ * Returns the interface on which to check that no other host uses a VIP. With a virtual MAC this is the parent
+ * interface, because the virtual MAC interface is down until the instance has added its VIPs.
  */
 export function getProbeInterface(
   { interface: base, virtualMac }: InstanceSetup,

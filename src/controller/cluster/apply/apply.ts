@@ -59,9 +59,9 @@ export async function applyHosts(initialRun: Run, scope?: ApplyScope): Promise<R
   const others = selected.filter((host) => !directors.includes(host));
   const run = await withExchangeKey(initialRun, directors);
   if (run === null) return 'failed';
-  // Find the new instances, whose MASTER role is later moved to the preferred director. Skip instances that are forced
-  // to stay BACKUP on all directors except their MASTER. These keep their current MASTER, even if the change makes them
-  // new virtual routers.
+  // Find the newly created VRRP instances. At the end of the apply, each of them is moved to its preferred director.
+  // Exclude the instances with an incompatible VRRP change: they look new but were already running, so they keep their
+  // current MASTER.
   const createdInstances = findNewInstances(directors).filter(
     (name) => !run.shared.pins.some(({ instance }) => instance === name),
   );

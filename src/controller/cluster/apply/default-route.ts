@@ -1,6 +1,6 @@
 /**
- * Switches a realserver's default route to the directors without losing SSH access to the realserver. The realserver
- * tries the new route for a limited time. It keeps the route only if a new SSH connection succeeds.
+ * Routes all of a realserver's off-link traffic through the directors, without losing SSH access to the realserver. The
+ * realserver tries the new route for a limited time. It keeps the route only if a new SSH connection succeeds.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { ROUTE_TRIAL_SECONDS } from '../../host/desired/default-route-script.ts';
@@ -80,8 +80,9 @@ async function confirmRoute(run: Run, host: HostRun): Promise<boolean> {
     const newConnection = await run
       .connect?.(host.target.connection, { connectTimeoutMs: RESPONSE_TIMEOUT_MS })
       .catch(() => undefined);
-    // A command can reach the host even if the replies of the host are lost. So first run the command `begun`, whose
-    // reply proves that the new route works. Only then run the command `confirm`, which makes the route permanent.
+    // Test the new route before making it permanent. A command can reach the host even if the host's replies are lost,
+    // so the route works only if a reply arrives. The command `begun` is that test, and the command `confirm` makes the
+    // route permanent.
     const isAccepted =
       newConnection !== undefined &&
       (await runTrialCommand(newConnection, 'begun')) &&

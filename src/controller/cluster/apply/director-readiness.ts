@@ -12,8 +12,8 @@ export type Readiness =
 
 /**
  * Checks whether an updated director is ready, so that the apply can continue with the next director.
- * @param pinned - instances that are forced to stay BACKUP; they receive no advertisements until their MASTER is
- * updated too
+ * @param pinned - instances that are forced to stay BACKUP because their new VRRP settings are incompatible with those
+ * of the MASTER. They cannot receive advertisements until the MASTER is updated too.
  */
 export function checkReadiness(
   wanted: DesiredHost,
@@ -43,7 +43,10 @@ export function checkReadiness(
   return vrrp.ready ? checkFirstResults(state) : vrrp;
 }
 
-/** Returns the release of the running VRRP process if its files differ from the wanted release, otherwise null. */
+/**
+ * Checks whether the VRRP process still runs old code after an upgrade. If so, returns the agent release that the
+ * process runs. Returns null if that release has the same VRRP program files as the new release.
+ */
 function findOutdatedVrrpRelease(
   { vrrp }: AgentState,
   agent: AgentFacts,
@@ -65,8 +68,8 @@ function checkFirstResults({ checks, at }: AgentState): Readiness {
 }
 
 /**
- * How long an address conflict may last before it counts as permanent. The director probes again every few seconds, so
- * it notices within this time that a temporary conflict has ended.
+ * How long another host may use a VIP before the conflict counts as permanent. The director repeats its duplicate
+ * address detection every few seconds. A temporary conflict therefore clears within this time.
  */
 const ADDRESS_CONFLICT_TIMEOUT_MS = 10_000;
 const ADDRESS_CONFLICT_HINT =

@@ -27,15 +27,15 @@ export function findNewInstances(directors: readonly HostRun[]): string[] {
 }
 
 /**
- * Whether a running instance and a desired instance are the same virtual router. The VRRP process uses the same rule
- * when its configuration changes: it restarts the instance if any of the fields compared here differs.
+ * Whether a running VRRP instance and a desired one are the same virtual router. Their name, VRID, VRRP version,
+ * interface and address family must match. If one of these changes, the VRRP process restarts the instance.
  */
 function isSameRouter(
   running: InstanceState,
   { name, vrid, version, family, interface: device }: DesiredInstance,
 ): boolean {
-  // The first VIP shows the address family of the instance, because advertised VIPs are listed first and always have
-  // that family.
+  // Take the address family from the first VIP. The list starts with the advertised VIPs, which always have the address
+  // family of the instance.
   const [vip] = running.vips;
   const sameFamily = vip === undefined || vip.includes(':') === (family === 6);
   return (

@@ -1,10 +1,10 @@
 /**
- * Rolls out VRRP changes that make updated and old directors incompatible (see plan/incompatible-vrrp.ts). The affected
- * instance is forced to stay BACKUP on every director except its MASTER. The code calls this "pinning" the instance,
- * and calls each such restriction a "hold". The MASTER is updated last. The holds are released when the other directors
- * receive the MASTER's advertisements again.
+ * Rolls out a VRRP change after which updated and old directors ignore each other's advertisements (see
+ * plan/incompatible-vrrp.ts). To prevent two MASTERs, all BACKUPs of the instance are forced to stay BACKUP. The code
+ * calls this "pinning" the instance, and calls the restriction on one director a "hold". The MASTER is updated last.
+ * The holds are released when the BACKUPs receive its advertisements again.
  *
- * If the apply fails, the holds stay in place as long as that director reports that it is still MASTER. The next apply
+ * If the apply fails, the holds stay in place as long as the MASTER reports that it is still MASTER. The next apply
  * resumes the rollout.
  */
 import { setTimeout as pause } from 'node:timers/promises';
@@ -31,8 +31,8 @@ const ADVERT_TIMEOUT_MS = 30_000;
 const POLL_MS = 300;
 
 /**
- * Forces each instance with an incompatible change to stay BACKUP on all directors except its MASTER. This function
- * runs before any director is updated. Returns false if it fails on a director.
+ * Forces the BACKUPs to stay BACKUP, for each instance whose new VRRP settings are incompatible with the running ones.
+ * This prevents two MASTERs, so it must run before any director is updated. Returns false if it fails on a director.
  */
 export async function pinBackups(run: Run, directors: readonly HostRun[]): Promise<boolean> {
   for (const host of directors) {
@@ -76,8 +76,9 @@ async function holdInstances(run: Run, host: HostRun, pins: readonly InstanceHol
 }
 
 /**
- * Lists the holds (bans on becoming MASTER) that an instance needs on this host: one for its current name and one for
- * its new name. The list is empty if the host is the instance's MASTER or does not run the instance.
+ * Lists the instance names for which this director must be forced to stay BACKUP. The update may rename the instance,
+ * so the list has both its running name and its new name. The list is empty if this director is the MASTER or does not
+ * take part in the instance.
  */
 function listInstancesToHold({ target, facts }: HostRun, { instance, why }: Pin): InstanceHold[] {
   const wanted = target.wanted.director?.instances.find(({ name }) => name === instance);

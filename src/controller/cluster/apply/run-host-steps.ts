@@ -1,4 +1,4 @@
-/** The state of a running apply, and the functions that run steps on a host and report progress. */
+/** The state of a running apply, and the functions that run shell commands on a host and report progress. */
 
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
@@ -32,7 +32,10 @@ export interface HostRun {
 
 export interface Run {
   readonly shared: ClusterContext;
-  /** The user and the operation to name in the change log on each host. If absent, nothing is logged on hosts. */
+  /**
+   * The text that identifies this run in the change log on each host, such as `ops@desk: apply of shop`. If absent,
+   * nothing is logged on hosts.
+   */
   readonly signature?: string;
   readonly hosts: readonly HostRun[];
   /** The directors that this apply skips because they are unavailable. */
@@ -61,8 +64,8 @@ export function reportActivity(run: Run, host: HostRun, what: string): void {
 }
 
 /**
- * Returns the error from the agent's HTTP response, or null if there is none. The HTTP status must be checked, because
- * a step that calls the agent succeeds even if the agent returns an error.
+ * Returns the error from the agent's HTTP response, or null if there is none. The shell command that calls the agent
+ * exits with 0 even if the agent returns an error, so the HTTP status must be checked.
  */
 function findAgentError({ name, stdout }: StepResult): string | null {
   return name === AGENT_STEP && stdout.startsWith('HTTP/') ? parseAgentError(stdout) : null;
@@ -89,8 +92,8 @@ export async function convergeHost(run: Run, host: HostRun, wanted: DesiredHost,
 }
 
 /**
- * Runs the steps on a host, and then reads the host's current state (`host.facts`) again.
- * @param changes - written to the change log on the host before the steps run
+ * Runs the given shell commands on a host, and then reads the host's current state (`host.facts`) again.
+ * @param changes - written to the change log on the host before the commands run
  */
 export async function runSteps(
   run: Run,
@@ -149,8 +152,9 @@ function describeStepFailure(steps: readonly Step[], failed: StepResult): [messa
 }
 
 /**
- * Returns the sysctl steps for interfaces that the agent has just created. These interfaces did not exist when the
- * other sysctls were set. udev sets their sysctls too, but only after a delay, and udev does not run on every host.
+ * Returns the commands that set the sysctls of the virtual MAC interfaces. The agent creates these interfaces, so they
+ * did not exist yet when the other sysctls were set. udev would set these sysctls too, but only after a delay, and some
+ * hosts do not run udev.
  */
 function buildLateSysctlSteps(run: Run, host: HostRun, wanted: DesiredHost): readonly Step[] {
   if (Object.keys(wanted.director?.virtualSysctls ?? {}).length === 0) return [];

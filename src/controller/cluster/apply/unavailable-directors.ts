@@ -1,10 +1,10 @@
 /**
- * Decides whether an apply may continue without some directors (`--partial`). These directors are called absent. When
- * an absent director returns, it learns from its peers that its configuration is old. It then stays BACKUP until a
+ * Decides whether an apply may skip some directors (`--partial`). The code calls a skipped director "absent". When such
+ * a director is back, the other directors tell it that its configuration is outdated. It then stays BACKUP until a
  * later apply updates it.
  *
- * A director that is reachable but whose state cannot be read does not count as absent, because it may be serving
- * traffic. A director that still runs keepalived counts as absent, and is left unchanged until it is migrated.
+ * A director cannot be skipped if it is reachable but its state cannot be read, because it may be serving traffic. A
+ * director that still runs keepalived is skipped until it is migrated.
  */
 import type { HostPlan } from '../plan/plan.ts';
 

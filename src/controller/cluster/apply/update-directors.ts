@@ -1,6 +1,6 @@
 /**
- * Updates directors one at a time: modules, sysctls, units, release and configuration. Each director must be ready
- * before the update of the next one starts.
+ * Updates directors one at a time: kernel modules, sysctls, systemd units, agent release and configuration. Each
+ * director must be ready before the update of the next one starts.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { agentFact } from '../../host/facts/agent-status.ts';

@@ -79,9 +79,9 @@ function createUnpackError(host: string, stderr: string): HostError {
 }
 
 /**
- * Checks the free disk space on a director, and removes the files of an interrupted upload. These files must be removed
- * because an upload does not overwrite files.
- * @throws HostError if there is not enough space, so that 40 MB are not uploaded needlessly
+ * Checks the free disk space on a director before the agent release is uploaded. Also removes the files of an
+ * interrupted upload, because a new upload cannot overwrite them.
+ * @throws HostError if there is not enough space for the release
  */
 async function prepareUploadFolder(
   { connection, target }: HostRun,

@@ -1,6 +1,6 @@
 /**
  * Collects the data that `lvsctl doctor` needs for a diagnosis. The hosts are queried over the open SSH connections.
- * DNS names and service listeners are tested from the controller.
+ * The controller itself resolves the DNS names and connects to the VIP and port of each service.
  */
 import { resolve4, resolve6 } from 'node:dns/promises';
 import { connect as dial } from 'node:net';
@@ -90,7 +90,10 @@ async function resolveDnsNames({ dns }: Config): Promise<ClusterEvidence['names'
   return Object.fromEntries(await Promise.all(found));
 }
 
-/** Tests each listener by opening a TCP connection. No request is sent, because the application protocol is unknown. */
+/**
+ * Opens a test connection to the VIP and port of each TCP service. No request is sent, because the application protocol
+ * is unknown.
+ */
 async function probeListeners({ services }: Config): Promise<ListenerProbe[]> {
   const listeners = services.flatMap(({ name, listen }) =>
     listen

@@ -1,5 +1,6 @@
 /**
- * Runs all diagnostic rules and sorts the findings in the order in which a client request passes the components. Does no I/O.
+ * Runs all diagnostic rules of `lvsctl doctor`. The findings are sorted along the path of a client request, from DNS to
+ * the realserver's response. Does no I/O.
  */
 import { diagnoseArp, diagnoseDns, diagnoseIpvsTable, diagnoseVipOwnership } from './director-rules.ts';
 import type { ClusterEvidence } from './evidence.ts';

@@ -27,7 +27,7 @@ export interface HostEvidence {
   } | null;
 }
 
-/** The result of connecting to a service's listener from the controller. */
+/** The result of a test connection from the controller to a service's VIP and port. */
 export interface ListenerProbe {
   readonly service: string;
   /** Address and port, such as `10.77.1.100:80`. */

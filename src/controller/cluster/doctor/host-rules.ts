@@ -13,8 +13,9 @@ export function diagnoseHosts({ hosts }: ClusterEvidence): Finding[] {
 }
 
 /**
- * Converts the problems and warnings of a plan to findings. The first sentence or clause of each message describes the
- * problem, and the rest describes the fix. Any further lines are commands.
+ * Converts the problems and warnings of a host's plan to `lvsctl doctor` findings. Each message has the form `problem;
+ * fix` or `Problem. Fix`, and is split into these two parts. Any further lines of a message are shell commands that fix
+ * the problem.
  */
 function diagnosePlanProblems({ host, wanted, plan }: HostEvidence): Finding[] {
   const step = wanted.director === null ? 'realserver' : 'host';

@@ -1,6 +1,6 @@
 /**
- * Diagnostic rules for the second half of the request path: health checks, realserver settings and listener probes.
- * Does no I/O.
+ * Diagnostic rules for the realserver side of a service: health checks, realserver settings, and test connections to
+ * the VIP. Does no I/O.
  */
 
 import { getFamily } from '../../../model/address.ts';
@@ -153,7 +153,7 @@ export function diagnoseReversePathFilter({ hosts }: ClusterEvidence): Finding[]
 }
 
 /**
- * Reports the listeners to which the controller could not connect. Each failure is only a notice, because the
+ * Reports each VIP and port to which the controller could not connect. Such a failure is only a notice, because the
  * controller may have no route to the VIP.
  */
 export function diagnoseListenerProbes({ answers }: ClusterEvidence): Finding[] {

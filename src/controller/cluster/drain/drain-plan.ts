@@ -147,9 +147,9 @@ function isDrainedFrom({ name }: ServiceConfig): (target: DrainTarget) => boolea
 }
 
 /**
- * Warns about topology settings that let new connections reach a drained realserver. When a client reuses a source
- * port, the agent relies on the sysctl expire_nodest_conn to send the new connection to another realserver. However,
- * older kernels ignore that sysctl when conn_reuse_mode is 0.
+ * Warns if the topology sets conn_reuse_mode to 0, because new connections may then reach a drained realserver. This
+ * happens when a client reuses a source port that IPVS still has an entry for. The sysctl expire_nodest_conn normally
+ * sends such a connection to another realserver, but older kernels ignore it when conn_reuse_mode is 0.
  */
 export function findDrainWarnings({ services, ipvs }: Config, targets: readonly DrainTarget[]): string[] {
   const reusing = services.filter((service) => targets.some(isDrainedFrom(service)));
@@ -221,8 +221,8 @@ export function buildDrainBodies(
 }
 
 /**
- * Finds an existing drain with the same scope as the target. The scope is either a list of individual services or all
- * services.
+ * Finds an existing drain of this realserver that matches the requested drain. A drain for all services matches only a
+ * request for all services. Drains for individual services match only a request for individual services.
  */
 function findMatchingDrain(state: AgentState, { realserver, services, isWhole }: DrainTarget) {
   const found = services.map((service) => findActiveDrain(state, realserver, service));
@@ -231,10 +231,11 @@ function findMatchingDrain(state: AgentState, { realserver, services, isWhole }:
 }
 
 /**
- * Sorts undrain targets into three lists:
- * - `drained`: targets that can be undrained.
- * - `idle`: targets that have no weight override.
- * - `whole`: targets with one drain for all services, which cannot be undrained in only some services.
+ * Sorts the realservers of an undrain request into three lists:
+ * - `drained`: they can be undrained.
+ * - `idle`: they are not drained and have no manually set weight, so there is nothing to undo.
+ * - `whole`: they were drained for all services at once, but the request names only some services. Such a drain cannot
+ * be partly removed.
  */
 export function classifyUndrainTargets(
   states: readonly AgentState[],

@@ -1,7 +1,7 @@
 /**
- * Identifies the drains that `lvsctl maintain` created, by a prefix in their reason text. The next maintenance run,
- * `lvsctl status` and `lvsctl undrain` use this prefix to recognise drains left by a killed run. A new maintenance run
- * never finds the drains of another active run, because each run holds the cluster lock. Does no I/O.
+ * Recognises the drains that `lvsctl maintain` created, by a prefix in their reason text. `lvsctl maintain`, `lvsctl
+ * status` and `lvsctl undrain` use the prefix to find drains that a killed maintenance run left behind. The cluster
+ * lock allows only one maintenance run at a time, so a new run can treat all such drains as leftovers. Does no I/O.
  */
 import type { AgentState, OverrideState } from '../../../model/status/agent-state.ts';
 
@@ -29,7 +29,10 @@ export interface DrainOwnership {
   readonly others: readonly OverrideState[];
 }
 
-/** Splits a realserver's weight overrides on all directors into those that `lvsctl maintain` created and all others. */
+/**
+ * Splits a realserver's drains and manually set weights into two groups: the drains that `lvsctl maintain` created, and
+ * all others. The data of all directors is combined.
+ */
 export function getDrainOwnership(states: readonly AgentState[], realserver: string): DrainOwnership {
   const known = states.flatMap(({ overrides }) => overrides.filter((override) => override.realserver === realserver));
   const services = known.filter(isMaintenanceDrain).map(({ service }) => service);

@@ -5,7 +5,10 @@
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DrainRequest, DrainTarget } from './drain-plan.ts';
 
-/** Returns the requested realservers that still have a weight override on at least one director. */
+/**
+ * Returns the realservers in the request that are still drained, or have a manually set weight, on at least one
+ * director.
+ */
 export function findFormerRealservers(states: readonly AgentState[], { names, services }: DrainRequest): DrainTarget[] {
   const drained = new Set(states.flatMap(({ overrides }) => overrides.map(({ realserver }) => realserver)));
   const found = names.filter((name) => drained.has(name));

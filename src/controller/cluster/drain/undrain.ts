@@ -13,8 +13,10 @@ export interface UndrainOptions {
    */
   readonly also?: readonly DrainTarget[];
   /**
-   * The services whose weight overrides are removed. A null list entry stands for the override that covers all
-   * services. If the whole value is null, all overrides of the realservers are removed.
+   * The services in which to remove the realservers' drains and manually set weights.
+   * - A service name removes the one for that service.
+   * - null inside the list removes the one that was set for all services at once.
+   * - null instead of a list removes all of them.
    */
   readonly services: readonly (string | null)[] | null;
   readonly directors: ReadonlyMap<string, DirectorAgent>;

@@ -27,13 +27,13 @@ export interface FailoverMove {
   /** The other directors, which must be prevented from becoming MASTER during the move. */
   readonly others: readonly string[];
   /**
-   * The listeners of the affected DR and TUN services. The new MASTER forwards existing connections of these listeners
-   * to the old MASTER until the connections are synced.
+   * The VIPs and ports of the affected DR and TUN services. After the hand-over, the new MASTER may receive packets of
+   * a connection that IPVS has not synced to it yet. It forwards those packets to the old MASTER.
    */
   readonly relayed: readonly Endpoint[];
   /**
-   * The listeners of the affected NAT services. A connection to one of these listeners is lost unless it has been
-   * synced to the new MASTER.
+   * The VIPs and ports of the affected NAT services. Their connections survive the hand-over only if IPVS has synced
+   * them to the new MASTER.
    */
   readonly translated: readonly Endpoint[];
 }
@@ -221,8 +221,8 @@ function checkSuccessor(
 }
 
 /**
- * Returns hints on how to release the holds on a director. A hold prevents the director from becoming MASTER. Holds
- * that the agent placed itself are omitted.
+ * Returns a hint on how to let a director become MASTER again, if a user or command has forced it to stay BACKUP (a
+ * "hold"). No hint is given for a hold that the agent placed itself.
  */
 function buildHoldHints(state: AgentState | undefined, director: string, name: string): string[] {
   const held = (state?.holds ?? []).filter(

@@ -1,9 +1,9 @@
 /**
  * Performs one planned failover from the controller:
  * 1. Prevents the other BACKUPs from becoming MASTER.
- * 2. Tells the MASTER to step down, and polls the old and the new MASTER.
- * 3. Once all connections are synced to the new MASTER, tells the old MASTER to stop serving them (ends its lame-duck
- * period).
+ * 2. Tells the MASTER to step down, and polls the old and the new MASTER. The old MASTER keeps serving its existing
+ * connections for a while (its "lame-duck" period).
+ * 3. Ends that period once IPVS has synced all connections to the new MASTER.
  *
  * If lvsctl is killed, the agents complete the hand-over by themselves.
  */
@@ -22,14 +22,14 @@ import { type PollClock, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import type { FailoverMove } from './failover-plan.ts';
 
 /**
- * How long to wait for the successor to become MASTER. This limit applies only while the old MASTER reports no
- * hand-over in progress. During a hand-over, the old MASTER's own deadline applies.
+ * How long to wait for the chosen BACKUP to become MASTER. This timeout does not apply while the old MASTER reports
+ * that it is still handing over, because its agent has its own timeout for that.
  */
 const TAKEOVER_TIMEOUT_MS = 20_000;
 const HOLD_MS = 30_000;
 /**
- * The owner name for the holds that this command places. A hold prevents a director from becoming MASTER. The command
- * does not release holds that have another owner name.
+ * The owner name that `lvsctl failover` uses when it forces a director to stay BACKUP. With this name, the command
+ * later lifts only its own restrictions.
  */
 const HOLD_OWNER = 'lvsctl failover';
 const POLL_MS = 200;
@@ -43,7 +43,10 @@ const CONNECTIONS_POLL_MS = 1_000;
 export interface HandOverOptions {
   readonly move: FailoverMove;
   readonly directors: ReadonlyMap<string, DirectorAgent>;
-  /** All addresses of the old MASTER to which the new MASTER may forward packets of existing connections. */
+  /**
+   * The addresses of the old MASTER. After the hand-over, the new MASTER forwards packets of connections that it does
+   * not know yet to one of these addresses.
+   */
   readonly oldAddresses: readonly Address[];
   /**
    * How long to wait for connections to be synced to the new MASTER. With 0, lvsctl does not wait, and the agents
@@ -105,7 +108,8 @@ async function waitForConnectionSync({
   const deadline = time.now() + SYNC_TIMEOUT_MS;
   for (;;) {
     const [onOldMaster, onSuccessor] = await listConnectionsOnBoth(old, successor, move.translated);
-    // Truncated lists cannot be compared, so assume that every connection would be lost.
+    // If a connection list was truncated, the two directors cannot be compared. Then assume that none of the old
+    // MASTER's connections has been synced.
     const isWhole = onOldMaster.isWhole && onSuccessor.isWhole;
     const count = findUnsyncedConnections(isWhole ? onSuccessor : NO_CONNECTIONS, onOldMaster, []).length;
     if (count === 0 || time.now() > deadline) return count;
@@ -171,8 +175,9 @@ function describeSuccessorState(state: AgentState, name: string): string {
 }
 
 /**
- * Waits until the connections that the new MASTER forwards to the old MASTER have been synced to the new MASTER.
- * @returns the number of connections that only the old MASTER has at the end, or null if they cannot be counted
+ * Waits after a hand-over until IPVS has synced the old MASTER's connections to the new MASTER. Until then, the new
+ * MASTER forwards their packets to the old MASTER.
+ * @returns the number of connections that are still not synced, or null if there are too many to list
  */
 async function waitForRelayedConnections(options: HandOverOptions): Promise<number | null> {
   const { move, directors, oldAddresses, waitMs, doing, stopping, time = SYSTEM_POLL_CLOCK } = options;
@@ -199,9 +204,9 @@ async function waitForRelayedConnections(options: HandOverOptions): Promise<numb
 }
 
 /**
- * Returns the connections that were unsynced at this poll and at every earlier poll. A connection that appears as
- * unsynced only later was handled by the new MASTER and has ended there. The old MASTER still lists such a connection
- * only because the sync message about its end has not arrived yet.
+ * Keeps only the connections that were also unsynced at every earlier poll. This filters out connections that have just
+ * closed on the new MASTER. They look unsynced, because the old MASTER lists them until the sync message about the
+ * close arrives.
  */
 function intersectWithPrevious(now: readonly string[], before: readonly string[] | undefined): readonly string[] {
   if (before === undefined) return now;
@@ -212,8 +217,8 @@ function intersectWithPrevious(now: readonly string[], before: readonly string[]
 const NO_CONNECTIONS: EstablishedConnections = { connections: new Map(), isWhole: true };
 
 /**
- * Tells the new MASTER to stop forwarding connections to the old MASTER, and the old MASTER to stop serving them.
- * Errors are ignored, because older agents neither support nor need these requests.
+ * Ends the last phase of a hand-over, in which the new MASTER forwards unsynced connections to the old MASTER. Both
+ * directors are told to stop. Errors are ignored, because older agents neither support nor need these requests.
  */
 async function endRelay({ move, directors }: HandOverOptions): Promise<void> {
   for (const instance of move.instances) {
@@ -227,7 +232,8 @@ function ignoreHostError(error: unknown): void {
 }
 
 function listConnectionsOnBoth(old: DirectorAgent, successor: DirectorAgent, listeners: readonly Endpoint[]) {
-  // Read the old MASTER first, so that a connection that starts in between is not counted as unsynced.
+  // List the connections of the old MASTER first, and then those of the new MASTER. In the reverse order, a connection
+  // that starts between the two queries would wrongly count as unsynced.
   return old
     .established(listeners)
     .then(async (onOldMaster) => [onOldMaster, await successor.established(listeners)] as const);

@@ -23,8 +23,9 @@ const ALIVE_FUNCTION = `alive() {
 }`;
 
 /**
- * Defines a shell function that tests whether the given command succeeded within the last day. A stored result can only
- * come from an interrupted maintenance run, because a complete run deletes the results.
+ * Defines a shell function that tests whether the given maintenance command succeeded on this host within the last day.
+ * An interrupted `lvsctl maintain` leaves this result on the host, so that the next run can skip the command. A
+ * complete run deletes the result.
  */
 const WAS_DONE_FUNCTION = `same() { [ -r "$d/command" ] && [ "$(cat "$d/command")" = "$1" ]; }
 was_done() {

@@ -118,8 +118,8 @@ export class SshDirectorConnections implements DirectorConnections {
   }
 
   /**
-   * Acquires the lock again after a reconnect. A failure is harmless: as long as this run has the lock on one director,
-   * no other run can lock all directors.
+   * Acquires the cluster lock on a director again after a reconnect. A failure is ignored. Another lvsctl process needs
+   * the lock on all directors, so the locks on the remaining directors still keep it out.
    */
   async #relock(connection: NonNullable<PolledDirector['connection']>): Promise<void> {
     if (this.#holder === undefined) return;

@@ -5,10 +5,10 @@ import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DrainTarget } from '../drain/drain-plan.ts';
 
 /**
- * Returns why the realserver is not confirmed healthy, or null if all its checks have passed since the maintenance work
- * ended. A check that never failed may still show a result from before the work. Such a check therefore counts as
- * passed only after a new probe has had time to finish.
- * @param backAtMs - when the work ended, by this director's clock
+ * Returns null if all health checks of the realserver have passed since its maintenance ended. Otherwise returns the
+ * reason why it does not count as healthy yet. A check that stayed up during the maintenance may show an old result.
+ * Such a check counts only after one more interval and timeout have elapsed.
+ * @param backAtMs - when the maintenance ended, by this director's clock
  */
 export function findHealthProblem(
   config: Config,

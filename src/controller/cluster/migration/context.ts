@@ -1,4 +1,7 @@
-/** The context of a running migration, and functions that check which director has the VIPs. */
+/**
+ * The state that all stages of a migration between keepalived and lvs-agent share, and functions that check which
+ * director has the VIPs.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Config } from '../../../model/config/config.ts';
 import {
@@ -17,8 +20,8 @@ import type { MigrationPlan } from './plan.ts';
 
 export interface MigrationContext {
   /**
-   * The configuration as the topology defines it. The configuration that the agents get at the end of the migration is
-   * in `run`.
+   * The unmodified configuration from the topology. The agents get a variant of it that marks which directors run
+   * keepalived; that variant is in `run`.
    */
   readonly config: Config;
   /** Directors that run keepalived when the migration starts. */
@@ -57,7 +60,7 @@ export function advanceGeneration(run: Run, by: number): Run {
   return { ...run, shared: { ...run.shared, generation: run.shared.generation + by } };
 }
 
-/** Builds the step that sends a temporary configuration to an agent. */
+/** Builds the shell command that sends a temporary configuration to an agent during a migration. */
 export function buildConfigStep(config: Config, director: string, { shared }: Run): Step {
   const hash = shared.digest(serializeConfigForHash(config));
   const file = renderAgentConfigFile(serializeAgentConfig(config, director), hash, shared.generation);

@@ -44,9 +44,9 @@ async function addExchangeKey(context: MigrationContext): Promise<MigrationConte
 function buildMigrationStages(context: MigrationContext): Stage[] {
   const { run, host, migration } = context;
   const raises = migration.way === 'raise';
-  // With the `raise` strategy, the director that takes over the VIPs gets a temporary configuration with a higher
-  // priority. That configuration uses the current generation number plus one. The final configuration of both directors
-  // uses the current number plus two.
+  // Agents reject a configuration with an older generation (version number), so each new configuration needs a higher
+  // one. With the `raise` strategy, another director first gets a temporary configuration with a higher VRRP priority
+  // (generation + 1). The final configuration follows (generation + 2).
   const [raised, last] = [advanceGeneration(run, 1), raises ? advanceGeneration(run, 2) : run];
   const rest = { ...context, run: last };
   return [

@@ -23,9 +23,10 @@ import { findHeldInstances } from './director-state.ts';
 import { withRaisedPriority } from './raise-priority.ts';
 
 /**
- * Makes the agent on another director take over the VIPs from this director's keepalived.
- * @param raisedRun - the apply context for the temporary configuration, in which that agent has a raised priority
- * @param finalRun - the apply context for the configuration with the normal priority
+ * Moves the VIPs from this director's keepalived to the agent on another director. That agent gets a higher VRRP
+ * priority, so that it preempts keepalived.
+ * @param raisedRun - used to send the temporary configuration with the higher priority
+ * @param finalRun - used to restore the normal priority if the takeover fails
  */
 export async function preemptKeepalived(context: MigrationContext, raisedRun: Run, finalRun: Run): Promise<boolean> {
   const { config, run, host } = context;
@@ -73,8 +74,8 @@ export async function stepDown(context: MigrationContext): Promise<boolean> {
 }
 
 /**
- * Gives up the MASTER role to a successor that runs keepalived. Such a successor does not forward existing connections
- * back to this director.
+ * Makes this director's agent give up the MASTER role to a director that runs keepalived. Unlike an agent, keepalived
+ * does not forward existing connections to the old MASTER after the hand-over.
  */
 async function stepDownToKeepalived({ migration, run, host }: MigrationContext): Promise<boolean> {
   for (const instance of migration.moving) {
@@ -95,8 +96,9 @@ function isMaster({ facts }: HostRun, instance: string): boolean {
 }
 
 /**
- * Checks that exactly one director has each instance's VIPs. The check also passes if no director has the VIPs,
- * provided that they may be on a director that could not be read or on a peer that lvsctl does not manage.
+ * Checks that the VIPs of each VRRP instance are on exactly one director. Finding them on no director is accepted only
+ * if lvsctl cannot see all VRRP routers. That is the case if a director could not be read, or if there are routers that
+ * lvsctl does not manage.
  */
 export async function verifySingleMaster(context: MigrationContext): Promise<boolean> {
   const { config, run, host, others } = context;

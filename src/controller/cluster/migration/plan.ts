@@ -20,7 +20,10 @@ export interface MigrationRequest {
   readonly unread: readonly string[];
   /** Hash of the configuration that the agents have after the migration. */
   readonly configHash: string;
-  /** Whether the hash belongs to a temporary configuration that this director can have in the middle of a migration. */
+  /**
+   * Tests whether a configuration hash belongs to one of the temporary configurations that a migration sends to the
+   * given director.
+   */
   readonly isIntermediateConfig: (director: string, configHash: string) => boolean;
 }
 

@@ -9,9 +9,9 @@ import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 export const TAKEOVER_PRIORITY = 254;
 
 /**
- * Returns the configuration with the director's priority raised in all its instances. Because all instances are
- * changed, the result is always the same. The next run can therefore recognise this configuration by its hash, if an
- * interrupted run left it behind.
+ * Returns the configuration with the director's VRRP priority raised in all its instances, not only in those that must
+ * move. There is therefore only one such configuration per director. After an interrupted migration, lvsctl can compute
+ * it again and recognise it by its hash.
  */
 export function withRaisedPriority(config: Config, director: string): Config {
   return { ...config, instances: config.instances.map((instance) => raisePriority(instance, director)) };
@@ -28,8 +28,8 @@ function raisePriority(instance: InstanceConfig, director: string): InstanceConf
 }
 
 /**
- * Whether the director's priority is below TAKEOVER_PRIORITY, so that an agent with that priority can preempt the
- * director.
+ * Whether an agent can preempt this director during a migration. This requires the director's priority to be below 254
+ * (TAKEOVER_PRIORITY), which the agent uses.
  */
 export function canBePreempted(instance: InstanceConfig, director: string): boolean {
   return (instance.speakers.find((speaker) => speaker.director === director)?.priority ?? 0) < TAKEOVER_PRIORITY;

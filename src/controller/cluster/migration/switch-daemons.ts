@@ -77,8 +77,9 @@ export async function startAgent({ run, host }: MigrationContext): Promise<boole
 }
 
 /**
- * Waits until every realserver has a first health check result. A realserver without a result would get no traffic if
- * this director became MASTER now. This function therefore waits longer than the VRRP process does at start-up.
+ * Waits until the new agent has a health check result for every realserver. If this director became MASTER earlier, the
+ * realservers without a result would get no traffic. The agent's own wait at start-up (10 s) can be too short for slow
+ * checks.
  */
 export async function waitForFirstCheckResults({ run, host }: MigrationContext): Promise<boolean> {
   const deadline = Date.now() + FIRST_RESULTS_TIMEOUT_MS;
@@ -111,7 +112,8 @@ export async function restoreKeepalived({ config, run, host }: MigrationContext)
     buildHostContext(host.facts, run.shared),
   );
   reportActivity(run, host, 'stopping lvs-agent and starting keepalived');
-  // An agent that does not respond is stopped without the shutdown configuration.
+  // Before the agent stops, send it a configuration that makes it delete its IPVS services. Skip this if the agent does
+  // not respond.
   const isResponding = host.facts.agent?.state != null;
   const shutdownSteps = isResponding
     ? [buildConfigStep(buildShutdownConfig(config), getHostName(host), advanceGeneration(run, 1))]

@@ -3,14 +3,14 @@ import type { HostSnapshot } from '../read-hosts.ts';
 import type { ClusterContext } from './plan.ts';
 
 /**
- * The key that authenticates state sync between directors, in the form that is passed to the code that configures a
- * host. During planning, only the key's fingerprint is known.
+ * The shared key with which the directors' agents authenticate the state that they exchange. During planning, only the
+ * key's fingerprint is known.
  */
 export type ExchangeKey = ClusterContext['exchange'];
 
 /**
- * Chooses the peer sync key that most directors already have. If no director has a key, a new key is generated, but
- * only if the state of every director could be read.
+ * Chooses the key with which the agents authenticate the state that they exchange. The key that most directors already
+ * have wins. If no director has a key, a new key is generated, but only if every director could be read.
  * @param directors - the number of directors in the topology, including those that were not read
  */
 export function chooseExchangeKey(snapshots: readonly HostSnapshot[], directors: number): ExchangeKey {

@@ -1,6 +1,7 @@
 /**
- * Detects clock skew between directors that sign their advertisements. A signed advertisement is accepted only within a
- * time window. Skew is reported once it exceeds half of that window. Does no I/O.
+ * Detects clock skew between directors. lvsctl can sign VRRP advertisements with an HMAC and a timestamp, and a
+ * director rejects a timestamp that is too far from its own clock. Skew is reported once it exceeds half of the allowed
+ * difference. Does no I/O.
  */
 import { CLOCK_RESOLUTION_MS } from '../../host/facts/clock.ts';
 import type { HostSnapshot } from '../read-hosts.ts';
@@ -11,8 +12,8 @@ interface ClockSample {
   readonly minOffsetMs: number;
   readonly maxOffsetMs: number;
   /**
-   * The time window in which a signed advertisement is accepted, in ms. The map has one entry for each VRRP instance
-   * that uses HMAC, keyed by instance name.
+   * How far the timestamp in an HMAC-signed advertisement may differ from the receiver's clock, in ms. The map has one
+   * entry for each VRRP instance that uses HMAC, keyed by instance name.
    */
   readonly windows: ReadonlyMap<string, number>;
 }

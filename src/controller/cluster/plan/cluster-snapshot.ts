@@ -29,9 +29,9 @@ export function collectAgentStates(readings: readonly HostSnapshot[]): AgentStat
 }
 
 /**
- * Lists the directors that run keepalived and no agent. For a director that was not read, the answer is inferred from
- * the agents on the other directors. The director is assumed to run keepalived if it belongs to a VRRP instance but
- * those agents do not list it as a managed peer.
+ * Lists the directors that run keepalived and no agent. If a director could not be read, the other directors' agents
+ * give the answer. Each agent reports which of its VRRP peers run an agent too. A member of the instance that is
+ * missing from that list is assumed to run keepalived.
  */
 export function findKeepalivedDirectors({ directors, instances }: Config, readings: readonly HostSnapshot[]): string[] {
   const read = readings.flatMap((snapshot) => ('facts' in snapshot ? [snapshot] : []));
@@ -64,7 +64,8 @@ export function buildClusterSnapshot(
 ): ClusterSnapshot {
   const config = buildMixedConfig(topology, keepalived);
   const wanted = new Map(buildDesiredHosts(config).map((item) => [item.host, item]));
-  // For a director that runs keepalived, take the desired state from the unmodified topology.
+  // Only directors with an agent get the configuration that is adjusted for keepalived peers. A director that runs
+  // keepalived keeps the desired state from the original topology.
   const readings = read.map((snapshot) => {
     const { host } = snapshot.target.wanted;
     const mixed = keepalived.includes(host) ? undefined : wanted.get(host);

@@ -21,8 +21,8 @@ export interface Pin {
 }
 
 /**
- * Finds the instances with incompatible changes. During the update they must stay BACKUP on all directors except their
- * MASTER.
+ * Finds the VRRP instances whose new settings are incompatible with the running ones, such as a new password. Their
+ * BACKUPs must be forced to stay BACKUP during the update, or there would be two MASTERs.
  * @param unmanaged - returns the directors of an instance that run keepalived
  */
 export function findPins(
@@ -57,8 +57,8 @@ export function findPins(
 }
 
 /**
- * Lists the changes that would be incompatible with a peer that runs keepalived. This includes a new HMAC key, because
- * only agents can rotate keys gradually.
+ * Lists the VRRP changes that would break communication with a director that runs keepalived. A new HMAC key for
+ * signing advertisements is such a change, because only agents can switch keys gradually.
  */
 function findKeepalivedConflicts(before: VrrpParameters, after: VrrpParameters): string[] {
   const known = Object.entries(before.speakers).map(

@@ -24,11 +24,11 @@ export interface HostPlan {
   readonly host: string;
   readonly role: 'director' | 'realserver';
   readonly changes: HostChanges['changes'];
-  /** The steps that make the changes. An apply sends them in several stages. */
+  /** The shell commands that make the changes. An apply sends them to the host in several stages. */
   readonly steps: HostChanges['steps'];
   /** Current and desired contents of the managed files. */
   readonly files: readonly FileChange[];
-  /** For each configuration operation that makes no change on this host, the reason why it makes none. */
+  /** For each kind of setting (such as sysctls or VIPs) that is not changed on this host, the reason why not. */
   readonly reasons: HostChanges['reasons'];
   /** Problems that block the apply on all hosts. */
   readonly problems: readonly string[];
@@ -154,12 +154,12 @@ function findReleaseProblem(wanted: DesiredHost, { system }: HostFacts, { releas
 }
 
 /**
- * Chooses the generation number of a configuration. If the newest generation found on the directors has this same
- * configuration, its number is reused. Otherwise the number is incremented, because agents reject older generations. A
- * rollback therefore gets a new number too. The controller does not store generation numbers.
+ * Chooses the generation (version number) of a configuration. Agents reject an older generation, so every change gets
+ * the highest number on the directors plus one, even a rollback. An unchanged configuration keeps its number. The
+ * controller does not store these numbers.
  *
- * If the generation of some director is unknown, the Unix time in seconds is used as the number. This ensures that the
- * generation of that director is lower when the director becomes available again.
+ * If a director cannot report its generation, the Unix time in seconds is used instead. That number is certain to be
+ * higher than the unknown one.
  * @param directors - the number of directors in the topology, including those that were not read
  */
 export function chooseGeneration(

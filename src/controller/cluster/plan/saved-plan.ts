@@ -20,7 +20,10 @@ const savedPlan = z.strictObject({
   inventory: z.string().nullable(),
   limit: z.string().nullable(),
   service: z.string().nullable(),
-  /** The time used for planning. It is saved because the configuration's generation may be derived from it. */
+  /**
+   * When the plan was computed, in Unix seconds. If a director is unreachable, this time becomes the version number of
+   * the configuration. The apply must use the same time to get the same plan.
+   */
   nowSeconds: z.int(),
   /** A salted, deliberately slow hash of the configuration including its secrets. */
   seal: z.strictObject({ salt: z.string().regex(/^[0-9a-f]{32}$/), hash: z.string().regex(/^[0-9a-f]{64}$/) }),

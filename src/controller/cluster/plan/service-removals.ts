@@ -47,7 +47,7 @@ interface RunningListener {
   readonly hasRealservers: boolean;
 }
 
-/** Lists the listeners of all running services that lvsctl manages. */
+/** Lists the IPVS services on a director that lvsctl manages, one entry for each VIP and port or firewall mark. */
 function listRunningListeners({ ipvs, checks }: AgentState): RunningListener[] {
   return ipvs.services.flatMap(({ name, protocol, address, port, mark, destinations }) => {
     if (name === null) return [];

@@ -89,8 +89,8 @@ async function apply(cliOptions: ApplyOptions): Promise<number> {
     if (saved !== null) requireCurrentPlan(saved, plans, snapshot.shared.configHash);
     const contents = await collectFileChanges(snapshot.hostSnapshots, plans, options);
     const isDone = plans.every(({ changes }) => changes.length === 0);
-    // An earlier run that crashed after its last change may have left a stale lock. Acquiring the lock would remove it,
-    // but a run without changes acquires no lock. So remove the stale lock here.
+    // Remove a stale cluster lock that a crashed lvsctl process may have left. Normally that happens when the lock is
+    // acquired, but an apply without changes does not acquire the lock.
     if (isDone && !options.check) await removeStaleLocks(snapshot.hostSnapshots);
     if (options.check || isDone || isApplyBlocked(plans, options.partial === true))
       return printPlanOnly(cluster.config.cluster, plans, contents, output, options);

@@ -18,8 +18,8 @@ interface CompletionContext {
 const GLOBAL_FLAGS = ['--topology', '--inventory', '--json', '--no-color', '--verbose', '--quiet', '--help'];
 
 /**
- * Says which names to offer as completions for an argument or option. Each entry has a pattern for the name of the
- * argument or option, as shown in the help, and the kind of topology names to offer.
+ * Maps the name of a command-line argument or option to the names that shell completion offers for it. For example,
+ * `--to` completes to the directors in the topology.
  */
 const NAME_KINDS: readonly (readonly [name: RegExp, kind: keyof TopologyNames | 'hosts'])[] = [
   [/^(rs|realserver)$/, 'realservers'],

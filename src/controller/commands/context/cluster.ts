@@ -79,8 +79,8 @@ export interface ReadClusterOptions {
   /** The name of the only service to change. All other services keep their running configuration. */
   readonly service?: string | undefined;
   /**
-   * The time, in Unix seconds, that is used to compute the configuration's generation number if a director cannot
-   * report its current number. When a saved plan is applied, this is the time at which the plan was made.
+   * The current time in Unix seconds, or the time at which a saved plan was made. It becomes the configuration's
+   * generation (version number) if a director cannot report the generation that it runs.
    */
   readonly nowSeconds?: number | undefined;
 }

@@ -15,9 +15,10 @@ export interface ExcludedDirectors {
 }
 
 /**
- * Acquires the cluster lock on the selected directors and on the directors that `--limit` excludes. An excluded
- * director that is unreachable is reported and skipped.
- * @param acquire - locks the given directors together with the directors that the run selects
+ * Acquires the cluster lock on all directors, including those that `--limit` excludes. An excluded director that is
+ * unreachable is reported and skipped.
+ * @param acquire - receives the connections to the excluded directors, and must lock both them and the selected
+ * directors
  */
 export async function lockWithExcludedDirectors(
   { excludedDirectors = [], connect }: ExcludedDirectors,

@@ -16,8 +16,8 @@ export function findLargeRemovals({ config, hostSnapshots }: ClusterSnapshot): r
 }
 
 /**
- * Checks that the operator has allowed this change to remove services.
- * @param optionPrefix - the text that messages print before the option's value, such as `--allow-removals `
+ * Checks that the change does not remove more services than `--allow-removals` permits.
+ * @param optionPrefix - how error messages write the option, up to its value
  * @throws Failure (policy) listing the removals, or Failure (bad input) if `allowedCount` is not a number
  */
 export function requireRemovalsAllowed(

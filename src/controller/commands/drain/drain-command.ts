@@ -183,8 +183,8 @@ async function executeDrain(
       doing: isLive(output) ? progress.doing : throttleProgress(progress.doing),
       stopping: interrupt.stopping,
     });
-    // If a director acknowledged the drain and the operator then aborted the command, do not count that director as
-    // failed.
+    // Aborting the command closes all SSH connections, which looks like a failure of each director. Ignore that failure
+    // for directors that had already acknowledged the drain.
     const failures = result.failures.filter(({ knows }) => !knows || !abortController.signal.aborted);
     return { ...result, failures };
   } finally {
@@ -195,6 +195,7 @@ async function executeDrain(
 
 function getDrainOutcome({ outcome }: RealserverDrainResult): Outcome {
   if (outcome === 'interrupted') return 'interrupted';
-  // The outcome `unknown` needs no exit code here, because the failures of the directors already set the exit code.
+  // The outcome `unknown` means that no director responds. It needs no exit code here, because each failed director
+  // already sets one.
   return outcome === 'timeout' || outcome === 'ended' ? 'policy' : 'done';
 }

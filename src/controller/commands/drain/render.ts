@@ -92,9 +92,9 @@ export function printDirectorFailures(
 }
 
 /**
- * Formats the hint for a director that missed the command. Directors that share a key for peer sync (the exchange of
- * state between agents) copy drains to each other automatically. Without such a key, the operator must repeat the
- * command.
+ * Formats the hint for a director that missed a drain or undrain. If the agents exchange their state with each other,
+ * that director gets the change automatically. This exchange needs a shared key. Without the key, the operator must
+ * repeat the command.
  */
 function formatRecoveryHint(host: string, updated: readonly AgentState[], verb: string): string {
   const syncingPeer = updated.find(({ exchange }) => exchange?.key != null);

@@ -75,7 +75,8 @@ async function labUp({ name, profile }: LabNameOption & { profile: Profile }, co
     done: (subject: string, what: string) => progress.done(subject, what, 'good'),
   };
   const paths = getLabPaths(name);
-  // Use `on`, not `once`, because the execa library raises a signal again if no listener for that signal is left.
+  // Keep the signal handlers installed (`on`, not `once`). If a signal has no handler left, the execa library raises it
+  // again.
   process.on('SIGINT', () => abortLabUp(paths)).on('SIGTERM', () => abortLabUp(paths));
   try {
     await startLab(paths, { profile, progress: reporter });

@@ -85,8 +85,8 @@ async function migrate(director: string, options: MigrateOptions): Promise<numbe
     ]);
   const before = await readCluster(cluster);
   const keepalived = findKeepalivedDirectors(cluster.config, before.hostSnapshots);
-  // Build the desired state for the time after the migration. In that state, this director runs keepalived only if
-  // --back was given.
+  // Build the desired state of the cluster after the migration. The migrated director then runs lvs-agent, or
+  // keepalived if --back was given.
   const after = keepalived.filter((name) => name !== director);
   const { shared } = before;
   const nowSeconds = Math.floor(Date.now() / 1000);
@@ -166,8 +166,8 @@ function hasPeerWithAgent(sides: readonly DirectorMigrationState[], director: st
 }
 
 /**
- * Whether `hash` is the hash of this configuration. The hash of the same configuration with the director's priority
- * temporarily raised is accepted too.
+ * Whether `hash` is the hash of this configuration. A migration may temporarily raise the director's VRRP priority, so
+ * the hash of that variant is accepted too.
  */
 function matchesConfigHash(config: LoadedCluster['config'], director: string, hash: string): boolean {
   return [config, withRaisedPriority(config, director)].some(

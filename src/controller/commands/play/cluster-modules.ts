@@ -1,4 +1,7 @@
-/** Implements the playbook modules that act on the cluster. Each behaves like the matching lvsctl command. */
+/**
+ * Implements the playbook modules (task types, as in Ansible) that act on the whole cluster. Each behaves like the
+ * matching lvsctl command.
+ */
 
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
 import type { ApplyPhase } from '../../cluster/apply/phases.ts';
@@ -42,8 +45,7 @@ export function createPlaybookCluster(
   // Ignore --limit here: each task names its own hosts, and the rest of the cluster must still be read.
   const options = { ...cliOptions, limit: undefined };
   const { signal } = interrupt;
-  // A cluster operation that has already started is allowed to finish after the first Ctrl-C, like every other task.
-  // Only the second Ctrl-C stops the operation.
+  // A running task, such as a drain or failover, may finish after the first Ctrl-C. Only the second Ctrl-C aborts it.
   const context: TrafficContext = { ...sharedContext, options, signal, stopping: () => signal.aborted };
   return {
     apply: (part, hosts, check, removals = 0) =>

@@ -33,8 +33,8 @@ export interface PlaybookHosts {
   /** The hosts selected by --limit. null means all hosts. */
   readonly limit: readonly string[] | null;
   /**
-   * Options for openCluster. If the argument of -i is a topology file, its path has been moved to the `topology`
-   * option.
+   * The command-line options with which to load the cluster. -i may name a topology file instead of an inventory. In
+   * that case, `topology` contains that path and `inventory` is unset.
    */
   readonly options: ClusterOptions;
 }
@@ -88,9 +88,9 @@ async function looksLikeTopology(file: string): Promise<boolean> {
 }
 
 /**
- * Whether the topology must be loaded. It is always needed if the playbook uses a cluster module. If the playbook only
- * uses the group `directors` or `realservers`, the topology is loaded only if its file exists, because an inventory can
- * define these groups too.
+ * Whether the playbook needs the topology file. A task that acts on the cluster, such as `drain`, always needs it. A
+ * play for the group `directors` or `realservers` uses the file only if it exists, because an inventory can define
+ * these groups too.
  */
 function needsTopology(playbook: Playbook, options: ClusterOptions): boolean {
   const namesRoles = playbook.plays.some(({ hosts }) => /\b(?:directors|realservers)\b/.test(hosts));

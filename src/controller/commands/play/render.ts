@@ -37,8 +37,8 @@ export function createPlayReporter(output: Output, diff: boolean, now: () => Dat
   });
   const currentTasks = new Map<string, string>();
   const resume = (): void => {
-    // Show progress lines only if stdout is a terminal. Output sent through a pipe (`| tee`) reaches the terminal late,
-    // so erasing the progress lines would erase that output instead.
+    // Redraw the progress lines only if stdout is a terminal. Text that passes through a pipe (`| tee`) reaches the
+    // terminal late and may appear below the progress lines. The next redraw would then erase that text.
     if (process.stdout.isTTY) live?.resume((host) => currentTasks.has(host));
   };
   // The progress lines are on stderr, below the text on stdout. Erase them before each write to stdout.
@@ -86,8 +86,8 @@ function trackCurrentTask(currentTasks: Map<string, string>, event: PlayEvent): 
 }
 
 /**
- * Writes each host's result to the run log for `lvsctl top`. An interrupted host gets no result, and is shown as
- * aborted.
+ * Writes each host's result to the log that `lvsctl top` displays. If the playbook was interrupted, only failures are
+ * written, and `lvsctl top` shows the other hosts as aborted.
  */
 export function logHostResults({ hosts, ended }: PlaybookOutcome): void {
   const early = ended === 'done' ? '' : '; the playbook ended early';

@@ -99,10 +99,9 @@ export function filterByServices(view: DirectorView, names: readonly string[]): 
 }
 
 /**
- * Formats one screen of `--watch` output, which is drawn over the previous output from the top of the terminal. No
- * terminal mode is changed, so none has to be restored. Wrapped lines count towards the height, because an extra row
- * would scroll the first line off the screen. If the terminal reports a size of 0, a size of 80 columns and 24 rows is
- * assumed.
+ * Formats one screen of `--watch` output, which overwrites the screen from the top. No terminal mode is changed, so
+ * none has to be restored. The text is cut to the terminal's height, counting wrapped lines, so that the screen never
+ * scrolls. A terminal that reports a size of 0 is treated as 80 columns by 24 rows.
  */
 export function formatWatchFrame(text: string, size: { readonly columns: number; readonly rows: number }): string {
   const [columns, rows] = [size.columns || 80, size.rows || 24];

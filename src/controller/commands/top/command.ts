@@ -46,16 +46,16 @@ export function topCommand(): Command {
     });
 }
 
-/** How often the run log is read while the runs view is open. */
+/** How often `lvsctl top` reads the progress of other lvsctl commands while it displays that progress. */
 const RUNS_POLL_INTERVAL_MS = 1_000;
 
 /** How much the heap may grow beyond the live objects, in percent, before the next garbage collection. */
 const HEAP_GROWING_PERCENT = 150;
 
 /**
- * Forces a full garbage collection, so that V8 lowers its threshold for the next collection. V8 computes that threshold
- * from the live heap size at the previous collection. The previous collection ran while the topology was being parsed,
- * when the heap can be ten times its usual size. The `last-resort` option also returns free memory to the system.
+ * Forces a full garbage collection to reduce memory use after start-up. V8 schedules each collection based on the heap
+ * size after the last one. Parsing the topology can make the heap ten times its usual size, so V8 would otherwise wait
+ * too long. The `last-resort` option also returns free memory to the system.
  */
 function collectGarbage(): void {
   setFlagsFromString('--expose-gc');

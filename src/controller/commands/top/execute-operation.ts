@@ -1,6 +1,6 @@
 /**
- * Executes operations started in `lvsctl top`. Every operation except a weight change runs the normal lvsctl command,
- * with all its safety checks.
+ * Executes the actions that the user starts in `lvsctl top`, such as a drain or failover. Every action except a weight
+ * change runs the normal lvsctl command, with all its safety checks.
  */
 
 import { execFile } from 'node:child_process';
@@ -11,7 +11,7 @@ import type { ClusterOptions } from '../context/cluster.ts';
 import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import { getTopologyPath } from '../context/topology.ts';
 
-/** Returns the lvsctl arguments that perform the operation. */
+/** Returns the lvsctl command-line arguments for a drain, undrain or failover that the user started in `lvsctl top`. */
 export function buildCommandArgs(operation: Exclude<ClusterOperation, { kind: 'weight' }>): string[] {
   if (operation.kind === 'failover') return ['failover', operation.instance, '--no-wait'];
   const where = operation.service === null ? [] : ['--service', operation.service];
@@ -19,7 +19,7 @@ export function buildCommandArgs(operation: Exclude<ClusterOperation, { kind: 'w
 }
 
 /**
- * Executes an operation that the operator started in `lvsctl top`.
+ * Executes a drain, undrain, weight change or failover that the user started in `lvsctl top`.
  * @returns a one-line result message; the promise never rejects
  */
 export async function executeOperation(

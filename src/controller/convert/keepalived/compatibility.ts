@@ -146,9 +146,9 @@ function listUnknownPeers(config: Config, { foreignPeers }: InstanceConfig): str
 }
 
 /**
- * Reports HMAC settings that prevent keepalived and lvs-agent from working as a failover pair. A router without the key
- * rejects signed advertisements as too long, and a router in `enforce` mode rejects unsigned ones. Migrating with the
- * same key on both sides is untested, so that case is reported as incompatible too.
+ * Reports HMAC signing of VRRP advertisements, which prevents keepalived and lvs-agent from working as a failover pair.
+ * The signature makes an advertisement longer, so a router without the key rejects it. A router in `enforce` mode
+ * rejects unsigned advertisements. Using the same key on both sides is untested, so it is reported too.
  */
 function compareHmac(config: Config, director: string, theirs: Config): string[] {
   const signed = theirs.instances.filter(({ hmac }) => hmac !== null);
@@ -231,8 +231,9 @@ function compareServices(
 }
 
 /**
- * Returns the keys by which a service is compared. Each listener gives one key, written as in the topology's `listen`
- * but without the default `/tcp`. A firewall mark service has the single key `mark N`.
+ * Returns the strings that identify a service when keepalived.conf is compared with the topology. There is one for each
+ * VIP and port, written as in the topology's `listen` but without the default `/tcp`. A firewall mark service has the
+ * single string `mark N`.
  */
 function listServiceKeys({ listen, mark }: ServiceConfig): string[] {
   if (mark !== null) return [`mark ${mark}`];

@@ -24,8 +24,8 @@ export const AGENT_PATHS = {
   /** The file in which the agent lists the sysctls that it has changed temporarily. */
   temporarySysctls: '/run/lvs-agent/sysctls.json',
   /**
-   * A marker file. If it exists when the process receives SIGTERM, the stop is permanent and not a restart, so the
-   * process hands its VIPs over to another director.
+   * A marker file that distinguishes a stop from a restart. If it exists when the VRRP process receives SIGTERM, the
+   * process hands its VIPs over to another director before it exits.
    */
   handover: '/run/lvs-agent/handover',
 } as const;
@@ -122,10 +122,10 @@ export const VRRP_NODE_OPTIONS = [
 ] as const;
 
 /**
- * Renders the systemd unit for VRRP. The unit runs the `twin` program (see twin.c), which keeps an active and a standby
- * VRRP process. A reload therefore switches to a new agent release without interrupting VRRP. Real-time CPU use is
- * limited, so an endless loop is killed before it blocks a CPU. systemd sends SIGTERM only to `twin`, which forwards
- * the signal once.
+ * Renders the systemd unit for VRRP. The unit runs a small launcher, `twin` (see twin.c), which starts two VRRP
+ * processes: an active one, and a spare that can replace it at once. A reload therefore switches to a new agent release
+ * without interrupting VRRP. Real-time CPU use is limited, so an endless loop is killed before it blocks a CPU. systemd
+ * sends SIGTERM only to `twin`, which forwards the signal once.
  *
  * Any change to the unit text, even to a comment, makes the next `lvsctl apply` restart the VRRP unit instead of
  * reloading it.

@@ -20,8 +20,8 @@ export interface DesiredHost {
   readonly sysctls: Readonly<Record<string, string>>;
   readonly placed: RealserverNetwork;
   /**
-   * The service addresses whose traffic the directors send to this host, and for which the host needs a VIP or a route
-   * for NAT replies.
+   * The VIPs whose traffic the directors send to this realserver. For each of them, the realserver needs either the VIP
+   * itself (DR, TUN) or a route for replies (NAT).
    */
   readonly serves: readonly ServedListener[];
   /** Traffic that the host's firewall must accept. */
@@ -29,7 +29,8 @@ export interface DesiredHost {
   /** Whether lvsctl adds firewall rules for blocked `inbound` traffic (`firewall: manage`). */
   readonly opens: boolean;
   /**
-   * Firewall rules that lvsctl added earlier and must keep until a later phase of the change (see rollout-phases.ts).
+   * Firewall rules from an earlier apply that must not be removed yet. An apply first only adds settings, and removes
+   * the obsolete ones at the end (see rollout-phases.ts).
    */
   readonly stillOpen: readonly FirewallAcceptRule[];
   /**
@@ -77,8 +78,8 @@ export interface Tunnels {
 }
 
 /**
- * A kernel GRE device. The kernel does not allow two GRE devices that have no key and differ only in their checksum
- * setting.
+ * The GRE device of a realserver. There is only one, because the kernel rejects a second keyless device that differs
+ * only in its checksum setting.
  */
 export interface GreDevice {
   /**
@@ -148,8 +149,8 @@ export interface InboundTraffic {
    */
   readonly interface?: string;
   /**
-   * Set if the traffic is forwarded through this host. Such traffic consists of the replies that the realserver with
-   * address `from` sends from `port`. The replies arrive on one of `interfaces`.
+   * Set for NAT replies, which the director forwards instead of receiving them itself. They come from the realserver
+   * address `from` and the source port `port`, and arrive on one of `interfaces`.
    */
   readonly forwarded?: { readonly from: Address; readonly interfaces: readonly string[] };
   /** Human-readable reason for the traffic. */
@@ -174,8 +175,8 @@ export interface DesiredInstance {
   readonly vips: readonly Address[];
   readonly speech: VrrpParameters;
   /**
-   * The maximum clock difference between the directors that signed advertisements tolerate, in ms. null if
-   * advertisements are not signed.
+   * How far the directors' clocks may differ, in ms. HMAC-signed advertisements carry a timestamp, and are rejected if
+   * it is off by more than this. null if advertisements are not signed.
    */
   readonly hmacWindowMs: number | null;
 }
@@ -195,8 +196,8 @@ export interface DesiredDirector {
   /** Instances that this director takes part in. */
   readonly instances: readonly DesiredInstance[];
   /**
-   * The virtual MAC interfaces that the agent creates, and their sysctls. If `DesiredHost.sysctls` sets the same key,
-   * that value is used instead.
+   * The virtual MAC interfaces that the agent creates. `virtualSysctls` contains their sysctls, which
+   * `DesiredHost.sysctls` can override.
    */
   readonly virtualInterfaces: readonly string[];
   readonly virtualSysctls: Readonly<Record<string, string>>;

@@ -138,8 +138,8 @@ function listIpvsModules(config: Config): DesiredModule[] {
   const probeSchedulers = listInPathProbes(config.services).length > 0 ? ['rr'] : [];
   const used = [...config.services.map(({ scheduler }) => scheduler), ...probeSchedulers];
   const schedulers = [...new Set(used.map((name) => `ip_vs_${name}`))].sort();
-  // The agent marks packets with iptables if nf_tables has no IPv4 family. The agent cannot load the modules that
-  // iptables needs, so they are listed here.
+  // The agent marks packets with nf_tables, or with iptables if the kernel's nf_tables lacks IPv4 support. The agent is
+  // not allowed to load kernel modules, so the iptables modules are loaded in advance.
   const marking = listMarkingModules(listMarkedListeners(config));
   return [
     ...['ip_vs', ...schedulers].map((name) => ({ name, required: true })),
@@ -148,8 +148,9 @@ function listIpvsModules(config: Config): DesiredModule[] {
 }
 
 /**
- * Returns the listeners whose packets the agent may mark. These are the listeners of fwmark services, and the listeners
- * whose connections may be forwarded to the previous MASTER after a planned hand-over.
+ * Returns the VIPs and ports whose packets the agent may give a firewall mark. Marks have two uses. A fwmark service
+ * selects its packets by mark. After a planned hand-over, the new MASTER also uses marks to forward existing TCP
+ * connections to the old MASTER (DR and TUN only).
  */
 function listMarkedListeners({ instances, services }: Config): Listener[] {
   const canHandOver = instances.some(({ speakers }) => speakers.length > 1);

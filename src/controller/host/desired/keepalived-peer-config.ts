@@ -1,8 +1,9 @@
 /**
  * Builds the agent configuration for a cluster in which some directors still run keepalived. Agents treat those
- * directors as unmanaged VRRP routers, like the routers listed under `peers` in the topology. The reason is that
- * keepalived follows the RFC and not the agents' own protocol for planned failovers: when keepalived advertises
- * priority 0, it has already removed its VIPs.
+ * directors as plain VRRP routers, like the routers listed under `peers` in the topology.
+ *
+ * This matters in a planned failover. An agent that advertises priority 0 keeps its VIPs until the new MASTER has them.
+ * keepalived follows the RFC, and has already removed its VIPs at that point.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';

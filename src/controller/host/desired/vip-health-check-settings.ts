@@ -3,8 +3,8 @@
  * TUN, the realserver replies from the VIP. On the MASTER the VIP is a local address, so the kernel drops the reply as
  * spoofed unless the interface has `accept_local` (net/ipv4/fib_frontend.c, fib_validate_source).
  *
- * If the VIP is on a different interface than the one that receives the reply, strict reverse-path filtering drops the
- * reply on every director. `rp_filter` is therefore set to 2 (loose). IPv6 has neither check.
+ * The reply may also arrive on another interface than the one that leads to the VIP. Strict reverse-path filtering
+ * would then drop it, even on a BACKUP, so `rp_filter` is set to 2 (loose). IPv6 needs neither setting.
  */
 
 import { type Address, commonPrefixLength, type Family, getFamily } from '../../../model/address.ts';
@@ -25,9 +25,8 @@ export function buildInPathSysctls(config: Config, director: DirectorConfig): Re
 }
 
 /**
- * Lists the replies to health checks with `via: vip`, which the director's firewall must accept. Connection tracking
- * classifies these replies as INVALID, because IPVS handles the requests and connection tracking never sees the
- * requests.
+ * Lists the replies to health checks with `via: vip`, which the director's firewall must accept. The requests go
+ * through IPVS and bypass connection tracking, so the firewall sees the replies as INVALID.
  */
 export function listInPathReplyTraffic({ services }: Config): InboundTraffic[] {
   const protocols = listInPathProbes(services).map(({ path: { family }, endpoint: { protocol } }) => ({

@@ -1,8 +1,10 @@
 /**
- * Director settings for virtual MACs. The VRRP process creates the virtual MAC interface and sets the options that are
- * available through netlink. The other settings are written to lvsctl's sysctl file under the exact interface name.
- * That file also lists the settings that udev could otherwise overwrite, because udev applies wildcard sysctl patterns
- * to each new interface (sysctl.d(5)).
+ * Computes a director's sysctls for VRRP instances that use a virtual MAC.
+ *
+ * The VRRP process creates the virtual MAC interface and sets the options that netlink supports. All other options go
+ * into lvsctl's sysctl file, under the exact interface name. The file also repeats some of the netlink options.
+ * Otherwise udev could overwrite them, because it applies wildcard sysctl patterns to every new interface
+ * (sysctl.d(5)).
  */
 
 import type { Address } from '../../../model/address.ts';
@@ -16,12 +18,13 @@ export interface InstanceMembership {
 }
 
 /**
- * Returns the sysctls for the base interface, on which the virtual MAC interface is created. The base interface must
- * not answer ARP for a VIP or use a VIP in ARP requests. Otherwise neighbours would learn the wrong MAC. The kernel
- * uses the higher of the `conf.all` value and the interface's value.
+ * Returns the ARP sysctls for each base interface, which is the parent of a virtual MAC interface. The base interface
+ * must not answer ARP for a VIP or send ARP requests from a VIP. Otherwise neighbours would learn its physical MAC
+ * instead of the virtual MAC.
  *
- * `all.arp_filter` must be off. Otherwise the virtual MAC interface would not answer ARP, because the route to the
- * requester goes through the base interface.
+ * `arp_filter` must be off. With it, the virtual MAC interface would not answer ARP, because the route to the requester
+ * goes through the base interface. It is turned off in `conf.all`, because the kernel uses the higher of that value and
+ * the interface's own value.
  */
 export function buildBaseInterfaceSysctls(memberships: readonly InstanceMembership[]): Record<string, string> {
   const bases = memberships
@@ -40,8 +43,9 @@ export function buildBaseInterfaceSysctls(memberships: readonly InstanceMembersh
 }
 
 /**
- * Returns sysctls for the interfaces that the VRRP process creates. IPv6 must not learn addresses or routes on them: an
- * autoconfigured address would be derived from the virtual MAC and move between directors.
+ * Returns the sysctls for the virtual MAC interfaces. They include turning off IPv6 router advertisements and
+ * autoconfiguration. An autoconfigured address would be derived from the virtual MAC, which all directors share, so the
+ * address would move between directors.
  */
 export function buildVirtualInterfaceSysctls(memberships: readonly InstanceMembership[]): Record<string, string> {
   const names = listVirtualInterfaces(memberships).map(toSysctlName);

@@ -4,15 +4,15 @@ import { type Fact, splitNonEmptyLines } from './fact.ts';
 import { parseRawHttpResponse } from './http-response.ts';
 
 export interface AgentFacts {
-  /** The state that the agent reports, or null if the agent does not respond. */
+  /** The state that the agent reports, or null if the agent does not respond or its response is unusable. */
   readonly state: AgentState | null;
-  /** The reason why `state` is null, as a clause for messages. */
+  /** Why the agent's state could not be read, such as `it is not running`. Null if the state was read. */
   readonly silence: string | null;
   /** Folder name of the release that the `current` link points to, if that release is complete. */
   readonly current: string | null;
   /** The folder names of the agent releases that are completely installed. */
   readonly releases: readonly string[];
-  /** Maps the hash of a Node binary to a release that contains it. */
+  /** Maps the hash of each installed Node.js binary to the name of an agent release that contains this binary. */
   readonly nodes: Readonly<Record<string, string>>;
   /**
    * Maps each installed release to the hash of the files that its VRRP process uses. Releases of lvsctl 0.1.0 and
@@ -44,10 +44,12 @@ export interface AgentQuery {
 const STATE_REQUEST = 'GET /v1/state HTTP/1.0\r\nHost: agent\r\n\r\n';
 
 /**
- * Reads the agent's state and its installed releases, and starts only one process to do so. A release is identified by
- * its folder name and by a file named `stamp`, which is written last during installation. The second line of that file
- * is the hash of the Node binary. The third line is the hash of the VRRP process files. From the peer sync key file,
- * only the first line (the fingerprint) is read.
+ * Reads the state of the running agent, its installed releases and the fingerprint of the key that the directors share.
+ * The script starts only one process.
+ *
+ * A release folder is complete if it contains the file `stamp`, which is written last during installation. The three
+ * lines of that file are the hashes of the release, the Node.js binary and the files of the VRRP process. The
+ * fingerprint is the first line of the key file; the key itself is not read.
  */
 export const agentFact: Fact<AgentQuery, AgentFacts> = {
   name: 'agent',

@@ -1,6 +1,6 @@
 /**
- * Parses the `#:` comment lines in which earlier runs recorded what they configured: realserver network settings,
- * firewall rules and original sysctl values.
+ * Parses the record of what lvsctl has configured on a host: realserver network settings, firewall rules and the
+ * original sysctl values. lvsctl keeps this record in `#:` comment lines in the files that it writes.
  */
 import { type Address, getFamily, parseAddress } from '../../../model/address.ts';
 

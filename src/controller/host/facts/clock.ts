@@ -1,4 +1,7 @@
-/** Reads a host's wall clock without a fork, as boot time plus uptime (proc_stat(5), proc_uptime(5)). */
+/**
+ * Reads a host's current time by adding the uptime to the boot time (proc_stat(5), proc_uptime(5)). This avoids
+ * starting a `date` process.
+ */
 import type { Fact } from './fact.ts';
 
 /**

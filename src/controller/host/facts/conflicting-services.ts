@@ -30,12 +30,12 @@ export interface ConflictQuery {
 }
 
 /**
- * Detects network managers and existing IPVS services on a director. The script starts one process per networkd
- * interface, and one more to read the IPVS table if no agent runs. On most directors it starts no process.
+ * Detects network managers and existing IPVS services on a director. The script usually starts no process. It starts
+ * one for each interface that systemd-networkd manages, and one to read the IPVS table if the agent is not running.
  *
- * networkd treats an unknown address with a lifetime, such as a VIP, as a DHCP address (networkd-address.c,
- * link_address_is_dynamic). It keeps such addresses if KeepConfiguration is `yes`, `dhcp` or `dynamic`. It does not
- * keep them with `static` (systemd.network(5)).
+ * lvsctl's VIPs have a lifetime, so networkd mistakes them for DHCP addresses and may remove them (networkd-address.c,
+ * link_address_is_dynamic). It keeps them if KeepConfiguration is `yes`, `dhcp` or `dynamic`, but not if it is `static`
+ * (systemd.network(5)).
  */
 export const conflictsFact: Fact<ConflictQuery, ConflictFacts> = {
   name: 'rivals',

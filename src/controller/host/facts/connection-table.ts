@@ -10,7 +10,7 @@ export interface ConnectionTableFacts {
 
 const BITS_PATH = '/sys/module/ip_vs/parameters/conn_tab_bits';
 /**
- * A file that shows whether ip_vs is a loadable module. It does not exist for a built-in module
+ * The sysfs file that exists only if ip_vs was loaded as a module, and not if it is built into the kernel
  * (Documentation/ABI/stable/sysfs-module).
  */
 const INITSTATE_PATH = '/sys/module/ip_vs/initstate';

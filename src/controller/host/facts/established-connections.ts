@@ -1,11 +1,13 @@
-/** Reads a director's established TCP connections for the given listeners from /proc/net/ip_vs_conn (ip_vs_conn.c). */
+/**
+ * Reads a director's established TCP connections to the given VIPs and ports from /proc/net/ip_vs_conn (ip_vs_conn.c).
+ */
 import { type Address, addressToBytes, getFamily } from '../../../model/address.ts';
 import { type Fact, splitNonEmptyLines } from './fact.ts';
 
 export interface EstablishedConnections {
   /**
-   * The connections. Each key consists of the client and the service address, and each value is the destination
-   * address. All are in the kernel's hexadecimal notation.
+   * Maps each connection (client and VIP, with their ports) to the address that IPVS forwards it to. Addresses are in
+   * the hexadecimal notation of /proc/net/ip_vs_conn.
    */
   readonly connections: ReadonlyMap<string, string>;
   /**
@@ -62,8 +64,9 @@ export function toKernelAddress(address: Address): string {
 }
 
 /**
- * Returns the old MASTER's connections that are not synced yet. The new MASTER either has no entry for such a
- * connection, or still forwards it to one of the old MASTER's `addresses`.
+ * Returns the connections of the old MASTER that IPVS connection sync has not yet copied to the new MASTER. After a
+ * planned failover, the new MASTER passes packets of unknown connections back to the old MASTER. An entry that points
+ * to one of the old MASTER's `addresses` therefore does not count as copied.
  */
 export function findUnsyncedConnections(
   successor: EstablishedConnections,

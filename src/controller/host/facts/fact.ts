@@ -1,9 +1,10 @@
 /**
- * A fact is a POSIX sh snippet plus a pure parser for its output. All facts of a host run as steps of one script.
- * Snippets avoid forks where possible, for example by reading /proc and /sys with the `read` builtin.
+ * Defines a "fact": one kind of information about a host, such as its routes. A fact consists of POSIX sh code that
+ * prints the information, and a pure function that parses the output. The code of all facts is sent to the host as one
+ * script. It avoids starting processes where possible, for example by reading /proc and /sys with the `read` builtin.
  */
 export interface Fact<Query, Result> {
-  /** The name of this fact's step in the script. */
+  /** The name that identifies this shell code and its output within the combined script that is sent to the host. */
   readonly name: string;
   /**
    * Returns the shell code that prints the information. The code changes nothing and always succeeds, even if the

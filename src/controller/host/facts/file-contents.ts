@@ -15,9 +15,10 @@ export type FileContents = Readonly<Record<string, string>>;
 const MAX_FILE_BYTES = 1_048_576;
 
 /**
- * Reads the content of several files with `head`. The shell's `read` builtin is not used, for two reasons. First, it
- * reads one byte at a time, which takes 20 ms per kilobyte on a small machine, as long as a fork takes. Second, it
- * returns only the first digit of a number in /proc/sys, because the kernel returns nothing beyond offset 0
+ * Reads the content of several files with one `head` call. The shell's `read` builtin would avoid that process, but has
+ * two problems:
+ * - It reads one byte at a time. On a slow host, one kilobyte then takes 20 ms, which is as long as starting a process.
+ * - It gets only the first digit of a number in /proc/sys, because the kernel returns nothing for reads beyond offset 0
  * (kernel/sysctl.c, do_proc_dointvec).
  */
 export const fileContentsFact: Fact<readonly string[], FileContents> = {
@@ -29,7 +30,7 @@ export const fileContentsFact: Fact<readonly string[], FileContents> = {
     return Object.fromEntries(
       heads.map(({ 0: head, 1: path = '', index }, at) => [
         path,
-        // `head` prints a newline between files.
+        // Drop the last character, which is the newline that `head` adds before the next file's header.
         printed.slice(index + head.length, (heads[at + 1]?.index ?? printed.length + 1) - 1),
       ]),
     );

@@ -15,13 +15,15 @@ export interface FirewallFacts {
 }
 
 /**
- * Reads the host's firewall rules. The script starts one process per filter table, and one more to list the nftables
- * chains. The script skips that listing if nf_tables is a module that is not loaded, because running nft would load the
- * module. It also skips the listing if the module's reference count is 0, because there are then no rules. A chain that
- * has no rules and drops everything would be missed, but such a chain would also block our SSH connection.
+ * Reads the host's firewall rules. The script starts one process per filter table, and one to list the nftables chains.
  *
- * Rules of iptables-nft are read with iptables, because nft cannot decode them. A table with several base chains is
- * printed only once, after the name of the first chain.
+ * nftables is skipped in two cases:
+ * - The nf_tables kernel module is not loaded. Running nft would load it.
+ * - The module's reference count is 0, which means that there are no rules. This overlooks an empty chain with a drop
+ * policy, but such a chain would also block lvsctl's SSH connection.
+ *
+ * Rules of iptables-nft are read with iptables, because nft cannot decode them. Each table is printed only once, even
+ * if it has several base chains.
  */
 export const firewallFact: Fact<null, FirewallFacts> = {
   name: 'firewall',
@@ -86,9 +88,9 @@ function splitSections(lines: readonly string[]): Section[] {
 }
 
 /**
- * Parses one section of the script's output into packet filters.
- * @param before - the preceding sections of the output; if this section has only a chain name, the rules are taken from
- * the preceding section for the same table
+ * Parses the listing of one iptables table or one nftables base chain into packet filters.
+ * @param before - the listings that were printed earlier. An nftables table is printed only with its first base chain,
+ * so the rules of its other base chains are looked up here.
  */
 function parseFilters(head: readonly string[], lines: readonly string[], before: readonly Section[]): PacketFilter[] {
   const [kind, programOrFamily = '', table = '', base = ''] = head;

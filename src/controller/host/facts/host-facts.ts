@@ -1,4 +1,4 @@
-/** Builds the script steps that read the current state of a host (its "facts"), and parses their output. */
+/** Builds the shell script that reads the current state of a host, and parses the script's output. */
 
 import type { Address } from '../../../model/address.ts';
 import type { Step, StepResult } from '../../transport/shell/step.ts';
@@ -115,8 +115,8 @@ export function buildFactSteps(query: HostQuery): Step[] {
 const PASSWD = '/etc/passwd';
 
 /**
- * Parses the results of the script steps into the host's current state. The results may be in any order. A step that
- * did not run is treated as having no output.
+ * Parses the output of the script that reads a host's current state. `results` has one entry per part of the script, in
+ * any order. A part that did not run is treated as having printed nothing.
  */
 export function parseFacts(results: readonly StepResult[], { paths, marks, scriptUser }: HostQuery): HostFacts {
   const printed = new Map(results.map(({ name, stdout }) => [name, stdout]));

@@ -33,8 +33,8 @@ export function parseManagedFiles(
 }
 
 /**
- * Returns the `#:` comment lines of all files that lvsctl manages, without that prefix. These lines state what earlier
- * runs configured.
+ * Returns the lines in which lvsctl has recorded what it configured on the host. They are the `#:` comment lines of the
+ * files that lvsctl manages. The `#:` prefix is removed.
  */
 export function extractRecords(files: Readonly<Record<string, FileFacts>>, { record }: FileMarkers): string[] {
   const start = `${record} `;

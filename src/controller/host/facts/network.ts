@@ -33,9 +33,12 @@ export interface NetworkFacts {
   readonly rules: readonly PolicyRule[];
   /** The default gateways in the routing table for NAT replies, at most one per address family. */
   readonly returnVias: readonly Address[];
-  /** The gateways of the /1 routes that override the default route, at most one per family. */
+  /**
+   * The gateways of the /1 routes (such as 0.0.0.0/1), at most one per address family. lvsctl adds a pair of /1 routes
+   * to override the host's default route without removing it.
+   */
   readonly halfVias: readonly Address[];
-  /** The route to each queried destination. Unreachable destinations are omitted. */
+  /** The result of `ip route get` for each queried IP address. Unreachable addresses are omitted. */
   readonly ways: Readonly<Record<Address, RouteLookup>>;
   /** The queried interfaces that are up (IFF_UP). */
   readonly up: readonly string[];
@@ -51,9 +54,9 @@ export interface NetworkQuery {
 }
 
 /**
- * Reads the host's addresses, policy rules and routes. `ip -batch` runs all queries in one process. busybox has no
- * batch mode, so with busybox the queries run one by one. Errors are ignored, because a missing table or an unreachable
- * address is a valid result. One batch lists the rules of only one address family, so IPv6 rules need a second call.
+ * Reads the host's addresses, policy rules and routes with one `ip -batch` process. IPv6 rules need a second process,
+ * because a batch lists the rules of only one address family. busybox has no batch mode, so there the queries run one
+ * by one. Errors are ignored, because a missing table or an unreachable address is a valid result.
  */
 export const networkFact: Fact<NetworkQuery, NetworkFacts> = {
   name: 'network',

@@ -89,8 +89,9 @@ function parseVerdict(statement: Json): FilterRule['verdict'] | null {
 }
 
 /**
- * Converts a verdict map to rules. If the map's key is `ct state`, each rule applies to one connection state. For any
- * other key, each rule is treated as matching only some packets.
+ * Converts an nftables verdict map to one rule per entry. If the map is keyed by `ct state`, each rule gets its
+ * connection state as a condition. Other keys are not interpreted, so their rules are only marked as having an unknown
+ * condition.
  */
 function parseVerdictMap(map: Json, conditions: RuleConditions): FilterRule[] {
   const isState = getObject(getObject(map, 'key'), 'ct')?.['key'] === 'state';
@@ -139,8 +140,8 @@ function parsePayloadMatch(headerField: string, right: unknown): RuleConditions 
 }
 
 /**
- * Returns the conditions for a rule that matches a header field. Such a rule applies only to packets of the protocol
- * that the header belongs to.
+ * Returns the conditions implied by an nftables match on a protocol header. For example, a match on a TCP header field
+ * implies that the rule applies only to TCP packets.
  */
 function parseHeaderMatch(protocol: string): RuleConditions | undefined {
   const families = FAMILIES[protocol];
@@ -149,8 +150,10 @@ function parseHeaderMatch(protocol: string): RuleConditions | undefined {
 }
 
 /**
- * Parses the values of a match as ranges. Returns null if the values cannot be determined, as with a named set.
- * @param names - maps symbolic names to numbers; other names are skipped, because lvsctl never needs them
+ * Parses the right-hand side of an nftables match as numeric ranges. Returns null if the values are unknown, as with a
+ * named set.
+ * @param names - the numbers of the symbolic values that matter to lvsctl, such as ICMPv6 type names. Symbolic values
+ * that are not listed are skipped.
  */
 function parseRanges(right: unknown, names?: Readonly<Record<string, number>>): readonly PortRange[] | null {
   const elements = getSetElements(right).filter(

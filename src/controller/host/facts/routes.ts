@@ -17,8 +17,8 @@ export interface RouteFact {
 export interface RoutesQuery {
   readonly tunnelled: boolean;
   /**
-   * The names of the tunnel devices. If one of these devices exists, the routes are read even if the topology has no
-   * tunnels, because an earlier topology may have used tunnels.
+   * The names of the tunnel devices that lvsctl uses. If one of them exists on the host, the routes are read even if no
+   * tunnel is configured any more. lvsctl may still have to remove the MSS limit that it set on those routes.
    */
   readonly tunnelDevices: readonly string[];
 }

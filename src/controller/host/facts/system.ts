@@ -20,14 +20,14 @@ export interface SystemFacts {
   /** The glibc version, such as `2.36`. null if it was not queried or the C library is not glibc. */
   readonly glibc: string | null;
   readonly libstdcxx: boolean;
-  /** Whether the user that runs scripts exists. */
+  /** Whether the system user `lvs-script` exists. The agent runs check and notify scripts as this user. */
   readonly scriptUser: boolean;
 }
 
 export interface SystemQuery {
   /**
-   * The hash of the desired agent release. The glibc version is read only if that release is not installed yet, because
-   * reading the version needs a fork.
+   * The hash of the agent release that the host should run. If that release is already installed, the script does not
+   * read the glibc version, which saves starting a process.
    */
   readonly release: string | null;
 }

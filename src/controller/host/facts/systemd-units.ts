@@ -6,8 +6,8 @@ export interface UnitFacts {
   readonly active: boolean;
   readonly enabled: boolean;
   /**
-   * True if the process was started with an older unit file. This is assumed if the unit file is newer than the socket
-   * that the process created at start-up.
+   * True if the unit file has changed since the service was started. The service creates a socket at start-up, so this
+   * is detected by comparing the modification times of the unit file and the socket.
    */
   readonly stale: boolean;
 }
@@ -24,9 +24,9 @@ export interface UnitQuery {
 const UNIT_FOLDER = '/etc/systemd/system';
 
 /**
- * Reads the state of systemd units, normally without starting a process. systemd 236 and later keeps a link in
- * /run/systemd/units for each active unit, including RemainAfterExit units. `systemctl` takes 100 ms on a small
- * machine, so it is used only if that folder does not exist.
+ * Reads the state of systemd units, normally without starting a process. Since version 236, systemd keeps a link in
+ * /run/systemd/units for each active unit, including RemainAfterExit units. `systemctl` is used only if that folder
+ * does not exist, because it takes 100 ms on a slow host.
  */
 export const unitsFact: Fact<readonly UnitQuery[], Readonly<Record<string, UnitFacts>>> = {
   name: 'units',

@@ -5,8 +5,8 @@ import type { AgentFacts } from '../facts/agent-status.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
 
 /**
- * The path of an uploaded release archive. The archive is stored and unpacked next to the installed releases, so that
- * the last step of the installation is an atomic rename.
+ * The path to which the archive of an agent release is uploaded. It is on the same file system as the installed
+ * releases, so that the unpacked release can be moved into place with an atomic rename.
  */
 export const UPLOAD_PATH = `${AGENT_PATHS.root}/incoming.tar.gz`;
 export const STAGING_FOLDER = `${AGENT_PATHS.root}/incoming`;
@@ -63,9 +63,9 @@ const VERIFY = 'cd "$0" && sha256sum -c --quiet manifest';
 const FLUSH = 'sync "$0"/* "$0"';
 
 /**
- * The shell command that verifies all files of a release except the Node binary. It is used if that binary is
- * hard-linked from another release. The binary was verified on its first upload, and hashing its 127 MB again takes
- * seconds on a small machine.
+ * The shell command that verifies the checksums of all files in an agent release except the Node.js binary. It is used
+ * if the binary is a hard link to one that is already installed and was verified then. Hashing its 127 MB again would
+ * take seconds on a slow host.
  */
 const VERIFY_WITHOUT_NODE = 'cd "$0" && grep -vx ".*  node" manifest | sha256sum -c --quiet';
 
@@ -73,8 +73,8 @@ const VERIFY_WITHOUT_NODE = 'cd "$0" && grep -vx ".*  node" manifest | sha256sum
 export const CLEAR_UPLOAD_COMMANDS: readonly Command[] = [runCommand('rm', '-rf', UPLOAD_PATH, STAGING_FOLDER)];
 
 /**
- * Points the `current` symbolic link at the desired agent release, and keeps one older release. If the release must be
- * uploaded, the upload happens before this operation.
+ * Activates the desired agent release by pointing the `current` symbolic link at it, and deletes all older releases but
+ * one. Uploading the release is done separately, beforehand.
  */
 export const agentReleaseOperation: Operation = {
   name: 'agent release',

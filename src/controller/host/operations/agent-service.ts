@@ -9,15 +9,17 @@ import { buildDesiredFiles } from './managed-files.ts';
 import { type Change, type Operation, type OperationContext, runCommand, toOperationResult } from './operation.ts';
 
 /**
- * The name of the script step that configures and starts the agent. If the step reconfigures a running agent, the
- * step's output is the agent's HTTP response.
+ * The name of the part of the remote script that configures and starts the agent. If the agent was already running, the
+ * output of this part is its HTTP response to the new configuration.
  */
 export const AGENT_STEP = 'agent';
 
 /**
- * Configures and starts the agent. A running agent receives the configuration on its control socket, and returns to its
- * last working configuration if the new one fails. An agent that must be started or restarted reads the configuration
- * from the file. The VRRP process is not reloaded if its files are the same in the new release.
+ * Configures and starts the agent on a director.
+ * - A running agent receives the configuration through its control socket. If the new configuration fails, the agent
+ * returns to the last one that worked.
+ * - An agent that has to be started or restarted reads the configuration from a file.
+ * - An upgrade reloads the separate VRRP process only if the program files of that process have changed.
  */
 export const agentOperation: Operation = {
   name: AGENT_STEP,
@@ -101,9 +103,9 @@ function findAgentStartReason(
 }
 
 /**
- * Returns why the VRRP process must be restarted or reloaded, or null if neither is needed. Also returns null if both
- * units are stopped, because starting the agent also starts the VRRP process. A reload starts a process of the new
- * release, and the old process keeps running until the new one is ready.
+ * Returns whether the VRRP process must be restarted or reloaded, and why. A reload is used for upgrades: the old
+ * process keeps running until the new one is ready. Returns null if neither is needed. That includes the case that
+ * lvs-agent and lvs-vrrp are both stopped, because starting lvs-agent also starts lvs-vrrp.
  */
 function findVrrpRestartReason(
   desired: DesiredHost,

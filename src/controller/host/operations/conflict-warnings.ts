@@ -51,8 +51,9 @@ export function listConflictWarnings({ director }: DesiredHost, { rivals, units,
 }
 
 /**
- * Whether lvsctl manages this IPVS service. Used when the agent is not running. A service with a reserved fwmark counts
- * as managed, because the agent creates such services for its own use.
+ * Whether an IPVS service belongs to lvsctl, for use when the agent is not running and cannot be asked. This is true
+ * for the configured services. It is also true for services in the fwmark range that the agent reserves for its
+ * internal IPVS services.
  */
 function isManagedService(service: string, { listeners, reservedMarks: { first, last } }: DesiredDirector): boolean {
   const mark = Number(/^fwm (\d+)$/.exec(service)?.[1] ?? 0);

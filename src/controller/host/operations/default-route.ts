@@ -1,6 +1,7 @@
 /**
- * Plans the routes for `gateway.scope: host`. `lvsctl apply` first adds them for a limited time, and makes them
- * permanent in a separate step if the host is still reachable.
+ * Plans the routes that make the director the default gateway of a realserver (`gateway.scope: host`). Such routes
+ * could cut off SSH access. `lvsctl apply` therefore adds them with a timer that removes them again, and makes them
+ * permanent only if the host is still reachable.
  */
 
 import { type Address, getFamily } from '../../../model/address.ts';
@@ -13,9 +14,9 @@ import { type Operation, runCommand, toOperationResult } from './operation.ts';
 export const HOST_ROUTE_LABEL = 'default route';
 
 /**
- * Plans the routes that send all of a realserver's off-link traffic through the director, and removes them when they
- * are obsolete. A missing route is only reported, without commands, because `lvsctl apply` adds and confirms the route
- * in a separate step.
+ * Plans the routes that make the director a realserver's default gateway, and removes them when they are obsolete. For
+ * missing routes, it only lists the change and returns no commands. `lvsctl apply` adds them separately, because it
+ * must then check that SSH still works.
  */
 export const hostRouteOperation: Operation = {
   name: 'host route',
@@ -49,8 +50,8 @@ export const hostRouteOperation: Operation = {
 };
 
 /**
- * Returns the route for `gateway.scope: host` if it still has to be added, or confirmed over a new SSH connection.
- * Otherwise returns null.
+ * Returns the default route through the director (`gateway.scope: host`) if it is not permanent yet, otherwise null.
+ * The route becomes permanent once it has been added and a new SSH connection to the host has succeeded.
  */
 export function findPendingHostRoute({ placed: { returnRoute } }: DesiredHost, facts: HostFacts): ReturnRoute | null {
   if (!returnRoute?.hostWide) return null;

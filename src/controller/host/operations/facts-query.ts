@@ -12,7 +12,10 @@ import type { HostQuery } from '../facts/host-facts.ts';
 import { CLOUD_AGENT_UNITS } from './conflict-warnings.ts';
 import { listIpv6Destinations, listIpv6SysctlKeys } from './ipv6-preconditions.ts';
 
-/** Sysctls that an earlier run may have set. They are read even if no longer desired, so that they can be restored. */
+/**
+ * Sysctls that lvsctl may have set for an earlier configuration. They are always read, so that their original values
+ * can be restored when they are no longer needed.
+ */
 const RESTORABLE_SYSCTLS = [...['all', 'lo'].flatMap(listArpSysctls), 'net.ipv4.conf.all.arp_filter'];
 
 /** The systemd units of other programs that manage IPVS or move addresses. */

@@ -1,6 +1,6 @@
 /**
- * Computes the accept rules that a host's firewall needs. The firewall is evaluated without the rules that lvsctl has
- * already added.
+ * Computes the accept rules that lvsctl must add to a host's firewall. Rules that lvsctl added earlier are left out of
+ * the analysis, so the result is the complete set of rules and not only the missing ones.
  */
 
 import type { DesiredHost, FirewallAcceptRule } from '../desired/desired-host.ts';

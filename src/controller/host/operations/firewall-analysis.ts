@@ -49,8 +49,8 @@ function evaluateChain(
     typeof verdict === 'string'
       ? VERDICT_RESULTS[verdict]
       : evaluateChain(filter, verdict.to, traffic, state, depth + 1);
-  // A RETURN rule that has conditions lets some packets leave the chain. A later drop rule then affects only the
-  // remaining packets, so the traffic is not reported as dropped.
+  // The result to return when a drop rule matches. It becomes null (no verdict) after a conditional RETURN rule,
+  // because the traffic may have left the chain there and never reach the drop rule.
   let resultOnDrop: PacketResult | null = 'dropped';
   for (const rule of rules.filter((candidate) => matchesTraffic(candidate, traffic, state))) {
     const result = evaluateRule(rule);
@@ -67,9 +67,9 @@ function endsChain({ verdict, isNarrow }: FilterRule): boolean {
 }
 
 /**
- * Whether a rule must be considered for packets in the given conntrack state. For INVALID packets, a drop rule is
- * considered only if it has a condition on the connection state. Other drop rules are found when the NEW packet is
- * evaluated.
+ * Whether a matching rule counts when evaluating a packet in the given conntrack state. For an INVALID packet, drop
+ * rules without a conntrack condition do not count. They also drop NEW packets, so they are already reported for that
+ * state.
  */
 function dropAppliesToState({ verdict, states }: FilterRule, state: 'new' | 'invalid'): boolean {
   return state === 'new' || states !== null || verdict !== 'drop';

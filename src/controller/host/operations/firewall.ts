@@ -14,8 +14,8 @@ import { findBlockedTraffic } from './firewall-analysis.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
 
 /**
- * Updates lvsctl's firewall rules by running the firewall script. The earlier operation `managed files` has already
- * written or removed that script.
+ * Updates the accept rules that lvsctl adds to the host's firewall. The rules are loaded by a script on the host, which
+ * must already be up to date (see managed-files.ts).
  */
 export const firewallOperation: Operation = {
   name: 'firewall',
@@ -35,8 +35,8 @@ export const firewallOperation: Operation = {
         : []),
     ];
     const nothing = desired.opens ? 'no required traffic is blocked' : 'the firewall is not managed';
-    // If no rules are needed any more, there is nothing to run. The firewall unit was stopped when its file was
-    // removed, and stopping the unit removed all our rules.
+    // If no rules are needed any more, no commands are needed either. lvsctl has already stopped its firewall unit
+    // while deleting the unit file, and stopping the unit removes the rules.
     const commands =
       acceptRules.length === 0
         ? []

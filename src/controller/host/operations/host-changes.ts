@@ -1,9 +1,9 @@
 /**
- * Computes the changes for a host by comparing its current and desired state in every operation. The changes must be
- * executed in this order:
+ * Compares a host's current state with its desired state, and computes the commands that remove the differences. The
+ * commands must run in this order:
  * 1. Removals. VIPs are removed first, then their ARP sysctls, and then the file that lists both.
  * 2. Additions. Tunnels and their sysctls are added before VIPs.
- * 3. systemd services.
+ * 3. Changes to systemd services.
  */
 
 import type { Command } from '../../transport/shell/command.ts';
@@ -51,20 +51,26 @@ const OPERATIONS: readonly Operation[] = [
 
 export interface HostChanges {
   readonly changes: readonly Change[];
-  /** The steps of the script to run on the host. There is one step for each operation that has commands. */
+  /**
+   * The commands to run on the host, grouped by configuration area, such as sysctls or VIPs. Areas that need no
+   * commands are omitted.
+   */
   readonly steps: readonly Step[];
-  /** Maps the name of each operation that has nothing to do to the reason. */
+  /** For each configuration area that needs no change (such as sysctls or VIPs), the reason why. */
   readonly reasons: Readonly<Record<string, string>>;
 }
 
-/** The changes and commands of one operation. */
+/** The planned changes and commands for one configuration area of a host, such as its sysctls or VIPs. */
 export interface OperationDiff {
   readonly name: string;
   readonly changes: readonly Change[];
   readonly commands: readonly Command[];
 }
 
-/** Returns a diff for each operation that has changes. */
+/**
+ * Returns the planned changes and commands for each configuration area of a host (sysctls, VIPs and so on) that differs
+ * from the desired state.
+ */
 export function listOperationDiffs(desired: DesiredHost, facts: HostFacts, context: OperationContext): OperationDiff[] {
   return OPERATIONS.flatMap(({ name, decide: decideOperation }) => {
     const outcome = decideOperation(desired, facts, context);

@@ -1,4 +1,4 @@
-/** The operation that loads the kernel modules a host needs. */
+/** Plans the commands that load the kernel modules that a host needs. */
 import { type Operation, runCommand, toOperationResult } from './operation.ts';
 
 /**

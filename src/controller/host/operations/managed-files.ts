@@ -61,8 +61,8 @@ export function listFileChanges(desired: DesiredHost, facts: HostFacts, context:
 }
 
 /**
- * Returns the desired files. The sysctl file stores the original value of each sysctl. That value is taken from the
- * existing file, or from the running kernel if the file does not have it yet.
+ * Returns the files that lvsctl should write to the host. The sysctl file also records the value that each sysctl had
+ * before lvsctl changed it. A value that is already recorded is kept; otherwise it is read from the running kernel.
  */
 export function buildDesiredFiles(desired: DesiredHost, facts: HostFacts, { digest }: OperationContext): ManagedFile[] {
   const originals = Object.fromEntries(

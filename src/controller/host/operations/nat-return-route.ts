@@ -95,8 +95,9 @@ function ipCommand(family: Family, ...args: readonly string[]): Command {
 }
 
 /**
- * Returns the policy rules for packets from the RIP. Health check replies do not use the routing table for NAT replies,
- * but go directly to the director that sent the check.
+ * Returns the policy rules that route a NAT realserver's replies through the gateway address on the MASTER director.
+ * Replies to health checks are exempt. They use the main routing table, so that they go straight to the director that
+ * sent the check.
  */
 function buildRules({ rip, direct }: ReturnRoute): RoutingRule[] {
   return [

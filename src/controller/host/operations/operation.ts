@@ -20,8 +20,8 @@ export interface Change {
   /** The reason for the change, as a short clause. */
   readonly why: string;
   /**
-   * Identifies a change that other code treats specially, so that the other code does not depend on the text in `what`
-   * or `why`.
+   * A fixed identifier for the kinds of change that callers need to recognize, so that they do not have to match the
+   * display text.
    */
   readonly code?: 'release-upload' | 'agent-config' | 'agent-unit' | 'default-route';
 }
@@ -37,18 +37,19 @@ export interface OperationContext {
   /** Hash of the VRRP process files in that release. */
   readonly vrrpParts: string | null;
   readonly configHash: string;
-  /**
-   * The generation number of the configuration. It is the current number if the configuration is unchanged, otherwise
-   * the next number.
-   */
+  /** The version counter of the agent's configuration. It is incremented only if the configuration has changed. */
   readonly generation: number;
   /**
-   * The key that authenticates messages between directors (the peer sync key). `id` is its fingerprint, or null if a
-   * new key will be generated. `file` is the key file's content, and is set only during `lvsctl apply`. `exchange`
-   * itself is null if no key can be generated because some director is unreachable.
+   * The shared key that authenticates messages between directors. Null if a key is needed but cannot be generated,
+   * because a director is unreachable.
+   * - `id` is the key's fingerprint, or null if the key has yet to be generated.
+   * - `file` is the content of the key file. It is set only during `lvsctl apply`.
    */
   readonly exchange: { readonly id: string | null; readonly file: Secret | null } | null;
-  /** Whether this run forces VRRP instances to stay BACKUP while it changes the directors. */
+  /**
+   * Whether `lvsctl apply` must keep some directors in the BACKUP state. This prevents two MASTERs while the directors
+   * have incompatible VRRP settings.
+   */
   readonly pinned: boolean;
 }
 
@@ -58,8 +59,8 @@ export interface Operation {
 }
 
 /**
- * Builds the result of an operation from its changes and commands. If there is nothing to do, the result contains the
- * text in `nothing` as the reason.
+ * Combines planned changes and their commands into an OperationResult. If there is nothing to change, the result
+ * contains only the explanation given in `nothing`.
  */
 export function toOperationResult(
   changes: readonly Change[],

@@ -1,13 +1,13 @@
 /**
- * The operation that gives all directors the same key for authenticating their messages to each other (the peer sync
- * key, in the file exchange.key).
+ * Installs the same secret key on all directors, in the file exchange.key. The directors use it to authenticate the
+ * state messages that they send to each other (peer sync).
  */
 import { AGENT_PATHS } from '../desired/agent-units.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
 
 /**
- * Installs the key that authenticates peer sync messages. When the key changes, the previous one stays valid for a
- * while.
+ * Installs the shared key that authenticates messages between directors. A key that is replaced stays valid for a
+ * limited time, because the directors are not all updated at once.
  */
 export const peerSyncKeyOperation: Operation = {
   name: 'exchange key',
@@ -24,8 +24,8 @@ export const peerSyncKeyOperation: Operation = {
     return toOperationResult(
       [change],
       [
-        // Save the previous key as a copy and not as a hard link, because the copy needs a new timestamp. The age of
-        // the copy determines how long the previous key stays valid.
+        // Copy the old key instead of hard-linking it, so that the copy gets the current time as its timestamp. The
+        // agent accepts the old key only for a limited time after that timestamp.
         ...(currentKey === null
           ? []
           : [runCommand('cp', AGENT_PATHS.exchangeKey, `${AGENT_PATHS.exchangeKey}.former`)]),

@@ -107,8 +107,8 @@ function checkConflictingServices({ host }: DesiredHost, units: HostFacts['units
 }
 
 /**
- * Reports each VRRP instance whose interface lacks the IPv6 link-local address that it needs. IPv6 multicast
- * advertisements are sent from that address, which the topology does not specify.
+ * Reports each IPv6 VRRP instance whose interface has no link-local address. Multicast advertisements need such an
+ * address as their source. The check must be made on the host, because the address is not part of the configuration.
  */
 function checkLinkLocalAddresses({ instances, vips }: DesiredDirector, { addresses }: HostFacts['network']): string[] {
   const isOwn = ({ address }: HostAddress): boolean =>

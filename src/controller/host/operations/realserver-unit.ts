@@ -1,12 +1,15 @@
-/** The operation that enables and starts lvs-realserver.service. */
+/**
+ * Enables and starts lvs-realserver.service, the systemd unit that restores a realserver's VIPs, tunnels and routes at
+ * boot.
+ */
 import type { Command } from '../../transport/shell/command.ts';
 import { needsRealserverUnit } from '../desired/realserver-boot-script.ts';
 import { REALSERVER_UNIT } from '../desired/realserver-unit.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
 
 /**
- * Enables lvs-realserver.service for the next boot and starts it. Earlier operations have already added the VIPs,
- * tunnels and routes that this unit restores at boot.
+ * Enables and starts lvs-realserver.service, which restores a realserver's VIPs, tunnels and routes at boot. lvsctl has
+ * already added them to the running system at this point.
  */
 export const realserverUnitOperation: Operation = {
   name: 'realserver unit',

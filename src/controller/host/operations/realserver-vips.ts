@@ -43,8 +43,8 @@ export const removeVips: Operation = {
 };
 
 /**
- * Whether the VIP is on a GRE device that this run recreates. Recreating the device removes its addresses, so the VIP
- * must be added again.
+ * Whether the VIP is on a GRE device that is about to be recreated. Recreating the device removes its addresses, so the
+ * VIP must be added again.
  */
 function isOnRebuiltDevice({ device }: PlacedVip, placed: DesiredHost['placed'], facts: HostFacts): boolean {
   return device === GRE_DEVICE && needsGreRebuild(placed, facts);

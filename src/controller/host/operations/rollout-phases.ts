@@ -10,8 +10,8 @@ import { FORWARDING_SYSCTLS } from '../desired/director-state.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
 /**
- * Returns the desired state for phase 1, which adds the new settings to the existing ones. Nothing is removed, and the
- * route for NAT replies is not added or changed.
+ * Returns a realserver's target state for the first phase of `lvsctl apply`, before the directors are updated. New
+ * settings are added, but nothing is removed. The route for NAT replies stays as it is.
  */
 export function buildAddOnlyState(desired: DesiredHost, facts: HostFacts): DesiredHost {
   const { placed } = facts;
@@ -24,8 +24,9 @@ export function buildAddOnlyState(desired: DesiredHost, facts: HostFacts): Desir
 }
 
 /**
- * Returns the desired state for phase 2, which is the state of phase 1 plus the desired route for NAT replies. An
- * obsolete route for NAT replies stays until the last phase.
+ * Returns a realserver's target state for the second phase of `lvsctl apply`, when a director has the NAT gateway
+ * address. The state contains both the old and the new settings, and now also the new route for NAT replies. An old
+ * route without a replacement is kept until the final clean-up.
  */
 export function buildReturnRouteState(desired: DesiredHost, facts: HostFacts): DesiredHost {
   return {
@@ -61,8 +62,8 @@ function mergeNetworks(desired: RealserverNetwork, placed: HostFacts['placed']):
 }
 
 /**
- * Returns the sysctls that an earlier run set and that are no longer desired. They are kept until the last phase,
- * because ARP must stay suppressed until an obsolete VIP is removed.
+ * Returns the current values of the sysctls that lvsctl once set but no longer needs. They are kept until the final
+ * clean-up of `lvsctl apply`, because a realserver must not answer ARP for an old VIP that it still has.
  */
 function getObsoleteSysctls(desired: DesiredHost, { originals, sysctls }: HostFacts): Record<string, string> {
   const former = Object.keys(originals).filter((key) => !Object.hasOwn(desired.sysctls, key));

@@ -1,4 +1,4 @@
-/** The operation that creates the lvs-script system user on a director. */
+/** Creates the system user `lvs-script` on a director. The agent runs check and notify scripts as this user. */
 import { SCRIPT_USER } from '../desired/agent-units.ts';
 import { type Operation, runCommand, toOperationResult } from './operation.ts';
 

@@ -7,8 +7,8 @@ import { explainSysctl } from './sysctl-reasons.ts';
 import { needsGreCreation, needsGreRebuild } from './tunnels.ts';
 
 /**
- * Sets sysctl values in the running kernel with one `sysctl` call, in the order of the desired state. ip_forward comes
- * first, because writing it resets other values.
+ * Sets sysctl values in the running kernel with one `sysctl` call. The order of the keys is preserved: ip_forward must
+ * come first, because changing it resets other IPv4 sysctls.
  */
 export const setSysctls: Operation = {
   name: 'sysctls',
@@ -17,7 +17,7 @@ export const setSysctls: Operation = {
     const live = omitRebuiltGreSysctls(placed, facts);
     const present = Object.entries(director?.virtualSysctls ?? {}).filter(([key]) => live[key] !== undefined);
     const sysctls = { ...Object.fromEntries(present), ...persistent };
-    // A key that is missing now may appear when this run loads a module or creates a device.
+    // A sysctl that does not exist yet may appear once lvsctl has loaded a kernel module or created the GRE device.
     const createsKeys = modules.some(({ name }) => loaded[name] === 'available') || needsGreCreation(placed, facts);
     const differs = Object.entries(sysctls).filter(
       ([key, value]) =>
@@ -40,15 +40,18 @@ export const setSysctls: Operation = {
 };
 
 /**
- * Returns the current sysctl values. The values of the GRE device are omitted if this run recreates the device, because
- * the device then loses its settings.
+ * Returns the current sysctl values. If the GRE device is about to be recreated, its values are omitted, because the
+ * new device will not inherit them.
  */
 function omitRebuiltGreSysctls(placed: DesiredHost['placed'], facts: HostFacts): HostFacts['sysctls'] {
   if (!needsGreRebuild(placed, facts)) return facts.sysctls;
   return Object.fromEntries(Object.entries(facts.sysctls).filter(([key]) => !key.includes(`.conf.${GRE_DEVICE}.`)));
 }
 
-/** True if the agent has changed the value for a handover or a drain and will restore the desired value itself. */
+/**
+ * True if a sysctl differs from the desired value only because the agent has changed it temporarily, for a planned
+ * failover or a drain. The agent restores the value itself.
+ */
 function isTemporarilySet(
   temporary: { before: string; now: string } | undefined,
   desired: string,

@@ -1,4 +1,4 @@
-/** The operation that sets `advmss` on the routes of TUN realservers. */
+/** Limits the TCP MSS that TUN realservers advertise, by setting `advmss` on their routes. */
 import type { Command } from '../../transport/shell/command.ts';
 import { getTunnelMss, getTunnelOverhead } from '../desired/tunnels.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
@@ -6,10 +6,12 @@ import type { RouteFact } from '../facts/routes.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
 
 /**
- * Lowers the MSS that a TUN realserver advertises, so that client packets fit through the tunnel. Otherwise clients
- * depend on the director's ICMP messages, and tests have shown that uploads hang if those messages are lost. The
- * director cannot clamp the MSS, because the SYN-ACK does not pass through the director. `advmss` is therefore set on
- * the routes in the realserver's main table, which replies use. A smaller value set by the administrator is kept.
+ * Lowers the TCP MSS that a TUN realserver advertises, so that client packets still fit into the MTU after
+ * encapsulation. Otherwise clients would depend on ICMP "fragmentation needed" messages from the director. In tests,
+ * uploads hung when those messages were lost.
+ *
+ * The director cannot clamp the MSS, because the SYN-ACK bypasses it. lvsctl therefore sets `advmss` on the routes in
+ * the realserver's main table. A smaller value set by the administrator is kept.
  */
 export const tunnelMssOperation: Operation = {
   name: 'segment size',

@@ -18,9 +18,9 @@ export function listUnpreparedServices({ host, serves }: DesiredHost, directors:
 }
 
 /**
- * Whether a director already sends traffic for this service address to the realserver, with the same RIP and forwarding
- * method. A realserver with failing health checks may be absent from the IPVS table, so it also counts if the director
- * runs health checks on it for this service.
+ * Whether a director is already configured to forward this VIP to the realserver, with the same RIP and forwarding
+ * method. A realserver that fails its health checks may be missing from the IPVS table. In that case, it is enough that
+ * the director runs health checks on it for this service.
  */
 function isAlreadyForwarded(
   name: string,

@@ -20,8 +20,8 @@ const HOLD_DURATION_MS = 600_000;
 export interface InstanceHold {
   readonly instance: string;
   /**
-   * The VRRP settings in which the directors are incompatible during the change. They are the reason why this director
-   * must stay BACKUP.
+   * The VRRP settings that differ between updated and not yet updated directors. These differences could cause two
+   * MASTERs, so this director must stay BACKUP during the update.
    */
   readonly why: readonly string[];
   /** The VIPs of the virtual router, both old and new. */
@@ -29,9 +29,9 @@ export interface InstanceHold {
 }
 
 /**
- * Builds a command that prevents a director from becoming MASTER of a VRRP instance. The instance may be in the
- * director's current configuration or only in the next one. The restriction lasts as long as another director reports
- * itself as MASTER. If no other director can send such reports, the restriction lasts ten minutes.
+ * Builds a command that tells a director's agent to stay BACKUP in a VRRP instance. The instance does not have to be
+ * configured yet. The director stays BACKUP as long as another director reports being MASTER, in the state messages
+ * that agents exchange besides VRRP. If such messages are not available, it stays BACKUP for ten minutes.
  */
 export function buildHoldCommand({ instance, why, vips }: InstanceHold): Command {
   const body = { instance, owner: HOLD_OWNER, reason: why.join(', '), whileServed: vips, comes: true };
@@ -66,7 +66,10 @@ export function listHeldInstances(agent: AgentFacts | null): string[] {
   );
 }
 
-/** Allows VRRP instances to become MASTER again if an interrupted `lvsctl apply` left them forced to stay BACKUP. */
+/**
+ * Clears "stay BACKUP" instructions that an interrupted `lvsctl apply` left on a director, so that the director can
+ * become MASTER again.
+ */
 export const staleHoldsOperation: Operation = {
   name: 'holds',
   decide(_desired, { agent }, { pinned }) {

@@ -46,8 +46,8 @@ export interface FailoverTaskOptions extends CheckModeOption {
 
 export interface ClusterOperations {
   /**
-   * Runs one phase of `lvsctl apply` on the given hosts.
-   * @param removals the equivalent of the `--allow-removals` option
+   * Runs one part of `lvsctl apply`, such as configuring the directors, on the given hosts.
+   * @param removals the value of the `--allow-removals` option
    */
   readonly apply: (
     part: ApplyPhase,

@@ -87,18 +87,18 @@ export interface HostModule<Table extends ArgumentTable = ArgumentTable> extends
    */
   readonly files?: (args: ArgumentValues<Table>) => readonly { readonly name: string; readonly folder: string }[];
   /**
-   * Set if the module affects only its own host, such as a file or a setting there. Hosts then do not wait for each
-   * other before or after the task, and several such tasks share one SSH round trip. The step must exit with a non-zero
-   * code when it fails.
+   * Set if the playbook module affects only the host that it runs on, for example by changing a file. Hosts then need
+   * not wait for each other at this task, and several such tasks can share one SSH round trip. The module's script must
+   * exit with a non-zero code on failure.
    */
   readonly hostLocal?: true;
   /**
-   * Builds the shell script (the step) that performs the task on the host. If this function returns a plain string
-   * instead, the task fails with that message and nothing runs.
+   * Builds the shell script that performs the task on the host. To fail the task without running anything, return an
+   * error message as a plain string.
    *
-   * The step runs as the task's user and with empty stdin. It has its own subshell, so it may use `exit`, `cd` and
-   * `set`. It may also call the functions of shell-functions.ts. A non-zero exit code is a failure only if the `result`
-   * function treats it as a failure.
+   * The script runs as the task's user, with empty stdin. It has its own subshell, so it may use `exit`, `cd` and
+   * `set`. It may call the functions in shell-functions.ts. The module's `result` function decides whether a non-zero
+   * exit code is a failure.
    */
   readonly step: (args: ArgumentValues<Table>, context: HostContext) => ShellText | string;
   readonly result: (output: StepResult, args: ArgumentValues<Table>, context: HostContext) => ModuleResult;
@@ -135,8 +135,8 @@ export interface ControllerContext extends TaskContext {
   /** The number of -v flags. */
   readonly verbosity: number;
   /**
-   * Evaluates a Jinja expression. Unlike `evaluate`, this function does not replace an undefined result with the text
-   * "VARIABLE IS NOT DEFINED!".
+   * Evaluates a Jinja expression and keeps an undefined result as it is. In contrast, `evaluate` replaces such a result
+   * with the text "VARIABLE IS NOT DEFINED!".
    * @throws TemplateError
    */
   readonly evaluateStrict: (expression: string) => unknown;

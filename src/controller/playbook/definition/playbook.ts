@@ -101,7 +101,10 @@ export interface Block extends PlayItemBase {
 export interface Include extends PlayItemBase {
   readonly kind: 'include';
   readonly file: Templated;
-  /** The parsed tasks of every file that the templated name in `file` could refer to, keyed by path. */
+  /**
+   * The tasks of each file that may be included, keyed by path. If the file name is a template, all files that could
+   * match it are parsed in advance.
+   */
   readonly files: ReadonlyMap<string, readonly PlayItem[]>;
   readonly loop: Loop | null;
 }

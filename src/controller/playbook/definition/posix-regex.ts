@@ -129,8 +129,9 @@ export function toGrepArguments(python: string): readonly [options: string, patt
 const SED_DELIMITER = '\u0001';
 
 /**
- * Builds a sed command that replaces the text matched by the regex `python`. The replacement is `template` with a
- * newline before and after it. In the template, `\1` and `\g<name>` refer to groups.
+ * Builds the sed command for the `backrefs` option of lineinfile. It replaces the match of the Python regex `python`
+ * with `template`, in which `\1` and `\g<name>` refer to groups. The replacement is put between two newlines, so that
+ * the caller can cut off the rest of the line.
  */
 export function toSedReplacement(
   python: string,

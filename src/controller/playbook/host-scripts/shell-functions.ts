@@ -137,7 +137,9 @@ discard_and_fail() {
 }
 `;
 
-/** Parses the `KEY VALUE` output of a step. If a key is repeated, its last value wins. */
+/**
+ * Parses the `KEY VALUE` lines that a playbook module's shell script prints. If a key is repeated, its last value wins.
+ */
 export function parseStepOutput(stdout: string): ReadonlyMap<string, string> {
   const values = new Map<string, string>();
   let key = '';

@@ -1,5 +1,6 @@
 /**
- * Wraps a module's script in a step that runs in its own subshell, as the task's user and with the task's environment.
+ * Wraps the shell script of a playbook task, so that it runs in its own subshell, as the task's user and with the
+ * task's environment.
  */
 import { PRELUDE } from '../../transport/shell/prelude.ts';
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
@@ -14,13 +15,16 @@ export interface TaskStepOptions {
   /** The user to run the step as. With null, the step runs as the user of the connection's shell, normally root. */
   readonly user: string | null;
   /**
-   * A script that saves the names of the task's notified handlers on the host. By default, the script runs when the
-   * step reports a change. If `isEarly` is set, the script runs at the start of the step instead.
+   * Shell code that records on the host which handlers the task notifies, so that they are not lost if the playbook is
+   * interrupted. The code runs when the task reports a change, or before the task if `isEarly` is set.
    */
   readonly handlerRecord?: { readonly text: ShellText; readonly isEarly: boolean } | null;
 }
 
-/** The step that defines the shell functions used by playbook modules. This step is sent first on every connection. */
+/**
+ * The shell code that defines the helper functions of playbook modules. It is sent to the host once per connection,
+ * before any task.
+ */
 export const FUNCTIONS_STEP: Step = { name: 'functions', text: HOST_FUNCTIONS };
 
 export function buildTaskStep(

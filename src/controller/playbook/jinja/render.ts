@@ -76,7 +76,7 @@ function isTrue(expression: Expression, scope: Scope): boolean {
   return withErrorOffset(expression, () => isTruthy(evaluate(expression, scope)));
 }
 
-/** Runs `work`. If it throws an error that has no position yet, the error gets the offset of the expression. */
+/** Runs `work`. If it throws a TemplateError that has no position yet, the error gets the offset of the expression. */
 function withErrorOffset<Result>({ offset }: Expression, work: () => Result): Result {
   try {
     return work();

@@ -2,8 +2,8 @@
 
 export class TemplateError extends Error {
   /**
-   * The position of the error, as a character offset from the start of the template. Null if the position is not known
-   * yet, because the error was thrown by code that sees only values.
+   * The position of the error, as a character offset from the start of the template. Null if the code that threw the
+   * error, such as a filter, does not know the position. The renderer adds it later.
    */
   readonly offset: number | null;
 

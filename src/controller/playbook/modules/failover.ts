@@ -19,7 +19,7 @@ export const failover = defineClusterModule({
   async run({ instance, to, back, timeout }, { check, hosts, cluster }) {
     const results = new Map<string, ModuleResult>();
     const options = { instance: instance ?? null, to: to ?? null, back, waitMs: timeout * 1000, check };
-    // Fail over one host at a time, because one host in the list may receive the MASTER roles of the previous host.
+    // Handle the hosts one at a time, because a failover may move MASTER roles to a host that comes later in the list.
     for (const host of hosts) results.set(host, await cluster.failover(host, options));
     return results;
   },

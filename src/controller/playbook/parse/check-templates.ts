@@ -82,8 +82,8 @@ function checkSyntax(
 function withErrorColumn(raw: Raw, text: string, offset: number | null): Raw {
   if (offset === null || text.includes('\n') || raw.kind !== 'scalar') return raw;
   const { line, column } = raw.position;
-  // Add one column for the opening quote. The node does not say whether the string was quoted. However, a string that
-  // starts with one of these characters must have been quoted, because YAML requires that.
+  // If the YAML string was quoted, add one column for the opening quote. The parser does not record quoting, so infer
+  // it: YAML requires quotes around a string that starts with one of these characters.
   const quote = /^[[{'"%@`*&!|>#]/.test(raw.source) ? 1 : 0;
   return { ...raw, position: { line, column: column + quote + offset } };
 }

@@ -1,6 +1,7 @@
 /**
- * Executes tasks on one host, after their conditions and arguments have been evaluated. Shell steps without retries or
- * pauses are sent together in one SSH round trip. All other steps run one at a time.
+ * Executes playbook tasks on one host, after their conditions and arguments have been evaluated. Tasks that consist of
+ * one shell script, without retries or pauses, are sent together in one SSH round trip. All other tasks run one at a
+ * time.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { toHostFailure } from '../../cluster/host-failure.ts';
@@ -69,8 +70,8 @@ async function executeAll(execution: Execution, batch: readonly PreparedTask[]):
   };
   for (let next = 0; next < queue.length && execution.state.status === 'ok'; ) {
     const first = queue[next]?.invocation as Invocation;
-    // Check whether an item of the current loop has failed. The loop still continues, but the tasks after the loop must
-    // then not be sent in the same round trip.
+    // If an item of this task's loop has failed, the remaining items still run, but later tasks must not. The next SSH
+    // round trip is then limited to this task.
     const isFailing = queue[next]?.prepared.invocations.some((invocation) => execution.results.get(invocation)?.failed);
     const fits = (invocation: Invocation) =>
       isBatchable(invocation) &&
@@ -110,7 +111,10 @@ async function runSteps(
 ): Promise<void> {
   const sent = invocations.flatMap(({ step }, index) => (step === null ? [] : [{ step, index }]));
   let reported = 0;
-  /** Reports the invocations that have no step (such as skipped ones), so that results stay in order. */
+  /**
+   * Reports the results of the tasks before index `until` that were not sent to the host, such as skipped tasks. This
+   * keeps all results in task order.
+   */
   const catchUp = (until: number): void => {
     for (; reported < until; reported += 1) {
       const invocation = invocations[reported] as Invocation;

@@ -25,8 +25,8 @@ export interface HostState {
   /** Variables from the active include_tasks entries, innermost last. */
   readonly includeVars: Variables[];
   /**
-   * The names of the variables whose values are not available yet. The tasks that will set these variables with
-   * `register` are prepared but have not run.
+   * The `register` variables of tasks that are queued for this host but have not run yet. Their values are not
+   * available yet.
    */
   readonly pending: Set<string>;
   /**
@@ -52,7 +52,10 @@ export interface HostState {
     readonly isSecret?: boolean;
   } | null;
   readonly notified: Set<string>;
-  /** Handlers that an earlier run notified on this host but did not run. */
+  /**
+   * Handlers that are still due on this host, because an earlier execution of a playbook notified them and ended before
+   * running them.
+   */
   readonly pendingHandlers: Set<string>;
   readonly counts: RecapCounts;
 }

@@ -69,8 +69,8 @@ export function prepareInvocations(
   const scope = createScope(playBatch, state, { vars: task.settings.vars, areHostsInSync });
   if (task.loop === null) return [prepareInvocation(playBatch, state, task, {}, { areHostsInSync, label: null })];
   try {
-    // The loop may use a variable that exists only if the `when` condition is true. An error in the loop expression is
-    // therefore ignored below if the condition is false.
+    // The loop expression may use a variable that is defined only if the task's `when` condition is true. If it throws
+    // and the condition is false, the catch block skips the task instead of failing it.
     const items = resolveLoopItems(task.loop, scope);
     return items.map((item, index) => {
       const loopVars = buildLoopVariables(task.loop as Loop, item, index);
@@ -258,9 +258,9 @@ function buildStep(
 }
 
 /**
- * Builds the script that saves the names of a task's notified handlers on the host. If the module affects only its own
- * host (`hostLocal`), the script runs when the task reports a change. For other modules, the script runs before the
- * task.
+ * Builds shell code that records on the host which handlers a task notifies, so that they are not lost if the playbook
+ * is interrupted. For modules marked `hostLocal`, such as `copy`, the code runs when the task reports a change. For all
+ * other modules, it runs before the task.
  */
 function buildHandlerRecord(task: Task, scope: Scope) {
   const names = task.notify.map((item) => toText(expandTemplates(item, scope)));

@@ -35,7 +35,7 @@ export interface PlaybookOutcome {
    */
   readonly ended: 'done' | 'stopped' | 'policy' | 'deserted';
   readonly hosts: readonly HostOutcome[];
-  /** The hosts on which the play had not started yet when the play was aborted. */
+  /** The hosts of the aborted play that have no task result yet, from that play or an earlier one. */
   readonly notBegun: readonly string[];
 }
 
@@ -138,9 +138,10 @@ export function resolveHostPattern({ hosts, vars }: Play, extraVars: Variables):
 }
 
 /**
- * Returns a copy of the run that ignores a request for a graceful stop if the play uses `serial`. The current batch of
- * hosts then finishes the play before the run stops. This is needed because these hosts are typically drained or out of
- * service until the play ends. An immediate abort still interrupts the batch.
+ * For a play with `serial`, postpones a graceful stop until the current batch of hosts has finished the play. Such
+ * hosts are typically drained during the play, and stopping halfway would leave them out of service. An immediate abort
+ * still interrupts the batch.
+ * @returns the playbook's state, with graceful stop requests hidden from the tasks
  */
 function deferStopToBatchEnd(run: PlaybookRun, { serial }: Play): PlaybookRun {
   const { options } = run;

@@ -1,6 +1,6 @@
 /**
- * Sends steps to a host. The first script on a connection also defines the shell functions, and lists the handlers that
- * an earlier run notified but did not run.
+ * Sends the shell scripts of playbook tasks to a host. The first transfer on each connection also defines the shared
+ * shell functions. It also reads which handlers are still due from an interrupted playbook.
  */
 import type { Step, StepResult } from '../../transport/shell/step.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
@@ -10,8 +10,8 @@ import { READ_PENDING_HANDLERS_STEP } from './pending-handlers.ts';
 import type { PlayOptions } from './run-context.ts';
 
 /**
- * The default time limit for a step. It is long enough for a package upgrade over a slow link. A lost connection is
- * detected separately, after 25 s.
+ * The default time limit for a task's shell script. It is long enough for a package upgrade over a slow link. SSH
+ * keepalives detect a lost connection much sooner, after about 25 s.
  */
 export const STEP_TIMEOUT_MS = 1_800_000;
 const SETUP_STEPS = [FUNCTIONS_STEP, READ_PENDING_HANDLERS_STEP];

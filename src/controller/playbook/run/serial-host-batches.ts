@@ -42,8 +42,9 @@ export function splitIntoBatches<Host>(sizes: readonly BatchSize[], hosts: reado
 }
 
 /**
- * Returns the number of hosts in a batch. As in Ansible, a percentage is first divided by 100 and then multiplied by
- * the number of hosts. With floating-point rounding, 29% of 100 hosts therefore gives 28 hosts.
+ * Returns the number of hosts in a batch. A percentage is rounded down with the same floating-point arithmetic as in
+ * Ansible, so that both give the same batches. For example, 29% of 100 hosts is 28 hosts, because 100 * 0.29 is
+ * slightly less than 29.
  */
 function countHosts(size: BatchSize, total: number): number {
   return 'count' in size ? size.count : Math.max(1, Math.floor(total * (size.percent / 100)));

@@ -1,8 +1,9 @@
 /**
- * Runs a segment, which is a sequence of tasks that each host can run without waiting for the other hosts. As in
- * Ansible, hosts wait for each other before a task whose effect other hosts might see. Hosts do not wait before tasks
- * that affect only the host itself (files, settings, read-only commands). Such tasks share one SSH round trip, unless a
- * task needs the result of an earlier task.
+ * Runs a sequence of playbook tasks (a segment) on all hosts, each host at its own pace.
+ *
+ * As in Ansible, all hosts wait for each other before a task that may affect other hosts. Unlike in Ansible, they do
+ * not wait before tasks with only local effects, such as writing a file. Consecutive local tasks share one SSH round
+ * trip, unless one needs the result of another.
  */
 import type { PlayItem, Task } from '../definition/playbook.ts';
 import { executeTasks, type PreparedTask, type ReportResult } from './execute-tasks.ts';
@@ -29,9 +30,9 @@ export function findSegment(items: readonly PlayItem[], from: number, hosts: num
 }
 
 /**
- * Returns true if a host can run `task` after the tasks in `before` without waiting for the other hosts. The names of
- * all tasks in such a sequence are expanded before the first task runs. A task with a templated name therefore cannot
- * follow a task that sets variables.
+ * Returns true if a host can run `task` right after the tasks in `before`, without waiting for the other hosts. This is
+ * not possible if the task's name is a template and an earlier task sets variables. All names in the sequence are
+ * expanded before it starts, when those variables are not set yet.
  */
 function mayFollow(before: readonly Task[], task: Task, hosts: number): boolean {
   const setsVariables = ({ register, module }: Task): boolean => register !== null || module.kind !== 'host';
@@ -153,8 +154,9 @@ function prepareBatch(
 }
 
 /**
- * Returns true if the task must be the last one in its SSH round trip. This is the case if the exit code alone does not
- * determine the task's outcome, so later tasks must wait for the result.
+ * Returns true if no further task may be sent in the same SSH round trip as this one. The remote shell sees only exit
+ * codes. If the outcome depends on more, such as `failed_when` or `until`, lvsctl must evaluate it before the next task
+ * starts.
  */
 function endsBatch(
   { module, changedWhen, failedWhen, until }: Task,

@@ -74,8 +74,8 @@ export async function readBody(director: string, response: IncomingMessage, limi
  */
 export function toAgentFailure(director: string, error: unknown): Error {
   if (!(error instanceof Error)) return new AgentFailure(director, { kind: 'malformed', why: String(error) });
-  // Return aborts and SSH connection errors unchanged. Report a failure of the `stdio` program, which connects to the
-  // agent's control socket, as an agent failure.
+  // Errors that already describe the failure, such as aborts and SSH connection errors, are returned unchanged. All
+  // other errors are converted to an AgentFailure below.
   if (error instanceof AgentFailure || error.name === 'AbortError') return error;
   const stderr = findBridgeStderr(error);
   if (stderr === undefined) {
@@ -92,8 +92,8 @@ export function toAgentFailure(director: string, error: unknown): Error {
 }
 
 /**
- * Returns the stderr output of `stdio`, the program on the director that connects to the agent's control socket.
- * Returns undefined unless the error says that this program ended (reason `shell-ended`).
+ * Returns the stderr output of the `stdio` helper program if the error reports that this program exited, otherwise
+ * undefined. The helper runs on the director and connects the SSH channel to the agent's control socket.
  */
 function findBridgeStderr(error: Error): string | undefined {
   if (!('facts' in error) || typeof error.facts !== 'object' || error.facts === null) return undefined;

@@ -20,7 +20,8 @@ export class InvalidCommandError extends Error {
 }
 
 /**
- * Renders the command as complete shell lines, with `|| return` so that a failure ends the step.
+ * Renders a command as shell code. The code is placed in a shell function, and uses `|| return` to leave that function
+ * if the command fails.
  * @throws InvalidCommandError for a secret in argv (visible in `ps`) or a relative path
  * @throws UnquotableError for NUL bytes
  */

@@ -131,9 +131,9 @@ function createStreamState(nonce: string, limit: number): StreamState {
 }
 
 /**
- * Updates the state of a stream with one frame (a step marker line or the output between markers). Markers that are out
- * of order are ignored. Only a process that has read the script's random nonce from the shell's memory could produce
- * such markers.
+ * Records one piece of a script's stdout or stderr: a marker line for the start or end of a step, or the output in
+ * between. Markers that arrive out of order are ignored. They can only be forgeries, by a process that has read the
+ * markers' random nonce from the shell's memory.
  */
 function applyFrame(target: StreamState, frame: Frame, stepCount: number): void {
   switch (frame.kind) {

@@ -27,9 +27,10 @@ function buildBecomePrefix(host: HostConnection, prompt: string): string {
 }
 
 /**
- * Builds the command that starts a root shell without a wrapper. The marker line that announces the shell's start is
- * printed by the shell's first line of input instead. This saves one program start (10 ms in a small VM). Do not use
- * this command if sudo may prompt, because sudo would read that input line as the password.
+ * Builds the command that starts a root shell directly. Other programs are started by a wrapper shell that first prints
+ * a "ready" marker line. Here, the caller sends an `echo` of that marker as the first input line instead, which saves
+ * one process (10 ms in a small VM). Do not use this if sudo may ask for a password, because sudo would read that line
+ * as the password.
  */
 export function buildShellCommand(host: HostConnection): string {
   return `exec ${buildBecomePrefix({ ...host, becomePassword: null }, '')}/bin/sh`;

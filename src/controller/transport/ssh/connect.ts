@@ -27,12 +27,13 @@ const CONNECT_TIMEOUT_MS = 20_000;
 const OPEN_TIMEOUT_MS = 15_000;
 
 /**
- * If loading the private keys, including any passphrase prompt, takes longer than this time, the connection is opened
- * again. The reason is that sshd allows only two minutes for a login (LoginGraceTime).
+ * How long a new connection may wait for the private keys to load, which can include a passphrase prompt. After a
+ * longer wait, lvsctl reconnects before logging in, because sshd closes connections that have not logged in within two
+ * minutes (LoginGraceTime).
  */
 const REDIAL_AFTER_MS = 60_000;
 
-/** State shared by all connections of one run. */
+/** State shared by all SSH connections of one lvsctl command. */
 interface Transport {
   readonly keys: HostKeyVerifier;
   /** The private keys. The keyring is created when a key is first needed. */
@@ -160,8 +161,8 @@ async function dial(host: HostConnection, limits: WaitLimits, jumpSession: Sessi
           stream: await (jumpSession ? dialViaJumpHost(jumpSession, host, limits) : dialTcp(host, limits)),
           stderr: () => '',
         };
-  // Ignore errors until the real listener is attached. Later code still detects a failure, because the stream is then
-  // destroyed.
+  // Add an empty error handler, so that an early error does not crash the process. The SSH session still notices the
+  // failure later, because the error destroys the stream.
   dialled.stream.on('error', () => {});
   return dialled;
 }

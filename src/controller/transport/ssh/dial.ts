@@ -111,8 +111,8 @@ export function dialProxy(command: string): DialResult {
   for (const side of [stdin, stdout]) side.on('error', () => {});
   child.on('error', (error) => stream.destroy(error));
   child.on('close', end);
-  // Close the stream when the output ends. Otherwise ssh2 would stop sending keepalives and keep waiting for the stream
-  // to close.
+  // Destroy the stream when the ProxyCommand's stdout ends. Otherwise the ssh2 library would hang: at the end of the
+  // data, it stops its keepalives and waits for a `close` event.
   stream.once('end', () => stream.destroy());
   return { stream, stderr: () => stderrTail };
 }

@@ -22,7 +22,8 @@ const DOAS_PASSWORD_SCRIPT = [
   'script -V >/dev/null 2>&1 || eval "exec doas -n -- $1";',
   'unset word; printf %s "$0" >&2; IFS= read -r word || exit;',
   'exec 3<&0 4>&1 5>&2;',
-  // Descriptor 6 receives the exit status. Descriptor 7 is the terminal input, a pipe opened for reading and writing.
+  // File descriptor 6 carries the exit status of script(1) out of the pipeline. File descriptor 7 is a pipe to the
+  // stdin of script(1), through which the password is sent to doas.
   'exit "$(: | { exec 6>&1 7<>/proc/self/fd/0;',
   '{ SHELL=/bin/sh script -qec "doas -- $2 $1 <&3 >&4 2>&5; exit" /dev/null <&7; echo $? >&6; } |',
   '{ dd bs=1 count=1; printf "%s\\n" "$word" >&7; cat; } >/dev/null 2>&1; })"',

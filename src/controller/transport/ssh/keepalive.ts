@@ -3,8 +3,8 @@ import type { Duplex } from 'node:stream';
 
 export const KEEPALIVE_INTERVAL_MS = 5_000;
 /**
- * The connection is dropped after this many keepalive intervals without data, which is 25 to 30 s. Intervals are
- * counted instead of elapsed time, so that suspending a laptop does not drop the connection.
+ * The number of keepalive intervals (5 s each) that may pass without data before the connection is dropped. Counting
+ * timer ticks instead of elapsed time means that the time during which a laptop is suspended does not count.
  */
 const MAX_MISSED_KEEPALIVES = 5;
 

@@ -29,9 +29,8 @@ export interface LaunchedProgram {
   /** Returns the most recent stderr output. */
   readonly stderr: () => string;
   /**
-   * Returns the stderr output received so far. Call this function when subscribing to stderr, so that early output is
-   * not lost. Stdout and stderr are not synchronized, so stderr output may arrive before the marker on stdout that
-   * announces the program's start.
+   * Returns the stderr output that has arrived so far. Call it when attaching a stderr handler. The program may have
+   * written to stderr before lvsctl saw on stdout that it had started, and that output would otherwise be lost.
    */
   readonly takeEarlyStderr: () => Buffer;
 }
@@ -148,8 +147,9 @@ function createStartFailure(session: Session, exitCode: number | null, stderr: s
 }
 
 /**
- * Waits for the channel's `close` event, which also carries the exit status. The `exit` event can be missed: it may
- * arrive in the same packet as the start confirmation, before a listener is attached.
+ * Waits until the remote program has exited. Uses the SSH channel's `close` event, which also carries the exit status.
+ * The `exit` event is unreliable: it can arrive together with sshd's reply to the exec request, before an event handler
+ * is attached.
  */
 function waitForExit(channel: Channel, session: Session): Promise<ProgramExit> {
   return new Promise((resolve) => {

@@ -1,4 +1,4 @@
-/** Builds the connection settings for the local machine, which needs no login. */
+/** Builds the connection settings for the computer on which lvsctl runs. No SSH login is needed there. */
 import type { HostConnection } from './connection.ts';
 
 interface LocalHostSettings {

@@ -1,4 +1,7 @@
-/** A session for the local machine, which starts programs directly instead of over SSH. */
+/**
+ * Implements the Session interface for the computer on which lvsctl runs. Programs are started as child processes
+ * instead of over SSH.
+ */
 import { spawn } from 'node:child_process';
 import { createChildChannel } from './child-process-channel.ts';
 import type { HostConnection } from './connection.ts';

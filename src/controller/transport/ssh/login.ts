@@ -26,7 +26,10 @@ export interface UnusableKey {
 export type AskPassphrase = (file: string) => Promise<string | null>;
 
 export interface Keyring {
-  /** Returns the private key, or undefined if the file does not exist. Each file is read once per run. */
+  /**
+   * Returns the private key, or undefined if the file does not exist. The result is cached, so each file is read only
+   * once.
+   */
   load(file: string): Promise<ParsedKey | UnusableKey | undefined>;
 }
 

@@ -85,9 +85,9 @@ function resolve(settings: HostSettings, environment: SshEnvironment, depth: num
 type KeywordLookup = (name: string) => string | undefined;
 
 /**
- * Returns true if a private key has a certificate next to its file (`KEY-cert.pub`). Only ssh(1) can use such a
- * certificate. Always returns false if a password is set, or if the host is a jump host that is reached with the ssh2
- * library.
+ * Whether the login should use an SSH certificate (`KEY-cert.pub` next to a private key). Certificates require ssh(1),
+ * because the ssh2 library does not support them. Returns false if a password is set or if the host is a jump host
+ * (`depth` above 0).
  */
 function hasUsableCertificate(
   { identities, password }: ReturnType<typeof resolveLogin>,
@@ -151,8 +151,9 @@ function resolveProxy(
 }
 
 /**
- * Resolves the settings of the jump hosts. A jump host inherits the key and known_hosts settings that are set
- * explicitly for the target host, unless ssh_config sets them for the jump host.
+ * Resolves the connection settings of the jump hosts. A jump host inherits the target host's explicit identity file,
+ * known_hosts files and host key policy. Settings in ssh_config for the jump host take precedence over the inherited
+ * ones.
  */
 function resolveJumpHosts(
   jump: string | null,

@@ -1,6 +1,7 @@
 /**
- * Manages the root shell that stays open for the lifetime of a connection. The shell runs scripts one at a time. Each
- * script has its own random nonce, which identifies its marker lines in the output.
+ * Manages a root shell on the remote host that stays open as long as the SSH connection. The shell runs scripts one at
+ * a time and prints marker lines to delimit their output. The markers contain a random value, so ordinary output cannot
+ * be mistaken for a marker.
  */
 import { randomBytes } from 'node:crypto';
 import { PRELUDE } from '../shell/prelude.ts';

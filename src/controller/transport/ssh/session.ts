@@ -20,8 +20,8 @@ export interface Session {
   /** The reason why the connection was lost, or undefined while it is open. */
   readonly lost: ConnectionFailure | undefined;
   /**
-   * Registers a listener that is called once if the connection is lost. The listener is not called after `end` was
-   * called.
+   * Registers a callback that is called once if the connection is lost. Closing the connection with `end` does not
+   * trigger the callback.
    */
   onLost(listener: (failure: ConnectionFailure) => void): () => void;
   end(): Promise<void>;
@@ -202,8 +202,8 @@ function createSession(client: Client, host: HostConnection, stream: Duplex): Se
 const PROXY_FLUSH_MS = 5;
 
 /**
- * Sends the disconnect message and waits until the message is flushed. Does not wait for the host's reply, which would
- * take 25 ms.
+ * Sends the SSH disconnect message and waits until it has been written to the stream. To save about 25 ms, the function
+ * does not wait for the remote host to close its side.
  */
 function disconnect(client: Client, stream: Duplex): Promise<void> {
   return new Promise((resolve) => {

@@ -37,7 +37,8 @@ export function parseSshConfig(text: string): SshConfigFiles {
 
 /**
  * Reads an ssh_config file and replaces its Include directives with the included text. A missing file is treated as
- * empty. Lines after an Include still belong to the Host or Match block that contains the Include.
+ * empty. The enclosing Host or Match line is repeated after the included text, because that text may have started a
+ * different block.
  */
 function readWithIncludes(file: string, folder: string, home: string, depth: number): string {
   let text: string;

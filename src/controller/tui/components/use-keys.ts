@@ -35,8 +35,8 @@ const SINGLE_BYTE_KEYS: readonly Key[] = ['enter', 'tab', 'backspace'];
 
 export function toKeyNames(input: string, key: InkKey): Key[] {
   const named = NAMED_KEYS.find(([name]) => key[name]);
-  // Report Alt plus a key as two keys: Esc and that key. A terminal sends the same bytes for both inputs, and the UI
-  // does not use Alt. Arrow keys are excluded, because Alt plus an arrow key has its own escape sequence.
+  // Report Alt+key as two key presses: Esc, then the key. A terminal sends the same bytes for Alt+key as for a quickly
+  // typed Esc and key, and the UI has no Alt shortcuts. Alt+arrow is not split, because it has its own escape sequence.
   if (named !== undefined) return key.meta && SINGLE_BYTE_KEYS.includes(named[1]) ? ['escape', named[1]] : [named[1]];
   if (key.ctrl) return [`ctrl-${input}`];
   const typed = [...input].map((character) => CHARACTERS[character] ?? character);

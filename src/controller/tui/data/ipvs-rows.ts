@@ -1,7 +1,8 @@
 /**
- * Builds the IPVS table rows of `lvsctl top`. The counters come from the director that serves each service, from one
- * chosen director, or from all directors side by side. Counters of different directors are never summed, because
- * synchronized connections appear on both directors and would be counted twice. Does no I/O.
+ * Builds the IPVS table rows of `lvsctl top`. By default, a row shows the counters of the director that serves the
+ * service. The operator can instead choose one director, or all directors side by side. Counters are never summed
+ * across directors, because IPVS connection sync copies connections between them, so a connection would be counted
+ * twice. Does no I/O.
  */
 import type { DestinationState, ServiceState } from '../../../model/status/agent-state.ts';
 import { getStaleAge, type LiveCluster, type LiveDirector } from './live-cluster.ts';
@@ -54,7 +55,7 @@ export interface DestinationRow {
   readonly service: string;
   readonly shown: DirectorService;
   readonly destination: DestinationState;
-  /** The index of this destination in the service's destination list on the displayed director (`shown`). */
+  /** The position of this row's realserver in `shown.service.destinations`. */
   readonly index: number;
   readonly all: readonly (DirectorService | undefined)[];
 }
@@ -73,8 +74,8 @@ interface RowSource {
 }
 
 /**
- * Returns the table rows: each service followed by its destinations. Each row is only one small object, because 10,000
- * rows may be built every second.
+ * Returns the table rows: each service followed by its realservers. A row only refers to the existing data and holds no
+ * formatted text, because 10,000 rows may be rebuilt every second.
  */
 export function buildTableRows({ cluster, perspective, nowMs, everyMs }: RowSource): TableRow[] {
   const { directors } = cluster;
@@ -105,9 +106,9 @@ function indexServices(director: LiveDirector, isStale: boolean): Map<string, Di
 }
 
 /**
- * Creates a function that returns the director that currently serves a service. Normally this is the MASTER of the
- * service's VIP. For a firewall mark service, it is the director that is MASTER of the most VRRP instances. A MASTER
- * with stale data is still returned until another director reports that it has become MASTER.
+ * Returns a lookup function that finds the director that currently serves a service. Normally this is the MASTER of the
+ * service's VIP. A firewall mark service has no VIP in the IPVS table, so the director with the most MASTER instances
+ * is used. A MASTER whose status report is overdue still counts until another director reports that it is MASTER.
  */
 function createServingLookup(
   directors: readonly LiveDirector[],
@@ -126,8 +127,8 @@ function createServingLookup(
 }
 
 /**
- * Finds the destination with the same address and port as the row in `entry`, which is the same service on another
- * director.
+ * Finds the row's realserver in another director's IPVS table, by address and port.
+ * @param entry - the row's service as that other director reports it
  */
 export function findDestination(entry: DirectorService | undefined, row: DestinationRow): DestinationState | undefined {
   const { address, port } = row.destination;

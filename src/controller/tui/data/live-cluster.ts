@@ -112,8 +112,8 @@ export function getStaleAge(
 }
 
 /**
- * Converts the live cluster data to the per-director objects that `lvsctl status` uses. If a director's data is stale,
- * its object has no state.
+ * Converts the live data of `lvsctl top` to the input format of the `lvsctl status` code: one object per director. If a
+ * director's status report is overdue, `state` is null.
  */
 export function toDirectorViews({ directors }: LiveCluster, nowMs: number, everyMs: number): DirectorView[] {
   return directors.map((liveDirector) => {

@@ -1,4 +1,4 @@
-/** Derives each host's progress from the run log. Does no I/O. */
+/** Derives each host's progress from the events that a command such as `lvsctl apply` has logged. Does no I/O. */
 import type { RunEvent, RunRecord } from '../../output/run-log.ts';
 import type { Cell } from '../layout/filtered-sorted-table.ts';
 import type { Symbols } from '../layout/theme.ts';
@@ -21,8 +21,8 @@ export function getLatestHostActivity(events: readonly RunEvent[]): HostActivity
 }
 
 /**
- * Returns the table cell that shows a host's status in a run.
- * @param isRunning - whether the run is still active. If the run ended while the host was busy, the host is shown as
+ * Returns the table cell that shows a host's status during a command such as `lvsctl apply`.
+ * @param isRunning - whether the command is still running. If it has exited, a host that did not finish is shown as
  * aborted.
  */
 export function getHostStateCell(finish: string | null, isRunning: boolean, symbols: Symbols): Omit<Cell, 'span'> {

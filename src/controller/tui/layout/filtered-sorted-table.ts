@@ -37,13 +37,13 @@ export interface TableDefinition<Row> {
    */
   readonly isChild?: (row: Row) => boolean;
   /**
-   * Whether parent rows show the totals of their children. If true, a filter on one column is not matched against the
-   * cells of parent rows.
+   * Whether a parent row shows the sums of its child rows, as a service does for its realservers. If true, a column
+   * filter such as `weight:0` tests only the child rows and ignores the sums.
    */
   readonly hasTotals?: boolean;
   /**
-   * Returns a text that replaces the first columns of a row, and the number of columns that the text spans. Returns
-   * null for a row without such a text.
+   * Returns a label that spans the first columns of a row, like a merged cell, together with the number of columns.
+   * Returns null if the row has only ordinary cells.
    */
   readonly title?: (row: Row) => { readonly text: string; readonly columns: number } | null;
   /** A line of text that is shown above the column titles. */

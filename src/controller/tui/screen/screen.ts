@@ -71,8 +71,8 @@ function renderBody(model: Model, width: number, room: number): Pick<Screen, 'bo
 }
 
 /**
- * Renders the additional information that a view shows below its table. This information gets the lines that the table
- * does not need. If the table is long, the information gets a third of the available height.
+ * Renders the extra lines about the selected row that appear below the table. They may use all the height that the
+ * table leaves free, and always at least a third of the available height.
  */
 function renderAnnex(model: Model, width: number, room: number): string[] {
   const { ui, theme } = model;

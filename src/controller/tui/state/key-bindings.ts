@@ -189,8 +189,8 @@ function setRefreshInterval(everyMs: number | undefined): KeyResult[] {
 }
 
 /**
- * Selects the next or previous column for sorting. The cycle has one extra position before the first column. In that
- * position, the rows appear in the same order as in the topology.
+ * Sorts the table by the next or previous column. Moving past the first or last column turns sorting off, so the rows
+ * appear in the order of the topology file.
  */
 function cycleSortColumn(model: Model, by: 1 | -1): KeyResult[] {
   const titles = [null, ...getListing(model).columns.map(({ title }) => title)];

@@ -66,8 +66,8 @@ function isSameList(a: Model, b: Model): boolean {
 }
 
 /**
- * Returns the current index of the selected row. If that row no longer exists, the row that now has the same index is
- * selected.
+ * Returns the current index of the selected row, which is looked up by its key. If the row has disappeared, returns its
+ * former index, limited to the last row.
  */
 export function getSelectedIndex({ ui }: Model, { count, keyAt }: Listing): number {
   const selection = ui.selections[ui.place.view];

@@ -65,8 +65,8 @@ export function createDrainDialog(
 }
 
 /**
- * Creates the dialog for changing the weight of realservers. A change to weight 0 is executed as a drain, so that the
- * safety checks for drains apply.
+ * Creates the dialog for changing the weight of realservers. Weight 0 is treated as a drain, so it gets the same safety
+ * checks, such as the check that the service keeps its quorum.
  */
 export function createWeightDialog(
   cluster: LiveCluster,

@@ -8,8 +8,8 @@ import type { Model } from './model.ts';
 import { type Action, reduce } from './ui-state.ts';
 
 /**
- * The delay before updates are drawn on the screen, in milliseconds. The delay grows with the time that drawing takes,
- * so that drawing uses at most 1/20 of a CPU.
+ * The delay before updates are drawn on the screen. It is `share` times the time that drawing takes, which limits
+ * drawing to about 1/20 of a CPU. `least` and `most` are the bounds of the delay, in milliseconds.
  */
 const REPAINT_DELAY = { least: 100, most: 1_000, share: 20 } as const;
 

@@ -1,6 +1,6 @@
 /**
- * View 7 of `lvsctl top`: the progress of `lvsctl apply`, `lvsctl maintain`, `lvsctl play` and similar commands that
- * run on this machine. The progress is shown for each target host.
+ * View 7 of `lvsctl top`: the progress, per target host, of commands such as `lvsctl apply`, `lvsctl maintain` and
+ * `lvsctl play`. Only commands that were started on the same computer as `lvsctl top` are shown.
  */
 
 import { getHostStateCell, getLatestHostActivity, type HostActivity, type KnownRun } from '../data/run-progress.ts';

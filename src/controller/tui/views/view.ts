@@ -26,7 +26,10 @@ export interface ViewContext {
   readonly symbols: Symbols;
 }
 
-/** Describes a row: the objects that operations act on, and the content of the details pane. */
+/**
+ * Identifies the service, realserver, VRRP instance and director of a table row, for actions such as a drain. Also
+ * holds the text for the row's details pane.
+ */
 export interface RowDetails {
   readonly service: string | null;
   readonly realserver: string | null;

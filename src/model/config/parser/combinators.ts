@@ -20,8 +20,8 @@ export interface ValueParser<out T> {
   readonly expected: string;
   readonly json: Json;
   /**
-   * The parsers of the nested values. In each entry, `step` is a mapping key, `*` for a user-defined name, or '' for
-   * list items.
+   * The parsers of the values nested in this YAML value. `step` is the part that a nested value adds to the key path:
+   * its key, `*` for any user-defined key, or '' for a list item.
    */
   readonly children: readonly {
     readonly step: string;

@@ -1,4 +1,4 @@
-/** Parsers for addresses, listeners, VIPs, firewall marks and netmasks. */
+/** Parsers for IP addresses, `listen` entries (VIP, port and protocol), VIPs, firewall marks and netmasks. */
 import { type Address, getFamily, getHostPrefix, parseAddress } from '../../address.ts';
 import type { Listener, Protocol } from '../listener.ts';
 import type { VipConfig } from '../vrrp-instance.ts';

@@ -6,8 +6,9 @@ import { type Json, reportMismatch, type ValueParser } from './combinators.ts';
 import { createNodeError, describeNode, type Raw, type RawScalar } from './yaml-node-tree.ts';
 
 /**
- * Creates a parser for a scalar. `read` returns the parsed value on success. On failure it returns undefined to get a
- * generic error message, or `{ because }` to supply a specific one.
+ * Creates a parser for a YAML scalar.
+ * @param read - converts the scalar. To reject it, return undefined for a generic error message, or `{ because: reason
+ * }` for a specific one.
  */
 export function scalar<T>(
   expected: string,

@@ -34,8 +34,8 @@ export type Raw = RawScalar | RawMap | RawList;
 export type PathStep = string | number;
 
 /**
- * Returns the node at the key path `steps`. If that node does not exist, returns its deepest existing ancestor. Index 0
- * of a scalar selects the scalar itself, because `listen: X` means `listen: [X]`.
+ * Returns the YAML node at the key path `steps`, or its closest ancestor if the node does not exist. For example, the
+ * path `listen[0]` returns the node of `listen` if the user wrote a single value instead of a list.
  */
 export function findClosestNode(root: Raw, steps: readonly PathStep[]): Raw {
   let node = root;

@@ -10,9 +10,9 @@ const FIRST_AUTO_MARK = 0x4c000001;
 const AUTO_MARK_COUNT = 0x40000;
 
 /**
- * Returns the mark of each service, keyed by service name. An automatic mark is a hash of the service name (FNV-1a),
- * and is incremented if it is already in use. Adding a service therefore does not change the marks of the other
- * services.
+ * Returns the firewall mark of each service, keyed by service name. For `fwmark: auto`, the mark is derived from a hash
+ * of the service name (FNV-1a). If that mark is taken, the next free one is used. Unlike sequential numbering, this
+ * normally keeps existing marks unchanged when a service is added.
  */
 export function assignMarks(rawTopology: RawTopology): ReadonlyMap<string, number> {
   const marks = new Map<string, number>();

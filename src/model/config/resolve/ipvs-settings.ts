@@ -33,20 +33,20 @@ function selectSyncFamily({ sync, directors }: RawTopology): Family {
 }
 
 /**
- * The socket buffer size for the kernel's sync daemon. The daemon runs at normal CPU priority, and the kernel's default
- * buffer holds only 277 messages. With the default buffer, a busy BACKUP therefore loses messages and treats closed
- * connections as open, which delays drains.
+ * The socket buffer size for the kernel's IPVS connection sync daemon. The default buffer holds only 277 messages, and
+ * overflows on a busy BACKUP because the daemon runs at normal CPU priority. The BACKUP then misses that connections
+ * have closed. A drain waits for the connection count to reach 0, so it would take longer.
  */
 const SYNC_SOCKET_BYTES = 4 * 1024 * 1024;
 
 /**
- * Returns the default IPVS sysctls (Documentation/networking/ipvs-sysctl.rst). Two of them override kernel defaults
- * that interfere with drains:
- * - With conn_reuse_mode 1, DR and TUN send new connections that reuse a source port to a drained realserver.
- * - With expire_quiescent_template 0, persistent clients stay on a drained realserver.
+ * Returns the default IPVS sysctls (Documentation/networking/ipvs-sysctl.rst). Two of them differ from the kernel's
+ * defaults, so that a drained realserver (weight 0) gets no new connections:
+ * - conn_reuse_mode is 3. With the default of 1, a new DR or TUN connection that reuses a source port can still go to
+ * the drained realserver.
+ * - expire_quiescent_template is 1. With the default of 0, persistent clients stay on the drained realserver.
  *
- * The three sysctls with value 0 have the kernel's defaults. They are set explicitly in case other software has changed
- * them.
+ * The sysctls with value 0 equal the kernel's defaults. They are set in case other software has changed them.
  */
 function getDefaultSysctls(rawTopology: RawTopology): Readonly<Record<string, string>> {
   const hasDrOrTun = rawTopology.services.some(([, service]) => service.mode !== 'nat');

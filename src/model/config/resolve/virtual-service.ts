@@ -24,9 +24,9 @@ interface Lookups {
 }
 
 /**
- * The default fail-open threshold for a service without a sorry server. If this fraction of the realservers fails at
- * once, the service keeps sending traffic to them. With a sorry server, fail-open is off by default, because the sorry
- * server can serve the clients.
+ * The default fail-open threshold. If this fraction of the realservers fails at once, the health check itself is
+ * probably broken, so they keep receiving traffic. This default applies only to services without a sorry server. With a
+ * sorry server, fail-open is off by default.
  */
 const DEFAULT_FAIL_OPEN_SHARE = 0.8;
 
@@ -81,10 +81,10 @@ function resolveService(name: string, raw: RawService, mark: number | null, look
 }
 
 /**
- * Returns the default action for a failed realserver. This is normally `quiesce` (set weight 0). It is `remove` in the
- * two cases in which weight 0 would harm clients:
- * - The dh scheduler refuses the clients of a realserver with weight 0.
- * - With `drain.persistent: wait`, persistent clients stay on the failed realserver.
+ * Returns the default action for a realserver that fails its health check. This is normally `quiesce` (set weight 0).
+ * It is `remove` (delete the realserver from IPVS) if clients could not connect with weight 0:
+ * - The dh scheduler refuses clients that hash to a realserver with weight 0.
+ * - With `drain.persistent: wait`, persistent clients would still be sent to the failed realserver.
  */
 function getDefaultFailAction(service: RawService): ServiceConfig['onFail']['action'] {
   return service.scheduler.name === 'dh' || waitsForPersistentClients(service) ? 'remove' : 'quiesce';
@@ -164,8 +164,8 @@ function resolveDestinations(raw: RawService, mark: number | null, lookups: Look
 }
 
 /**
- * Returns the port to probe in a firewall mark service, whose realservers have no port. If all listeners have the same
- * port, probes use that port.
+ * Returns the default health check port of a firewall mark service, whose realservers have no port of their own. It is
+ * the port that all `listen` entries share. Returns null if the ports differ or are 0, or if the service has no mark.
  */
 function getMarkProbePort({ listen }: RawService, mark: number | null): number | null {
   const [port, ...others] = new Set(listen.map((listener) => listener.port));

@@ -3,8 +3,8 @@ import { getFamily, isLinkLocal } from '../../address.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
 /**
- * Checks that all listeners of a service have the same address family. An IPVS service has only one family, and the
- * realservers and checks of the service must match that family.
+ * Checks that the VIPs of a service are either all IPv4 or all IPv6. An IPVS service has only one address family, which
+ * its realservers and health checks must also use.
  */
 function checkServiceFamily({ config, report }: RuleContext): void {
   for (const { name, listen, mark } of config.services) {

@@ -1,10 +1,10 @@
 /**
- * Simulates the VRRP election of an instance or sync group when trackers fail.
+ * Simulates the VRRP election of an instance or sync group when trackers (monitored scripts, interfaces, files or
+ * services) fail.
  *
- * A positive weight is added only while the tracker is up, and a negative weight only while the tracker is down. A
- * failed tracker thus always lowers the priority by the absolute value of its weight. The simulation therefore does not
- * need to try every combination of trackers. It only finds the possible sums of their weights, and there are at most
- * 254 such sums.
+ * A failed tracker always lowers the priority by the absolute value of its weight: either a positive weight is no
+ * longer added, or a negative weight starts to apply. Only the total loss matters for the election. The simulation
+ * therefore tries each possible total, of which there are at most 254, instead of every combination of trackers.
  */
 import { addTrackerWeights, clampPriority, OWNER_PRIORITY } from '../vrrp-priority.ts';
 
@@ -19,13 +19,13 @@ export interface Election {
   readonly master: Candidate;
   readonly challenger: Candidate;
   /**
-   * The index of the sync group member with the largest `margin`. The group fails over only if this member would fail
-   * over.
+   * The index of the VRRP instance that decides the election for its sync group. This is the instance in which the
+   * MASTER has the largest priority lead, because the group fails over only after that lead is lost too.
    */
   readonly member: number;
   /**
-   * How much priority the MASTER can lose without falling below the challenger, which is the healthy director that
-   * would take over first. Infinity if the MASTER can never fall below the challenger.
+   * How many priority points the MASTER can lose before its priority is lower than that of the best BACKUP
+   * (`challenger`). Infinity if that can never happen.
    */
   readonly margin: number;
 }
@@ -80,8 +80,8 @@ export function isTiedByClamping({ master, challenger, member }: Election, track
     ({ priorities }) => (priorities[member] ?? 0) + bonus,
   ) as [number, number];
   if (master.priorities[member] === OWNER_PRIORITY) return false;
-  // The second condition covers the case in which the challenger reaches exactly 254 and the MASTER's higher priority
-  // is limited to 254.
+  // Priorities are capped at 254. The two directors tie if the BACKUP's sum exceeds the cap, or if their sums differ
+  // but are equal after capping (for example 260 and 254).
   return (
     challengerSum > clampPriority(challengerSum) ||
     (masterSum !== challengerSum && clampPriority(masterSum) === clampPriority(challengerSum))
@@ -89,17 +89,19 @@ export function isTiedByClamping({ master, challenger, member }: Election, track
 }
 
 /**
- * Finds a set of other trackers whose failure causes a failover only if the tracker `candidate` also fails. The set may
- * be empty.
- * @returns undefined if there is no such set, so that the failure of `candidate` never decides a failover
+ * Checks whether the failure of the tracker `candidate` can ever decide a failover. Searches for other trackers whose
+ * failures stay within the MASTER's priority lead (`margin`), but exceed it when `candidate` fails too.
+ * @returns those other trackers, an empty list if `candidate` alone is enough, or undefined if `candidate` never
+ * decides a failover
  */
 export function findFailoverCombination<T extends Weight>(
   candidate: T,
   others: readonly T[],
   margin: number,
 ): T[] | undefined {
-  // Maps each possible sum of weights to the tracker that first produced it, and to the sum without that tracker. Each
-  // tracker is added only to sums of earlier trackers, so no tracker is counted twice.
+  // Solve the subset sum problem for the tracker weights. Each key is a total priority loss that some set of failed
+  // trackers can cause. Its value holds the last tracker of that set and the total before it, so that the set can be
+  // reconstructed. The inner loop iterates over a copy of the keys, so no tracker is counted twice.
   const reachableSums = new Map<number, { readonly before: number; readonly tracker: T } | null>([[0, null]]);
   for (const tracker of others) {
     for (const before of [...reachableSums.keys()]) {

@@ -1,4 +1,7 @@
-/** Validation rules for listeners and firewall marks. Each listener and each mark may belong to only one service. */
+/**
+ * Validation rules for `listen` entries (VIP, port and protocol) and firewall marks. No two services may use the same
+ * entry or the same mark.
+ */
 import { formatEndpoint, getFamily } from '../../address.ts';
 import type { Listener } from '../listener.ts';
 import { isProbeMark } from '../resolve/firewall-marks.ts';

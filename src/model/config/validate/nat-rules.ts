@@ -60,8 +60,9 @@ function checkReturnPath(
 }
 
 /**
- * Whether the service's VIP (`outside`) and the realservers' gateway address (`via`) are always on the same director.
- * For a static VIP, an own address of the same director also meets this condition.
+ * Whether the service's VIP (`outside`) and the realservers' gateway address (`via`) are always on the same director,
+ * as NAT requires. With VRRP, both must be in the same instance or sync group. If the VIP is fixed to one director, the
+ * gateway must be a fixed address of that director too.
  */
 function staysOnSameDirector(
   config: Config,
@@ -101,9 +102,10 @@ function checkNatSorryServer({ config, report }: RuleContext): void {
 }
 
 /**
- * Reports SCTP services in NAT mode. On the realserver, SCTP looks up the route before it chooses a source address
- * (net/sctp/protocol.c, sctp_v4_get_dst). The policy routing rule for packets from the RIP therefore does not match,
- * and replies bypass the director. In tests, the client then aborts the connection.
+ * Rejects SCTP services in NAT mode, because their replies bypass the director. Realservers route replies to the
+ * director with a policy routing rule that matches the source address. SCTP looks up the route before it chooses a
+ * source address (net/sctp/protocol.c, sctp_v4_get_dst), so the rule does not match. In tests, the client then aborts
+ * the connection.
  */
 function checkSctpWithNat({ config, report }: RuleContext): void {
   for (const { name, mode, listen } of config.services) {

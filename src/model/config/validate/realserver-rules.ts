@@ -9,8 +9,9 @@ import { findDnsExpectProblem, findTargetProblem } from './health-check-option-r
 import type { Rule, RuleContext } from './rule.ts';
 
 /**
- * Returns the key path of the last entry in the service's `realservers` that names the realserver, directly or through
- * a group. If there is no such entry, returns the key path of the service.
+ * Returns the place in the topology file, as a key path, at which to report a problem with a realserver of a service.
+ * This is the last entry under `realservers` that includes the realserver, by name or through a group. If there is no
+ * such entry, it is the service itself.
  */
 export function findRealserverEntryPath(
   { rawTopology }: RuleContext,
@@ -46,8 +47,8 @@ function checkDestinations(context: RuleContext): void {
 }
 
 /**
- * Reports a realserver port that differs from the listener's port in DR or TUN mode. These modes forward the packet
- * unchanged, so they cannot translate the port.
+ * Reports a realserver port that differs from the service's port on the VIP in DR or TUN mode. These modes forward the
+ * packet unchanged, so they cannot translate the port.
  */
 function checkDestinationPort(
   { name, mode, mark, listen }: ServiceConfig,
@@ -71,7 +72,7 @@ function checkDestinationFamily(
   { name: realserver, address }: DestinationConfig,
   context: RuleContext,
 ): void {
-  // Skip a service whose listeners mix IPv4 and IPv6, because another rule reports that error.
+  // Skip a service that has both IPv4 and IPv6 VIPs, because another validation rule reports that error.
   const mismatch = listen.find((listener) => getFamily(listener.address) !== getFamily(address));
   if (mismatch === undefined || new Set(listen.map((listener) => getFamily(listener.address))).size > 1) return;
   const message = `realserver ${realserver} (${address}) is not in the same address family as ${mismatch.address}`;

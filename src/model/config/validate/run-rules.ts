@@ -52,8 +52,8 @@ export function runValidationRules(context: RuleContext, earlier: EarlierFinding
 }
 
 /**
- * Returns the key paths that are invalid because of an error. If the error is a misspelled section name, the result
- * also includes the correctly spelled section.
+ * Returns the parts of the topology, as key paths, that later validation rules cannot rely on because of this error.
+ * For a misspelled section such as `servces`, the result also includes the intended section `services`.
  */
 function listInvalidPaths({ path, suggestion }: Finding): string[][] {
   const steps = path.split(/[.[]/);

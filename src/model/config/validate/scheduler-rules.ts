@@ -21,9 +21,9 @@ function checkSchedulerFlags({ rawTopology, report }: RuleContext): void {
 }
 
 /**
- * Reports hash schedulers that refuse the clients of a realserver with weight 0. In tests, sh and mh without the
- * fallback flag refuse the clients that hash to such a realserver. dh refuses all clients of a destination address that
- * hashes to such a realserver.
+ * Reports services that set a failed realserver to weight 0 (`quiesce`) although their hash scheduler would then refuse
+ * clients. In tests, sh and mh without the fallback flag refuse every client whose address hashes to that realserver.
+ * dh hashes the destination address, so it refuses all clients of the affected address.
  */
 function checkQuiesceWithoutFallback({ config, root, report }: RuleContext): void {
   for (const service of config.services) {
@@ -58,8 +58,9 @@ function checkQuiesceWithPersistence({ config, report }: RuleContext): void {
 }
 
 /**
- * Reports services in which the delay set in `on_fail.after` has no effect or harms clients. During this delay, the
- * failed realserver has weight 0, which causes the same problems as the `quiesce` action.
+ * Validates `on_fail.after`, the time that a failed realserver stays in IPVS with weight 0 before it is removed. The
+ * setting has no effect with `action: quiesce`, which never removes the realserver. It is also reported if clients
+ * would be refused or sent to the failed realserver during that time.
  */
 function checkRemovalDelay({ config, report }: RuleContext): void {
   for (const service of config.services) {

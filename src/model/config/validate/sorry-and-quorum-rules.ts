@@ -42,8 +42,8 @@ function checkSorryServers(context: RuleContext): void {
 type SorryHost = Extract<ServiceConfig['sorry'], { kind: 'host' }>;
 
 /**
- * Reports health checks of the sorry server that have no port to probe. A check without its own port uses the port of
- * the sorry server or of the listeners, so at least one of these ports must be set.
+ * Reports health checks of the sorry server that have no port to connect to. The port can come from the check, from the
+ * sorry server or from the service's `listen` entries. At least one of these must specify a non-zero port.
  */
 function checkSorryCheckPorts(
   { name, listen }: ServiceConfig,

@@ -70,8 +70,9 @@ function checkTrackerWeights({ config, report }: RuleContext): void {
   for (const unit of listFailoverUnits(config)) {
     const { candidates, trackers, members } = unit;
     const [preferred] = candidates;
-    // Skip the cases that cannot be simulated. If lvsctl does not manage the peers, their priorities are unknown. If
-    // the members of a sync group have different directors, another rule reports that error.
+    // Skip elections that cannot be simulated. The priorities of VRRP peers that lvsctl does not manage, such as
+    // keepalived hosts, are unknown. A sync group whose instances run on different directors is invalid, and another
+    // validation rule reports it.
     if (preferred === undefined || members.some(hasOnlyUnmanagedPeers) || !haveSameDirectors(members)) continue;
     if (candidates.length === 1) {
       for (const { label, steps } of trackers) {

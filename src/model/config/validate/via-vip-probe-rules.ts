@@ -55,8 +55,9 @@ function listSorryChecks({ name, sorry }: ServiceConfig): LocatedServerCheck[] {
 }
 
 /**
- * Returns a problem if a health check uses a firewall mark that is reserved for the agent or belongs to a service. IPVS
- * would intercept a probe with such a mark.
+ * Returns a problem if the firewall mark that a health check sets on its packets is reserved (`ipvs.probe_marks`) or
+ * belongs to a service. IPVS would treat these packets as service traffic and could send them to a different
+ * realserver.
  */
 function findMarkProblem({ target: { mark } }: CheckConfig, { ipvs, services }: Config): CheckProblem | undefined {
   if (mark === null) return undefined;
@@ -132,8 +133,9 @@ function findInPathProblem(
 }
 
 /**
- * Checks that there are enough firewall marks and source ports for the health checks with `via: vip`. Each combination
- * of realserver and forwarding method needs its own mark. It also needs its own source ports on each listener.
+ * Checks that there are enough firewall marks and source ports for the health checks that go through the VIP (`via:
+ * vip`). Each combination of realserver and forwarding method needs its own mark. It also needs its own source ports
+ * for each VIP and port that is checked.
  */
 function checkProbeCapacity({ config, report }: RuleContext): void {
   const all = listInPathProbes(config.services);

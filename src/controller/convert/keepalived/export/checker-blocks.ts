@@ -92,8 +92,9 @@ export function buildCheckerBlock(
 }
 
 /**
- * lvsctl's default for `rise`, the number of successful checks that make a realserver healthy. keepalived always uses
- * 1. The export does not report this difference for checks that use the default, because the manual documents it.
+ * lvsctl's default for `rise`, the number of successful checks that make a realserver healthy. keepalived has no such
+ * setting and always uses 1. The export does not warn about checks with this default value, because the manual already
+ * documents the difference.
  */
 const DEFAULT_RISE = 2;
 

@@ -47,8 +47,8 @@ export function parseAuthHmac(statement: Statement, notes: ImportNotes): HmacSet
 }
 
 /**
- * Converts a passphrase to hex notation. Only in that notation can the topology keep keepalived's key ID. For a
- * passphrase, lvsctl would derive a key ID itself.
+ * Converts an HMAC passphrase to a key in hex notation. The topology accepts an explicit key ID only with a hex key,
+ * and the import must keep keepalived's key ID. For a passphrase, lvsctl would derive its own ID.
  */
 function toHexKey(key: string): string {
   if (/^hex:/i.test(key)) return key;

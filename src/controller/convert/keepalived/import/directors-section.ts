@@ -34,7 +34,8 @@ export function buildDirectorsSection(
       const dips = new Map<string, Set<string>>();
       const own = given.filter(({ director }) => director === name);
       const sides = routers.flatMap((router) => router.sides.filter(({ director }) => director === name));
-      // Keep the order of the instances, because VRRP uses the first director address (`dip`) by default.
+      // Add the director's addresses (`dip`) in the order of its VRRP instances. The order matters, because an instance
+      // uses the first address by default.
       for (const { instance } of sides) {
         const { interface: interfaceName, source } = instance;
         if (interfaceName === null) continue;

@@ -245,8 +245,9 @@ function findItemToRemove(problem: Problem, draft: Draft, notes: ImportNotes): I
 }
 
 /**
- * Returns the path of the whole check, tracker or service that contains the rejected key. Removing only that key would
- * change the meaning of the item.
+ * Returns the path of the topology item to remove when validation rejects a key. If the key belongs to a health check
+ * or a tracked item, that whole item is removed, because it would behave differently without the key. A rejected
+ * `listen` removes the whole service.
  */
 function getRemovalPath(path: string): string {
   const item = /^.*?\.(?:checks|track\.[a-z]+)\[\d+\](?=\.|$)/.exec(path)?.[0];

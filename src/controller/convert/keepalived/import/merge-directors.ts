@@ -42,9 +42,8 @@ export function mergeVirtualRouters(directors: readonly ImportedDirector[]): Vir
 }
 
 /**
- * Whether instances with the same VRID are on the same network. If one director uses the VRID on two interfaces, these
- * are two different virtual routers. In all other cases the interface name is ignored, because it may differ between
- * hosts.
+ * Whether two `vrrp_instance` blocks with the same VRID are on the same network. Interface names may differ between
+ * directors, so they are normally ignored. They are compared only if one director uses this VRID more than once.
  */
 function isSameSegment(
   instance: KeepalivedInstance,
@@ -134,7 +133,7 @@ export function assignRealserverNames(
   return names;
 }
 
-/** Merges the services of all files. Services with the same listeners become one. */
+/** Merges the services of all keepalived.conf files. Services with the same VIPs and ports become one. */
 export function mergeServices(
   directors: readonly ImportedDirector[],
   names: RealserverNames,

@@ -17,9 +17,9 @@ import { parseUser } from './notify-commands.ts';
 import type { Statement } from './statement-parser.ts';
 
 /**
- * Returns the handlers for the `track_*` blocks.
- * @param into receives the tracked items, grouped by their key in the topology's `track` section. Each group is written
- * as a list, so the `key` field of each Entry is ignored.
+ * Returns the handlers for the `track_interface` and `track_script` blocks.
+ * @param into receives the tracked items in two lists, under the keys `interfaces` and `scripts`. The `key` field of
+ * the items is not used.
  */
 export function createTrackHandlers(into: Map<string, Entry[]>, notes: ImportNotes): KeywordHandlers {
   const take = (kind: string) => (statement: Statement) => {

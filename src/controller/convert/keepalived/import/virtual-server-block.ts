@@ -23,7 +23,7 @@ export interface KeepalivedService {
   readonly at: Origin;
   /** A descriptive name, derived from the virtual_server_group or the port. */
   readonly name: string;
-  /** The listeners in topology syntax. Empty for a firewall mark service. */
+  /** The VIPs and ports of the service, in topology syntax. Empty for a firewall mark service. */
   readonly listen: readonly string[];
   readonly mark: number | null;
   readonly parts: readonly Entry[];

@@ -55,9 +55,9 @@ const PEERS_COMMENT =
   'DECIDE: these VRRP peers are not directors in this topology. To manage them, import their keepalived.conf too.';
 
 /**
- * Builds the `interface` entry of a VRRP instance, or omits the entry if the default is correct. The default is the
- * interface of each director's first address (`dip`). The importer takes that address from the director's first
- * instance.
+ * Builds the `interface` entry of a VRRP instance. The entry is omitted if, on every director, the instance uses the
+ * same interface as the first `vrrp_instance` in that director's file. The imported topology uses that interface by
+ * default.
  */
 function buildInterfaceEntry({ sides }: VirtualRouter, routers: readonly VirtualRouter[]): Entry[] {
   const [first] = sides;
@@ -73,8 +73,8 @@ function buildInterfaceEntry({ sides }: VirtualRouter, routers: readonly Virtual
 
 function listUnmanagedPeers({ sides }: VirtualRouter): Address[] {
   const own = new Set(sides.flatMap(({ instance }) => instance.source ?? []));
-  // If a director's file has no source address, that director's address must be one of the peers in the other
-  // director's file.
+  // Do not mistake a director for an unmanaged peer. If a director's file does not state its source address, assume
+  // that one of the unicast peers in the other file is that director.
   const unknownSourceCount = sides.filter(({ instance }) => instance.source === null).length;
   const peers = [...new Set(sides.flatMap(({ instance }) => instance.peers))].filter((peer) => !own.has(peer));
   return sides[0]?.instance.transport === 'unicast'
