@@ -55,9 +55,9 @@ const rawio = loadRawio();
 // start-up. The compiler uses megabytes of temporary memory, which malloc would otherwise keep.
 rawio.trimHeap();
 if (values['in-turn']) {
-  const twin = new Socket({ fd: 0, readable: true, writable: true });
-  await waitForActivation(twin, () => process.exit(0));
-  twin.unref();
+  const activationSocket = new Socket({ fd: 0, readable: true, writable: true });
+  await waitForActivation(activationSocket, () => process.exit(0));
+  activationSocket.unref();
 }
 const addresses = openAddresses(rawio);
 const stop = startVrrpProcess(

@@ -13,7 +13,7 @@ import { LabError } from './lab-error.ts';
 import { getCacheDir, getLabPaths, getLabsDir } from './lab-paths.ts';
 import { checkIdRanges } from './prerequisites.ts';
 import type { ProgressReporter } from './progress.ts';
-import { readRecord } from './running-lab-state-file.ts';
+import { readLabState } from './running-lab-state-file.ts';
 
 const SUITE = 'bookworm';
 /**
@@ -26,7 +26,7 @@ const MODULES = '/usr/lib/uml/modules';
 
 /** Returns the path of the image, building it if it is not cached. Concurrent callers wait for a single build. */
 export async function ensureImage(progress: ProgressReporter): Promise<string> {
-  const path = join(getCacheDir(), `${await computeRecipeHash()}.img`);
+  const path = join(getCacheDir(), `${await hashImageInputs()}.img`);
   if (await exists(path)) return path;
   await checkIdRanges();
   await mkdir(getCacheDir(), { recursive: true });
@@ -68,7 +68,7 @@ async function build(path: string, progress: ProgressReporter): Promise<void> {
 async function pruneCache(): Promise<void> {
   const names = await readdir(getCacheDir());
   const labs = await readdir(getLabsDir()).catch(() => []);
-  const records = await Promise.all(labs.map((name) => readRecord(getLabPaths(name)).catch(() => undefined)));
+  const records = await Promise.all(labs.map((name) => readLabState(getLabPaths(name)).catch(() => undefined)));
   for (const path of names.map((name) => join(getCacheDir(), name))) {
     const { atimeMs, mtimeMs } = await stat(path);
     const isOld = Date.now() - Math.max(atimeMs, mtimeMs) > 86_400_000;
@@ -77,7 +77,7 @@ async function pruneCache(): Promise<void> {
 }
 
 /** Hashes all inputs of the image: its packages and files, the Debian release, and the kernel with its modules. */
-async function computeRecipeHash(): Promise<string> {
+async function hashImageInputs(): Promise<string> {
   const kernel = await stat(KERNEL);
   const recipe = [
     SUITE,

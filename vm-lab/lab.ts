@@ -4,7 +4,7 @@ import type { Profile } from './hosts-and-addresses.ts';
 import { LabError } from './lab-error.ts';
 import { getLabPaths, type LabPaths } from './lab-paths.ts';
 import { findNamespace, type Namespace } from './namespace.ts';
-import { readRecord } from './running-lab-state-file.ts';
+import { readLabState } from './running-lab-state-file.ts';
 
 export interface Lab {
   readonly paths: LabPaths;
@@ -21,7 +21,7 @@ export interface Lab {
 export async function openLab(name?: string): Promise<Lab> {
   const paths = getLabPaths(name);
   const namespace = await findNamespace(paths);
-  const record = await readRecord(paths);
+  const record = await readLabState(paths);
   if (namespace === undefined || record === undefined) {
     const problem = namespace === undefined ? 'is not up' : 'is still starting, or its start was interrupted';
     const suffix = name === undefined ? '' : ` --name ${name}`;

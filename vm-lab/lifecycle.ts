@@ -13,7 +13,7 @@ import { closeNamespace, findNamespace, type Namespace, openNamespace, runInLab 
 import { buildNetworkScript } from './network.ts';
 import { checkPrerequisites } from './prerequisites.ts';
 import { type ProgressReporter, SILENT_PROGRESS } from './progress.ts';
-import { readRecord, writeRecord } from './running-lab-state-file.ts';
+import { readLabState, writeLabState } from './running-lab-state-file.ts';
 import { writeSeed } from './seed-disk.ts';
 import { generateKeys, writeSshFiles } from './ssh.ts';
 
@@ -52,7 +52,7 @@ export async function startLab(paths: LabPaths, options: UpOptions): Promise<voi
 export async function stopLab(paths: LabPaths): Promise<boolean> {
   const namespace = await findNamespace(paths);
   if (namespace !== undefined) await closeNamespace(namespace);
-  const record = await readRecord(paths);
+  const record = await readLabState(paths);
   await rm(paths.folder, { recursive: true, force: true });
   return namespace !== undefined || record !== undefined;
 }
@@ -63,7 +63,7 @@ async function findRunning(
 ): Promise<{ readonly namespace: Namespace; readonly image: string } | undefined> {
   const namespace = await findNamespace(paths);
   if (namespace === undefined) return undefined;
-  const record = await readRecord(paths);
+  const record = await readLabState(paths);
   const hints = [`to remove it, run: lvsctl lab down --name ${paths.name}`];
   if (record === undefined) {
     throw new LabError(`the lab ${paths.name} is still starting, or its start was interrupted`, { hints });
@@ -99,7 +99,7 @@ async function boot(paths: LabPaths, profile: Profile, bootOptions: BootOptions)
     ...seeds,
   ]);
   await bootMachines(paths, namespace, bootOptions);
-  await writeRecord(paths, { profile, image: bootOptions.disk });
+  await writeLabState(paths, { profile, image: bootOptions.disk });
 }
 
 interface BootOptions {

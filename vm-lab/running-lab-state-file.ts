@@ -6,19 +6,19 @@ import { readFile, rename, writeFile } from 'node:fs/promises';
 import { isProfile, type Profile } from './hosts-and-addresses.ts';
 import type { LabPaths } from './lab-paths.ts';
 
-export interface LabRecord {
+export interface LabState {
   readonly profile: Profile;
   /** Path of the base image of the machines' disks. */
   readonly image: string;
 }
 
-export async function writeRecord(paths: LabPaths, record: LabRecord): Promise<void> {
+export async function writeLabState(paths: LabPaths, record: LabState): Promise<void> {
   await writeFile(`${paths.upFile}.new`, `${JSON.stringify(record)}\n`);
   await rename(`${paths.upFile}.new`, paths.upFile);
 }
 
 /** Reads the lab's state file, up.json. Returns undefined if the lab is not running or is still starting. */
-export async function readRecord(paths: LabPaths): Promise<LabRecord | undefined> {
+export async function readLabState(paths: LabPaths): Promise<LabState | undefined> {
   try {
     const { profile, image } = JSON.parse(await readFile(paths.upFile, 'utf8'));
     return isProfile(profile) && typeof image === 'string' ? { profile, image } : undefined;

@@ -6,9 +6,9 @@ import { fileURLToPath } from 'node:url';
 import { CLIENT_SOURCES, CLIENT_SOURCES6 } from './hosts-and-addresses.ts';
 import type { Lab } from './lab.ts';
 import { LabError } from './lab-error.ts';
-import type { HeldPlan, HeldReport } from './load/long-lived-connections.ts';
+import type { LongLivedConnectionsPlan, LongLivedConnectionsReport } from './load/long-lived-connections.ts';
 import type { RequestsPlan, RequestsReport } from './load/requests.ts';
-import type { VisitGroup, VisitsReport } from './load/sequential-requests.ts';
+import type { RequestGroup, SequentialRequestsReport } from './load/sequential-requests.ts';
 import { buildClientPrefix } from './namespace.ts';
 
 const PROGRAM = fileURLToPath(new URL('./load/main.ts', import.meta.url));
@@ -79,13 +79,13 @@ export function startRequests(
 }
 
 /** Opens long-lived connections. Defaults: ten keep-alive connections with one request per second, and no downloads. */
-export function startHeldConnections(
+export function startLongLivedConnections(
   lab: Lab,
   url: string,
-  plan: Partial<Omit<HeldPlan, 'target'>> & SourceOptions = {},
-): Traffic<HeldReport> {
+  plan: Partial<Omit<LongLivedConnectionsPlan, 'target'>> & SourceOptions = {},
+): Traffic<LongLivedConnectionsReport> {
   const { target, rest } = splitPlan(lab, url, plan);
-  return startLoad<HeldReport>(lab, {
+  return startLoad<LongLivedConnectionsReport>(lab, {
     kind: 'held',
     target,
     connections: 10,
@@ -103,8 +103,12 @@ export function startHeldConnections(
  * Starts sending groups of requests. Within a group, the requests are sent one after another. The groups run
  * concurrently.
  */
-export function startVisits(lab: Lab, groups: readonly VisitGroup[], timeoutMs = 5_000): Traffic<VisitsReport> {
-  return startLoad<VisitsReport>(lab, { kind: 'visits', groups, timeoutMs, durationMs: 600_000 });
+export function startSequentialRequests(
+  lab: Lab,
+  groups: readonly RequestGroup[],
+  timeoutMs = 5_000,
+): Traffic<SequentialRequestsReport> {
+  return startLoad<SequentialRequestsReport>(lab, { kind: 'visits', groups, timeoutMs, durationMs: 600_000 });
 }
 
 function splitPlan<Plan extends SourceOptions>(lab: Lab, url: string, plan: Plan) {

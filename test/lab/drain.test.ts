@@ -10,7 +10,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, inject, it, onTestFin
 import { agentState } from '../../src/model/status/agent-state.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
-import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { type CommandResult, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
@@ -132,7 +132,7 @@ async function waitForMaster(): Promise<Machine> {
  */
 async function startLoad({ connections, downloads }: Load) {
   const plan = { connections, downloads, bytesASecond: BYTES_PER_SECOND, patienceMs: 20_000, freshSource: true };
-  const held = startHeldConnections(lab(), URL, plan);
+  const held = startLongLivedConnections(lab(), URL, plan);
   const requests = startRequests(lab(), URL, {
     timeoutMs: REQUEST_TIMEOUT_MS,
     intervalMs: SPACING_MS,

@@ -6,7 +6,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { runScript, tryRun } from '../../vm-lab/exec.ts';
 import { powerOff } from '../../vm-lab/faults.ts';
-import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { retryBecause } from '../retry.ts';
 import {
   apply,
@@ -91,7 +91,7 @@ describe('the agent on the MASTER', () => {
     const before = await readVrrpStates();
     const [master = 'lb1'] = await findVipOwners(lab(), VIP);
     const requests = startRequests(lab(), URL, { timeoutMs: 2000 });
-    const held = startHeldConnections(lab(), URL, { connections: 10, downloads: 2, downloadPath: '/slow' });
+    const held = startLongLivedConnections(lab(), URL, { connections: 10, downloads: 2, downloadPath: '/slow' });
     await requests.until(({ succeeded }) => succeeded > 50, 20_000);
     const pid = await findVrrpPid(lab(), master);
     await runScript(lab(), master, `kill -9 ${pid}`);

@@ -6,7 +6,7 @@ import { addDelay, addPacketLoss, cutLink, heal, powerOff, powerOn, reboot, stal
 import { getAddress, type Machine, type Network } from '../../vm-lab/hosts-and-addresses.ts';
 import { getPowerState } from '../../vm-lab/machine.ts';
 import { readLabStatus } from '../../vm-lab/status.ts';
-import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { retryBecause } from '../retry.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
@@ -120,8 +120,8 @@ it('reboots a machine cleanly', async () => {
 it('reports as cut only the held connections to the machine that was powered off', async () => {
   const options = { connections: 5, everyMs: 200, downloads: 2, patienceMs: 1500 };
   const [dying, living] = [
-    startHeldConnections(lab(), 'http://10.77.1.21/', options),
-    startHeldConnections(lab(), 'http://10.77.1.22/', options),
+    startLongLivedConnections(lab(), 'http://10.77.1.21/', options),
+    startLongLivedConnections(lab(), 'http://10.77.1.22/', options),
   ];
   for (const traffic of [dying, living]) {
     await traffic.until(({ held }) => held.length === 7 && held.every(({ received }) => received > 0), 10_000);

@@ -6,7 +6,7 @@ import { afterEach, beforeAll, describe, expect, inject, it } from 'vitest';
 import { tryRun } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
-import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { apply, findArpResponders, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
@@ -56,8 +56,8 @@ function startLoad(url: string) {
   const ports = { first: 20_000, count: PORTS };
   const requests = startRequests(lab(), url, { timeoutMs: REQUEST_TIMEOUT_MS, freshSource: true, ports });
   const held = [
-    startHeldConnections(lab(), url, { connections: 25, downloads: 10, downloadPath: '/slow', freshSource: true }),
-    startHeldConnections(lab(), url, { connections: 200, spacingMs: 40, freshSource: true }),
+    startLongLivedConnections(lab(), url, { connections: 25, downloads: 10, downloadPath: '/slow', freshSource: true }),
+    startLongLivedConnections(lab(), url, { connections: 200, spacingMs: 40, freshSource: true }),
   ];
   return {
     requests,
@@ -137,7 +137,7 @@ async function testPowerOffInDr(): Promise<void> {
   await powerOff(lab(), 'lb1');
   await expectNothingLost(await traffic.finish(5_000), ['lb2']);
   // These connections open while lb1 is off, so it has no entries for them after it boots.
-  const idle = startHeldConnections(lab(), DR.url, {
+  const idle = startLongLivedConnections(lab(), DR.url, {
     connections: 40,
     everyMs: 2_000,
     downloads: 2,
@@ -181,7 +181,7 @@ async function testRoundTripInTun(): Promise<void> {
 
 async function testLossWarningInNat(): Promise<void> {
   await waitForMaster('nat', '10.77.1.101');
-  const held = startHeldConnections(lab(), 'http://10.77.1.101:8080/', {
+  const held = startLongLivedConnections(lab(), 'http://10.77.1.101:8080/', {
     connections: 60,
     spacingMs: 100,
     freshSource: true,

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { run, tryRun } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn, reboot } from '../../vm-lab/faults.ts';
 import { getAddress6, getMacAddress, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
-import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { apply, findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
@@ -73,7 +73,7 @@ async function resolveVipMac(): Promise<string | undefined> {
 /** Starts requests, keep-alive connections and downloads to the DR service. */
 function startLoad() {
   const requests = startRequests(lab(), DR, { timeoutMs: REQUEST_TIMEOUT_MS, freshSource: true });
-  const held = startHeldConnections(lab(), DR, {
+  const held = startLongLivedConnections(lab(), DR, {
     connections: 50,
     spacingMs: 40,
     downloads: 5,
@@ -222,7 +222,7 @@ describe('IPv6 directors', () => {
   it('keep the connections of a MASTER that loses power', async () => {
     const owner = await waitForMaster();
     const held = [DR, NAT].map((url) =>
-      startHeldConnections(lab(), url, {
+      startLongLivedConnections(lab(), url, {
         connections: 20,
         everyMs: 500,
         spacingMs: 20,

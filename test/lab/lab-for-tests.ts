@@ -5,7 +5,7 @@ import { MACHINES, type Profile } from '../../vm-lab/hosts-and-addresses.ts';
 import { type Lab, openLab } from '../../vm-lab/lab.ts';
 import { getLabPaths } from '../../vm-lab/lab-paths.ts';
 import { startLab, stopLab } from '../../vm-lab/lifecycle.ts';
-import { readRecord } from '../../vm-lab/running-lab-state-file.ts';
+import { readLabState } from '../../vm-lab/running-lab-state-file.ts';
 
 /** Concurrent test runs need one lab each. Set LVSCTL_TEST_LAB to choose another name. */
 export const TEST_LAB = process.env['LVSCTL_TEST_LAB'] ?? 'test';
@@ -29,7 +29,7 @@ export function labForTests({ profile = 'default', fresh = false }: LabOptions =
     return lab;
   };
   beforeAll(async () => {
-    const record = await readRecord(place);
+    const record = await readLabState(place);
     if (fresh || (record !== undefined && record.profile !== profile)) await stopLab(place);
     await startLab(place, { profile });
     lab = await openLab(TEST_LAB);

@@ -10,7 +10,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
-import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
@@ -56,7 +56,7 @@ afterAll(() => rm(folder, { recursive: true, force: true }));
  */
 async function startLoad(keepAlives: number) {
   const requests = startRequests(lab(), URL, { timeoutMs: REQUEST_TIMEOUT_MS, freshSource: true });
-  const kept = startHeldConnections(lab(), URL, {
+  const kept = startLongLivedConnections(lab(), URL, {
     connections: keepAlives,
     everyMs: 5_000,
     patienceMs: 20_000,
@@ -69,7 +69,7 @@ async function startLoad(keepAlives: number) {
     await pause((group * DOWNLOAD.durationMs) / DOWNLOAD.groups);
     while (!isOver) {
       const plan = { connections: 0, downloads: 25, downloadPath: '/big', patienceMs: 20_000 };
-      const { held } = await startHeldConnections(lab(), URL, {
+      const { held } = await startLongLivedConnections(lab(), URL, {
         ...plan,
         durationMs: DOWNLOAD.durationMs,
         freshSource: true,

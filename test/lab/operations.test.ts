@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { statusDocument } from '../../src/model/status/status-document.ts';
-import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { listJsonFields, readFixture, readFixtureLines, readJsonFixture } from '../compatibility/released.ts';
 import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
 import { findVipOwners, lvsctl, sendRequests, sh } from './cluster-commands.ts';
@@ -91,7 +91,7 @@ it('maintains a realserver under load and returns it to service', async () => {
 });
 
 it('hands the MASTER role over without losing a request or a connection in DR', async () => {
-  const held = startHeldConnections(lab(), DR_URL, { connections: 20, freshSource: true });
+  const held = startLongLivedConnections(lab(), DR_URL, { connections: 20, freshSource: true });
   try {
     await held.until(({ held: open }) => open.length === 20, 30_000);
     // --no-wait: one stale entry can keep the command waiting for minutes (docs/failover.md), without affecting clients

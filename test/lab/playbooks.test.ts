@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
-import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
@@ -65,7 +65,7 @@ const HELD = {
 /** Runs `work` while clients send requests and hold connections, and expects that none fails. */
 async function expectNoLossDuring(kind: keyof typeof HELD, work: () => Promise<unknown>): Promise<void> {
   const requests = startRequests(lab(), URL, { timeoutMs: 5_000, intervalMs: 20, freshSource: true });
-  const held = startHeldConnections(lab(), URL, { ...HELD[kind], patienceMs: 20_000, freshSource: true });
+  const held = startLongLivedConnections(lab(), URL, { ...HELD[kind], patienceMs: 20_000, freshSource: true });
   await requests.until(({ succeeded }) => succeeded > 50, 20_000);
   await held.until((report) => report.held.length > 2, 20_000);
   await work();

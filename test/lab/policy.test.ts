@@ -5,7 +5,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { startHeldConnections } from '../../vm-lab/traffic.ts';
+import { startLongLivedConnections } from '../../vm-lab/traffic.ts';
 import { findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
@@ -70,7 +70,7 @@ describe('a local sorry server', () => {
   it('gets new connections when the quorum is lost, while existing connections to a healthy realserver continue', async () => {
     await applyWithServiceKeys('sorry: local', 'quorum: { weight: 3 }');
     const [master = 'lb1'] = await findVipOwners(lab(), VIP);
-    const traffic = startHeldConnections(lab(), URL, { connections: 12, freshSource: true });
+    const traffic = startLongLivedConnections(lab(), URL, { connections: 12, freshSource: true });
     await traffic.until(({ held }) => held.length === 12, SETTLE_TIMEOUT_MS);
     try {
       await controlNginx('stop', 'web1');

@@ -7,7 +7,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { startHeldConnections } from '../../vm-lab/traffic.ts';
+import { startLongLivedConnections } from '../../vm-lab/traffic.ts';
 import { retryBecause } from '../retry.ts';
 import { type CommandResult, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
@@ -110,7 +110,7 @@ describe('open connections survive', () => {
     ['a weight', () => expectApplied('weight: 2', 'weight: 5')],
   ])('a change to %s', async (_what, change) => {
     expect(await findVipOwners(lab(), VIP)).toEqual(['lb1']);
-    const traffic = startHeldConnections(lab(), URL, { connections: 20, downloads: 2, patienceMs: 20_000 });
+    const traffic = startLongLivedConnections(lab(), URL, { connections: 20, downloads: 2, patienceMs: 20_000 });
     try {
       await traffic.until(({ held }) => held.length === 22, 60_000);
       await traffic.until(

@@ -6,8 +6,8 @@
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
-import type { Visit, VisitGroup } from '../../vm-lab/load/sequential-requests.ts';
-import { startHeldConnections, startVisits } from '../../vm-lab/traffic.ts';
+import type { RequestGroup, RequestResult } from '../../vm-lab/load/sequential-requests.ts';
+import { startLongLivedConnections, startSequentialRequests } from '../../vm-lab/traffic.ts';
 import { dh, sh as sourceHash } from '../reference-schedulers/hashing.ts';
 import { lc, nq, sed, wlc } from '../reference-schedulers/least-connection.ts';
 import { lblc, lblcr } from '../reference-schedulers/locality.ts';
@@ -40,23 +40,25 @@ const ROUNDS = inject('soak') ? 5 : 1;
 
 let master: Machine = 'lb1';
 let table: IpvsTable = new Map();
-let visits: Readonly<Record<string, readonly Visit[]>> = {};
+let visits: Readonly<Record<string, readonly RequestResult[]>> = {};
 
 const readKernelTable = async (machine: Machine = master) =>
   parseIpvsTable(await sh(lab(), machine, 'ipvsadm -Ln --nosort'));
-const runVisits = async (...groups: readonly VisitGroup[]) => (await startVisits(lab(), groups).report).visits;
-const listResponders = (made: readonly Visit[] = []) => made.map(({ server, cause }) => server ?? cause ?? 'nothing');
+const runVisits = async (...groups: readonly RequestGroup[]) =>
+  (await startSequentialRequests(lab(), groups).report).visits;
+const listResponders = (made: readonly RequestResult[] = []) =>
+  made.map(({ server, cause }) => server ?? cause ?? 'nothing');
 
-function group(name: string, port: number, count: number, more: Partial<VisitGroup> = {}): VisitGroup {
+function group(name: string, port: number, count: number, more: Partial<RequestGroup> = {}): RequestGroup {
   return { name, protocol: 'tcp', port, from: [ONE_CLIENT], to: [VIP], count, isHeld: false, ...more };
 }
 
-const allClientsGroup = (name: string, port: number): VisitGroup =>
+const allClientsGroup = (name: string, port: number): RequestGroup =>
   group(name, port, ROUNDS * CLIENT_ADDRESSES.length, { from: CLIENT_ADDRESSES });
 const HELD = { isHeld: true } as const;
 
 /** The groups are independent of each other. */
-const GROUPS: readonly VisitGroup[] = [
+const GROUPS: readonly RequestGroup[] = [
   group('rr', 8001, 30),
   group('wrr', 8002, 36),
   group('lc', 8003, 15, HELD),
@@ -117,7 +119,7 @@ const toSimulation =
  * Compares the responders with the reference scheduler, separately for each VIP, because each has its own IPVS service.
  */
 function expectMatchesReference(
-  made: readonly Visit[],
+  made: readonly RequestResult[],
   port: number,
   simulation: Simulation,
   serversNow: (listener: string) => readonly Server[] = (listener) => table.get(listener) ?? [],
@@ -132,7 +134,7 @@ function expectMatchesReference(
 }
 
 /** Expects the round-robin order, starting at any position, because the scheduler's current position is unknown. */
-function expectRotation(made: readonly Visit[] = [], listener: string, simulation: Simulation): void {
+function expectRotation(made: readonly RequestResult[] = [], listener: string, simulation: Simulation): void {
   const seen = listResponders(made);
   const packets = Array.from({ length: 4 * seen.length }, () => ANY_PACKET);
   const turns = simulation(table.get(listener) ?? [], packets);
@@ -269,7 +271,7 @@ it('thresholds: a realserver is full at the upper threshold, and accepts connect
   const visit = async () => listResponders((await runVisits(group('one', 8021, 1)))['one']).join();
   const rounds = [];
   for (const [index] of [0, 1, 2].entries()) {
-    const held = startHeldConnections(lab(), url, { connections: 3 });
+    const held = startLongLivedConnections(lab(), url, { connections: 3 });
     rounds.push(held);
     await held.until(
       (report) => report.held.length === 3 && report.held.every(({ server }) => server !== undefined),

@@ -1,8 +1,8 @@
 /** Tests connection sync: which connections the BACKUP can take over when the MASTER suddenly loses power. */
 import { beforeAll, expect, inject, it } from 'vitest';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
-import type { HeldConnection } from '../../vm-lab/load/connection-handle.ts';
-import { startHeldConnections } from '../../vm-lab/traffic.ts';
+import type { LongLivedConnection } from '../../vm-lab/load/connection-handle.ts';
+import { startLongLivedConnections } from '../../vm-lab/traffic.ts';
 import { apply, findVipOwners, lvsctl, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
@@ -37,7 +37,7 @@ const AGES = [1_000, 2_000, SYNC_DELAY_MS, Number.POSITIVE_INFINITY] as const;
  * Groups lost connections by their age at `nowMs`, as in `up to 1 s: 2 of 7 lost, …`. `lostShare` is for the oldest
  * group.
  */
-function summarizeLossByAge(held: readonly HeldConnection[], nowMs: number): { words: string; lostShare: number } {
+function summarizeLossByAge(held: readonly LongLivedConnection[], nowMs: number): { words: string; lostShare: number } {
   const rows = AGES.map((most, index) => {
     const least = AGES[index - 1] ?? 0;
     const inRange = held.filter(({ openedMs }) => nowMs - openedMs >= least && nowMs - openedMs < most);
@@ -65,13 +65,13 @@ it.each(inject('soak') ? [1, 2] : [1])(
     );
     const [master = 'lb1'] = await findVipOwners(lab(), VIP);
     const plan = { patienceMs: REQUEST_TIMEOUT_MS, freshSource: true };
-    const downloads = startHeldConnections(lab(), URL, { ...plan, connections: 0, downloads: DOWNLOADS });
+    const downloads = startLongLivedConnections(lab(), URL, { ...plan, connections: 0, downloads: DOWNLOADS });
     await downloads.until(
       ({ held }) => held.length === DOWNLOADS && held.every(({ received }) => received > 1_000_000),
       60_000,
     );
     // Each idle connection sends one request when it opens, and one at the end to verify that it still works.
-    const idle = startHeldConnections(lab(), URL, {
+    const idle = startLongLivedConnections(lab(), URL, {
       ...plan,
       connections: CONNECTIONS,
       spacingMs: SPACING_MS,

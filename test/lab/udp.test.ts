@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
 import { getAddress } from '../../vm-lab/hosts-and-addresses.ts';
-import { startVisits } from '../../vm-lab/traffic.ts';
+import { startSequentialRequests } from '../../vm-lab/traffic.ts';
 import { lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { buildUdpEchoScript } from './scheduler-setup.ts';
@@ -32,7 +32,8 @@ it.each(Object.entries(VIPS))('UDP in %s mode is balanced round-robin', async (m
     await sh(lab(), web, buildUdpEchoScript(mode === 'nat' ? getAddress(web, 'back') : vip, [PORT]));
   const target = { protocol: 'udp', port: PORT, from: [getAddress('client', 'front')], to: [vip] } as const;
   const answers = async () => {
-    const { visits } = await startVisits(lab(), [{ ...target, name: mode, count: 4, isHeld: false }], 1_000).report;
+    const { visits } = await startSequentialRequests(lab(), [{ ...target, name: mode, count: 4, isHeld: false }], 1_000)
+      .report;
     return visits[mode]?.map(({ server, cause }) => server ?? cause).sort();
   };
   await expect.poll(answers, { timeout: 60_000 }).toEqual(['web1', 'web1', 'web2', 'web2']);

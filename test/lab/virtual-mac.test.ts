@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runScript } from '../../vm-lab/exec.ts';
 import { powerOff } from '../../vm-lab/faults.ts';
-import { startHeldConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import {
   apply,
   findArpResponders,
@@ -80,7 +80,7 @@ describe('a service with a virtual MAC', () => {
   it('survives the death of the VRRP process: no failed request, no cut connection', async () => {
     const master = (await waitForMaster()) as 'lb1' | 'lb2';
     const requests = startRequests(lab(), URL, { timeoutMs: 2000, freshSource: true });
-    const held = startHeldConnections(lab(), URL, {
+    const held = startLongLivedConnections(lab(), URL, {
       connections: 10,
       downloads: 2,
       downloadPath: '/slow',

@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import {
   addLateOutcome,
   addOutcome,
-  closeTally,
-  createTally,
+  createStatistics,
+  finalizeStatistics,
   type Outcome,
 } from '../../vm-lab/load/request-statistics.ts';
 
@@ -11,7 +11,7 @@ const success = (endedMs: number, server = 'web1'): Outcome => ({ startedMs: end
 const failure = (endedMs: number, cause: string): Outcome => ({ startedMs: endedMs - 250, endedMs, cause });
 
 const run = (startedMs: number, outcomes: readonly Outcome[], endedMs: number) =>
-  closeTally(outcomes.reduce(addOutcome, createTally(startedMs)), endedMs);
+  finalizeStatistics(outcomes.reduce(addOutcome, createStatistics(startedMs)), endedMs);
 
 it('counts requests by realserver and failures by cause', () => {
   const tally = run(

@@ -1,7 +1,7 @@
 /** The common interface of long-lived connections: keep-alive connections and downloads. */
 import type { FailureCause } from './connect-to-target.ts';
 
-export interface HeldConnection {
+export interface LongLivedConnection {
   readonly kind: 'connection' | 'download';
   readonly openedMs: number;
   /** The name of the realserver that serves this connection. It is known only after the first response. */
@@ -15,7 +15,7 @@ export interface HeldConnection {
 }
 
 export interface ConnectionHandle {
-  getState(): HeldConnection;
+  getState(): LongLivedConnection;
   /**
    * Tests whether the connection still works, by sending one more request or by waiting for more data. Afterwards,
    * `getState` returns the result.

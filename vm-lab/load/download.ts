@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import { nowMs } from './clock.ts';
 import { dial, type FailureCause, getFailureCause, type Target } from './connect-to-target.ts';
-import type { ConnectionHandle, HeldConnection } from './connection-handle.ts';
+import type { ConnectionHandle, LongLivedConnection } from './connection-handle.ts';
 import { formatRequest } from './http.ts';
 
 export interface DownloadPlan {
@@ -18,10 +18,10 @@ export interface DownloadPlan {
 }
 
 export class Download implements ConnectionHandle {
-  readonly #onCut: (held: HeldConnection) => void;
+  readonly #onCut: (held: LongLivedConnection) => void;
   readonly #socket: Socket;
   readonly #bytesASecond: number;
-  #held: HeldConnection = { kind: 'download', openedMs: nowMs(), received: 0 };
+  #held: LongLivedConnection = { kind: 'download', openedMs: nowMs(), received: 0 };
   #head = '';
   /** File size in bytes, known after the header has arrived. */
   #size: number | undefined;
@@ -33,7 +33,7 @@ export class Download implements ConnectionHandle {
    */
   constructor(
     { target, downloadPath, patienceMs, bytesASecond = Number.POSITIVE_INFINITY }: DownloadPlan,
-    onCut: (held: HeldConnection) => void,
+    onCut: (held: LongLivedConnection) => void,
   ) {
     this.#onCut = onCut;
     this.#bytesASecond = bytesASecond;
@@ -44,7 +44,7 @@ export class Download implements ConnectionHandle {
     this.#socket.on('data', (chunk) => this.#read(chunk));
   }
 
-  getState(): HeldConnection {
+  getState(): LongLivedConnection {
     return this.#held;
   }
 

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import { nowMs } from './clock.ts';
 import { dial, type FailureCause, getFailureCause, type Target } from './connect-to-target.ts';
-import type { ConnectionHandle, HeldConnection } from './connection-handle.ts';
+import type { ConnectionHandle, LongLivedConnection } from './connection-handle.ts';
 import { formatRequest, parseResponse } from './http.ts';
 
 export interface KeepAlivePlan {
@@ -18,9 +18,9 @@ export interface KeepAlivePlan {
 
 export class KeepAlive implements ConnectionHandle {
   readonly #plan: KeepAlivePlan;
-  readonly #onCut: (held: HeldConnection) => void;
+  readonly #onCut: (held: LongLivedConnection) => void;
   readonly #socket: Socket;
-  #held: HeldConnection = { kind: 'connection', openedMs: nowMs(), received: 0 };
+  #held: LongLivedConnection = { kind: 'connection', openedMs: nowMs(), received: 0 };
   #bytes = '';
   #responseTimer: NodeJS.Timeout | undefined;
   #requestTimer: NodeJS.Timeout | undefined;
@@ -30,7 +30,7 @@ export class KeepAlive implements ConnectionHandle {
    * Creates a keep-alive connection.
    * @param onCut - called if the connection breaks
    */
-  constructor(plan: KeepAlivePlan, onCut: (held: HeldConnection) => void) {
+  constructor(plan: KeepAlivePlan, onCut: (held: LongLivedConnection) => void) {
     this.#plan = plan;
     this.#onCut = onCut;
     this.#socket = dial(plan.target, () => this.#sendRequest());
@@ -41,7 +41,7 @@ export class KeepAlive implements ConnectionHandle {
     this.#socket.on('data', (text) => this.#read(String(text)));
   }
 
-  getState(): HeldConnection {
+  getState(): LongLivedConnection {
     return this.#held;
   }
 

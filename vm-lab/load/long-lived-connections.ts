@@ -6,7 +6,7 @@
 
 import { pause } from './abortable-sleep.ts';
 import { nowMs } from './clock.ts';
-import type { ConnectionHandle, HeldConnection } from './connection-handle.ts';
+import type { ConnectionHandle, LongLivedConnection } from './connection-handle.ts';
 import { Download, type DownloadPlan } from './download.ts';
 import { KeepAlive, type KeepAlivePlan } from './keep-alive.ts';
 
@@ -14,7 +14,7 @@ import { KeepAlive, type KeepAlivePlan } from './keep-alive.ts';
  * The settings of a load test with long-lived connections. The keep-alive connections request the URL path that is set
  * in `target`.
  */
-export interface HeldPlan extends KeepAlivePlan, DownloadPlan {
+export interface LongLivedConnectionsPlan extends KeepAlivePlan, DownloadPlan {
   readonly connections: number;
   readonly downloads: number;
   /** Delay between opening two connections. */
@@ -22,10 +22,10 @@ export interface HeldPlan extends KeepAlivePlan, DownloadPlan {
   readonly durationMs: number;
 }
 
-export interface HeldReport {
+export interface LongLivedConnectionsReport {
   readonly startedMs: number;
   readonly endedMs: number;
-  readonly held: readonly HeldConnection[];
+  readonly held: readonly LongLivedConnection[];
   readonly cutConnections: number;
   readonly cutDownloads: number;
 }
@@ -34,14 +34,14 @@ export interface HeldReport {
  * Keeps long-lived connections open until the duration has passed or `stop` is aborted, and then tests every
  * connection. Each broken connection is reported to `emit` immediately.
  */
-export async function runHeldConnections(
-  plan: HeldPlan,
+export async function runLongLivedConnections(
+  plan: LongLivedConnectionsPlan,
   stop: AbortSignal,
   emit: (line: object) => void,
-): Promise<HeldReport> {
+): Promise<LongLivedConnectionsReport> {
   const startedMs = nowMs();
   const handles: ConnectionHandle[] = [];
-  const onCut = (held: HeldConnection) => emit({ kind: 'cut', held });
+  const onCut = (held: LongLivedConnection) => emit({ kind: 'cut', held });
   const openers = [
     ...Array.from({ length: plan.connections }, () => () => new KeepAlive(plan, onCut)),
     ...Array.from({ length: plan.downloads }, () => () => new Download(plan, onCut)),
@@ -61,9 +61,9 @@ export async function runHeldConnections(
   return report;
 }
 
-function buildReport(startedMs: number, handles: readonly ConnectionHandle[]): HeldReport {
+function buildReport(startedMs: number, handles: readonly ConnectionHandle[]): LongLivedConnectionsReport {
   const held = handles.map((handle) => handle.getState());
-  const countCuts = (kind: HeldConnection['kind']) =>
+  const countCuts = (kind: LongLivedConnection['kind']) =>
     held.filter((connection) => connection.kind === kind && connection.cut !== undefined).length;
   return {
     startedMs,

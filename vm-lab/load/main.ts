@@ -4,14 +4,14 @@
  * stops when all planned traffic is sent, stdin closes or SIGTERM arrives. If the generator hangs, it exits with code
  * 3.
  */
-import { type HeldPlan, runHeldConnections } from './long-lived-connections.ts';
+import { type LongLivedConnectionsPlan, runLongLivedConnections } from './long-lived-connections.ts';
 import { type RequestsPlan, runRequests } from './requests.ts';
-import { runVisits, type VisitsPlan } from './sequential-requests.ts';
+import { runSequentialRequests, type SequentialRequestsPlan } from './sequential-requests.ts';
 
 export type Plan =
   | ({ readonly kind: 'requests' } & RequestsPlan)
-  | ({ readonly kind: 'held' } & HeldPlan)
-  | ({ readonly kind: 'visits' } & VisitsPlan);
+  | ({ readonly kind: 'held' } & LongLivedConnectionsPlan)
+  | ({ readonly kind: 'visits' } & SequentialRequestsPlan);
 
 const plan: Plan = JSON.parse(process.argv[2] ?? '');
 const stop = new AbortController();
@@ -28,9 +28,9 @@ function run(): Promise<object> {
     case 'requests':
       return runRequests(plan, stop.signal, emit);
     case 'held':
-      return runHeldConnections(plan, stop.signal, emit);
+      return runLongLivedConnections(plan, stop.signal, emit);
     case 'visits':
-      return runVisits(plan, stop.signal);
+      return runSequentialRequests(plan, stop.signal);
   }
 }
 

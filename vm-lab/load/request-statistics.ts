@@ -15,7 +15,7 @@ export interface Outcome {
   readonly cause?: FailureCause;
 }
 
-export interface ServerTally {
+export interface ServerStatistics {
   readonly count: number;
   readonly firstMs: number;
   readonly lastMs: number;
@@ -27,7 +27,7 @@ export interface Gap {
   readonly ms: number;
 }
 
-export interface Tally {
+export interface RequestStatistics {
   readonly startedMs: number;
   /**
    * The time at which the load test ended. While the test is still running, this is the time at which the latest
@@ -37,7 +37,7 @@ export interface Tally {
   readonly sent: number;
   readonly succeeded: number;
   readonly failed: number;
-  readonly servers: Readonly<Record<string, ServerTally>>;
+  readonly servers: Readonly<Record<string, ServerStatistics>>;
   readonly causes: Readonly<Record<string, number>>;
   /**
    * The longest period without a successful request. The period can lie between two successes, before the first success
@@ -51,7 +51,7 @@ export interface Tally {
   readonly lastSuccessMs: number;
 }
 
-export function createTally(startedMs: number): Tally {
+export function createStatistics(startedMs: number): RequestStatistics {
   return {
     startedMs,
     endedMs: startedMs,
@@ -68,23 +68,23 @@ export function createTally(startedMs: number): Tally {
 /**
  * Adds the result of one request to the statistics. Results must be added in the order in which the requests completed.
  */
-export function addOutcome(tally: Tally, outcome: Outcome): Tally {
+export function addOutcome(statistics: RequestStatistics, outcome: Outcome): RequestStatistics {
   const { server, cause, endedMs } = outcome;
-  const sent = tally.sent + 1;
+  const sent = statistics.sent + 1;
   if (server === undefined) {
     const key = cause ?? 'unknown';
-    const causes = { ...tally.causes, [key]: (tally.causes[key] ?? 0) + 1 };
-    return { ...tally, sent, endedMs, causes, failed: tally.failed + 1 };
+    const causes = { ...statistics.causes, [key]: (statistics.causes[key] ?? 0) + 1 };
+    return { ...statistics, sent, endedMs, causes, failed: statistics.failed + 1 };
   }
-  const before = tally.servers[server];
+  const before = statistics.servers[server];
   const after = { count: (before?.count ?? 0) + 1, firstMs: before?.firstMs ?? endedMs, lastMs: endedMs };
   return {
-    ...tally,
+    ...statistics,
     sent,
     endedMs,
-    succeeded: tally.succeeded + 1,
-    servers: { ...tally.servers, [server]: after },
-    longestGap: pickLongerGap(tally.longestGap, tally.lastSuccessMs, endedMs),
+    succeeded: statistics.succeeded + 1,
+    servers: { ...statistics.servers, [server]: after },
+    longestGap: pickLongerGap(statistics.longestGap, statistics.lastSuccessMs, endedMs),
     lastSuccessMs: endedMs,
   };
 }
@@ -93,16 +93,20 @@ export function addOutcome(tally: Tally, outcome: Outcome): Tally {
  * Adds the result of a request that completed after the load test ended. The result does not affect `longestGap`,
  * because no new requests were being sent at that time.
  */
-export function addLateOutcome(tally: Tally, outcome: Outcome): Tally {
-  return { ...addOutcome(tally, outcome), longestGap: tally.longestGap };
+export function addLateOutcome(statistics: RequestStatistics, outcome: Outcome): RequestStatistics {
+  return { ...addOutcome(statistics, outcome), longestGap: statistics.longestGap };
 }
 
 /**
  * Completes the statistics at the end of the load test. The time from the last successful request to the end also
  * counts towards `longestGap`.
  */
-export function closeTally(tally: Tally, endedMs: number): Tally {
-  return { ...tally, endedMs, longestGap: pickLongerGap(tally.longestGap, tally.lastSuccessMs, endedMs) };
+export function finalizeStatistics(statistics: RequestStatistics, endedMs: number): RequestStatistics {
+  return {
+    ...statistics,
+    endedMs,
+    longestGap: pickLongerGap(statistics.longestGap, statistics.lastSuccessMs, endedMs),
+  };
 }
 
 function pickLongerGap(gap: Gap, fromMs: number, toMs: number): Gap {

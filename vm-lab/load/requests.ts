@@ -11,11 +11,11 @@ import { findLongestOutage } from './outage.ts';
 import {
   addLateOutcome,
   addOutcome,
-  closeTally,
-  createTally,
+  createStatistics,
+  finalizeStatistics,
   type Gap,
   type Outcome,
-  type Tally,
+  type RequestStatistics,
 } from './request-statistics.ts';
 
 export interface RequestsPlan {
@@ -39,7 +39,7 @@ export interface RequestsPlan {
   readonly expects?: 'page' | 'refusal';
 }
 
-export interface RequestsReport extends Tally {
+export interface RequestsReport extends RequestStatistics {
   /**
    * The longest time by which the load generator started a request late. This delay limits the accuracy of the results.
    */
@@ -62,16 +62,16 @@ export async function runRequests(
 ): Promise<RequestsReport> {
   const startedMs = nowMs();
   const open = new Set<Promise<void>>();
-  let tally = createTally(startedMs);
+  let statistics = createStatistics(startedMs);
   let latestBeginMs = 0;
   let isOver = false;
   const failedMs: number[] = [];
   const getStats = () => ({ latestBeginMs, longestOutage: findLongestOutage(failedMs, plan.intervalMs) });
-  const ticker = setInterval(() => emit({ kind: 'tick', ...tally, ...getStats() }), 100);
+  const ticker = setInterval(() => emit({ kind: 'tick', ...statistics, ...getStats() }), 100);
   const startRequest = async (dueMs: number): Promise<void> => {
     latestBeginMs = Math.max(latestBeginMs, nowMs() - dueMs);
     const outcome = await sendRequest(plan, dueMs);
-    tally = isOver ? addLateOutcome(tally, outcome) : addOutcome(tally, outcome);
+    statistics = isOver ? addLateOutcome(statistics, outcome) : addOutcome(statistics, outcome);
     if (outcome.cause === undefined) return;
     failedMs.push(dueMs);
     emit({ kind: 'failure', ...outcome });
@@ -85,11 +85,11 @@ export async function runRequests(
     const running = startRequest(dueMs).finally(() => open.delete(running));
     open.add(running);
   }
-  tally = closeTally(tally, nowMs());
+  statistics = finalizeStatistics(statistics, nowMs());
   isOver = true;
   await Promise.all(open);
   clearInterval(ticker);
-  return { ...tally, ...getStats() };
+  return { ...statistics, ...getStats() };
 }
 
 function sendRequest(plan: RequestsPlan, startedMs: number): Promise<Outcome> {

@@ -8,7 +8,7 @@ import type { Socket } from 'node:net';
 import { dial, type FailureCause, getFailureCause } from './connect-to-target.ts';
 import { formatRequest, parseResponse } from './http.ts';
 
-export interface VisitGroup {
+export interface RequestGroup {
   readonly name: string;
   readonly protocol: 'tcp' | 'udp';
   readonly port: number;
@@ -23,14 +23,14 @@ export interface VisitGroup {
   readonly isHeld: boolean;
 }
 
-export interface VisitsPlan {
-  readonly groups: readonly VisitGroup[];
+export interface SequentialRequestsPlan {
+  readonly groups: readonly RequestGroup[];
   /** The timeout for one request. */
   readonly timeoutMs: number;
   readonly durationMs: number;
 }
 
-export interface Visit {
+export interface RequestResult {
   readonly from: string;
   readonly fromPort: number;
   readonly to: string;
@@ -39,8 +39,8 @@ export interface Visit {
   readonly cause?: FailureCause;
 }
 
-export interface VisitsReport {
-  readonly visits: Readonly<Record<string, readonly Visit[]>>;
+export interface SequentialRequestsReport {
+  readonly visits: Readonly<Record<string, readonly RequestResult[]>>;
 }
 
 interface Route {
@@ -49,28 +49,33 @@ interface Route {
   readonly port: number;
 }
 
-interface Visitor {
-  visit(route: Route): Promise<Visit>;
+interface RequestClient {
+  visit(route: Route): Promise<RequestResult>;
   /** Closes all open sockets. */
   close(): void;
 }
 
 /** Sends the requests of all groups. Returns when all groups are done or `stop` is aborted. */
-export async function runVisits(plan: VisitsPlan, stop: AbortSignal): Promise<VisitsReport> {
-  const done = plan.groups.map(async (group) => [group.name, await visitAll(group, plan.timeoutMs, stop)] as const);
+export async function runSequentialRequests(
+  plan: SequentialRequestsPlan,
+  stop: AbortSignal,
+): Promise<SequentialRequestsReport> {
+  const done = plan.groups.map(
+    async (group) => [group.name, await sendGroupRequests(group, plan.timeoutMs, stop)] as const,
+  );
   return { visits: Object.fromEntries(await Promise.all(done)) };
 }
 
-async function visitAll(group: VisitGroup, timeoutMs: number, stop: AbortSignal): Promise<Visit[]> {
-  const visitor = group.protocol === 'tcp' ? createTcpVisitor(group.isHeld, timeoutMs) : createUdpVisitor(timeoutMs);
-  const visits: Visit[] = [];
+async function sendGroupRequests(group: RequestGroup, timeoutMs: number, stop: AbortSignal): Promise<RequestResult[]> {
+  const client = group.protocol === 'tcp' ? createTcpClient(group.isHeld, timeoutMs) : createUdpClient(timeoutMs);
+  const visits: RequestResult[] = [];
   for (let index = 0; index < group.count && !stop.aborted; index += 1) {
     visits.push(
-      await visitor.visit({ from: pickAddress(group.from, index), to: pickAddress(group.to, index), port: group.port }),
+      await client.visit({ from: pickAddress(group.from, index), to: pickAddress(group.to, index), port: group.port }),
     );
-    if (!group.isHeld) visitor.close();
+    if (!group.isHeld) client.close();
   }
-  visitor.close();
+  client.close();
   return visits;
 }
 
@@ -78,9 +83,9 @@ function pickAddress(addresses: readonly string[], index: number): string {
   return addresses[index % addresses.length] ?? '';
 }
 
-function createTcpVisitor(isHeld: boolean, timeoutMs: number): Visitor {
+function createTcpClient(isHeld: boolean, timeoutMs: number): RequestClient {
   const open: Socket[] = [];
-  const request = ({ from, to, port }: Route): Promise<Visit> =>
+  const request = ({ from, to, port }: Route): Promise<RequestResult> =>
     new Promise((resolve) => {
       let bytes = '';
       let fromPort = 0;
@@ -89,7 +94,7 @@ function createTcpVisitor(isHeld: boolean, timeoutMs: number): Visitor {
         socket.write(formatRequest(to, '/', isHeld ? 'keep-alive' : 'close'));
       });
       open.push(socket);
-      const settle = (rest: Pick<Visit, 'server' | 'cause'>) => {
+      const settle = (rest: Pick<RequestResult, 'server' | 'cause'>) => {
         clearTimeout(timer);
         resolve({ from, fromPort, to, ...rest });
       };
@@ -119,14 +124,14 @@ function createTcpVisitor(isHeld: boolean, timeoutMs: number): Visitor {
  * Creates a UDP client that uses the same source port until `close` is called. The lab's servers reply to any datagram
  * with their own name.
  */
-function createUdpVisitor(timeoutMs: number): Visitor {
+function createUdpClient(timeoutMs: number): RequestClient {
   let socket: DatagramSocket | undefined;
   return {
     async visit({ from, to, port }) {
       const bound = socket ?? (await bind(from));
       socket = bound;
       return new Promise((resolve) => {
-        const settle = (rest: Pick<Visit, 'server' | 'cause'>) => {
+        const settle = (rest: Pick<RequestResult, 'server' | 'cause'>) => {
           clearTimeout(timer);
           bound.removeAllListeners('message');
           resolve({ from, fromPort: bound.address().port, to, ...rest });

@@ -43,12 +43,12 @@ export class TableReport {
    */
   build(config: Config | null, desired: readonly DesiredService[], { entries }: TableView): ServiceState[] {
     if (config !== this.#config) this.#setConfig(config);
-    const wanted = new Map(desired.map((service) => [serviceKey(service.service.id), service]));
+    const desiredByKey = new Map(desired.map((service) => [serviceKey(service.service.id), service]));
     const cache = new Map<string, CachedService>();
     for (const entry of entries) {
       if (isHidden(config, entry)) continue;
       const key = serviceKey(entry.service.id);
-      cache.set(key, this.#buildService(entry, wanted.get(key), this.#cache.get(key)));
+      cache.set(key, this.#buildService(entry, desiredByKey.get(key), this.#cache.get(key)));
     }
     this.#cache = cache;
     return [...cache.values()].map(({ state }) => state);

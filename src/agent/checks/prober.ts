@@ -14,7 +14,7 @@ import { COALESCING, canCoalesce } from './health/probe-coalescing.ts';
 import { NO_PROBES, type ProbePlan, type ProbeSpec } from './health/probe-plan.ts';
 import { ProbeSchedule } from './health/probe-schedule.ts';
 import { createCachedClock } from './probes/cached-clock.ts';
-import type { InPathProbe } from './probes/via-vip-probe.ts';
+import type { ViaVipProbe } from './probes/via-vip-probe.ts';
 
 /**
  * The maximum number of concurrent probes, chosen to stay below the file descriptor limit. UDP probes that expect no
@@ -30,7 +30,7 @@ export interface ProberOptions {
   readonly clock: Clock;
   /** Returns a random number n, with 0 ≤ n < 1. */
   readonly random: () => number;
-  readonly createProbe: (spec: ProbeSpec) => InPathProbe;
+  readonly createProbe: (spec: ProbeSpec) => ViaVipProbe;
   /**
    * True if flap damping applies, so that a flapping realserver needs more successes to come up. False if the service
    * urgently needs the realserver.
@@ -55,7 +55,7 @@ const UNKNOWN_STATE: InitialProbeState = { verdict: 'unknown', weight: null, for
 
 interface ActiveProbe {
   readonly spec: ProbeSpec;
-  readonly probe: InPathProbe;
+  readonly probe: ViaVipProbe;
   state: CheckState;
   /** Aborts the current run of the probe. null while the probe is not running. */
   aborter: AbortController | null;

@@ -12,7 +12,7 @@ import { type ProbePlan, SORRY_SERVER_NAME } from './health/probe-plan.ts';
 import type { ServiceMember } from './health/service-health.ts';
 import type { Prober } from './prober.ts';
 
-export interface ServiceMembersOptions {
+export interface RealserverStateCacheOptions {
   readonly clock: Clock;
   readonly prober: Pick<Prober, 'plan' | 'getCombinedHealth' | 'getState'>;
   readonly overrides: () => readonly Override[];
@@ -47,8 +47,8 @@ interface OverrideIndex {
   readonly untilMs: number;
 }
 
-export class ServiceMembers {
-  readonly #options: ServiceMembersOptions;
+export class RealserverStateCache {
+  readonly #options: RealserverStateCacheOptions;
   #plan: ProbePlan | undefined;
   #probes: ReadonlyMap<string, readonly string[]> = new Map();
   #overrideIndex: OverrideIndex = { list: [], byRealserver: new Map(), fromMs: 0, untilMs: 0 };
@@ -56,7 +56,7 @@ export class ServiceMembers {
   #wallMs = 0;
   #cache = new Map<ServiceConfig, CachedSnapshot>();
 
-  constructor(options: ServiceMembersOptions) {
+  constructor(options: RealserverStateCacheOptions) {
     this.#options = options;
   }
 

@@ -27,9 +27,13 @@ import {
   inferServiceHealth,
   resumeSlowStarts,
 } from './initial-service-state.ts';
-import { type MemberSnapshot, ServiceMembers, type ServiceMembersOptions } from './realserver-state-cache.ts';
+import {
+  type MemberSnapshot,
+  RealserverStateCache,
+  type RealserverStateCacheOptions,
+} from './realserver-state-cache.ts';
 
-export interface ServicePoliciesOptions extends ServiceMembersOptions {
+export interface ServicePoliciesOptions extends RealserverStateCacheOptions {
   /** Returns the quorum state that was last passed to the notify commands, by this agent process or a previous one. */
   readonly getNotifiedQuorum: (service: string) => Quorum;
   readonly onEvent: (event: ServiceChange) => void;
@@ -54,12 +58,12 @@ interface ServiceRecord {
 
 export class ServicePolicies {
   readonly #options: ServicePoliciesOptions;
-  readonly #members: ServiceMembers;
+  readonly #members: RealserverStateCache;
   #services = new Map<string, ServiceRecord>();
 
   constructor(options: ServicePoliciesOptions) {
     this.#options = options;
-    this.#members = new ServiceMembers(options);
+    this.#members = new RealserverStateCache(options);
   }
 
   /**

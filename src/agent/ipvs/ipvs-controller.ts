@@ -8,7 +8,7 @@ import { buildProbePlan, NO_PROBES, type ProbeSpec } from '../checks/health/prob
 import { buildInitialStates, snapshotHealth } from '../checks/initial-probe-state.ts';
 import { Prober } from '../checks/prober.ts';
 import type { Probe } from '../checks/probes/probe-factory.ts';
-import { createInPathProbe } from '../checks/probes/via-vip-probe.ts';
+import { createViaVipProbe } from '../checks/probes/via-vip-probe.ts';
 import { ServicePolicies, type ServicePoliciesOptions } from '../checks/service-policies.ts';
 import { ProbePaths } from '../checks/via-vip-probe-routing.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
@@ -113,7 +113,7 @@ export class IpvsController {
       clock,
       random: jitter,
       createProbe: (spec) =>
-        spec.path === undefined ? createProbe(spec) : createInPathProbe(spec, this.#probePaths, createProbe),
+        spec.path === undefined ? createProbe(spec) : createViaVipProbe(spec, this.#probePaths, createProbe),
       shouldDamp: ({ key }) =>
         !this.prober.plan.users.get(key)?.some(({ service }) => this.policies.hasLostQuorum(service)),
       isDrained: ({ key }) =>

@@ -89,16 +89,16 @@ export class IpvsSettings {
     }
   }
 
-  async #reconcileMarks(wanted: readonly FwmarkRule[]): Promise<void> {
+  async #reconcileMarks(desired: readonly FwmarkRule[]): Promise<void> {
     // If no marks are needed, query the firewall only once, because the firewall tools may not even be installed.
-    if (wanted.length === 0 && this.#hasNoMarks) return;
-    const text = JSON.stringify(wanted);
+    if (desired.length === 0 && this.#hasNoMarks) return;
+    const text = JSON.stringify(desired);
     const isKnown = this.#appliedMarks === '' || this.#appliedMarks === text;
-    const isInstalled = isKnown && (await this.#firewall.hasExactly(wanted).catch(() => wanted.length === 0));
-    const error = isInstalled ? undefined : await this.#firewall.apply(wanted);
+    const isInstalled = isKnown && (await this.#firewall.hasExactly(desired).catch(() => desired.length === 0));
+    const error = isInstalled ? undefined : await this.#firewall.apply(desired);
     if (error !== undefined) throw error;
     this.#appliedMarks = text;
-    this.#hasNoMarks = wanted.length === 0;
+    this.#hasNoMarks = desired.length === 0;
   }
 
   /**
@@ -107,25 +107,25 @@ export class IpvsSettings {
    */
   async #reconcileTimeouts({ ipvs: { timeoutsMs } }: Config): Promise<void> {
     const configured = { tcpMs: timeoutsMs.tcp, tcpFinMs: timeoutsMs.tcpFin, udpMs: timeoutsMs.udp };
-    const getWanted = (key: keyof IpvsTimeouts): number | null =>
+    const getDesired = (key: keyof IpvsTimeouts): number | null =>
       configured[key] ?? (this.#timeouts[key] === null ? null : KERNEL_DEFAULT_TIMEOUTS[key]);
-    const wanted = { tcpMs: getWanted('tcpMs'), tcpFinMs: getWanted('tcpFinMs'), udpMs: getWanted('udpMs') };
+    const desired = { tcpMs: getDesired('tcpMs'), tcpFinMs: getDesired('tcpFinMs'), udpMs: getDesired('udpMs') };
     const keys = ['tcpMs', 'tcpFinMs', 'udpMs'] as const;
-    if (keys.some((key) => wanted[key] !== null)) {
+    if (keys.some((key) => desired[key] !== null)) {
       const present = await this.#ipvs.timeouts();
-      const isUpToDate = keys.every((key) => wanted[key] === null || wanted[key] === present[key]);
-      if (!isUpToDate) await this.#ipvs.setTimeouts(wanted);
+      const isUpToDate = keys.every((key) => desired[key] === null || desired[key] === present[key]);
+      if (!isUpToDate) await this.#ipvs.setTimeouts(desired);
     }
     this.#timeouts = configured;
   }
 
   async #reconcileDaemons(config: Config, self: string): Promise<void> {
-    const wanted = buildSyncDaemons(config, self);
+    const desired = buildSyncDaemons(config, self);
     const running = new Set<SyncDaemon['role']>();
     try {
-      await this.#startDaemons(wanted, running);
+      await this.#startDaemons(desired, running);
     } finally {
-      const [firstDaemon] = wanted;
+      const [firstDaemon] = desired;
       const runs = { sends: running.has('master'), hears: running.has('backup') };
       this.#sync = firstDaemon === undefined ? null : { interface: firstDaemon.interface, id: firstDaemon.id, ...runs };
     }
@@ -135,11 +135,11 @@ export class IpvsSettings {
    * Starts the wanted connection sync daemons.
    * @param runningRoles - this method adds the role of each running daemon to the set, even if the method then throws
    */
-  async #startDaemons(wanted: readonly SyncDaemon[], runningRoles: Set<SyncDaemon['role']>): Promise<void> {
+  async #startDaemons(desired: readonly SyncDaemon[], runningRoles: Set<SyncDaemon['role']>): Promise<void> {
     const present = await this.#ipvs.daemons();
     for (const { role } of present) runningRoles.add(role);
     for (const role of ['master', 'backup'] as const) {
-      const daemon = wanted.find((syncDaemon) => syncDaemon.role === role);
+      const daemon = desired.find((syncDaemon) => syncDaemon.role === role);
       const running = present.find((syncDaemon) => syncDaemon.role === role);
       const text = JSON.stringify(daemon);
       if (daemon !== undefined && running !== undefined && this.#isUpToDate(daemon, running, text)) {
@@ -156,9 +156,9 @@ export class IpvsSettings {
     }
   }
 
-  #isUpToDate(wanted: SyncDaemon, running: SyncDaemon, text: string): boolean {
-    const isSame = wanted.interface === running.interface && wanted.id === running.id;
-    return isSame && (this.#started.get(wanted.role) ?? text) === text;
+  #isUpToDate(desired: SyncDaemon, running: SyncDaemon, text: string): boolean {
+    const isSame = desired.interface === running.interface && desired.id === running.id;
+    return isSame && (this.#started.get(desired.role) ?? text) === text;
   }
 }
 

@@ -13,12 +13,12 @@ const RMEM_MAX = 'net.core.rmem_max';
  * @param start - starts the sync daemon. It must be synchronous, so that the limit is raised as briefly as possible.
  */
 export function withRaisedBufferLimit(sysctls: Sysctls, start: () => void): void {
-  const [wanted, limit] = [sysctls.read(SYNC_SOCK_SIZE), sysctls.read(RMEM_MAX)];
+  const [requestedSize, limit] = [sysctls.read(SYNC_SOCK_SIZE), sysctls.read(RMEM_MAX)];
   const isRaised =
-    wanted !== undefined &&
+    requestedSize !== undefined &&
     limit !== undefined &&
-    Number(wanted) > Number(limit) &&
-    sysctls.write(RMEM_MAX, wanted) === undefined;
+    Number(requestedSize) > Number(limit) &&
+    sysctls.write(RMEM_MAX, requestedSize) === undefined;
   try {
     start();
   } finally {

@@ -75,11 +75,11 @@ function openIptables(): Backend {
   return {
     apply: async (rules) => {
       for (const [family, program] of FAMILIES) {
-        const wanted = filterByFamily(rules, family);
-        if (wanted.length === 0 && clean.has(family)) continue;
-        const error = await replaceRules(program, wanted);
+        const desiredRules = filterByFamily(rules, family);
+        if (desiredRules.length === 0 && clean.has(family)) continue;
+        const error = await replaceRules(program, desiredRules);
         if (error !== undefined) return error;
-        trackClean(family, wanted);
+        trackClean(family, desiredRules);
       }
       return undefined;
     },
@@ -99,12 +99,12 @@ function openIptables(): Backend {
   };
 }
 
-async function replaceRules(program: string, wanted: readonly MarkRule[]): Promise<KernelError | undefined> {
+async function replaceRules(program: string, desiredRules: readonly MarkRule[]): Promise<KernelError | undefined> {
   const saved = await readMangleTable(program);
   // A host without IPv6 has no IPv6 table, so reading that table fails. Ignore the failure if no rules are needed for
   // this address family.
-  if (saved instanceof KernelError) return wanted.length === 0 ? undefined : saved;
-  const script = buildIptablesScript(wanted, saved);
+  if (saved instanceof KernelError) return desiredRules.length === 0 ? undefined : saved;
+  const script = buildIptablesScript(desiredRules, saved);
   if (script === undefined) return undefined;
   return toError(program, await runProgram(`${program}-restore`, ['--noflush', '-w', '5'], script));
 }

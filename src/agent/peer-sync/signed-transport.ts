@@ -37,12 +37,12 @@ export class SignedTransport {
   /** Re-reads the key and, if there is one, binds the socket to `address`. An undefined address closes the socket. */
   bind(address: Address | undefined): void {
     this.#keys.refresh();
-    const wanted = this.hasKey ? address : undefined;
-    if (this.#open?.at === wanted) return;
+    const bindAddress = this.hasKey ? address : undefined;
+    if (this.#open?.at === bindAddress) return;
     this.close();
-    if (wanted === undefined) return;
+    if (bindAddress === undefined) return;
     const socket = this.#options.datagrams.open(
-      { address: wanted, port: PEER_SYNC_PORT },
+      { address: bindAddress, port: PEER_SYNC_PORT },
       {
         onOpen: () => {
           this.#problem = null;
@@ -55,7 +55,7 @@ export class SignedTransport {
         },
       },
     );
-    this.#open = { at: wanted, socket };
+    this.#open = { at: bindAddress, socket };
   }
 
   /**

@@ -6,8 +6,8 @@
 export type BatchSize = { readonly count: number } | { readonly percent: number };
 
 /** Parses a comma-separated list of batch sizes, such as `1,2,50%`. Returns null if the text is invalid. */
-export function parseSerial(written: string): readonly BatchSize[] | null {
-  const sizes = written.split(',').map((item) => parseBatchSize(item));
+export function parseSerial(serialText: string): readonly BatchSize[] | null {
+  const sizes = serialText.split(',').map((item) => parseBatchSize(item));
   return sizes.every((size) => size !== null) ? sizes : null;
 }
 

@@ -38,10 +38,10 @@ export function matchHosts(pattern: string, groups: Groups, sets: Groups = new M
   if (problems.length > 0) return { problems };
   const hostsWithSign = (sign: string) =>
     parts.filter((part) => part.sign === sign).map(({ found }) => ('hosts' in found ? found.hosts : []));
-  const wanted = parts.some(({ sign }) => sign === '') ? hostsWithSign('').flat() : known.hosts;
+  const includedHosts = parts.some(({ sign }) => sign === '') ? hostsWithSign('').flat() : known.hosts;
   const required = hostsWithSign('&').map((hosts) => new Set(hosts));
   const excluded = new Set(hostsWithSign('!').flat());
-  const hosts = [...new Set(wanted)].filter(
+  const hosts = [...new Set(includedHosts)].filter(
     (host) => !excluded.has(host) && required.every((allowed) => allowed.has(host)),
   );
   return { hosts };

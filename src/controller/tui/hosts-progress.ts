@@ -95,10 +95,8 @@ function updateRow(before: HostProgressRow | undefined, { host, what, finish, at
  * Returns the host's row for the summary that stays on the screen when the command ends. The result has one row, or is
  * empty if no task has finished on the host.
  */
-function toFinalRows(hostAtWork: HostProgressRow): HostProgressRow[] {
-  return hostAtWork.ended === null
-    ? []
-    : [{ ...hostAtWork, finish: hostAtWork.ended.finish, what: hostAtWork.ended.all.join('; ') }];
+function toFinalRows(row: HostProgressRow): HostProgressRow[] {
+  return row.ended === null ? [] : [{ ...row, finish: row.ended.finish, what: row.ended.all.join('; ') }];
 }
 
 export interface Frame {

@@ -64,31 +64,33 @@ function listChildKeys(parser: ValueParser<unknown>): string[] {
  * the same key. A partial path may match several keys.
  */
 export function explainKey(key: string): { readonly found: readonly KeyDoc[]; readonly suggestion: string | null } {
-  const wanted = key
+  const querySegments = key
     .replaceAll(/\[\d*\]/g, '')
     .split('.')
     .filter(Boolean);
   const keys = listKeyDocs();
-  const exact = keys.filter(({ paths }) => paths.some((path) => matchesPath(path, wanted)));
+  const exact = keys.filter(({ paths }) => paths.some((path) => matchesPath(path, querySegments)));
   const found =
-    exact.length > 0 ? exact : keys.filter(({ paths }) => paths.some((path) => matchesPathSuffix(path, wanted)));
+    exact.length > 0 ? exact : keys.filter(({ paths }) => paths.some((path) => matchesPathSuffix(path, querySegments)));
   if (found.length > 0) return { found, suggestion: null };
   const names = keys.flatMap(({ paths }) =>
     paths.flatMap((path) => [stripWildcards(path), path.split('.').at(-1) ?? path]),
   );
-  return { found: [], suggestion: suggestName(wanted.join('.'), new Set(names)) };
+  return { found: [], suggestion: suggestName(querySegments.join('.'), new Set(names)) };
 }
 
 function stripWildcards(path: string): string {
   return path.replaceAll('.*', '');
 }
 
-function matchesPath(path: string, wanted: readonly string[]): boolean {
+function matchesPath(path: string, querySegments: readonly string[]): boolean {
   const steps = path.split('.');
-  if (stripWildcards(path) === wanted.join('.')) return true;
-  return steps.length === wanted.length && steps.every((step, index) => step === '*' || step === wanted[index]);
+  if (stripWildcards(path) === querySegments.join('.')) return true;
+  return (
+    steps.length === querySegments.length && steps.every((step, index) => step === '*' || step === querySegments[index])
+  );
 }
 
-function matchesPathSuffix(path: string, wanted: readonly string[]): boolean {
-  return wanted.length > 0 && `.${stripWildcards(path)}`.endsWith(`.${wanted.join('.')}`);
+function matchesPathSuffix(path: string, querySegments: readonly string[]): boolean {
+  return querySegments.length > 0 && `.${stripWildcards(path)}`.endsWith(`.${querySegments.join('.')}`);
 }

@@ -33,8 +33,8 @@ export function formatServiceLine({
   const listener = protocol === 'fwm' ? String(mark ?? 0) : formatEndpoint(address, port);
   const persistent = persistenceMs > 0 ? [`persistent ${Math.round(persistenceMs / 1000)}`] : [];
   // ipvsadm shows scheduler flags in parentheses, and one-packet scheduling as the separate word `ops`.
-  const ofScheduler = flags.filter((flag) => flag !== 'ops');
-  const brackets = ofScheduler.length > 0 ? [`(${ofScheduler.join(',')})`] : [];
+  const schedulerFlags = flags.filter((flag) => flag !== 'ops');
+  const brackets = schedulerFlags.length > 0 ? [`(${schedulerFlags.join(',')})`] : [];
   const onePacket = flags.includes('ops') ? ['ops'] : [];
   return [`${protocol.toUpperCase().padEnd(4)} ${listener}`, scheduler, ...brackets, ...onePacket, ...persistent].join(
     ' ',

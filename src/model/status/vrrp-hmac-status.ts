@@ -20,10 +20,10 @@ const DROP_DESCRIPTIONS: Readonly<Record<string, string>> = {
 export function describeHmacState({ hmac }: Pick<InstanceState, 'hmac'>): string[] {
   if (!hmac) return [];
   const { mode, keyId, signsWith, agreed, settled } = hmac;
-  const wanted = mode === 'off' ? 'disabling hmac' : `hmac ${mode}, key ${keyId}`;
+  const configuredText = mode === 'off' ? 'disabling hmac' : `hmac ${mode}, key ${keyId}`;
   const sends = signsWith === null ? 'sending unsigned advertisements' : `signing with key ${signsWith}`;
-  if (!agreed) return [`${wanted}: ${sends} until all directors have this configuration`];
-  return [settled ? wanted : `${wanted}: the previous settings are still accepted for a short time`];
+  if (!agreed) return [`${configuredText}: ${sends} until all directors have this configuration`];
+  return [settled ? configuredText : `${configuredText}: the previous settings are still accepted for a short time`];
 }
 
 /**

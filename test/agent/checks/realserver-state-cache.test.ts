@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { type CheckState, createCheckState } from '../../../src/agent/checks/health/check-state.ts';
 import { buildProbePlan } from '../../../src/agent/checks/health/probe-plan.ts';
-import { ServiceMembers } from '../../../src/agent/checks/realserver-state-cache.ts';
+import { RealserverStateCache } from '../../../src/agent/checks/realserver-state-cache.ts';
 import type { Override } from '../../../src/agent/ipvs/table/weight-override.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
@@ -17,13 +17,13 @@ const plan = buildProbePlan(config, 'lb1');
 const clock = new FakeClock();
 let overrides: readonly Override[];
 let states: Map<string, CheckState>;
-let members: ServiceMembers;
+let members: RealserverStateCache;
 
 beforeEach(() => {
   overrides = [];
   const up = createCheckState('up', service!.realservers[0]!.checks[0]!.timing, 0, 0);
   states = new Map([...plan.probes.keys()].map((key) => [key, up]));
-  members = new ServiceMembers({
+  members = new RealserverStateCache({
     clock,
     overrides: () => overrides,
     prober: {

@@ -4,7 +4,7 @@
  * source address, so that no kernel mistakes a connection for an earlier one.
  */
 import type { Lab } from '../../../vm-lab/lab.ts';
-import { startHeldConnections, startRequests } from '../../../vm-lab/traffic.ts';
+import { startLongLivedConnections, startRequests } from '../../../vm-lab/traffic.ts';
 import { CLOSED_PORT_URL, SERVICE_URL } from './cluster.ts';
 import { countLostConnections, type LostConnections } from './lost-connections.ts';
 
@@ -53,7 +53,7 @@ export async function startLoad(lab: Lab, rate: number): Promise<Load> {
       ? requests
       : startRequests(lab, CLOSED_PORT_URL, { ...common, intervalMs: 1000 / PROBES_PER_SECOND, expects: 'refusal' });
   const held = { freshSource: true, everyMs: 0, patienceMs: STALL_TIMEOUT_MS };
-  const early = startHeldConnections(lab, SERVICE_URL, {
+  const early = startLongLivedConnections(lab, SERVICE_URL, {
     ...held,
     connections: EARLY_CONNECTIONS,
     downloads: DOWNLOADS,
@@ -61,7 +61,11 @@ export async function startLoad(lab: Lab, rate: number): Promise<Load> {
   });
   const all = [requests, probes, early];
   const endAll = () => Promise.allSettled([...all, late].map((item) => item.stop()));
-  const late = startHeldConnections(lab, SERVICE_URL, { ...held, connections: 5_000, spacingMs: OPEN_INTERVAL_MS });
+  const late = startLongLivedConnections(lab, SERVICE_URL, {
+    ...held,
+    connections: 5_000,
+    spacingMs: OPEN_INTERVAL_MS,
+  });
   try {
     await early.until(
       ({ held: open }) => open.filter(({ received }) => received > 0).length >= EARLY_CONNECTIONS + DOWNLOADS,

@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import type { HeldConnection } from '../../../vm-lab/load/connection-handle.ts';
+import type { LongLivedConnection } from '../../../vm-lab/load/connection-handle.ts';
 import { countLostConnections } from './lost-connections.ts';
 
 const FAULT_START_MS = 100_000;
 const cut = { cause: 'reset', atMs: FAULT_START_MS };
 
-function opened(beforeMs: number, isCut = false): HeldConnection {
+function opened(beforeMs: number, isCut = false): LongLivedConnection {
   return { kind: 'connection', openedMs: FAULT_START_MS - beforeMs, received: 1, ...(isCut ? { cut } : {}) };
 }
 
-function download(isCut: boolean): HeldConnection {
+function download(isCut: boolean): LongLivedConnection {
   return { kind: 'download', openedMs: FAULT_START_MS - 3000, received: 1, ...(isCut ? { cut } : {}) };
 }
 

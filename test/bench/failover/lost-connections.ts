@@ -2,7 +2,7 @@
  * Counts the long-lived connections that a fault cut. The sample contains connections that were open at the fault, half
  * of them opened in the preceding second.
  */
-import type { HeldConnection } from '../../../vm-lab/load/connection-handle.ts';
+import type { LongLivedConnection } from '../../../vm-lab/load/connection-handle.ts';
 
 /** Equal to the number of early connections. */
 const MAX_LATE_CONNECTIONS = 25;
@@ -18,8 +18,8 @@ export interface LostConnections {
 
 /** @param faultStartMs - start of the fault, on the same clock as `openedMs` */
 export function countLostConnections(
-  early: readonly HeldConnection[],
-  late: readonly HeldConnection[],
+  early: readonly LongLivedConnection[],
+  late: readonly LongLivedConnection[],
   faultStartMs: number,
 ): LostConnections {
   const fresh = late
@@ -27,7 +27,7 @@ export function countLostConnections(
     .slice(-MAX_LATE_CONNECTIONS);
   const connections = [...early.filter(({ kind }) => kind === 'connection'), ...fresh];
   const downloads = early.filter(({ kind }) => kind === 'download');
-  const lost = (all: readonly HeldConnection[]) => all.filter(({ cut }) => cut !== undefined).length;
+  const lost = (all: readonly LongLivedConnection[]) => all.filter(({ cut }) => cut !== undefined).length;
   return {
     connections: connections.length,
     connectionsLost: lost(connections),

@@ -101,7 +101,7 @@ function withDefaultHelo(check: CheckConfig, self: string): CheckConfig {
  * port that the destination serves.
  */
 function buildSpecs(check: CheckConfig, destination: ProbeTarget, service: ServiceConfig): ProbeSpec[] {
-  if (check.target.via === 'vip') return buildInPathSpecs(check, destination, service);
+  if (check.target.via === 'vip') return buildViaVipSpecs(check, destination, service);
   // A file check runs on the director, so all realservers share one probe.
   const address = check.kind === 'file' ? '' : (check.target.address ?? destination.address);
   return listProbePorts(check, destination, service).map((port) => {
@@ -114,7 +114,7 @@ function buildSpecs(check: CheckConfig, destination: ProbeTarget, service: Servi
  * Builds the probes for a `via: vip` check. There is one probe for each address and port on which the service listens,
  * because a realserver can have one VIP configured and lack another.
  */
-function buildInPathSpecs(
+function buildViaVipSpecs(
   check: CheckConfig,
   destination: ProbeTarget,
   { listen, tunnel }: ServiceConfig,

@@ -27,8 +27,8 @@ export function findAnswerProblem({ rcode, records }: DnsAnswer, { type, expect 
   if (rcode !== 0) return `answered ${RCODES[rcode] ?? `with response code ${rcode}`}`;
   if (expect === null) return undefined;
   const found = records.filter((record) => record.type === RECORD_TYPES[type]).map(({ fields }) => fields);
-  const wanted = normalizeExpected(expect, type);
-  if (found.some((fields) => formatRecord(fields, type) === wanted || fields.includes(wanted))) return undefined;
+  const expected = normalizeExpected(expect, type);
+  if (found.some((fields) => formatRecord(fields, type) === expected || fields.includes(expected))) return undefined;
   if (found.length === 0) return `answered without a record of type ${type}, expected ${expect}`;
   const shown = found.slice(0, MAX_SHOWN_RECORDS).map((fields) => formatRecord(fields, type));
   return `answered ${type} ${shown.join(', ')}${found.length > MAX_SHOWN_RECORDS ? ', …' : ''}, expected ${expect}`;

@@ -27,18 +27,18 @@ export interface PathReservations {
 }
 
 /** Runs a `via: vip` probe once, or reports why the probe was skipped. The promise never rejects. */
-export type InPathProbe = (signal: AbortSignal) => Promise<ProbeResult | SkippedProbe>;
+export type ViaVipProbe = (signal: AbortSignal) => Promise<ProbeResult | SkippedProbe>;
 
 /**
  * Creates a `via: vip` probe, which is sent to the VIP. Before each attempt it reserves a firewall mark and a source
  * port, which make IPVS forward it to one specific realserver.
  * @param createProbe - creates the underlying probe from a spec that includes the mark and the source address
  */
-export function createInPathProbe(
+export function createViaVipProbe(
   spec: ProbeSpec,
   reservations: PathReservations,
   createProbe: (spec: ProbeSpec) => Probe,
-): InPathProbe {
+): ViaVipProbe {
   return async (signal) => {
     const reservation = await reservations.reserve(spec);
     if ('skipReason' in reservation) return reservation;
@@ -46,6 +46,6 @@ export function createInPathProbe(
     const target = { ...spec.check.target, mark, from };
     const result = await createProbe({ ...spec, check: { ...spec.check, target } })(signal);
     const skipReason = await reservation.release(!result.ok && result.isUnsent ? result.error : null);
-    return skipReason === null ? result : { skipReason: skipReason };
+    return skipReason === null ? result : { skipReason };
   };
 }

@@ -50,8 +50,8 @@ interface RelayedListener {
 export function findDirectorBySource(config: Config, self: string, name: string, source: Address): string | undefined {
   const { speakers = [], foreignPeers = [] } = config.instances.find((instance) => instance.name === name) ?? {};
   const others = speakers.filter(({ director }) => director !== self);
-  const unnamed = foreignPeers.includes(source) ? [] : others.filter((candidate) => candidate.source === null);
-  const [found, ...more] = [...others.filter((candidate) => candidate.source === source), ...unnamed];
+  const withoutSource = foreignPeers.includes(source) ? [] : others.filter((candidate) => candidate.source === null);
+  const [found, ...more] = [...others.filter((candidate) => candidate.source === source), ...withoutSource];
   return more.length > 0 && found?.source !== source ? undefined : found?.director;
 }
 
@@ -77,18 +77,22 @@ export function listRelayMarkRules(config: Config, instances: ReadonlySet<string
  * Builds the IPVS services that forward connections to the previous MASTER, one per instance and address family. If the
  * VIPs are on several networks, all packets are forwarded over the first network.
  */
-export function buildRelayServices(config: Config, orders: readonly RelayRequest[]): readonly DesiredService[] {
-  return orders.flatMap((order) => buildServicesForRelay(config, order));
+export function buildRelayServices(config: Config, requests: readonly RelayRequest[]): readonly DesiredService[] {
+  return requests.flatMap((request) => buildServicesForRelay(config, request));
 }
 
 /** Whether the VIPs of the instance have any service whose connections can be forwarded to the previous MASTER. */
-export function isRelayed(config: Config, order: RelayRequest): boolean {
-  return buildServicesForRelay(config, order).length > 0;
+export function isRelayed(config: Config, request: RelayRequest): boolean {
+  return buildServicesForRelay(config, request).length > 0;
 }
 
 /** Counts the connections that are being forwarded to the previous MASTER. */
-export function countRelayedConnections(config: Config, order: RelayRequest, entries: readonly ServiceEntry[]): number {
-  const keys = new Set(buildServicesForRelay(config, order).map(({ service }) => serviceKey(service.id)));
+export function countRelayedConnections(
+  config: Config,
+  request: RelayRequest,
+  entries: readonly ServiceEntry[],
+): number {
+  const keys = new Set(buildServicesForRelay(config, request).map(({ service }) => serviceKey(service.id)));
   return entries
     .filter(({ service }) => keys.has(serviceKey(service.id)))
     .flatMap(({ destinations }) => destinations)
@@ -111,9 +115,9 @@ function getRelayMark({ ipvs, instances }: Config, instance: InstanceConfig): nu
   return Math.max(first, last - instances.indexOf(instance));
 }
 
-function buildServicesForRelay(config: Config, order: RelayRequest): DesiredService[] {
-  const instance = config.instances.find(({ name }) => name === order.instance);
-  const director = config.directors.find(({ name }) => name === order.director);
+function buildServicesForRelay(config: Config, request: RelayRequest): DesiredService[] {
+  const instance = config.instances.find(({ name }) => name === request.instance);
+  const director = config.directors.find(({ name }) => name === request.director);
   if (instance === undefined || director === undefined) return [];
   const destinations = listRelayedListeners(config, instance).flatMap(({ vip }) => findDipForVip(director, vip) ?? []);
   const firsts = new Map(destinations.toReversed().map((address) => [getFamily(address), address]));

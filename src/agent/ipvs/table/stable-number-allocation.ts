@@ -23,8 +23,8 @@ export type Leases = Readonly<Record<string, Lease>>;
  * Assigns a number to each of the given names, and returns the updated assignments. A name gets no number if all
  * `count` numbers are taken.
  */
-export function assignLeases(before: Leases, wanted: readonly string[], count: number, wallMs: number): Leases {
-  const names = new Set(wanted);
+export function assignLeases(before: Leases, requestedNames: readonly string[], count: number, wallMs: number): Leases {
+  const names = new Set(requestedNames);
   const leases = new Map<string, Lease>();
   const holders = new Map<number, string>();
   for (const [name, { number, unwantedSince }] of Object.entries(before)) {

@@ -58,11 +58,11 @@ function createHasVipFilter(
   const serving = roles.filter(({ state, lameDuckUntil }) => state === 'MASTER' || lameDuckUntil !== undefined);
   const names = new Set(serving.map(({ name }) => name));
   const own = config.directors.find(({ name }) => name === self)?.vips ?? [];
-  const held = new Set<string>([
+  const servedVips = new Set<string>([
     ...own.map(({ address }) => address),
     ...config.instances.filter(({ name }) => names.has(name)).flatMap(listVips),
   ]);
-  return ({ listen }) => listen.some(({ address }) => held.has(address));
+  return ({ listen }) => listen.some(({ address }) => servedVips.has(address));
 }
 
 function listVips({ vips, extraVips }: InstanceConfig): string[] {

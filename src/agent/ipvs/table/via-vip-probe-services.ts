@@ -47,11 +47,11 @@ function buildInPathDestination({ address, port, mode, tunnel }: ProbePath): Ipv
 
 /** Whether IPVS forwards the `via: vip` probes of `path` to the intended realserver and to no other realserver. */
 export function isPathIntact(path: ProbePath, found: readonly DestinationEntry[]): boolean {
-  const wanted = buildInPathDestination(path);
+  const expected = buildInPathDestination(path);
   const serving = found.map(({ destination }) => destination).filter(({ weight }) => weight > 0);
   const [only, ...others] = serving;
   if (only === undefined || others.length > 0) return false;
-  return destinationKey(only) === destinationKey(wanted) && isSameDestination(only, wanted);
+  return destinationKey(only) === destinationKey(expected) && isSameDestination(only, expected);
 }
 
 /**

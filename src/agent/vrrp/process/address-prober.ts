@@ -63,9 +63,9 @@ export class AddressProber {
 
   /** Stops listening on every link that is not in `links`. */
   retainListeners(links: readonly ProbedLink[]): void {
-    const wanted = new Set(links.map(toLinkKey));
+    const requiredLinkKeys = new Set(links.map(toLinkKey));
     for (const [key, stop] of this.#listening) {
-      if (wanted.has(key)) continue;
+      if (requiredLinkKeys.has(key)) continue;
       stop();
       this.#listening.delete(key);
     }

@@ -26,13 +26,13 @@ export class MulticastMonitor {
 
   /** Opens the missing sockets and closes the unused ones. */
   update(setups: readonly InstanceSetup[]): void {
-    const wanted = Map.groupBy(setups.filter(isUnicast), toSocketKey);
+    const setupsBySocket = Map.groupBy(setups.filter(isUnicast), toSocketKey);
     for (const [key, { socket }] of this.#open) {
-      if (wanted.has(key)) continue;
+      if (setupsBySocket.has(key)) continue;
       socket.close();
       this.#open.delete(key);
     }
-    for (const [key, socketSetups] of wanted) {
+    for (const [key, socketSetups] of setupsBySocket) {
       const existing = this.#open.get(key);
       if (existing === undefined) this.#listen(key, socketSetups);
       else existing.setups = socketSetups;

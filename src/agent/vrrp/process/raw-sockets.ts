@@ -36,18 +36,18 @@ export class VrrpSockets {
   /** Opens the missing sockets and closes the unused ones. */
   update(setups: readonly InstanceSetup[]): void {
     const withSource = setups.filter(hasSource);
-    const wanted = Map.groupBy(withSource, (setup) => toSocketKey(toSocketOptions(setup)));
+    const setupsBySocket = Map.groupBy(withSource, (setup) => toSocketKey(toSocketOptions(setup)));
     const virtual = new Map(
       withSource
         .flatMap(toVirtualMacSocketOptions)
         .map((options): [string, VrrpSocketOptions] => [toSocketKey(options), options]),
     );
     for (const [key, { socket }] of this.#open) {
-      if (wanted.has(key) || virtual.has(key)) continue;
+      if (setupsBySocket.has(key) || virtual.has(key)) continue;
       socket.close();
       this.#open.delete(key);
     }
-    for (const [key, group] of wanted) this.#updateSocket(key, group);
+    for (const [key, group] of setupsBySocket) this.#updateSocket(key, group);
     for (const [key, options] of virtual) if (!this.#open.has(key)) this.#openSocket(key, options, []);
   }
 

@@ -21,11 +21,11 @@ export class StaticAddresses {
     this.#clock = clock;
   }
 
-  update(wanted: readonly VirtualAddress[]): void {
-    this.#addresses.release(this.#held.filter((address) => !wanted.some((other) => isSameAddress(address, other))));
-    const added = wanted.filter((address) => !this.#held.some((other) => isSameAddress(address, other)));
-    this.#held = wanted;
-    this.#addresses.addOrRenew(wanted, LIFETIME_SECONDS);
+  update(desired: readonly VirtualAddress[]): void {
+    this.#addresses.release(this.#held.filter((address) => !desired.some((other) => isSameAddress(address, other))));
+    const added = desired.filter((address) => !this.#held.some((other) => isSameAddress(address, other)));
+    this.#held = desired;
+    this.#addresses.addOrRenew(desired, LIFETIME_SECONDS);
     this.#addresses.announce(added, ANNOUNCEMENT_ROUNDS, 0);
     this.#scheduleRenewal();
   }

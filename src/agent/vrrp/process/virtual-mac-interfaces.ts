@@ -40,15 +40,15 @@ export class VirtualInterfaces {
    * @returns the snapshot after the changes
    */
   update(setups: readonly InstanceSetup[], host: NetworkSnapshot, read: () => NetworkSnapshot): NetworkSnapshot {
-    const wanted = new Map(setups.flatMap(toMacvlans).map((macvlan) => [macvlan.name, macvlan]));
+    const desired = new Map(setups.flatMap(toMacvlans).map((macvlan) => [macvlan.name, macvlan]));
     const obsolete = host.links.filter(
-      (link) => isVirtualMacLink(link) && !matchesMacvlan(link, wanted.get(link.name), host),
+      (link) => isVirtualMacLink(link) && !matchesMacvlan(link, desired.get(link.name), host),
     );
     for (const link of obsolete) this.#remove(link);
     const remaining = { ...host, links: host.links.filter((link) => !obsolete.includes(link)) };
-    const [problems, hasCreated] = this.#createMissing([...wanted.values()], remaining);
+    const [problems, hasCreated] = this.#createMissing([...desired.values()], remaining);
     this.#problems = problems;
-    for (const { name } of wanted.values()) this.#logChange(name, 'error', problems[name], { interface: name });
+    for (const { name } of desired.values()) this.#logChange(name, 'error', problems[name], { interface: name });
     const now = obsolete.length > 0 || hasCreated ? read() : host;
     const managed = now.links.filter(isVirtualMacLink);
     this.#up = new Map(managed.map(({ name, up }) => [name, up]));
@@ -91,10 +91,10 @@ export class VirtualInterfaces {
    * Creates the virtual MAC interfaces that do not exist yet.
    * @returns the problems by interface name, and whether any interface was created
    */
-  #createMissing(wanted: readonly Macvlan[], host: NetworkSnapshot): [Record<string, string>, boolean] {
+  #createMissing(desired: readonly Macvlan[], host: NetworkSnapshot): [Record<string, string>, boolean] {
     const problems: Record<string, string> = {};
     let hasCreated = false;
-    for (const macvlan of wanted) {
+    for (const macvlan of desired) {
       const { name, base, mac } = macvlan;
       const problem = findConflict(macvlan, host);
       if (problem !== undefined) problems[name] = problem;
@@ -124,9 +124,9 @@ function toMacvlans({ virtualMac, interface: base, vrid, family }: InstanceSetup
 }
 
 /** Whether an existing link has the wanted settings. */
-function matchesMacvlan({ alias, mac, macvlan }: Link, wanted: Macvlan | undefined, host: NetworkSnapshot): boolean {
-  if (wanted === undefined || alias !== wanted.alias || mac !== wanted.mac) return false;
-  return macvlan?.isVepa === true && macvlan.baseIndex === findBaseIndex(wanted, host);
+function matchesMacvlan({ alias, mac, macvlan }: Link, desired: Macvlan | undefined, host: NetworkSnapshot): boolean {
+  if (desired === undefined || alias !== desired.alias || mac !== desired.mac) return false;
+  return macvlan?.isVepa === true && macvlan.baseIndex === findBaseIndex(desired, host);
 }
 
 /**
@@ -142,13 +142,13 @@ function findBaseIndex({ base }: Macvlan, { links }: NetworkSnapshot): number | 
  * Describes another program's interface that has the same name or MAC. The kernel does not bring up two macvlans with
  * the same MAC on one parent.
  */
-function findConflict(wanted: Macvlan, host: NetworkSnapshot): string | undefined {
-  const { name, mac } = wanted;
+function findConflict(desired: Macvlan, host: NetworkSnapshot): string | undefined {
+  const { name, mac } = desired;
   const present = host.links.find((link) => link.name === name);
   if (present !== undefined && !isVirtualMacLink(present))
     return `interface ${name} already exists and was not created by lvs-agent`;
   if (present?.up) return undefined;
-  const baseIndex = findBaseIndex(wanted, host);
+  const baseIndex = findBaseIndex(desired, host);
   const other = host.links.find((link) => link.mac === mac && link.up && link.macvlan?.baseIndex === baseIndex);
   return other && `interface ${other.name} already uses the virtual MAC ${mac}`;
 }

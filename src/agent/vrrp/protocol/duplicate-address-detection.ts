@@ -132,13 +132,13 @@ function advance(draft: RouterDraft, probing: Probing, instance: Instance): Prob
   if (beginMs === null) return probing.nextAtMs === null ? probing : { ...probing, sinceMs: null, nextAtMs: null };
   if (probing.nextAtMs === null) {
     if (nowMs < beginMs) return probing;
-    draft.effects.push(...targets.map((asked) => createProbeEffect(instance, asked)));
+    draft.effects.push(...targets.map((probeTargets) => createProbeEffect(instance, probeTargets)));
     const sinceMs = probing.sinceMs ?? nowMs;
     return { ...probing, sinceMs, sent: 1, nextAtMs: nowMs + PROBE_INTERVAL_MS, claims: [] };
   }
   if (nowMs < probing.nextAtMs) return probing;
   if (probing.sent < PROBE_COUNT) {
-    draft.effects.push(...targets.map((asked) => createProbeEffect(instance, asked)));
+    draft.effects.push(...targets.map((probeTargets) => createProbeEffect(instance, probeTargets)));
     return { ...probing, sent: probing.sent + 1, nextAtMs: nowMs + PROBE_INTERVAL_MS };
   }
   return finishRound(nowMs, probing, instance, findConflictingHosts(probing.claims, targets, instance.setup));

@@ -55,8 +55,8 @@ export function nextSequence(
   const last = clock?.last ?? null;
   // Normally the sequence number must exceed the last one. The exception is a clock that was set far back: the last
   // number then lies so far in the future that receivers would reject it.
-  const grows = last === null || isAfter(stamp, last) || aheadMs(last, timeMs) > windowMs;
-  const sequence = grows ? stamp : incrementSequence(last);
+  const canUseTimestamp = last === null || isAfter(stamp, last) || aheadMs(last, timeMs) > windowMs;
+  const sequence = canUseTimestamp ? stamp : incrementSequence(last);
   return { clock: { offsetMs, atMs: nowMs, last: sequence }, sequence };
 }
 

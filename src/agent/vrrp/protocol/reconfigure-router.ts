@@ -20,8 +20,8 @@ export function reconfigureRouter(
   { setups, found: inKernel, silentMs = {}, probes = false }: Extract<RouterEvent, { type: 'config' }>,
 ): void {
   const known = new Set(draft.instances.flatMap(({ setup }) => setup.addresses.map(({ address }) => address)));
-  const carried = removeObsoleteInstances(draft, setups);
-  const kept = Object.fromEntries([...carried.keys()].map((name) => [name, 'fresh'] as const));
+  const continuingMasters = removeObsoleteInstances(draft, setups);
+  const kept = Object.fromEntries([...continuingMasters.keys()].map((name) => [name, 'fresh'] as const));
   const found: Readonly<Record<string, FoundAddressState>> = { ...inKernel, ...kept };
   const added = setups.filter(({ name }) => draft.get(name) === undefined);
   const adopted = added.filter((setup) => getFoundStateInGroup(draft, setup, setups, found) === 'fresh');
@@ -35,18 +35,21 @@ export function reconfigureRouter(
   if (probes) {
     // Skip the duplicate address check for VIPs on the loopback. They are there because this director was MASTER until
     // recently, and still serves its existing connections.
-    const unseen = added.filter(
+    const setupsToProbe = added.filter(
       (setup) => silentMs[setup.name] === undefined && getFoundStateInGroup(draft, setup, setups, found) === 'absent',
     );
-    draft.probing = { ...draft.probing, ...startProbing(unseen, known, draft.nowMs) };
+    draft.probing = { ...draft.probing, ...startProbing(setupsToProbe, known, draft.nowMs) };
   }
   applyTracking(draft);
   for (const setup of added) {
-    const silent = silentMs[setup.name];
-    const before = carried.get(setup.name);
+    const loopbackLifetimeMs = silentMs[setup.name];
+    const before = continuingMasters.get(setup.name);
     const isMoved = before !== undefined && changesMac(before, setup);
     const startup = { type: 'startup', found: getFoundStateInGroup(draft, setup, setups, found), isMoved } as const;
-    draft.dispatch(setup.name, silent === undefined ? startup : { ...startup, silentMs: silent });
+    draft.dispatch(
+      setup.name,
+      loopbackLifetimeMs === undefined ? startup : { ...startup, silentMs: loopbackLifetimeMs },
+    );
   }
 }
 
@@ -72,19 +75,19 @@ function removeObsoleteInstances(
   draft: RouterDraft,
   setups: readonly InstanceSetup[],
 ): ReadonlyMap<string, InstanceSetup> {
-  const wanted = new Map(setups.map((setup) => [setup.name, setup]));
+  const newSetupsByName = new Map(setups.map((setup) => [setup.name, setup]));
   const cause = 'removed from the configuration';
   const ending = draft.instances.filter(({ setup }) => {
-    const after = wanted.get(setup.name);
+    const after = newSetupsByName.get(setup.name);
     return after === undefined || !isSameRouter(setup, after);
   });
-  const carried = new Map<string, InstanceSetup>();
+  const continuingMasters = new Map<string, InstanceSetup>();
   for (const { setup, state } of ending) {
-    const after = wanted.get(setup.name);
+    const after = newSetupsByName.get(setup.name);
     const staysMaster = state === 'MASTER' && after !== undefined && canKeepAddresses(setup, after);
     if (state !== 'INIT') draft.dispatch(setup.name, { type: 'shutdown', release: !staysMaster, cause });
     draft.delete(setup.name);
-    if (staysMaster) carried.set(setup.name, setup);
+    if (staysMaster) continuingMasters.set(setup.name, setup);
   }
-  return carried;
+  return continuingMasters;
 }

@@ -127,11 +127,14 @@ async function runInSequence(
  */
 async function cleanUp(run: Run, directors: readonly HostRun[], others: readonly HostRun[]): Promise<boolean> {
   if (run.absent.length > 0) return true;
-  const losing = others.filter(({ target, facts }) => removesActiveResource(target.wanted.placed, facts.placed));
+  const hostsWithRemovals = others.filter(({ target, facts }) =>
+    removesActiveResource(target.wanted.placed, facts.placed),
+  );
   const forwarded = directors.filter(
     ({ target: { wanted }, facts }) => keepForwardingEnabled(wanted, facts) !== wanted,
   );
-  if (losing.length + forwarded.length > 0 && !(await waitForRemovedRealservers(run, directors))) return false;
+  if (hostsWithRemovals.length + forwarded.length > 0 && !(await waitForRemovedRealservers(run, directors)))
+    return false;
   return runInParallel([...others, ...forwarded], (host) => convergeHost(run, host, host.target.wanted, 'clean-up'));
 }
 

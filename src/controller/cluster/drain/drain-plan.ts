@@ -152,9 +152,9 @@ function isDrainedFrom({ name }: ServiceConfig): (target: DrainTarget) => boolea
  * sends such a connection to another realserver, but older kernels ignore it when conn_reuse_mode is 0.
  */
 export function findDrainWarnings({ services, ipvs }: Config, targets: readonly DrainTarget[]): string[] {
-  const reusing = services.filter((service) => targets.some(isDrainedFrom(service)));
-  if (reusing.length === 0 || ipvs.sysctl['conn_reuse_mode'] !== '0') return [];
-  const names = reusing.map(({ name }) => name).join(' and ');
+  const drainedServices = services.filter((service) => targets.some(isDrainedFrom(service)));
+  if (drainedServices.length === 0 || ipvs.sysctl['conn_reuse_mode'] !== '0') return [];
+  const names = drainedServices.map(({ name }) => name).join(' and ');
   return [
     `the topology sets net.ipv4.vs.conn_reuse_mode to 0: on kernels older than Linux 5.16, clients of ${names} that reuse a source port within two minutes may still reach a drained realserver`,
   ];

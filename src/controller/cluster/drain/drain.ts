@@ -128,12 +128,12 @@ function getDrainOutcome(
  */
 async function waitForZeroWeight(
   broadcast: DirectorBroadcast,
-  subjects: readonly DrainTarget[],
+  drainTargets: readonly DrainTarget[],
   time: PollClock,
 ): Promise<void> {
   const deadline = time.now() + ZERO_WEIGHT_TIMEOUT_MS;
   const describeNonZeroWeights = (state: AgentState): string[] =>
-    subjects
+    drainTargets
       .filter((target) => isDrainedAt(state, target))
       .flatMap(({ realserver, services }) => {
         const { weight } = countConnections(state, realserver, services);

@@ -184,15 +184,18 @@ async function waitForRelayedConnections(options: HandOverOptions): Promise<numb
   const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
   if (move.relayed.length > 0) await time.pause(SYNC_FLUSH_MS);
   const deadline = time.now() + waitMs;
-  let unknown: readonly string[] | undefined;
+  let unsyncedConnections: readonly string[] | undefined;
   for (;;) {
     const [onOldMaster, onSuccessor] =
       move.relayed.length === 0
         ? [NO_CONNECTIONS, NO_CONNECTIONS]
         : await listConnectionsOnBoth(old, successor, move.relayed);
     if (!onOldMaster.isWhole || !onSuccessor.isWhole) return null;
-    unknown = intersectWithPrevious(findUnsyncedConnections(onSuccessor, onOldMaster, oldAddresses), unknown);
-    const left = unknown.length;
+    unsyncedConnections = intersectWithPrevious(
+      findUnsyncedConnections(onSuccessor, onOldMaster, oldAddresses),
+      unsyncedConnections,
+    );
+    const left = unsyncedConnections.length;
     if (left === 0) await endRelay(options);
     if (left === 0 || time.now() > deadline || stopping()) return left;
     doing(

@@ -68,13 +68,13 @@ export function buildConfigStep(config: Config, director: string, { shared }: Ru
 }
 
 /** Whether the host has the VIPs of any instance that is being moved. */
-export function holdsAny({ config, migration }: MigrationContext, host: HostRun): boolean {
+export function hasAnyMovingVips({ config, migration }: MigrationContext, host: HostRun): boolean {
   const held = findHeldInstances(config, getHostName(host), host.facts);
   return migration.moving.some((instance) => held.includes(instance));
 }
 
 /** Whether the host has the VIPs of all instances that are being moved. */
-export function holdsAll({ config, migration }: MigrationContext, host: HostRun): boolean {
+export function hasAllMovingVips({ config, migration }: MigrationContext, host: HostRun): boolean {
   const held = findHeldInstances(config, getHostName(host), host.facts);
   return migration.moving.every((instance) => held.includes(instance));
 }

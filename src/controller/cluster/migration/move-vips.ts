@@ -14,8 +14,8 @@ import {
   findSuccessor,
   formatMovingInstances,
   getHostName,
-  holdsAll,
-  holdsAny,
+  hasAllMovingVips,
+  hasAnyMovingVips,
   type MigrationContext,
   waitForAddresses,
 } from './context.ts';
@@ -41,7 +41,11 @@ export async function preemptKeepalived(context: MigrationContext, raisedRun: Ru
   )
     return false;
   if (
-    await waitForAddresses(context, [successor, host], () => holdsAll(context, successor) && !holdsAny(context, host))
+    await waitForAddresses(
+      context,
+      [successor, host],
+      () => hasAllMovingVips(context, successor) && !hasAnyMovingVips(context, host),
+    )
   ) {
     run.emit({ type: 'changed', host: name, what: `became MASTER of ${formatMovingInstances(context)}`, changes: [] });
     return true;
@@ -67,7 +71,8 @@ export async function stepDown(context: MigrationContext): Promise<boolean> {
       ? await handOverToAgent(context, successor)
       : await stepDownToKeepalived(context);
   if (!hasSteppedDown) return false;
-  const isTaken = (): boolean => !holdsAny(context, host) && (successor === undefined || holdsAll(context, successor));
+  const isTaken = (): boolean =>
+    !hasAnyMovingVips(context, host) && (successor === undefined || hasAllMovingVips(context, successor));
   if (await waitForAddresses(context, successor === undefined ? [host] : [host, successor], isTaken)) return true;
   const failure = `no director took over ${formatMovingInstances(context)}, so lvs-agent keeps running on this host.`;
   return failHost(run, host, createHostFailure(getHostName(host), failure, [formatJournalHint(migration.taker)]));

@@ -21,7 +21,7 @@ import {
   buildConfigStep,
   findSuccessor,
   getHostName,
-  holdsAny,
+  hasAnyMovingVips,
   type MigrationContext,
   waitForAddresses,
 } from './context.ts';
@@ -57,7 +57,7 @@ export async function stopKeepalived(context: MigrationContext): Promise<boolean
   host.changed += 1;
   const successor = findSuccessor(context);
   if (migration.way !== 'stop' || successor === undefined) return true;
-  if (await waitForAddresses(context, [successor], () => holdsAny(context, successor))) return true;
+  if (await waitForAddresses(context, [successor], () => hasAnyMovingVips(context, successor))) return true;
   reportActivity(run, host, 'restarting keepalived');
   await runSteps(run, host, [{ name: 'keepalived', commands: buildStartKeepalivedCommands(host.facts) }]);
   const failure = `${migration.taker} did not take over, so keepalived was restarted on this host.`;

@@ -44,8 +44,8 @@ export function requireRemovalsAllowed(
  * @throws Failure (policy) if removing these hosts would affect clients
  */
 export function requireHostsUnused({ config, hostSnapshots }: ClusterSnapshot, hosts: readonly string[]): void {
-  const needs = findInUseReasons(config, collectAgentStates(hostSnapshots), hosts);
-  if (needs.length === 0) return;
-  const hints = [...new Set(needs.map(({ hint }) => hint))];
-  throw new Failure(EXIT.policy, `nothing was removed: ${needs.map(({ why }) => why).join('; ')}`, hints);
+  const inUseReasons = findInUseReasons(config, collectAgentStates(hostSnapshots), hosts);
+  if (inUseReasons.length === 0) return;
+  const hints = [...new Set(inUseReasons.map(({ hint }) => hint))];
+  throw new Failure(EXIT.policy, `nothing was removed: ${inUseReasons.map(({ why }) => why).join('; ')}`, hints);
 }

@@ -95,19 +95,19 @@ async function failover(instance: string | null, options: FailoverOptions): Prom
   const request = { instance, to: options.to ?? null, back: options.back ?? false };
   translatePlanErrors(() => validateFailoverRequest(config, request));
   const directors = targets.filter(({ wanted }) => wanted.director !== null);
-  const watched = await openDirectors(directors, connect);
+  const polledDirectors = await openDirectors(directors, connect);
   try {
-    for (const { failure } of watched) if (failure !== null) throw createUnreachableFailure(failure);
-    return await withFailoverLock(config, watched, output, async (stopping) => {
-      const plan = await pollAndPlan(config, watched, request);
-      const done = await handOverAll(config, watched, plan, { output, stopping, ...limits });
+    for (const { failure } of polledDirectors) if (failure !== null) throw createUnreachableFailure(failure);
+    return await withFailoverLock(config, polledDirectors, output, async (stopping) => {
+      const plan = await pollAndPlan(config, polledDirectors, request);
+      const done = await handOverAll(config, polledDirectors, plan, { output, stopping, ...limits });
       for (const note of plan.notes) output.text(note);
       output.document(buildFailoverDocument(config.cluster, plan, done));
       const outcomes = done.map(({ result }) => getHandOverOutcome(result));
       return toExitCode(stopping() ? [...outcomes, 'interrupted'] : outcomes);
     });
   } finally {
-    await closeDirectors(watched);
+    await closeDirectors(polledDirectors);
   }
 }
 
@@ -139,14 +139,14 @@ function parseFailoverLimits({ wait, timeout, allowLoss, yes, to, back }: Failov
 
 async function withFailoverLock<Result>(
   { cluster }: Config,
-  watched: readonly PolledDirector[],
+  polledDirectors: readonly PolledDirector[],
   output: Output,
   work: (stopping: () => boolean) => Promise<Result>,
 ): Promise<Result> {
   const interrupt = handleInterrupts(() =>
     output.note('stopping after the current hand-over; the agents will finish syncing its connections on their own'),
   );
-  const connections = watched.flatMap(({ connection }) => connection ?? []);
+  const connections = polledDirectors.flatMap(({ connection }) => connection ?? []);
   const lock = await acquireLock(connections, createLockHolder(`failover of ${cluster}`), {
     signal: interrupt.first,
     onWait: (host, why) => output.note(`${host}: ${why}`),
@@ -164,10 +164,10 @@ async function withFailoverLock<Result>(
 
 async function pollAndPlan(
   config: Config,
-  watched: readonly PolledDirector[],
+  polledDirectors: readonly PolledDirector[],
   request: Parameters<typeof planFailover>[2],
 ): Promise<FailoverPlan> {
-  const views = await pollDirectors(watched);
+  const views = await pollDirectors(polledDirectors);
   return translatePlanErrors(() => planFailover(config, views, request));
 }
 
@@ -188,12 +188,12 @@ interface HandOverContext extends FailoverLimits {
 /** Moves the MASTER roles one at a time, and stops at the first move that does not succeed. */
 async function handOverAll(
   config: Config,
-  watched: readonly PolledDirector[],
+  polledDirectors: readonly PolledDirector[],
   { moves }: FailoverPlan,
   { output, stopping, waitMs, allowLoss }: HandOverContext,
 ): Promise<CompletedHandOver[]> {
   const agents = new Map(
-    watched.flatMap(({ target, connection }) =>
+    polledDirectors.flatMap(({ target, connection }) =>
       connection === null ? [] : [[target.wanted.host, createDirectorAgent(target.wanted.host, connection)] as const],
     ),
   );

@@ -9,7 +9,7 @@ import { openLab } from '../../../../vm-lab/lab.ts';
 import { LabError } from '../../../../vm-lab/lab-error.ts';
 import { getLabPaths, type LabPaths } from '../../../../vm-lab/lab-paths.ts';
 import { startLab, stopLab } from '../../../../vm-lab/lifecycle.ts';
-import { readRecord } from '../../../../vm-lab/running-lab-state-file.ts';
+import { readLabState } from '../../../../vm-lab/running-lab-state-file.ts';
 import { type HostStatus, type LabStatus, readLabStatus } from '../../../../vm-lab/status.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { createOutput, type Output } from '../../output/output.ts';
@@ -89,7 +89,7 @@ async function labUp({ name, profile }: LabNameOption & { profile: Profile }, co
 /** Handles Ctrl-C while the lab boots. A partly created lab is removed, but a lab that was already running is kept. */
 function abortLabUp(paths: LabPaths): void {
   const undo = async () => {
-    if ((await readRecord(paths)) === undefined) await stopLab(paths);
+    if ((await readLabState(paths)) === undefined) await stopLab(paths);
     process.exit(EXIT.interrupted);
   };
   undo().catch(() => process.exit(EXIT.unexpected));

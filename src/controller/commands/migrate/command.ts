@@ -130,39 +130,42 @@ async function checkMigration(
 ): Promise<CheckedMigration> {
   const present = hostSnapshots.flatMap((reading) => ('facts' in reading ? [reading] : []));
   const unread = hostSnapshots.flatMap((reading) => ('failure' in reading ? [reading.target.wanted.host] : []));
-  const sides = present.map(({ target, facts }) => getMigrationState(config, target.wanted.host, facts));
+  const directorStates = present.map(({ target, facts }) => getMigrationState(config, target.wanted.host, facts));
   const migration = planMigration({
     config,
     director,
     back,
     partial,
-    sides,
+    sides: directorStates,
     unread,
     configHash: shared.configHash,
     isIntermediateConfig: (name, hash) =>
       listMixedConfigs(config, name).some((candidate) => matchesConfigHash(candidate, name, hash)),
   });
-  if (migration.done) return { migration, sides, problems: [], warnings: [], unread };
+  if (migration.done) return { migration, sides: directorStates, problems: [], warnings: [], unread };
   const problems = [...migration.refusals];
   const warnings = [...migration.warnings];
   if (!back) problems.push(...checkPreconditions(hostSnapshots, shared, director));
   for (const reading of present) {
     const host = reading.target.wanted.host;
-    if (!(back ? host === director && hasPeerWithAgent(sides, director) : isKeepalivedRunning(reading.facts))) continue;
+    if (!(back ? host === director && hasPeerWithAgent(directorStates, director) : isKeepalivedRunning(reading.facts)))
+      continue;
     const { vrrpProblems, services, remarks } = await compareKeepalivedConfig(config, reading);
     const prefixHost = (all: readonly string[]): string[] => all.map((message) => `${host}: ${message}`);
     problems.push(...prefixHost(vrrpProblems), ...(back ? [] : prefixHost(services)));
     warnings.push(...(back ? prefixHost(services) : []), ...prefixHost(remarks));
   }
-  return { migration, sides, problems, warnings, unread };
+  return { migration, sides: directorStates, problems, warnings, unread };
 }
 
 /**
  * Whether any other director runs lvs-agent. If none does, all directors will run keepalived after `--back`, so
  * keepalived.conf does not have to match the topology.
  */
-function hasPeerWithAgent(sides: readonly DirectorMigrationState[], director: string): boolean {
-  return sides.some((side) => side.director !== director && (side.speaks === 'agent' || side.speaks === 'both'));
+function hasPeerWithAgent(directorStates: readonly DirectorMigrationState[], director: string): boolean {
+  return directorStates.some(
+    (side) => side.director !== director && (side.speaks === 'agent' || side.speaks === 'both'),
+  );
 }
 
 /**

@@ -164,17 +164,17 @@ export function createFailedResult(msg: string): ModuleResult {
 
 async function withDirectorConnections<Result>(
   { options }: TrafficContext,
-  work: (config: Config, watched: readonly PolledDirector[]) => Promise<Result>,
+  work: (config: Config, polledDirectors: readonly PolledDirector[]) => Promise<Result>,
 ): Promise<Result> {
   const { config, targets, connect } = await openCluster(options);
-  const watched = await openDirectors(
+  const polledDirectors = await openDirectors(
     targets.filter(({ wanted }) => wanted.director !== null),
     connect,
   );
   try {
-    return await work(config, watched);
+    return await work(config, polledDirectors);
   } finally {
-    await closeDirectors(watched);
+    await closeDirectors(polledDirectors);
   }
 }
 
@@ -187,10 +187,10 @@ export function failoverFrom(
   director: string,
   request: FailoverTaskOptions,
 ): Promise<ModuleResult> {
-  return withDirectorConnections(context, async (config, watched) => {
-    const missing = watched.find(({ failure }) => failure !== null)?.failure;
+  return withDirectorConnections(context, async (config, polledDirectors) => {
+    const missing = polledDirectors.find(({ failure }) => failure !== null)?.failure;
     if (missing) return createFailedResult(`failover requires all directors to be reachable: ${missing.message}`);
-    const agents = watched.flatMap(({ connection }) => connection ?? []);
+    const agents = polledDirectors.flatMap(({ connection }) => connection ?? []);
     const lock = request.check
       ? null
       : await acquireLock(agents, createLockHolder(`failover of ${config.cluster}`), { signal: context.signal }).catch(
@@ -199,7 +199,7 @@ export function failoverFrom(
           },
         );
     try {
-      return await handOverAll(context, config, watched, director, request);
+      return await handOverAll(context, config, polledDirectors, director, request);
     } finally {
       await lock?.release();
     }
@@ -209,19 +209,23 @@ export function failoverFrom(
 async function handOverAll(
   context: TrafficContext,
   config: Config,
-  watched: readonly PolledDirector[],
+  polledDirectors: readonly PolledDirector[],
   director: string,
   request: FailoverTaskOptions,
 ): Promise<ModuleResult> {
   const done: string[] = [];
-  for (let views = await pollDirectors(watched); !context.stopping(); views = await pollDirectors(watched)) {
+  for (
+    let views = await pollDirectors(polledDirectors);
+    !context.stopping();
+    views = await pollDirectors(polledDirectors)
+  ) {
     const role = request.back ? request.instance : findNextInstance(views, director, request.instance);
     const { instance, to, back } = { ...request, instance: role ?? null };
     const [move] = role === undefined ? [] : planFailover(config, views, { instance, to, back }).moves;
     if (move === undefined) break;
     done.push(`${move.instances.join(' and ')}: ${move.from} → ${move.to}`);
     if (request.check) break;
-    const problem = await handOverRole(context, config, watched, move, request.waitMs);
+    const problem = await handOverRole(context, config, polledDirectors, move, request.waitMs);
     if (problem !== null) return createFailedResult(problem);
   }
   return { changed: done.length > 0, moved: done };
@@ -234,11 +238,11 @@ async function handOverAll(
 async function handOverRole(
   { doing, stopping }: TrafficContext,
   config: Config,
-  watched: readonly PolledDirector[],
+  polledDirectors: readonly PolledDirector[],
   move: FailoverMove,
   waitMs: number,
 ): Promise<string | null> {
-  const agents = watched.flatMap(({ target: { wanted }, connection }) =>
+  const agents = polledDirectors.flatMap(({ target: { wanted }, connection }) =>
     connection === null ? [] : [[wanted.host, createDirectorAgent(wanted.host, connection)] as const],
   );
   const oldAddresses = config.directors.find(({ name }) => name === move.from)?.dips ?? [];
@@ -275,8 +279,8 @@ export async function waitUntilHealthy(
   const deadline = performance.now() + timeoutMs;
   const fromMs = new Map<string, number>();
   for (;;) {
-    const unhealthy = await withDirectorConnections(context, async (config, watched) => {
-      const views = await pollDirectors(watched);
+    const unhealthy = await withDirectorConnections(context, async (config, polledDirectors) => {
+      const views = await pollDirectors(polledDirectors);
       for (const { director, state } of views)
         if (state !== null) fromMs.set(director, fromMs.get(director) ?? state.at);
       return new Map(hosts.flatMap((host) => toEntry(host, findHostHealthProblem(config, views, host, fromMs))));

@@ -66,26 +66,26 @@ async function status(options: StatusOptions): Promise<number> {
     const known = config.services.map(({ name }) => name).join(', ');
     throw new Failure(EXIT.badInput, `the topology has no service ${unknown.join(', ')}`, [`known services: ${known}`]);
   }
-  const watched = await openDirectors(
+  const polledDirectors = await openDirectors(
     targets.filter(({ wanted }) => wanted.director !== null),
     connect,
   );
-  const poller = new StatusPoller(watched, options);
+  const poller = new StatusPoller(polledDirectors, options);
   const show = (): void => print(config.cluster, poller, output, options.watch ?? false);
   try {
     await poller.read();
     show();
-    if (!options.watch) return toExitCode(getStatusOutcomes(watched, poller.views));
+    if (!options.watch) return toExitCode(getStatusOutcomes(polledDirectors, poller.views));
     return await runUntilInterrupted(async (signal) => {
       while (!signal.aborted) {
         await pause(WATCH_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
-        reconnectDirectors(watched, connect, signal);
+        reconnectDirectors(polledDirectors, connect, signal);
         if (!signal.aborted) await Promise.race([poller.read(), waitForAbort(signal)]);
         if (!signal.aborted) show();
       }
     });
   } finally {
-    await closeDirectors(watched);
+    await closeDirectors(polledDirectors);
   }
 }
 
@@ -99,8 +99,8 @@ class StatusPoller {
   readonly #options: StatusOptions;
   views: readonly DirectorView[] = [];
 
-  constructor(watched: readonly PolledDirector[], options: StatusOptions) {
-    this.#watched = watched;
+  constructor(polledDirectors: readonly PolledDirector[], options: StatusOptions) {
+    this.#watched = polledDirectors;
     this.#options = options;
   }
 
@@ -124,9 +124,9 @@ class StatusPoller {
  * Returns the outcomes that determine the exit code of `lvsctl status`. The command fails only if no director responds.
  * A single failed director is not an error, because the purpose of the command is to show such failures.
  */
-function getStatusOutcomes(watched: readonly PolledDirector[], views: readonly DirectorView[]): Outcome[] {
+function getStatusOutcomes(polledDirectors: readonly PolledDirector[], views: readonly DirectorView[]): Outcome[] {
   if (views.some(({ state, foreign }) => state !== null || foreign !== undefined)) return ['done'];
-  const kinds = watched.map(({ failure }) => failure?.kind ?? 'failed');
+  const kinds = polledDirectors.map(({ failure }) => failure?.kind ?? 'failed');
   return kinds.length === 0 ? ['done'] : kinds;
 }
 

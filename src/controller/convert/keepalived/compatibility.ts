@@ -88,32 +88,37 @@ function listDirectorInstances({ instances }: Config, director: string): Instanc
   return instances.filter(({ speakers }) => speakers.some((speaker) => speaker.director === director));
 }
 
-function compareInstances(config: Config, director: string, theirs: Config): string[] {
+function compareInstances(config: Config, director: string, keepalivedConfig: Config): string[] {
   const ours = listDirectorInstances(config, director);
-  const unknown = theirs.instances.filter((instance) => !ours.some(matchesRouter(instance)));
+  const unknown = keepalivedConfig.instances.filter((instance) => !ours.some(matchesRouter(instance)));
   return [
     ...unknown.map(({ name, vrid }) => `keepalived runs VRID ${vrid} (${name}), but the topology has no such instance`),
     ...ours.flatMap((instance) => {
-      const counterpart = theirs.instances.find(matchesRouter(instance));
+      const counterpart = keepalivedConfig.instances.find(matchesRouter(instance));
       if (counterpart === undefined) return [`keepalived does not run VRID ${instance.vrid} (${instance.name})`];
       return compareInstance(config, director, counterpart, instance).map((what) => `${instance.name}: ${what}`);
     }),
   ];
 }
 
-function compareInstance(config: Config, director: string, theirs: InstanceConfig, ours: InstanceConfig): string[] {
+function compareInstance(
+  config: Config,
+  director: string,
+  keepalivedConfig: InstanceConfig,
+  ours: InstanceConfig,
+): string[] {
   const getInterface = (instance: InstanceConfig) =>
     instance.speakers.find((speaker) => speaker.director === director)?.interface;
-  const checksum = ours.version === 3 && ours.family === 4 && theirs.checksum !== ours.checksum;
+  const checksum = ours.version === 3 && ours.family === 4 && keepalivedConfig.checksum !== ours.checksum;
   return [
-    ...findVrrpIncompatibilities(getKeepalivedParameters(config, theirs), getVrrpParameters(ours)),
-    ...(getInterface(theirs) === getInterface(ours)
+    ...findVrrpIncompatibilities(getKeepalivedParameters(config, keepalivedConfig), getVrrpParameters(ours)),
+    ...(getInterface(keepalivedConfig) === getInterface(ours)
       ? []
-      : [`interface ${getInterface(theirs)} → ${getInterface(ours)}`]),
-    ...(checksum ? [`checksum ${theirs.checksum} → ${ours.checksum}`] : []),
-    ...compareLists('VIPs', listVips(theirs), listVips(ours)),
+      : [`interface ${getInterface(keepalivedConfig)} → ${getInterface(ours)}`]),
+    ...(checksum ? [`checksum ${keepalivedConfig.checksum} → ${ours.checksum}`] : []),
+    ...compareLists('VIPs', listVips(keepalivedConfig), listVips(ours)),
     ...(ours.transport === 'unicast'
-      ? compareLists('unmanaged peers', listUnknownPeers(config, theirs), listUnknownPeers(config, ours))
+      ? compareLists('unmanaged peers', listUnknownPeers(config, keepalivedConfig), listUnknownPeers(config, ours))
       : []),
   ];
 }
@@ -122,15 +127,15 @@ function listVips({ vips, extraVips }: InstanceConfig): string[] {
   return [...vips, ...extraVips].map(({ address }) => address);
 }
 
-function compareLists(what: string, theirs: readonly string[], ours: readonly string[]): string[] {
-  const [from, to] = [theirs, ours].map((list) => [...new Set(list)].sort().join(', '));
+function compareLists(what: string, keepalivedConfig: readonly string[], ours: readonly string[]): string[] {
+  const [from, to] = [keepalivedConfig, ours].map((list) => [...new Set(list)].sort().join(', '));
   return from === to ? [] : [`${what} ${from || 'none'} → ${to || 'none'}`];
 }
 
 /** Returns keepalived's VRRP parameters, with peer addresses mapped to the names of the topology's directors. */
-function getKeepalivedParameters(config: Config, theirs: InstanceConfig): VrrpParameters {
-  const own = getVrrpParameters(theirs);
-  const named = theirs.foreignPeers.flatMap((peer) => {
+function getKeepalivedParameters(config: Config, keepalivedConfig: InstanceConfig): VrrpParameters {
+  const own = getVrrpParameters(keepalivedConfig);
+  const named = keepalivedConfig.foreignPeers.flatMap((peer) => {
     const name = findDirectorByAddress(config, peer);
     return name === undefined ? [] : [[name, peer] as const];
   });
@@ -150,8 +155,8 @@ function listUnknownPeers(config: Config, { foreignPeers }: InstanceConfig): str
  * The signature makes an advertisement longer, so a router without the key rejects it. A router in `enforce` mode
  * rejects unsigned advertisements. Using the same key on both sides is untested, so it is reported too.
  */
-function compareHmac(config: Config, director: string, theirs: Config): string[] {
-  const signed = theirs.instances.filter(({ hmac }) => hmac !== null);
+function compareHmac(config: Config, director: string, keepalivedConfig: Config): string[] {
+  const signed = keepalivedConfig.instances.filter(({ hmac }) => hmac !== null);
   const signs = listDirectorInstances(config, director).filter(({ hmac }) => hmac !== null && hmac.mode !== 'receive');
   return [
     ...signed.map(
@@ -164,11 +169,11 @@ function compareHmac(config: Config, director: string, theirs: Config): string[]
   ];
 }
 
-function comparePriorities(config: Config, director: string, theirs: Config): string[] {
+function comparePriorities(config: Config, director: string, keepalivedConfig: Config): string[] {
   const priority = (instance: InstanceConfig) =>
     instance.speakers.find((speaker) => speaker.director === director)?.priority;
   return listDirectorInstances(config, director).flatMap((ours) => {
-    const counterpart = theirs.instances.find(matchesRouter(ours));
+    const counterpart = keepalivedConfig.instances.find(matchesRouter(ours));
     if (counterpart === undefined) return [];
     const [from, to] = [priority(counterpart), priority(ours)];
     return [
@@ -189,7 +194,12 @@ function hasSync(file: SourceFile, include: IncludeResolver): boolean {
  * Compares the connection sync settings of keepalived.conf and the topology. keepalived and lvs-agent both use the
  * kernel's sync daemons, so connection sync works if these settings match.
  */
-function compareConnectionSync(config: Config, director: string, theirs: Config, hasSyncDaemon: boolean): string[] {
+function compareConnectionSync(
+  config: Config,
+  director: string,
+  keepalivedConfig: Config,
+  hasSyncDaemon: boolean,
+): string[] {
   if (config.services.length === 0 || config.directors.length < 2) return [];
   const CONSEQUENCE = 'open connections will be dropped at a failover';
   if (!config.sync.enabled) return [`\`sync.enabled\` is false: ${CONSEQUENCE}`];
@@ -197,9 +207,9 @@ function compareConnectionSync(config: Config, director: string, theirs: Config,
   const dips = config.directors.find(({ name }) => name === director)?.dips ?? [];
   const describeSync = ({ sync }: Config): string =>
     `${sync.interface ?? dips.at(-1)?.interface}, id ${sync.id}, ${sync.group}:${sync.port}`;
-  return describeSync(theirs) === describeSync(config)
+  return describeSync(keepalivedConfig) === describeSync(config)
     ? []
-    : [`connection sync settings differ: ${describeSync(theirs)} → ${describeSync(config)}; ${CONSEQUENCE}`];
+    : [`connection sync settings differ: ${describeSync(keepalivedConfig)} → ${describeSync(config)}; ${CONSEQUENCE}`];
 }
 
 function compareServices(
@@ -222,8 +232,8 @@ function compareServices(
       }
       if (mode?.kind === 'value' && mode.value !== ours.mode)
         differences.push(`${key}: mode ${mode.value} → ${ours.mode}`);
-      const [theirs, own] = [destinations, ours.realservers].map((all) => all.map(({ address }) => address));
-      remarks.push(...compareLists(`${key}: realservers`, theirs ?? [], own ?? []));
+      const [keepalivedConfig, own] = [destinations, ours.realservers].map((all) => all.map(({ address }) => address));
+      remarks.push(...compareLists(`${key}: realservers`, keepalivedConfig ?? [], own ?? []));
     }
   }
   const topologyOnly = config.services.flatMap(listServiceKeys).filter((key) => !listed.has(key));

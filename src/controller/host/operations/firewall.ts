@@ -40,13 +40,13 @@ export const firewallOperation: Operation = {
     const commands =
       acceptRules.length === 0
         ? []
-        : [...buildCloseCommands(obsolete, acceptRules), ...buildUnitCommands(facts, changes.length > 0)];
+        : [...buildRemoveChainCommands(obsolete, acceptRules), ...buildUnitCommands(facts, changes.length > 0)];
     return toOperationResult(changes, commands, nothing);
   },
 };
 
 /** Returns commands that remove our chain from each base chain that no longer needs any rules. */
-function buildCloseCommands(
+function buildRemoveChainCommands(
   obsolete: readonly FirewallAcceptRule[],
   acceptRules: readonly FirewallAcceptRule[],
 ): Command[] {

@@ -20,8 +20,8 @@ import {
  * Returns a script that recreates the given local files and directories in a temporary directory `$from` on the host.
  * That directory is removed when the task's script ends.
  */
-export function unpackFolder(below: ReadonlyMap<string, LocalFile>): ShellText {
-  const entries = [...below].map(([name, file]) => ({ path: sh`"$from"/${name}`, file }));
+export function unpackFolder(folderEntries: ReadonlyMap<string, LocalFile>): ShellText {
+  const entries = [...folderEntries].map(([name, file]) => ({ path: sh`"$from"/${name}`, file }));
   const folders = entries.filter(({ file }) => file.entries !== undefined);
   const files = entries.filter(({ file }) => file.entries === undefined);
   return joinShellLines(

@@ -33,22 +33,22 @@ function mapItems(value: unknown, call: CallArguments): unknown[] {
 
 /** Creates the `select` or `reject` filter. Both filters apply a Jinja test to each item. */
 const createSelectFilter =
-  (isWanted: boolean): Filter =>
+  (keepMatches: boolean): Filter =>
   (value, { args: [name, ...args], named }) => {
     const test = name === undefined ? isTruthy : lookUp(TESTS, toText(name), 'test');
-    return toItems(value).filter((candidate) => Boolean(test(candidate, { args, named })) === isWanted);
+    return toItems(value).filter((candidate) => Boolean(test(candidate, { args, named })) === keepMatches);
   };
 
 /** Creates the `selectattr` or `rejectattr` filter. Both filters apply a Jinja test to one attribute of each item. */
 const createSelectAttrFilter =
-  (isWanted: boolean): Filter =>
+  (keepMatches: boolean): Filter =>
   (value, { args: [key, name, ...args], named }) => {
     const test =
       name === undefined
         ? (item: unknown) => !(item instanceof Undefined) && isTruthy(item)
         : lookUp(TESTS, toText(name), 'test');
     return toItems(value).filter(
-      (candidate) => Boolean(test(getAttribute(candidate, toText(key)), { args, named })) === isWanted,
+      (candidate) => Boolean(test(getAttribute(candidate, toText(key)), { args, named })) === keepMatches,
     );
   };
 

@@ -19,10 +19,10 @@ export const REGEX_FILTERS: Filters = {
     const { args, named } = call;
     const pattern = compilePythonRegex(toText(args[0]), getRegexFlags({ args: [], named }, 9));
     const match = pattern.exec(toText(value));
-    const wanted = args.slice(1).map(toText);
+    const groupReferences = args.slice(1).map(toText);
     if (match === null) return null;
-    if (wanted.length === 0) return match[0];
-    return wanted.map((group) => {
+    if (groupReferences.length === 0) return match[0];
+    return groupReferences.map((group) => {
       const [, name, index] = /^\\(?:g<(\w+)>|(\d+))$/.exec(group) ?? [];
       return (index === undefined ? match.groups?.[name ?? ''] : match[Number(index)]) ?? null;
     });

@@ -12,8 +12,8 @@ export const packages = defineHostModule({
     update_cache: { type: 'bool', default: false },
   },
   step({ name, state, update_cache }) {
-    const wanted = { installed: 'present', removed: 'absent' }[String(state)] ?? state;
-    return joinShellLines(assignVariables({ state: wanted, update_cache }), sh`set -- ${name}`, SCRIPT);
+    const desiredState = { installed: 'present', removed: 'absent' }[String(state)] ?? state;
+    return joinShellLines(assignVariables({ state: desiredState, update_cache }), sh`set -- ${name}`, SCRIPT);
   },
   result: (output) => ({ changed: parseStepOutput(output.stdout).has('changed'), ...parseFailure(output) }),
 });

@@ -115,7 +115,7 @@ async function runSteps(
    * Reports the results of the tasks before index `until` that were not sent to the host, such as skipped tasks. This
    * keeps all results in task order.
    */
-  const catchUp = (until: number): void => {
+  const reportUnsentUntil = (until: number): void => {
     for (; reported < until; reported += 1) {
       const invocation = invocations[reported] as Invocation;
       onResult(reported, applyResultConditions(invocation, invocation.result ?? failedResult('the task was not run')));
@@ -132,7 +132,7 @@ async function runSteps(
         timeoutMs,
         onStep: (output, order) => {
           const index = sent[order]?.index ?? 0;
-          catchUp(index);
+          reportUnsentUntil(index);
           reported = index + 1;
           const invocation = invocations[index] as Invocation;
           onResult(index, applyResultConditions(invocation, toModuleResult(playBatch, invocation, output)));
@@ -141,7 +141,7 @@ async function runSteps(
     );
   }
   const rest = invocations.findIndex((invocation, index) => index >= reported && invocation.step !== null);
-  catchUp(rest === -1 ? invocations.length : rest);
+  reportUnsentUntil(rest === -1 ? invocations.length : rest);
 }
 
 function getStepTimeoutMs({ task, args }: Invocation): number {

@@ -270,11 +270,11 @@ function buildHandlerRecord(task: Task, scope: Scope) {
 }
 
 export function createHostContext(playBatch: PlayBatch, module: HostModule, args: unknown, context: TaskContext) {
-  const wanted = module.files?.(args as never) ?? [];
+  const requiredFiles = module.files?.(args as never) ?? [];
   return {
     ...context,
     file: (name: string) => {
-      const folders = wanted.filter((candidate) => candidate.name === name).map(({ folder }) => folder);
+      const folders = requiredFiles.filter((candidate) => candidate.name === name).map(({ folder }) => folder);
       try {
         return playBatch.run.options.localFile(name, folders);
       } catch (error) {

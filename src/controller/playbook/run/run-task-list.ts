@@ -118,13 +118,13 @@ async function runInclude(
   include: Include,
   shouldStop: ShouldStop,
 ): Promise<void> {
-  const wanted = new Map(hosts.map((state) => [state, resolveIncludedFiles(playBatch, state, include)]));
-  const rounds = Math.max(0, ...[...wanted.values()].map(({ length }) => length));
+  const filesByHost = new Map(hosts.map((state) => [state, resolveIncludedFiles(playBatch, state, include)]));
+  const rounds = Math.max(0, ...[...filesByHost.values()].map(({ length }) => length));
   for (let round = 0; round < rounds; round += 1) {
-    const groups = Map.groupBy(hosts.filter(isActive), (state) => wanted.get(state)?.[round]?.path);
+    const groups = Map.groupBy(hosts.filter(isActive), (state) => filesByHost.get(state)?.[round]?.path);
     for (const [path, members] of groups) {
       if (path === undefined) continue;
-      for (const state of members) state.includeVars.push(wanted.get(state)?.[round]?.vars ?? {});
+      for (const state of members) state.includeVars.push(filesByHost.get(state)?.[round]?.vars ?? {});
       await runItems(playBatch, members, include.files.get(path) ?? [], shouldStop);
       for (const state of members) state.includeVars.pop();
     }

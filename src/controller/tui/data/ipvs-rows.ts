@@ -86,9 +86,9 @@ export function buildTableRows({ cluster, perspective, nowMs, everyMs }: RowSour
   const rows: TableRow[] = [];
   for (const service of services) {
     const all = tables.map((table) => table.get(service));
-    const wanted = directors[perspective] === undefined ? all[serving(all)] : all[perspective];
+    const preferredEntry = directors[perspective] === undefined ? all[serving(all)] : all[perspective];
     const shown =
-      wanted ?? (directors[perspective] === undefined ? all.find((placed) => placed !== undefined) : undefined);
+      preferredEntry ?? (directors[perspective] === undefined ? all.find((placed) => placed !== undefined) : undefined);
     if (shown === undefined) continue;
     rows.push({ kind: 'service', service, shown, all });
     shown.service.destinations.forEach((destination, index) => {

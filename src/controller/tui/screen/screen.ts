@@ -57,7 +57,7 @@ function renderDialogScreen(model: Model, dialog: Dialog, { columns, rows }: Siz
 
 function renderBody(model: Model, width: number, room: number): Pick<Screen, 'body'> & Partial<Screen> {
   if (model.ui.pane === 'list') {
-    const annex = renderAnnex(model, width, room);
+    const annex = renderLinesBelowTable(model, width, room);
     const left = room - annex.length;
     return { body: [...renderList(model, width, left), ...annex], pageRows: Math.max(1, left - 2) };
   }
@@ -74,7 +74,7 @@ function renderBody(model: Model, width: number, room: number): Pick<Screen, 'bo
  * Renders the extra lines about the selected row that appear below the table. They may use all the height that the
  * table leaves free, and always at least a third of the available height.
  */
-function renderAnnex(model: Model, width: number, room: number): string[] {
+function renderLinesBelowTable(model: Model, width: number, room: number): string[] {
   const { ui, theme } = model;
   const { annex } = getView(ui.place.view);
   if (annex === undefined) return [];

@@ -144,9 +144,9 @@ function moveSelection(model: Model, key: Key, pageRows: number): KeyResult[] | 
     end: last,
     G: last,
   };
-  const wanted = Object.hasOwn(places, key) ? places[key] : undefined;
-  if (wanted === undefined) return undefined;
-  const index = Math.max(0, Math.min(last, wanted));
+  const targetIndex = Object.hasOwn(places, key) ? places[key] : undefined;
+  if (targetIndex === undefined) return undefined;
+  const index = Math.max(0, Math.min(last, targetIndex));
   const found = listing.keyAt(index);
   return found === undefined ? [] : [{ type: 'select', selection: { key: found, index } }];
 }

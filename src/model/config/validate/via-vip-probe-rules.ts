@@ -26,12 +26,12 @@ type CheckProblem = readonly [message: string, expected: string];
  * Validates the health checks that go through the VIP (`via: vip`). Reports one problem per check definition, even if
  * the check applies to many realservers.
  */
-function checkInPathChecks(context: RuleContext): void {
+function checkViaVipChecks(context: RuleContext): void {
   const { config, report } = context;
   for (const service of config.services) {
     const reported = new Set<string>();
     for (const { check, steps, destination } of [...listLocatedChecks(context, service), ...listSorryChecks(service)]) {
-      const problem = findMarkProblem(check, config) ?? findInPathProblem(check, destination, service, config);
+      const problem = findMarkProblem(check, config) ?? findViaVipProblem(check, destination, service, config);
       if (problem === undefined || reported.has(steps.join())) continue;
       reported.add(steps.join());
       report(steps, problem[0], { expected: problem[1] });
@@ -72,7 +72,7 @@ function findMarkProblem({ target: { mark } }: CheckConfig, { ipvs, services }: 
   ];
 }
 
-function findInPathProblem(
+function findViaVipProblem(
   check: CheckConfig,
   { name, address }: LocatedServerCheck['destination'],
   { listen }: ServiceConfig,
@@ -99,9 +99,9 @@ function findInPathProblem(
     ];
   }
   if (listProbeEndpoints(check, listen).length === 0) {
-    const wanted = target.port === null ? protocol : `port ${target.port}/${protocol}`;
+    const requiredEndpoint = target.port === null ? protocol : `port ${target.port}/${protocol}`;
     return [
-      `the check has \`via: vip\`, but the service has no listener for ${wanted}`,
+      `the check has \`via: vip\`, but the service has no listener for ${requiredEndpoint}`,
       `one of ${listen.map(formatListener).join(', ')}`,
     ];
   }
@@ -160,6 +160,6 @@ function formatProbeListener({ endpoint: { address, port } }: InPathProbe): stri
 }
 
 export const IN_PATH_RULES: readonly Rule[] = [
-  { requires: ['realservers', 'groups', 'directors', 'ipvs'], check: checkInPathChecks },
+  { requires: ['realservers', 'groups', 'directors', 'ipvs'], check: checkViaVipChecks },
   { requires: ['realservers', 'groups', 'directors'], check: checkProbeCapacity },
 ];
