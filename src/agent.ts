@@ -5,7 +5,7 @@
  */
 import { parseArgs } from 'node:util';
 import { runCtl } from './agent/api/ctl-command.ts';
-import { systemClosedConnections } from './agent/kernel/closed-connections.ts';
+import { systemClosedConnections } from './agent/kernel/expire-closed-connections.ts';
 import { openIpvs } from './agent/kernel/netlink-ipvs.ts';
 import { systemDatagrams } from './agent/kernel/peer-udp-sockets.ts';
 import { openProbeSockets } from './agent/kernel/probe-sockets.ts';

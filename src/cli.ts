@@ -1,7 +1,7 @@
 /** Entry point of lvsctl: parses the command line and loads only the module of the requested command. */
 
 import { type Command, CommanderError } from 'commander';
-import { CATALOGUE } from './controller/commands/catalogue.ts';
+import { CATALOGUE } from './controller/commands/command-list.ts';
 import { rootCommand } from './controller/commands/root-command.ts';
 import { EXIT } from './controller/output/exit-code.ts';
 import { reportFailure } from './controller/output/report-error.ts';

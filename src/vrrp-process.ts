@@ -22,10 +22,10 @@ import { openAddresses } from './agent/kernel/rtnetlink-addresses.ts';
 import { openMacvlans } from './agent/kernel/rtnetlink-macvlans.ts';
 import { openServiceManager } from './agent/kernel/systemd-notify.ts';
 import { readRunningRelease } from './agent/runtime/running-release.ts';
-import { openClockOffsetStore } from './agent/vrrp/process/clock-offset-store.ts';
+import { openClockOffsetStore } from './agent/vrrp/process/hmac-clock-offset-store.ts';
 import { type Fields, formatLogLine, type Level } from './agent/vrrp/process/journal-log.ts';
 import { isHandoverRequested, startVrrpProcess } from './agent/vrrp/process/main.ts';
-import { waitForActivation } from './agent/vrrp/process/standby-activation.ts';
+import { waitForActivation } from './agent/vrrp/process/spare-process-activation.ts';
 
 const { values } = parseArgs({
   options: {

@@ -7,10 +7,10 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { powerOff, powerOn } from '../vm-lab/faults.ts';
-import { type Lab, openLab } from '../vm-lab/lab.ts';
 import { getLabPaths } from '../vm-lab/lab-paths.ts';
 import { stopLab } from '../vm-lab/lifecycle.ts';
-import type { RequestsReport } from '../vm-lab/load/requests.ts';
+import type { RequestsReport } from '../vm-lab/load/fixed-rate-requests.ts';
+import { type Lab, openLab } from '../vm-lab/open-running-lab.ts';
 import { startRequests } from '../vm-lab/traffic.ts';
 
 const ROOT = resolve(import.meta.dirname, '..');

@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { SEARCH_PATH } from './host-packages.ts';
 import type { Host, Machine } from './hosts-and-addresses.ts';
-import type { Lab } from './lab.ts';
 import type { LabPaths } from './lab-paths.ts';
 import { buildClientPrefix } from './namespace.ts';
+import type { Lab } from './open-running-lab.ts';
 
 /** Returns the local command line that runs `command` on a lab host. `options` are extra ssh options. */
 export function buildHostCommand(

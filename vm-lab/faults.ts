@@ -4,12 +4,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { dropConnection, tryRun } from './exec.ts';
 import { HOSTS, type Host, isMachine, type Machine, NETWORKS, type Network } from './hosts-and-addresses.ts';
-import type { Lab } from './lab.ts';
 import { LabError } from './lab-error.ts';
-import * as machines from './machine.ts';
 import { runInLab } from './namespace.ts';
 import { getBridgePort } from './network.ts';
+import type { Lab } from './open-running-lab.ts';
 import { applyImpairment, forgetImpairments, removeImpairments } from './packet-delay-and-loss.ts';
+import * as machines from './virtual-machine.ts';
 
 /**
  * Simulates a power failure. The machine stops immediately, without writing cached data to disk or notifying its peers.

@@ -80,7 +80,7 @@ const MASKED_GENERATORS = [
 
 /**
  * The systemd unit that applies a machine's individual settings. At first boot, it unpacks the archive on the second
- * disk (see seed-disk.ts). At every boot, it runs the boot script from that archive.
+ * disk (see first-boot-config-disk.ts). At every boot, it runs the boot script from that archive.
  */
 const SEED_UNIT = `[Unit]
 Description=Identity and network of this lab machine

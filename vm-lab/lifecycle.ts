@@ -3,19 +3,19 @@
  */
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { writeSeed } from './first-boot-config-disk.ts';
 import { ensureHostPackages } from './host-packages.ts';
 import { MACHINES, type Machine, type Profile } from './hosts-and-addresses.ts';
 import { ensureImage } from './image.ts';
 import { LabError } from './lab-error.ts';
 import { getMachineDir, type LabPaths } from './lab-paths.ts';
-import { isPoweredOn, powerOn, waitUntilBooted } from './machine.ts';
 import { closeNamespace, findNamespace, type Namespace, openNamespace, runInLab } from './namespace.ts';
 import { buildNetworkScript } from './network.ts';
 import { checkPrerequisites } from './prerequisites.ts';
 import { type ProgressReporter, SILENT_PROGRESS } from './progress.ts';
 import { readLabState, writeLabState } from './running-lab-state-file.ts';
-import { writeSeed } from './seed-disk.ts';
 import { generateKeys, writeSshFiles } from './ssh.ts';
+import { isPoweredOn, powerOn, waitUntilBooted } from './virtual-machine.ts';
 
 export interface UpOptions {
   readonly profile: Profile;

@@ -8,8 +8,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runScript } from './exec.ts';
 import { getInterfaceName, type Machine, NETWORKS, type Network } from './hosts-and-addresses.ts';
-import type { Lab } from './lab.ts';
 import type { LabPaths } from './lab-paths.ts';
+import type { Lab } from './open-running-lab.ts';
 
 export interface Impairment {
   readonly machine: Machine;

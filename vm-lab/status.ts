@@ -11,9 +11,9 @@ import {
   type Network,
   type Profile,
 } from './hosts-and-addresses.ts';
-import type { Lab } from './lab.ts';
-import { getPowerState } from './machine.ts';
+import type { Lab } from './open-running-lab.ts';
 import { type Impairment, readImpairments } from './packet-delay-and-loss.ts';
+import { getPowerState } from './virtual-machine.ts';
 
 export interface HostStatus {
   readonly host: Host;

@@ -4,12 +4,12 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { CLIENT_SOURCES, CLIENT_SOURCES6 } from './hosts-and-addresses.ts';
-import type { Lab } from './lab.ts';
 import { LabError } from './lab-error.ts';
+import type { RequestsPlan, RequestsReport } from './load/fixed-rate-requests.ts';
 import type { LongLivedConnectionsPlan, LongLivedConnectionsReport } from './load/long-lived-connections.ts';
-import type { RequestsPlan, RequestsReport } from './load/requests.ts';
 import type { RequestGroup, SequentialRequestsReport } from './load/sequential-requests.ts';
 import { buildClientPrefix } from './namespace.ts';
+import type { Lab } from './open-running-lab.ts';
 
 const PROGRAM = fileURLToPath(new URL('./load/main.ts', import.meta.url));
 

@@ -1,6 +1,6 @@
 /** Renders docs/reference/cli.md from the command definitions that `--help` prints. */
 import type { Command } from 'commander';
-import { CATALOGUE } from '../../src/controller/commands/catalogue.ts';
+import { CATALOGUE } from '../../src/controller/commands/command-list.ts';
 import { rootCommand } from '../../src/controller/commands/root-command.ts';
 import {
   escapeText,

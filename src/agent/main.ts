@@ -2,12 +2,12 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { formatMetrics } from '../model/status/metrics.ts';
+import { readProcessUsage } from './api/cpu-and-memory-usage.ts';
 import { MetricsExporter } from './api/metrics-exporter.ts';
-import { readProcessUsage } from './api/process-usage.ts';
 import { startControlServer } from './api/server.ts';
 import { createProbeFactory } from './checks/probes/probe-factory.ts';
 import { systemClock } from './kernel/clock.ts';
-import type { ClosedConnections } from './kernel/closed-connections.ts';
+import type { ClosedConnections } from './kernel/expire-closed-connections.ts';
 import type { Firewall } from './kernel/firewall.ts';
 import type { Ipvs } from './kernel/ipvs.ts';
 import type { Datagrams } from './kernel/peer-udp-sockets.ts';

@@ -8,12 +8,12 @@ import type { AgentState } from '../model/status/agent-state.ts';
 import { StateCollector } from './api/state-collector.ts';
 import { type StateStreamOptions, streamState } from './api/state-stream.ts';
 import type { VrrpRequests } from './api/vrrp-requests.ts';
-import { Components, type ComponentsOptions } from './components.ts';
 import type { StoredConfig } from './config/config-schema.ts';
 import type { HandOverManager } from './failover/hand-over-manager.ts';
 import type { HoldManager } from './failover/takeover-hold-manager.ts';
 import type { OverrideManager } from './overrides/override-manager.ts';
 import type { RunningRelease } from './runtime/running-release.ts';
+import { Components, type ComponentsOptions } from './supervisor-components.ts';
 import type { ToVrrp } from './vrrp/protocol/supervisor-messages.ts';
 
 /**

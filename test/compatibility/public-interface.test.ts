@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { serializeConfigForHash } from '../../src/controller/host/desired/agent-config.ts';
 import { loadTopology } from '../../src/model/config/load-topology.ts';
 import { formatClusterMetrics } from '../../src/model/status/metrics.ts';
-import { statusDocument } from '../../src/model/status/status-document.ts';
+import { statusDocument } from '../../src/model/status/status-json-output.ts';
 import { INTERFACES } from './public-interface.ts';
 import { getFixturePath, readFixture, readFixtureLines, readJsonFixture } from './released.ts';
 

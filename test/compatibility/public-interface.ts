@@ -1,7 +1,7 @@
 /** Describes the public interface as one line per promise, so that two releases can be compared line by line. */
 import { globSync, readFileSync } from 'node:fs';
 import type { Command } from 'commander';
-import { CATALOGUE } from '../../src/controller/commands/catalogue.ts';
+import { CATALOGUE } from '../../src/controller/commands/command-list.ts';
 import { MODULES_BY_NAME } from '../../src/controller/playbook/modules/module-registry.ts';
 import { buildTopologyJsonSchema } from '../../src/model/config/json-schema.ts';
 import { buildDocumentSchema, SCHEMAS } from '../../src/model/status/json-schema.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { leasesSchema } from '../../src/agent/checks/probe-marks-and-ports-schema.ts';
+import { leasesSchema } from '../../src/agent/checks/probe-fwmark-allocation-schema.ts';
 import { ConfigStore } from '../../src/agent/config/config-store.ts';
 import { readHmacState } from '../../src/agent/config/hmac-state-file.ts';
 import { relaysSchema } from '../../src/agent/failover/connection-relay-schema.ts';
@@ -19,7 +19,7 @@ import { PeerSyncKeys } from '../../src/agent/peer-sync/shared-keys.ts';
 import { EventFile } from '../../src/agent/runtime/event-file.ts';
 import { Journal } from '../../src/agent/runtime/journal.ts';
 import { validate } from '../../src/agent/runtime/json-validator.ts';
-import { openClockOffsetStore } from '../../src/agent/vrrp/process/clock-offset-store.ts';
+import { openClockOffsetStore } from '../../src/agent/vrrp/process/hmac-clock-offset-store.ts';
 import { getDrainOwnership } from '../../src/controller/cluster/drain/maintenance-drains.ts';
 import { inspectLock } from '../../src/controller/cluster/lock.ts';
 import { POLL_SCRIPT, parseCommandStatus } from '../../src/controller/cluster/maintenance/detached-command.ts';
@@ -28,13 +28,13 @@ import { findLastFailedHosts } from '../../src/controller/cluster/run-history.ts
 import { readPreferences } from '../../src/controller/commands/top/preferences-file.ts';
 import { HEADER_MARK, RECORD_MARK } from '../../src/controller/host/desired/managed-file.ts';
 import { agentFact } from '../../src/controller/host/facts/agent-status.ts';
+import { extractRecords, parseManagedFiles } from '../../src/controller/host/facts/managed-files.ts';
 import {
   parseFirewallRecords,
   parseNetworkRecords,
   parseOriginalSysctls,
-} from '../../src/controller/host/facts/applied-state-records.ts';
-import { extractRecords, parseManagedFiles } from '../../src/controller/host/facts/managed-files.ts';
-import { readRuns } from '../../src/controller/output/run-log.ts';
+} from '../../src/controller/host/facts/parse-applied-settings.ts';
+import { readRuns } from '../../src/controller/output/command-progress-log.ts';
 import { agentState } from '../../src/model/status/agent-state.ts';
 import { alert } from '../../src/model/status/alert.ts';
 import { agentEvent } from '../../src/model/status/event.ts';

@@ -11,7 +11,7 @@ import { agentState } from '../../src/model/status/agent-state.ts';
 import { connectionReport } from '../../src/model/status/connection-report.ts';
 import { eventDocument } from '../../src/model/status/event.ts';
 import { applyStreamLine } from '../../src/model/status/state-stream.ts';
-import { statusDocument } from '../../src/model/status/status-document.ts';
+import { statusDocument } from '../../src/model/status/status-json-output.ts';
 import { AgentFixture } from '../agent/agent-fixture.ts';
 import { readFixture, readFixtureLines, readJsonFixture } from './released.ts';
 

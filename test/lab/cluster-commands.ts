@@ -4,7 +4,7 @@ import { execa } from 'execa';
 import { run, tryRun } from '../../vm-lab/exec.ts';
 import { reboot } from '../../vm-lab/faults.ts';
 import { type Host, MACHINES, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
-import type { Lab } from '../../vm-lab/lab.ts';
+import type { Lab } from '../../vm-lab/open-running-lab.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');

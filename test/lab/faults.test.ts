@@ -4,9 +4,9 @@ import { expect, it } from 'vitest';
 import { run, runScript, tryRun } from '../../vm-lab/exec.ts';
 import { addDelay, addPacketLoss, cutLink, heal, powerOff, powerOn, reboot, stall } from '../../vm-lab/faults.ts';
 import { getAddress, type Machine, type Network } from '../../vm-lab/hosts-and-addresses.ts';
-import { getPowerState } from '../../vm-lab/machine.ts';
 import { readLabStatus } from '../../vm-lab/status.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { getPowerState } from '../../vm-lab/virtual-machine.ts';
 import { retryBecause } from '../retry.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 

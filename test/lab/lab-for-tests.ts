@@ -2,9 +2,9 @@
 import { afterEach, beforeAll } from 'vitest';
 import { heal, powerOn } from '../../vm-lab/faults.ts';
 import { MACHINES, type Profile } from '../../vm-lab/hosts-and-addresses.ts';
-import { type Lab, openLab } from '../../vm-lab/lab.ts';
 import { getLabPaths } from '../../vm-lab/lab-paths.ts';
 import { startLab, stopLab } from '../../vm-lab/lifecycle.ts';
+import { type Lab, openLab } from '../../vm-lab/open-running-lab.ts';
 import { readLabState } from '../../vm-lab/running-lab-state-file.ts';
 
 /** Concurrent test runs need one lab each. Set LVSCTL_TEST_LAB to choose another name. */

@@ -7,10 +7,10 @@ import { access, readdir, readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { run } from '../../vm-lab/exec.ts';
-import { openLab } from '../../vm-lab/lab.ts';
 import { getLabPaths } from '../../vm-lab/lab-paths.ts';
 import { startLab, stopLab } from '../../vm-lab/lifecycle.ts';
 import { findLabProcesses, findNamespace } from '../../vm-lab/namespace.ts';
+import { openLab } from '../../vm-lab/open-running-lab.ts';
 import { eventually, labForTests, TEST_LAB } from './lab-for-tests.ts';
 
 const first = labForTests();

@@ -1,7 +1,7 @@
 /** Runs lvsctl in the background against the lab, so that a test can kill it or cut its SSH connections. */
 import { readdir, readFile } from 'node:fs/promises';
 import { getAddress, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
-import type { Lab } from '../../vm-lab/lab.ts';
+import type { Lab } from '../../vm-lab/open-running-lab.ts';
 import { type LvsctlProcess, startBuiltLvsctl } from '../scenarios/lvsctl-process.ts';
 import { withAllowRemovals } from './cluster-commands.ts';
 

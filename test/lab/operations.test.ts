@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { statusDocument } from '../../src/model/status/status-document.ts';
+import { statusDocument } from '../../src/model/status/status-json-output.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { listJsonFields, readFixture, readFixtureLines, readJsonFixture } from '../compatibility/released.ts';
 import { buildReleasedLvsctl } from '../compatibility/released-package.ts';

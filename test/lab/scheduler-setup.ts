@@ -4,7 +4,7 @@
  */
 
 import { getAddress, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
-import type { Lab } from '../../vm-lab/lab.ts';
+import type { Lab } from '../../vm-lab/open-running-lab.ts';
 import type { Packet, Server } from '../reference-schedulers/scheduler.ts';
 import { sh } from './cluster-commands.ts';
 

@@ -1,7 +1,7 @@
 /** Tests connection sync: which connections the BACKUP can take over when the MASTER suddenly loses power. */
 import { beforeAll, expect, inject, it } from 'vitest';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
-import type { LongLivedConnection } from '../../vm-lab/load/connection-handle.ts';
+import type { LongLivedConnection } from '../../vm-lab/load/long-lived-connection-interface.ts';
 import { startLongLivedConnections } from '../../vm-lab/traffic.ts';
 import { apply, findVipOwners, lvsctl, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';

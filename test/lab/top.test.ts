@@ -5,7 +5,7 @@
 import { resolve } from 'node:path';
 import { afterEach, beforeAll, beforeEach, expect, it, onTestFailed } from 'vitest';
 import type { AgentState } from '../../src/model/status/agent-state.ts';
-import type { StatusDocument } from '../../src/model/status/status-document.ts';
+import type { StatusDocument } from '../../src/model/status/status-json-output.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';

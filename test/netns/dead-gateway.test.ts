@@ -8,7 +8,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import { switchDefaultRoute } from '../../src/controller/cluster/apply/default-route.ts';
-import type { HostRun, Run } from '../../src/controller/cluster/apply/run-host-steps.ts';
+import type { HostRun, Run } from '../../src/controller/cluster/apply/execute-host-commands.ts';
 import { ROUTE_TRIAL_SECONDS } from '../../src/controller/host/desired/default-route-script.ts';
 import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../src/controller/host/desired/desired-host.ts';
 import { MANAGED_PATHS } from '../../src/controller/host/desired/managed-file.ts';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { afterAll, describe, expect, it } from 'vitest';
-import { CATALOGUE } from '../../src/controller/commands/catalogue.ts';
+import { CATALOGUE } from '../../src/controller/commands/command-list.ts';
 import { createLvsctlRunner, ROOT } from './lvsctl-runner.ts';
 
 const FOLDER = mkdtempSync(join(tmpdir(), 'lvsctl-json-'));

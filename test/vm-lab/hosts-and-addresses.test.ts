@@ -2,11 +2,11 @@ import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { buildSeedFiles } from '../../vm-lab/first-boot-config-disk.ts';
 import { getAddress, getAddress6, HOSTS, MACHINES, NETWORKS } from '../../vm-lab/hosts-and-addresses.ts';
 import { getLabPaths } from '../../vm-lab/lab-paths.ts';
 import { buildNetworkScript, getBridgePort } from '../../vm-lab/network.ts';
 import { parseDurationMs, parsePercent } from '../../vm-lab/parse-units.ts';
-import { buildSeedFiles } from '../../vm-lab/seed-disk.ts';
 import { renderInventory } from '../../vm-lab/ssh.ts';
 
 const COMMITTED = resolve(import.meta.dirname, '../../inventory/lab.yaml');

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { findLongestOutage } from '../../vm-lab/load/outage.ts';
+import { findLongestOutage } from '../../vm-lab/load/outage-duration.ts';
 
 describe('findLongestOutage', () => {
   it('returns 0 when no request failed', () => {

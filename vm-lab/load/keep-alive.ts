@@ -2,8 +2,8 @@
 import type { Socket } from 'node:net';
 import { nowMs } from './clock.ts';
 import { dial, type FailureCause, getFailureCause, type Target } from './connect-to-target.ts';
-import type { ConnectionHandle, LongLivedConnection } from './connection-handle.ts';
 import { formatRequest, parseResponse } from './http.ts';
+import type { ConnectionHandle, LongLivedConnection } from './long-lived-connection-interface.ts';
 
 export interface KeepAlivePlan {
   readonly target: Target;

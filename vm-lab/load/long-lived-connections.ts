@@ -6,9 +6,9 @@
 
 import { pause } from './abortable-sleep.ts';
 import { nowMs } from './clock.ts';
-import type { ConnectionHandle, LongLivedConnection } from './connection-handle.ts';
-import { Download, type DownloadPlan } from './download.ts';
 import { KeepAlive, type KeepAlivePlan } from './keep-alive.ts';
+import type { ConnectionHandle, LongLivedConnection } from './long-lived-connection-interface.ts';
+import { Download, type DownloadPlan } from './long-running-download.ts';
 
 /**
  * The settings of a load test with long-lived connections. The keep-alive connections request the URL path that is set

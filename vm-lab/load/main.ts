@@ -4,8 +4,9 @@
  * stops when all planned traffic is sent, stdin closes or SIGTERM arrives. If the generator hangs, it exits with code
  * 3.
  */
+
+import { type RequestsPlan, runRequests } from './fixed-rate-requests.ts';
 import { type LongLivedConnectionsPlan, runLongLivedConnections } from './long-lived-connections.ts';
-import { type RequestsPlan, runRequests } from './requests.ts';
 import { runSequentialRequests, type SequentialRequestsPlan } from './sequential-requests.ts';
 
 export type Plan =

@@ -6,7 +6,7 @@
 import type { CheckState } from '../../model/status/agent-state.ts';
 import type { CheckState as ProbeState } from '../checks/health/check-state.ts';
 import { computeDampedRise, isDamped } from '../checks/health/flap-damping.ts';
-import { describeProbe, NO_PROBES, type ProbePlan } from '../checks/health/probe-plan.ts';
+import { describeProbe, NO_PROBES, type ProbePlan } from '../checks/health/probes-from-config.ts';
 
 export interface CheckSnapshot {
   readonly plan: ProbePlan;

@@ -7,7 +7,7 @@ import { userInfo } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import type { AgentState } from '../../model/status/agent-state.ts';
-import { NEW_HAND_OVER, updateHandOverProgress } from '../../model/status/hand-over-progress.ts';
+import { NEW_HAND_OVER, updateHandOverProgress } from '../../model/status/planned-failover-progress.ts';
 import { buildDrainRequest, type DrainArguments } from './ctl-drain.ts';
 import type { CtlResponse, StateWatch } from './ctl-wait-for-outcome.ts';
 

@@ -12,7 +12,7 @@ import type { Journal } from '../runtime/journal.ts';
 import { validate } from '../runtime/json-validator.ts';
 import type { Supervisor } from '../supervisor.ts';
 import { CONNECTION_TABLE, reportConnections } from './connection-report.ts';
-import { readProcessUsage } from './process-usage.ts';
+import { readProcessUsage } from './cpu-and-memory-usage.ts';
 import { STREAM_INTERVAL_MS } from './state-stream.ts';
 
 /**

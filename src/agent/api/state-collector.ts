@@ -1,10 +1,10 @@
 /** Collects the current state of every component for `GET /v1/state`. */
 
 import type { AgentState } from '../../model/status/agent-state.ts';
-import type { Components } from '../components.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { RunningRelease } from '../runtime/running-release.ts';
 import { WallClockOffset } from '../runtime/wall-clock-offset.ts';
+import type { Components } from '../supervisor-components.ts';
 import { CheckReport } from './check-report.ts';
 import { listDrainingEntries, TableReport } from './ipvs-table-report.ts';
 import { buildAgentState } from './state-report.ts';

@@ -12,11 +12,11 @@ import type {
 import { formatCertificateAlarm } from '../../model/status/certificate-expiry.ts';
 import { formatDegradedServiceAlarms } from '../../model/status/degraded-services.ts';
 import { formatFlappingAlarm } from '../../model/status/flapping-check-alarm.ts';
-import { formatPolicyAlarms } from '../../model/status/service-policy-alarms.ts';
+import { formatPolicyAlarms } from '../../model/status/quorum-and-fallback-alarms.ts';
 import { formatConflictAlarms } from '../../model/status/vrrp-conflicts.ts';
 import { formatHmacAlarms } from '../../model/status/vrrp-hmac-status.ts';
 import { formatTrackerAlarm } from '../../model/status/vrrp-tracker-status.ts';
-import { SORRY_SERVER_NAME } from '../checks/health/probe-plan.ts';
+import { SORRY_SERVER_NAME } from '../checks/health/probes-from-config.ts';
 import type { Report } from '../failover/vrrp-client.ts';
 import type { Override } from '../ipvs/table/weight-override.ts';
 import type { TableView } from '../ipvs/table-reconciler.ts';

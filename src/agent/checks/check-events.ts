@@ -6,7 +6,7 @@
 import type { Journal } from '../runtime/journal.ts';
 import type { CheckState, HealthStatus } from './health/check-state.ts';
 import { computeDampedRise } from './health/flap-damping.ts';
-import { describeProbe, type ProbePlan, type ProbeSpec } from './health/probe-plan.ts';
+import { describeProbe, type ProbePlan, type ProbeSpec } from './health/probes-from-config.ts';
 
 export class CheckEvents {
   readonly #journal: Journal;

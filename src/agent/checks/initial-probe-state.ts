@@ -7,7 +7,7 @@
 import type { Config } from '../../model/config/config.ts';
 import { buildDesiredTable } from '../ipvs/table/desired-table.ts';
 import { destinationKey, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
-import type { ProbePlan, ProbeSpec } from './health/probe-plan.ts';
+import type { ProbePlan, ProbeSpec } from './health/probes-from-config.ts';
 import type { InitialProbeState, Prober } from './prober.ts';
 
 /**

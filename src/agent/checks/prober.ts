@@ -10,9 +10,9 @@ import {
   type SkippedProbe,
   updateCheckState,
 } from './health/check-state.ts';
-import { COALESCING, canCoalesce } from './health/probe-coalescing.ts';
-import { NO_PROBES, type ProbePlan, type ProbeSpec } from './health/probe-plan.ts';
+import { COALESCING, canCoalesce } from './health/probe-batching.ts';
 import { ProbeSchedule } from './health/probe-schedule.ts';
+import { NO_PROBES, type ProbePlan, type ProbeSpec } from './health/probes-from-config.ts';
 import { createCachedClock } from './probes/cached-clock.ts';
 import type { ViaVipProbe } from './probes/via-vip-probe.ts';
 

@@ -8,7 +8,7 @@ import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { findOverride, type Override } from '../ipvs/table/weight-override.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { CheckState, HealthStatus } from './health/check-state.ts';
-import { type ProbePlan, SORRY_SERVER_NAME } from './health/probe-plan.ts';
+import { type ProbePlan, SORRY_SERVER_NAME } from './health/probes-from-config.ts';
 import type { ServiceMember } from './health/service-health.ts';
 import type { Prober } from './prober.ts';
 

@@ -34,8 +34,8 @@ import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
 import { validate } from '../runtime/json-validator.ts';
 import type { SkippedProbe } from './health/check-state.ts';
-import type { ProbePlan, ProbeSpec } from './health/probe-plan.ts';
-import { leasesSchema, type StoredLeases } from './probe-marks-and-ports-schema.ts';
+import type { ProbePlan, ProbeSpec } from './health/probes-from-config.ts';
+import { leasesSchema, type StoredLeases } from './probe-fwmark-allocation-schema.ts';
 import type { PathReservation, PathReservations } from './probes/via-vip-probe.ts';
 
 export interface ProbePathsOptions {

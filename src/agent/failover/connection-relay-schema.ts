@@ -5,7 +5,7 @@
 
 import * as z from 'zod/mini';
 import { addressSchema, timeSchema } from '../../model/config/field-schemas.ts';
-import type { RelayRequest } from '../ipvs/table/connection-relay.ts';
+import type { RelayRequest } from '../ipvs/table/failover-connection-relay.ts';
 
 export const relaysSchema: z.ZodMiniType<readonly RelayRequest[]> = z.array(
   z.object({

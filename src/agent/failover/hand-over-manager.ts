@@ -12,6 +12,8 @@ import type { Config } from '../../model/config/config.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { withConnectionExpiry } from '../ipvs/expire-connections.ts';
 import { getSyncInterface } from '../ipvs/ipvs-settings.ts';
+import { countInstanceConnections } from '../ipvs/table/count-vip-connections.ts';
+import type { DesiredService } from '../ipvs/table/desired-table.ts';
 import {
   buildRelayServices,
   countRelayedConnections,
@@ -19,19 +21,17 @@ import {
   isRelayed,
   listRelayMarkRules,
   type RelayRequest,
-} from '../ipvs/table/connection-relay.ts';
+} from '../ipvs/table/failover-connection-relay.ts';
 import {
   createRelayProgress,
   findRelayEndReason,
   type RelayObservation,
   type RelayProgress,
   updateRelayProgress,
-} from '../ipvs/table/connection-relay-lifetime.ts';
-import type { DesiredService } from '../ipvs/table/desired-table.ts';
+} from '../ipvs/table/failover-connection-relay-expiry.ts';
 import type { FwmarkRule } from '../ipvs/table/fwmark-rules.ts';
-import { countInstanceConnections } from '../ipvs/table/instance-connections.ts';
 import type { TemporarySysctls } from '../ipvs/temporary-sysctls.ts';
-import type { ClosedConnections } from '../kernel/closed-connections.ts';
+import type { ClosedConnections } from '../kernel/expire-closed-connections.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
 import { validate } from '../runtime/json-validator.ts';

@@ -5,7 +5,7 @@
  */
 
 import type { AgentState } from '../../model/status/agent-state.ts';
-import { AGENT_HOLD_OWNER } from '../../model/status/hold.ts';
+import { AGENT_HOLD_OWNER } from '../../model/status/master-role-blocked-alarm.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { PEER_MASTER_HOLD_MS } from '../peer-sync/outdated-config-hold.ts';
 import type { PeerMasterStatus } from '../peer-sync/peer-masters.ts';

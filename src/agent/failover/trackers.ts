@@ -4,8 +4,8 @@
  * iteration. The message is sent only when a state has changed.
  */
 
-import { listTrackedObjects, type TrackedObjects } from '../../model/config/tracked-objects.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
+import { listTrackedObjects, type TrackedObjects } from '../../model/config/vrrp-tracked-objects.ts';
 import type { HealthStatus } from '../checks/health/check-state.ts';
 import { evaluateTrackedService } from '../checks/health/service-tracker.ts';
 import type { Prober } from '../checks/prober.ts';

@@ -4,12 +4,12 @@
  */
 
 import { CheckEvents } from '../checks/check-events.ts';
-import { buildProbePlan, NO_PROBES, type ProbeSpec } from '../checks/health/probe-plan.ts';
+import { buildProbePlan, NO_PROBES, type ProbeSpec } from '../checks/health/probes-from-config.ts';
 import { buildInitialStates, snapshotHealth } from '../checks/initial-probe-state.ts';
 import { Prober } from '../checks/prober.ts';
 import type { Probe } from '../checks/probes/probe-factory.ts';
 import { createViaVipProbe } from '../checks/probes/via-vip-probe.ts';
-import { ServicePolicies, type ServicePoliciesOptions } from '../checks/service-policies.ts';
+import { ServicePolicies, type ServicePoliciesOptions } from '../checks/service-health-evaluator.ts';
 import { ProbePaths } from '../checks/via-vip-probe-routing.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Clock } from '../kernel/clock.ts';
@@ -20,11 +20,11 @@ import type { Journal } from '../runtime/journal.ts';
 import { MasterOnlyServices } from './master-only-services.ts';
 import { RECONCILE_INTERVAL_MS, ReconcileLoop } from './reconcile-loop.ts';
 import { SettingsReconciler } from './settings-reconciler.ts';
-import { isReservedMark } from './table/connection-relay.ts';
 import type { DesiredService, TableInputs } from './table/desired-table.ts';
 import { DesiredTableCache } from './table/desired-table-cache.ts';
+import { isReservedMark } from './table/failover-connection-relay.ts';
 import type { FwmarkRule } from './table/fwmark-rules.ts';
-import type { InstanceRole } from './table/standby-services.ts';
+import type { InstanceRole } from './table/inactive-master-only-services.ts';
 import { findOverride } from './table/weight-override.ts';
 import { TableReconciler, type TableReconcilerOptions, type TableView } from './table-reconciler.ts';
 

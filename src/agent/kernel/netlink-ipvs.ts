@@ -16,12 +16,12 @@ import { NLMSG_HEADER } from '../wire/netlink.ts';
 import type { Ipvs } from './ipvs.ts';
 import { toChangeError } from './ipvs-error.ts';
 import { ListingReader } from './ipvs-proc-listing.ts';
+import { withRaisedBufferLimit } from './ipvs-sync-buffer-size.ts';
 import { decodeDestinations, TableReader } from './ipvs-table-reader.ts';
 import { IpvsNotLoadedError, KernelError } from './kernel-error.ts';
 import { ENOENT, ESRCH, NETLINK_GENERIC } from './linux-abi.ts';
 import { type Dump, decodeDump, NetlinkSocket, type RequestContext } from './netlink-socket.ts';
 import type { Rawio } from './rawio.ts';
-import { withRaisedBufferLimit } from './sync-socket-buffer.ts';
 import { systemSysctls } from './sysctls.ts';
 
 /**

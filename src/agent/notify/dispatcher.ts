@@ -14,12 +14,12 @@ import {
   keepKnownHealth,
 } from './alerts/health-changes.ts';
 import { Spool } from './alerts/spool.ts';
+import { listVrrpSubjects } from './instances-and-sync-groups.ts';
 import { LastNotifiedStore } from './last-notified-store.ts';
 import { Notifier } from './scripts/notifier.ts';
 import { ServiceNotifier } from './scripts/service-notifier.ts';
 import { type StateChange, StateChangeTracker, type Transition } from './state-changes.ts';
 import { UnknownRouterEvents } from './unknown-router-events.ts';
-import { listVrrpSubjects } from './vrrp-subject.ts';
 
 export interface NotificationDispatcherOptions {
   readonly clock: Clock;

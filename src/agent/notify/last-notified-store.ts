@@ -7,7 +7,7 @@ import { dictionary } from '../../model/config/field-schemas.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { readJson, writeJson } from '../runtime/json-file.ts';
 import { validate } from '../runtime/json-validator.ts';
-import type { NotifiedState } from './vrrp-subject.ts';
+import type { NotifiedState } from './instances-and-sync-groups.ts';
 
 export interface LastNotified {
   readonly state: NotifiedState;

@@ -4,7 +4,13 @@
  * states, which replace any missed transitions.
  */
 import type { FromVrrp, InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
-import { getGroupState, type NotifiedState, toNotifiedState, toSubjectKey, type VrrpSubject } from './vrrp-subject.ts';
+import {
+  getGroupState,
+  type NotifiedState,
+  toNotifiedState,
+  toSubjectKey,
+  type VrrpSubject,
+} from './instances-and-sync-groups.ts';
 
 export interface StateChange<S = VrrpSubject> {
   readonly subject: S;

@@ -1,7 +1,7 @@
 /** Keeps the list of peers and decides whether to accept each message from their addresses. */
 
 import type { Address } from '../../model/address.ts';
-import type { PeerSyncEndpoint } from '../../model/config/peer-sync.ts';
+import type { PeerSyncEndpoint } from '../../model/config/peer-sync-settings.ts';
 import type { Clock } from '../kernel/clock.ts';
 import { overridesSchema } from '../overrides/override-schema.ts';
 import type { Journal } from '../runtime/journal.ts';

@@ -1,6 +1,6 @@
 /** The state of each peer, and the rules for accepting its messages and raising alarms. Does no I/O. */
 
-import { PEER_SYNC_PORT, type PeerSyncEndpoint } from '../../model/config/peer-sync.ts';
+import { PEER_SYNC_PORT, type PeerSyncEndpoint } from '../../model/config/peer-sync-settings.ts';
 import { formatSilentPeer } from '../../model/status/unresponsive-peer-alarm.ts';
 import type { PeerSyncMessage } from '../wire/peer-message.ts';
 

@@ -6,7 +6,11 @@
  */
 
 import type { Address } from '../../model/address.ts';
-import { listPeerSyncEndpoints, type PeerSyncEndpoint, WAIT_FOR_PEERS_MS } from '../../model/config/peer-sync.ts';
+import {
+  listPeerSyncEndpoints,
+  type PeerSyncEndpoint,
+  WAIT_FOR_PEERS_MS,
+} from '../../model/config/peer-sync-settings.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { type OverrideSet, serializeOverrideSet } from '../ipvs/table/weight-override-set.ts';
 import type { Clock } from '../kernel/clock.ts';

@@ -4,7 +4,7 @@
  * and accepts both for a while, so that directors can be updated one at a time without losing contact.
  */
 import { readFileSync, statSync } from 'node:fs';
-import { parseKeyFile } from '../../model/config/peer-sync.ts';
+import { parseKeyFile } from '../../model/config/peer-sync-settings.ts';
 import { sha256 } from './datagram-signature.ts';
 
 /** How long the previous key stays in use. This is longer than the `lvsctl apply` run that replaces the key. */

@@ -4,7 +4,7 @@
  */
 
 import type { Address } from '../../model/address.ts';
-import { PEER_SYNC_PORT } from '../../model/config/peer-sync.ts';
+import { PEER_SYNC_PORT } from '../../model/config/peer-sync-settings.ts';
 import type { DatagramSocket, Datagrams } from '../kernel/peer-udp-sockets.ts';
 import { signDatagram, verifyDatagram } from './datagram-signature.ts';
 import { PeerSyncKeys } from './shared-keys.ts';

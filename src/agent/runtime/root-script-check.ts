@@ -4,7 +4,7 @@
  */
 import { lstatSync, readlinkSync, type Stats } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { listExecutedFiles } from '../../model/config/files-executed-by-command.ts';
+import { listExecutedFiles } from '../../model/config/command-executable-paths.ts';
 
 /** The maximum number of symlinks that the kernel follows in one path lookup (path_resolution(7)). */
 const MAX_SYMLINKS = 40;

@@ -5,7 +5,7 @@
 import dnsPacket, { type MxData, type SoaData, type SrvData } from 'dns-packet';
 import { parseAddress } from '../../model/address.ts';
 import { MalformedError, Reader } from './byte-cursor.ts';
-import { decodeBuffer } from './npm-decoder-adapter.ts';
+import { decodeBuffer } from './wrap-decoder-errors.ts';
 
 /**
  * A decoder of the `dns-packet` package. After each call, `decode.bytes` is the number of bytes that the call consumed.

@@ -9,7 +9,7 @@ import {
 import { AttrStream } from 'netlink/dist/structs.js';
 import { type Address, addressFromBytes, addressToBytes, type Family, getFamily } from '../../model/address.ts';
 import { MalformedError } from './byte-cursor.ts';
-import { decodeBuffer } from './npm-decoder-adapter.ts';
+import { decodeBuffer } from './wrap-decoder-errors.ts';
 
 export const RTM_NEWADDR: number = MessageType.NEWADDR;
 export const RTM_DELADDR: number = MessageType.DELADDR;

@@ -22,7 +22,7 @@ import {
 import { MalformedError } from './byte-cursor.ts';
 import { align } from './host-byte-order.ts';
 import { formatMac } from './mac-address.ts';
-import { decodeBuffer } from './npm-decoder-adapter.ts';
+import { decodeBuffer } from './wrap-decoder-errors.ts';
 
 export const RTM_NEWLINK: number = MessageType.NEWLINK;
 export const RTM_DELLINK: number = MessageType.DELLINK;

@@ -1,7 +1,7 @@
 /** Lists the local IPv6 routes (rtnetlink(7)), which make the host accept packets for an address. */
 import { formatRoute, MessageType, parseRoute, parseRouteAttrs, RoutingTableClass } from 'netlink/dist/rt/structs.js';
 import { type Address, addressFromBytes } from '../../model/address.ts';
-import { decodeBuffer } from './npm-decoder-adapter.ts';
+import { decodeBuffer } from './wrap-decoder-errors.ts';
 
 export const RTM_GETROUTE: number = MessageType.GETROUTE;
 

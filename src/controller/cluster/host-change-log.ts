@@ -4,9 +4,9 @@
  * changes. Does no I/O.
  */
 import { toSingleLine } from '../../model/single-line-text.ts';
-import type { Change } from '../host/operations/operation.ts';
+import type { Change } from '../host/operations/host-operation-interface.ts';
 import { quote } from '../transport/shell/quote.ts';
-import type { Step } from '../transport/shell/step.ts';
+import type { Step } from '../transport/shell/script-step-types.ts';
 
 export const HOST_LOG = '/var/log/lvsctl.log';
 

@@ -3,8 +3,8 @@
 import type { DirectorView } from '../../model/status/status-tables.ts';
 import { agentFact } from '../host/facts/agent-status.ts';
 import { unitsFact } from '../host/facts/systemd-units.ts';
-import { AGENT_QUERY } from '../host/operations/facts-query.ts';
 import { KEEPALIVED_UNIT } from '../host/operations/keepalived-service.ts';
+import { AGENT_QUERY } from '../host/operations/required-host-facts.ts';
 import type { Connect, Connection } from '../transport/ssh/connection.ts';
 import { type HostFailure, toHostFailure } from './host-failure.ts';
 import type { Target } from './read-hosts.ts';

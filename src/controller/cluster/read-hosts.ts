@@ -1,9 +1,9 @@
 /** Connects to the hosts that a command works on, and reads their current state (called "facts", as in Ansible). */
 import type { DesiredHost } from '../host/desired/desired-host.ts';
 import { buildFactSteps, type HostFacts, parseFacts } from '../host/facts/host-facts.ts';
-import { buildHostQuery } from '../host/operations/facts-query.ts';
+import { buildHostQuery } from '../host/operations/required-host-facts.ts';
 import { extractErrorCause } from '../transport/shell/error-cause.ts';
-import type { ScriptResult, Step } from '../transport/shell/step.ts';
+import type { ScriptResult, Step } from '../transport/shell/script-step-types.ts';
 import type { Connect, Connection, HostConnection } from '../transport/ssh/connection.ts';
 import { HostError, type HostFailure, toHostFailure } from './host-failure.ts';
 

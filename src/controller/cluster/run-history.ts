@@ -7,7 +7,7 @@ import { closeSync, mkdirSync, openSync, readdirSync, rmSync, writeSync } from '
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { getStateFolder } from '../state-folder.ts';
-import type { RunEvent } from './run-event.ts';
+import type { RunEvent } from './progress-event.ts';
 
 const MAX_HISTORY_FILES = 200;
 /**

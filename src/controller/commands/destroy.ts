@@ -9,7 +9,7 @@ import type { HostPlan } from '../cluster/plan/plan.ts';
 import { closeHostConnections, type HostSnapshot } from '../cluster/read-hosts.ts';
 import { getRunOutcome, type Outcome, toExitCode } from '../output/exit-code.ts';
 import { createOutput, type Output } from '../output/output.ts';
-import { type LoadedCluster, openCluster, type RefreshableSnapshot, readCluster } from './context/cluster.ts';
+import { type LoadedCluster, openCluster, type RefreshableSnapshot, readCluster } from './context/load-cluster.ts';
 import { requireConfirmation } from './context/operator-identity-and-prompt.ts';
 import { requireHostsUnused } from './context/removal-guards.ts';
 import { runUnderLock } from './context/run-under-lock.ts';

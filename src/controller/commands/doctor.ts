@@ -5,17 +5,17 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { Command } from 'commander';
 import { withConnectDeadline } from '../cluster/connect-deadline.ts';
-import { collectEvidence } from '../cluster/doctor/collect-evidence.ts';
+import { collectEvidence } from '../cluster/doctor/collect-diagnostic-data.ts';
 import { diagnose } from '../cluster/doctor/diagnose.ts';
 import type { Finding } from '../cluster/doctor/finding.ts';
 import { formatSupportBundle } from '../cluster/doctor/support-bundle.ts';
 import { closeHostConnections } from '../cluster/read-hosts.ts';
 import { escapeControlChars } from '../output/escape-control-characters.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
-import { Failure } from '../output/failure.ts';
+import { Failure } from '../output/expected-error.ts';
 import { createOutput, type Output } from '../output/output.ts';
-import { type ClusterOptions, openCluster, readCluster } from './context/cluster.ts';
-import { describeFileError, getTopologyPath } from './context/topology.ts';
+import { type ClusterOptions, openCluster, readCluster } from './context/load-cluster.ts';
+import { describeFileError, getTopologyPath } from './context/load-topology.ts';
 
 interface DoctorOptions extends ClusterOptions {
   readonly service?: string;

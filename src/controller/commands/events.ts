@@ -9,18 +9,18 @@ import {
   LEVELS,
   matchesEventFilter,
   sortEvents,
-} from '../../model/status/event-order.ts';
+} from '../../model/status/filter-and-sort-events.ts';
 import { withConnectDeadline } from '../cluster/connect-deadline.ts';
 import { fetchStoredEvents, followEvents } from '../cluster/event-stream.ts';
 import { toHostFailure } from '../cluster/host-failure.ts';
 import type { Target } from '../cluster/read-hosts.ts';
 import { escapeControlChars } from '../output/escape-control-characters.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
-import { Failure } from '../output/failure.ts';
+import { Failure } from '../output/expected-error.ts';
 import { createOutput, type Output } from '../output/output.ts';
 import type { Connect } from '../transport/ssh/connection.ts';
-import { type ClusterOptions, openCluster } from './context/cluster.ts';
-import { runUntilInterrupted } from './context/interrupt.ts';
+import { runUntilInterrupted } from './context/interrupt-handler.ts';
+import { type ClusterOptions, openCluster } from './context/load-cluster.ts';
 
 interface EventsOptions extends ClusterOptions {
   readonly follow?: boolean;

@@ -3,7 +3,7 @@
 import { Command } from 'commander';
 import { explainKey, type KeyDoc } from '../../model/config/explain-keys.ts';
 import { EXIT } from '../output/exit-code.ts';
-import { Failure } from '../output/failure.ts';
+import { Failure } from '../output/expected-error.ts';
 import { createOutput, type GlobalOptions } from '../output/output.ts';
 import type { Style } from '../output/style.ts';
 

@@ -8,10 +8,10 @@ import { formatDnsZone } from '../convert/dns-zone.ts';
 import { formatIpvsadmRules } from '../convert/ipvsadm-rules.ts';
 import { exportKeepalived } from '../convert/keepalived/export/export-keepalived.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
-import { Failure } from '../output/failure.ts';
+import { Failure } from '../output/expected-error.ts';
 import { createOutput } from '../output/output.ts';
-import { resolveSecrets } from './context/secrets.ts';
-import { describeFileError, readTopology, type TopologyOptions } from './context/topology.ts';
+import { describeFileError, readTopology, type TopologyOptions } from './context/load-topology.ts';
+import { resolveSecrets } from './context/resolve-secrets.ts';
 
 interface ExportOptions extends TopologyOptions {
   readonly director?: string;

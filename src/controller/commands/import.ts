@@ -14,10 +14,10 @@ import { formatImportNote, type ImportNote } from '../convert/keepalived/import/
 import type { IncludeResolver } from '../convert/keepalived/import/statement-parser.ts';
 import { escapeControlChars } from '../output/escape-control-characters.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
-import { Failure } from '../output/failure.ts';
+import { Failure } from '../output/expected-error.ts';
 import { createOutput, type GlobalOptions, type Output } from '../output/output.ts';
+import { describeFileError } from './context/load-topology.ts';
 import { collectRepeated } from './context/shared-options.ts';
-import { describeFileError } from './context/topology.ts';
 
 interface ImportOptions extends GlobalOptions {
   readonly dip?: readonly string[];

@@ -3,10 +3,10 @@ import { Command } from 'commander';
 import { type HostFailure, toHostFailure } from '../cluster/host-failure.ts';
 import { breakLock, inspectLock, type LockStatus } from '../cluster/lock.ts';
 import { EXIT, type Outcome, toExitCode } from '../output/exit-code.ts';
-import { Failure } from '../output/failure.ts';
+import { Failure } from '../output/expected-error.ts';
 import { createOutput } from '../output/output.ts';
 import type { Connection } from '../transport/ssh/connection.ts';
-import { type ClusterOptions, openCluster } from './context/cluster.ts';
+import { type ClusterOptions, openCluster } from './context/load-cluster.ts';
 
 const HELP_TEXT = `
 A run that changes hosts holds a lock on every director until it ends. The next run takes the lock over automatically

@@ -4,9 +4,9 @@ import { formatClusterMetrics } from '../../model/status/metrics.ts';
 import { withConnectDeadline } from '../cluster/connect-deadline.ts';
 import { closeDirectors, openDirectors, pollDirectors } from '../cluster/poll-directors.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
-import { Failure } from '../output/failure.ts';
+import { Failure } from '../output/expected-error.ts';
 import { createOutput } from '../output/output.ts';
-import { type ClusterOptions, openCluster } from './context/cluster.ts';
+import { type ClusterOptions, openCluster } from './context/load-cluster.ts';
 
 const EXAMPLES = `
 Every series has the label \`director\`. lvs_director_up is 0 for a director that does not respond.

@@ -5,8 +5,8 @@
 
 import type { Address } from '../../model/address.ts';
 import type { Config, SshConfig } from '../../model/config/config.ts';
+import { type Entry, entry, map } from './editable-yaml-tree.ts';
 import { formatYaml } from './format-yaml.ts';
-import { type Entry, entry, map } from './topology-draft.ts';
 
 export function formatAnsibleInventory(config: Config): string {
   const { directors, realservers, ssh } = config;

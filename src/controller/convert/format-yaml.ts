@@ -3,7 +3,7 @@
  * style, and values that fit on one line use flow style.
  */
 import { stringify } from 'yaml';
-import type { Draft, Entry } from './topology-draft.ts';
+import type { Draft, Entry } from './editable-yaml-tree.ts';
 
 const MAX_LINE_WIDTH = 110;
 

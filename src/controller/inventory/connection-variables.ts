@@ -3,7 +3,7 @@
 import type { ValueParser } from '../../model/config/parser/combinators.ts';
 import { oneOf, scalar } from '../../model/config/parser/scalars.ts';
 import { createNodeError, type Raw } from '../../model/config/parser/yaml-node-tree.ts';
-import type { Finding } from '../../model/config/problem.ts';
+import type { Finding } from '../../model/config/validation-problem.ts';
 import type { InventoryHost } from './host.ts';
 import { parseSshArguments } from './ssh-arguments.ts';
 

@@ -1,8 +1,8 @@
 /** Parses Ansible's INI inventory format: `[group]` with one host per line, `[group:vars]` and `[group:children]`. */
 
 import type { Raw } from '../../model/config/parser/yaml-node-tree.ts';
-import type { Finding } from '../../model/config/problem.ts';
 import { suggestName } from '../../model/config/suggest-name.ts';
+import type { Finding } from '../../model/config/validation-problem.ts';
 import { checkConnectionVariable } from './connection-variables.ts';
 import { expandHosts } from './host-range.ts';
 import { type IniWord, splitIniWords } from './ini-tokenizer.ts';

@@ -2,7 +2,7 @@
  * Loads Ansible inventories (INI or YAML) into hosts with their groups and variables. Does no I/O, and every error has
  * a file position. Inventory plugins and inventory scripts are not supported, because they need Ansible.
  */
-import { type Problem, sortFindings } from '../../model/config/problem.ts';
+import { type Problem, sortFindings } from '../../model/config/validation-problem.ts';
 import type { Inventory } from './host.ts';
 import { parseIniInventory } from './ini-inventory.ts';
 import { createParsedInventory } from './parsed-inventory.ts';

@@ -1,7 +1,7 @@
 /**
  * The groups, hosts and variables collected while inventory files are parsed, before variable precedence is applied.
  */
-import type { Position } from '../../model/config/problem.ts';
+import type { Position } from '../../model/config/validation-problem.ts';
 
 export interface FilePosition extends Position {
   readonly file: string;

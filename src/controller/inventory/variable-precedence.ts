@@ -9,7 +9,7 @@
  * Between groups of equal depth, the higher ansible_group_priority wins. If the priorities are equal too, the group
  * whose name sorts last wins.
  */
-import type { Problem } from '../../model/config/problem.ts';
+import type { Problem } from '../../model/config/validation-problem.ts';
 import { findBrokenReferences } from './connection-variables.ts';
 import type { Inventory, InventoryHost } from './host.ts';
 import type { Groups } from './host-pattern.ts';

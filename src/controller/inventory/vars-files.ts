@@ -2,7 +2,7 @@
 
 import { parseYamlDocument } from '../../model/config/parser/yaml-document.ts';
 import { createNodeError, describeNode } from '../../model/config/parser/yaml-node-tree.ts';
-import { type Problem, sortFindings } from '../../model/config/problem.ts';
+import { type Problem, sortFindings } from '../../model/config/validation-problem.ts';
 import { parseVars } from './yaml-inventory.ts';
 
 /** A file under group_vars or host_vars. */

@@ -2,8 +2,8 @@
 
 import { parseYamlDocument } from '../../model/config/parser/yaml-document.ts';
 import { createNodeError, describeNode, type Raw, type RawMap } from '../../model/config/parser/yaml-node-tree.ts';
-import type { Finding } from '../../model/config/problem.ts';
 import { suggestName } from '../../model/config/suggest-name.ts';
+import type { Finding } from '../../model/config/validation-problem.ts';
 import { checkConnectionVariable } from './connection-variables.ts';
 import { expandHosts } from './host-range.ts';
 import {

@@ -3,10 +3,10 @@
  * steps are printed above the live lines. Without a terminal, each event is printed as a plain line with a timestamp.
  */
 
+import { logRun } from './command-progress-log.ts';
 import { escapeControlChars } from './escape-control-characters.ts';
 import type { Output } from './output.ts';
 import { LiveLines } from './redrawable-terminal-lines.ts';
-import { logRun } from './run-log.ts';
 
 export type FinishStatus = 'good' | 'changed' | 'bad' | 'attention';
 
@@ -25,7 +25,7 @@ export interface Progress {
 
 /**
  * A function that creates a progress display for an interactive terminal. Callers can pass one to replace the default
- * display, which erases its lines when it ends. For example, the display in tui/hosts-progress.ts leaves them on the
+ * display, which erases its lines when it ends. For example, the display in tui/host-progress-table.ts leaves them on the
  * screen.
  */
 export type LiveProgressFactory = (output: Output) => Progress;

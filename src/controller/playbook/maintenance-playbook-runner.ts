@@ -10,7 +10,7 @@ import type { MaintenanceWork, WorkContext, WorkResult } from '../cluster/mainte
 import type { Playbook, Variables } from './definition/playbook.ts';
 import type { PlayHost } from './run/host-state.ts';
 import type { PlayEvent } from './run/play-events.ts';
-import type { PlayOptions } from './run/run-context.ts';
+import type { PlayOptions } from './run/playbook-run-state.ts';
 import { type HostOutcome, type PlaybookOutcome, runPlaybook } from './run/run-playbook.ts';
 
 export interface PlaybookWorkOptions {

@@ -6,12 +6,12 @@
 import type { Config } from './config.ts';
 import { getParentFolder } from './file-path.ts';
 import { parseYamlDocument } from './parser/yaml-document.ts';
-import { type Finding, type Problem, sortFindings } from './problem.ts';
 import { createProblemReporter } from './problem-reporter.ts';
 import { resolveConfig } from './resolve/resolve-config.ts';
 import { topology } from './schema/topology.ts';
 import { findNameErrors } from './validate/name-references.ts';
 import { runValidationRules } from './validate/run-rules.ts';
+import { type Finding, type Problem, sortFindings } from './validation-problem.ts';
 
 export interface LoadedTopology {
   readonly config: Config;

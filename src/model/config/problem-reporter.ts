@@ -4,7 +4,7 @@
  */
 
 import { findClosestNode, type PathStep, type Raw } from './parser/yaml-node-tree.ts';
-import type { Finding } from './problem.ts';
+import type { Finding } from './validation-problem.ts';
 
 export interface ProblemHint {
   readonly expected?: string;

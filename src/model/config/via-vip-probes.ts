@@ -8,7 +8,7 @@ import { type Address, commonPrefixLength, type Family, getFamily } from '../add
 import { CHECK_KINDS } from './check-kinds.ts';
 import type { Config, DirectorConfig } from './config.ts';
 import type { CheckConfig } from './health-check.ts';
-import type { Listener } from './listener.ts';
+import type { Listener } from './listen-address-schema.ts';
 import type { Mode, ServiceConfig } from './virtual-service.ts';
 
 /**

@@ -18,7 +18,7 @@ import {
   weightSchema,
 } from './field-schemas.ts';
 import { anyCheckSchema } from './health-check.ts';
-import { listenerSchema } from './listener.ts';
+import { listenerSchema } from './listen-address-schema.ts';
 
 const modeSchema = z.literal(['dr', 'nat', 'tun']);
 export type Mode = Infer<typeof modeSchema>;

@@ -5,8 +5,8 @@
  */
 import { z } from 'zod';
 import { checkState, policyState } from './health-state.ts';
-import { instanceState, type trackerState } from './instance-state.ts';
 import { type destinationState, serviceState } from './ipvs-state.ts';
+import { instanceState, type trackerState } from './vrrp-instance-state.ts';
 
 const overrideState = z.object({
   realserver: z.string(),

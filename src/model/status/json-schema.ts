@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { agentState } from './agent-state.ts';
 import { alert } from './alert.ts';
 import { eventDocument } from './event.ts';
-import { statusDocument } from './status-document.ts';
+import { statusDocument } from './status-json-output.ts';
 
 export const SCHEMAS = ['status', 'state', 'events', 'alert'] as const;
 

@@ -3,9 +3,9 @@
 import { formatEndpoint } from '../address.ts';
 import type { AgentState, DestinationState, InstanceState, ServiceState } from './agent-state.ts';
 import { formatStaleDrainAlarm } from './drain.ts';
-import { formatHoldAlarm } from './hold.ts';
+import { buildUnmanagedRow, findAdvertReceiver, type UnmanagedDirector } from './keepalived-director-status.ts';
+import { formatHoldAlarm } from './master-role-blocked-alarm.ts';
 import { findMasterInstance, formatSplitBrainAlarm } from './split-brain.ts';
-import { buildUnmanagedRow, findAdvertReceiver, type UnmanagedDirector } from './unmanaged-director.ts';
 import { formatSilentPeer } from './unresponsive-peer-alarm.ts';
 import { describeHmacState } from './vrrp-hmac-status.ts';
 import { describePriorityAdjustments } from './vrrp-tracker-status.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { HealthStatus } from '../../../src/agent/checks/health/check-state.ts';
-import { buildProbePlan } from '../../../src/agent/checks/health/probe-plan.ts';
+import { buildProbePlan } from '../../../src/agent/checks/health/probes-from-config.ts';
 import { buildInitialStates, type PreviousHealthLookup } from '../../../src/agent/checks/initial-probe-state.ts';
 import type { InitialProbeState } from '../../../src/agent/checks/prober.ts';
 import { buildDesiredTable } from '../../../src/agent/ipvs/table/desired-table.ts';

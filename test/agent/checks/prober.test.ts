@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ProbeResult } from '../../../src/agent/checks/health/check-state.ts';
-import { buildProbePlan } from '../../../src/agent/checks/health/probe-plan.ts';
+import { buildProbePlan } from '../../../src/agent/checks/health/probes-from-config.ts';
 import { Prober } from '../../../src/agent/checks/prober.ts';
 import { buildStoredConfig } from '../../bench/director/topology.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';

@@ -5,9 +5,9 @@
 import fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import type { CheckState, HealthStatus } from '../../../src/agent/checks/health/check-state.ts';
-import { buildProbePlan, SORRY_SERVER_NAME } from '../../../src/agent/checks/health/probe-plan.ts';
+import { buildProbePlan, SORRY_SERVER_NAME } from '../../../src/agent/checks/health/probes-from-config.ts';
 import { buildInitialStates } from '../../../src/agent/checks/initial-probe-state.ts';
-import { ServicePolicies } from '../../../src/agent/checks/service-policies.ts';
+import { ServicePolicies } from '../../../src/agent/checks/service-health-evaluator.ts';
 import { buildDesiredTable, type TableInputs } from '../../../src/agent/ipvs/table/desired-table.ts';
 import { DesiredTableCache } from '../../../src/agent/ipvs/table/desired-table-cache.ts';
 import type { TableOwnership } from '../../../src/agent/ipvs/table/managed-services.ts';

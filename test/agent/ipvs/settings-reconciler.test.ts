@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { SettingsReconciler } from '../../../src/agent/ipvs/settings-reconciler.ts';
-import { listRelayMarkRules } from '../../../src/agent/ipvs/table/connection-relay.ts';
+import { listRelayMarkRules } from '../../../src/agent/ipvs/table/failover-connection-relay.ts';
 import type { MarkRule } from '../../../src/agent/kernel/firewall.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';

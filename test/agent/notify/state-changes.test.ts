@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
+import { listVrrpSubjects } from '../../../src/agent/notify/instances-and-sync-groups.ts';
 import { type StateChange, StateChangeTracker } from '../../../src/agent/notify/state-changes.ts';
-import { listVrrpSubjects } from '../../../src/agent/notify/vrrp-subject.ts';
 import type { InstanceReport } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import type { Config } from '../../../src/model/config/config.ts';
 import { instanceState } from '../../controller/host/facts/agent-state-fixture.ts';

@@ -8,7 +8,7 @@ import { OverrideStore } from '../../../src/agent/overrides/override-store.ts';
 import { sha256 } from '../../../src/agent/peer-sync/datagram-signature.ts';
 import { PeerSync } from '../../../src/agent/peer-sync/peer-sync.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
-import { formatKeyFile } from '../../../src/model/config/peer-sync.ts';
+import { formatKeyFile } from '../../../src/model/config/peer-sync-settings.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { FakeDatagrams } from '../kernel/fakes/fake-datagrams.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';

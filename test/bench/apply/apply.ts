@@ -7,9 +7,9 @@ import { execa } from 'execa';
 import { run, runScript } from '../../../vm-lab/exec.ts';
 import { ensureHostPackages } from '../../../vm-lab/host-packages.ts';
 import { MACHINES } from '../../../vm-lab/hosts-and-addresses.ts';
-import { type Lab, openLab } from '../../../vm-lab/lab.ts';
 import { getLabPaths } from '../../../vm-lab/lab-paths.ts';
 import { startLab, stopLab } from '../../../vm-lab/lifecycle.ts';
+import { type Lab, openLab } from '../../../vm-lab/open-running-lab.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 const ROUNDS = 5;

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { buildProbePlan } from '../../../src/agent/checks/health/probe-plan.ts';
+import { buildProbePlan } from '../../../src/agent/checks/health/probes-from-config.ts';
 import { Prober } from '../../../src/agent/checks/prober.ts';
 import { createProbeFactory } from '../../../src/agent/checks/probes/probe-factory.ts';
 import { systemClock } from '../../../src/agent/kernel/clock.ts';

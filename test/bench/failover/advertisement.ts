@@ -7,9 +7,9 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { SEARCH_PATH } from '../../../vm-lab/host-packages.ts';
-import type { Lab } from '../../../vm-lab/lab.ts';
 import { buildLabPrefix } from '../../../vm-lab/namespace.ts';
 import { getBridgePort } from '../../../vm-lab/network.ts';
+import type { Lab } from '../../../vm-lab/open-running-lab.ts';
 import type { Director } from './plan.ts';
 
 /** Gives the other instances of a sync group time to advertise too. */

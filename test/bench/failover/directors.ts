@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runScript, tryRun } from '../../../vm-lab/exec.ts';
-import type { Lab } from '../../../vm-lab/lab.ts';
+import type { Lab } from '../../../vm-lab/open-running-lab.ts';
 import { REALSERVERS, VIP } from './cluster.ts';
 import type { Peer, Testbed } from './peer.ts';
 import type { Director } from './plan.ts';

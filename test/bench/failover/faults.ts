@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cutLink, heal, powerOff, stall } from '../../../vm-lab/faults.ts';
 import { nowMs } from '../../../vm-lab/load/clock.ts';
-import { findKernelPids } from '../../../vm-lab/machine.ts';
 import { sendSignal } from '../../../vm-lab/namespace.ts';
+import { findKernelPids } from '../../../vm-lab/virtual-machine.ts';
 import { waitForAdvertisement } from './advertisement.ts';
 import { getFaultDurationMs } from './cluster.ts';
 import { getOtherDirector } from './directors.ts';

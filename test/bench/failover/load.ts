@@ -3,7 +3,7 @@
  * outage, idle keep-alive connections (some opened early, others continuously), and downloads. Each kind uses its own
  * source address, so that no kernel mistakes a connection for an earlier one.
  */
-import type { Lab } from '../../../vm-lab/lab.ts';
+import type { Lab } from '../../../vm-lab/open-running-lab.ts';
 import { startLongLivedConnections, startRequests } from '../../../vm-lab/traffic.ts';
 import { CLOSED_PORT_URL, SERVICE_URL } from './cluster.ts';
 import { countLostConnections, type LostConnections } from './lost-connections.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { LongLivedConnection } from '../../../vm-lab/load/connection-handle.ts';
+import type { LongLivedConnection } from '../../../vm-lab/load/long-lived-connection-interface.ts';
 import { countLostConnections } from './lost-connections.ts';
 
 const FAULT_START_MS = 100_000;

@@ -2,7 +2,7 @@
  * Counts the long-lived connections that a fault cut. The sample contains connections that were open at the fault, half
  * of them opened in the preceding second.
  */
-import type { LongLivedConnection } from '../../../vm-lab/load/connection-handle.ts';
+import type { LongLivedConnection } from '../../../vm-lab/load/long-lived-connection-interface.ts';
 
 /** Equal to the number of early connections. */
 const MAX_LATE_CONNECTIONS = 25;

@@ -2,7 +2,7 @@
  * The interface of a "peer": one of the programs being compared (lvsctl or keepalived). All other benchmark code is
  * shared.
  */
-import type { Lab } from '../../../vm-lab/lab.ts';
+import type { Lab } from '../../../vm-lab/open-running-lab.ts';
 import type { Director, PeerName, Setting } from './plan.ts';
 
 export interface Testbed {

@@ -4,9 +4,9 @@
  */
 
 import { getAddress, getInterfaceName, getMacAddress, type Machine } from '../../../vm-lab/hosts-and-addresses.ts';
-import type { Lab } from '../../../vm-lab/lab.ts';
 import { runInLab } from '../../../vm-lab/namespace.ts';
 import { getMachineVeth } from '../../../vm-lab/network.ts';
+import type { Lab } from '../../../vm-lab/open-running-lab.ts';
 import { GATEWAY, REALSERVERS, VIP } from './cluster.ts';
 import type { Mode } from './plan.ts';
 

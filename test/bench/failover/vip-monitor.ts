@@ -5,8 +5,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { buildHostCommand } from '../../../vm-lab/exec.ts';
-import type { Lab } from '../../../vm-lab/lab.ts';
 import { nowMs } from '../../../vm-lab/load/clock.ts';
+import type { Lab } from '../../../vm-lab/open-running-lab.ts';
 import { parseAddressChange } from './address-change.ts';
 import type { Director } from './plan.ts';
 

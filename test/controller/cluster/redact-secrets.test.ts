@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { failHost, type HostRun, type Run } from '../../../src/controller/cluster/apply/run-host-steps.ts';
+import { failHost, type HostRun, type Run } from '../../../src/controller/cluster/apply/execute-host-commands.ts';
 import { createHostFailure } from '../../../src/controller/cluster/host-failure.ts';
 import { createRedactor, findSecrets } from '../../../src/controller/cluster/redact-secrets.ts';
 

@@ -1,12 +1,12 @@
 /** A cluster of four simulated hosts that is read, planned and applied in the same way as by the commands. */
 
 import { applyHosts } from '../../../src/controller/cluster/apply/apply.ts';
-import type { HostRun, Run } from '../../../src/controller/cluster/apply/run-host-steps.ts';
+import type { HostRun, Run } from '../../../src/controller/cluster/apply/execute-host-commands.ts';
 import { chooseExchangeKey } from '../../../src/controller/cluster/plan/choose-peer-sync-key.ts';
 import { findPins } from '../../../src/controller/cluster/plan/incompatible-vrrp.ts';
 import { type ClusterContext, chooseGeneration, planHosts } from '../../../src/controller/cluster/plan/plan.ts';
 import { buildReadSteps, type HostSnapshot, parseHostFacts } from '../../../src/controller/cluster/read-hosts.ts';
-import type { ReleaseBuilder } from '../../../src/controller/cluster/release/release.ts';
+import type { ReleaseBuilder } from '../../../src/controller/cluster/release/build-agent-release.ts';
 import { serializeConfigForHash } from '../../../src/controller/host/desired/agent-config.ts';
 import { buildDesiredHosts } from '../../../src/controller/host/desired/compute-desired-state.ts';
 import type { Config } from '../../../src/model/config/config.ts';

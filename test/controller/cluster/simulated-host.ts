@@ -6,7 +6,7 @@
 import type { DesiredHost } from '../../../src/controller/host/desired/desired-host.ts';
 import { toSysctlPath } from '../../../src/controller/host/facts/sysctls.ts';
 import type { Command, CommandArgument } from '../../../src/controller/transport/shell/command.ts';
-import type { ScriptResult, Step, StepResult } from '../../../src/controller/transport/shell/step.ts';
+import type { ScriptResult, Step, StepResult } from '../../../src/controller/transport/shell/script-step-types.ts';
 import type { Connection } from '../../../src/controller/transport/ssh/connection.ts';
 import type { Config } from '../../../src/model/config/config.ts';
 import { getVrrpParameters } from '../../../src/model/config/vrrp-compatibility.ts';

@@ -1,7 +1,7 @@
 /** Checks that the --help of every command has descriptions and examples. */
 import type { Command } from 'commander';
 import { describe, expect, it } from 'vitest';
-import { CATALOGUE } from '../../../src/controller/commands/catalogue.ts';
+import { CATALOGUE } from '../../../src/controller/commands/command-list.ts';
 
 function renderHelp(command: Command): string {
   let text = '';

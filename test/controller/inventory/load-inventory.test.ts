@@ -7,7 +7,7 @@ import { matchHosts } from '../../../src/controller/inventory/host-pattern.ts';
 import { expandRange } from '../../../src/controller/inventory/host-range.ts';
 import { loadInventory } from '../../../src/controller/inventory/load-inventory.ts';
 import { parseSshArguments, splitWords } from '../../../src/controller/inventory/ssh-arguments.ts';
-import { formatProblem } from '../../../src/model/config/problem.ts';
+import { formatProblem } from '../../../src/model/config/validation-problem.ts';
 import { loadCases } from '../../model/config/validation-cases.ts';
 import { expectSameAsAnsible } from './ansible-golden.ts';
 

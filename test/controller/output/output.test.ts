@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events';
 import { describe, expect, it } from 'vitest';
-import { Failure } from '../../../src/controller/output/failure.ts';
+import { Failure } from '../../../src/controller/output/expected-error.ts';
 import {
   createOutput,
   type GlobalOptions,

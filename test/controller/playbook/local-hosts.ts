@@ -6,14 +6,14 @@ import { parsePlaybook } from '../../../src/controller/playbook/parse/parse-play
 import type { FileReader } from '../../../src/controller/playbook/parse/source-file.ts';
 import type { PlayHost } from '../../../src/controller/playbook/run/host-state.ts';
 import type { PlayEvent } from '../../../src/controller/playbook/run/play-events.ts';
-import type { PlayOptions } from '../../../src/controller/playbook/run/run-context.ts';
+import type { PlayOptions } from '../../../src/controller/playbook/run/playbook-run-state.ts';
 import { type PlaybookOutcome, runPlaybook } from '../../../src/controller/playbook/run/run-playbook.ts';
 import { PRELUDE } from '../../../src/controller/transport/shell/prelude.ts';
 import { renderScript } from '../../../src/controller/transport/shell/render-script.ts';
-import type { Step } from '../../../src/controller/transport/shell/step.ts';
-import { Transcript } from '../../../src/controller/transport/shell/step-output-collector.ts';
+import { Transcript } from '../../../src/controller/transport/shell/script-output-collector.ts';
+import type { Step } from '../../../src/controller/transport/shell/script-step-types.ts';
 import type { Connection, HostConnection } from '../../../src/controller/transport/ssh/connection.ts';
-import { formatProblem } from '../../../src/model/config/problem.ts';
+import { formatProblem } from '../../../src/model/config/validation-problem.ts';
 
 const NONCE = '0'.repeat(32);
 

@@ -2,12 +2,12 @@
 import { spawnSync } from 'node:child_process';
 import type { HostModule } from '../../../src/controller/playbook/definition/module.ts';
 import type { ModuleResult } from '../../../src/controller/playbook/definition/module-result.ts';
-import { buildTaskStep, FUNCTIONS_STEP } from '../../../src/controller/playbook/host-scripts/task-step.ts';
+import { buildTaskStep, FUNCTIONS_STEP } from '../../../src/controller/playbook/host-scripts/wrap-task-script.ts';
 import { createLocalFileFinder } from '../../../src/controller/playbook/local-files.ts';
 import { MODULES_BY_NAME } from '../../../src/controller/playbook/modules/module-registry.ts';
 import { PRELUDE } from '../../../src/controller/transport/shell/prelude.ts';
 import { renderScript } from '../../../src/controller/transport/shell/render-script.ts';
-import { Transcript } from '../../../src/controller/transport/shell/step-output-collector.ts';
+import { Transcript } from '../../../src/controller/transport/shell/script-output-collector.ts';
 
 const NONCE = '0'.repeat(32);
 

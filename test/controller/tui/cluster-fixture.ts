@@ -1,8 +1,12 @@
 /** Builds agent states, models and stores for a test cluster of any size. */
 
-import { createLiveCluster, type LiveCluster, updateCluster } from '../../../src/controller/tui/data/live-cluster.ts';
+import {
+  createLiveCluster,
+  type LiveCluster,
+  updateCluster,
+} from '../../../src/controller/tui/data/live-cluster-state.ts';
 import { createTheme } from '../../../src/controller/tui/layout/theme.ts';
-import type { Model } from '../../../src/controller/tui/state/model.ts';
+import type { Model } from '../../../src/controller/tui/state/screen-model.ts';
 import { Store } from '../../../src/controller/tui/state/store.ts';
 import { createUiState, DEFAULT_PREFERENCES, type Preferences } from '../../../src/controller/tui/state/ui-state.ts';
 import type { AgentState, DestinationState, ServiceState } from '../../../src/model/status/agent-state.ts';

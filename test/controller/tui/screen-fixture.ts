@@ -1,8 +1,8 @@
 /** Test support: builds modified clusters, presses keys, and renders the screen as text. */
 
-import { type LiveCluster, updateCluster } from '../../../src/controller/tui/data/live-cluster.ts';
+import { type LiveCluster, updateCluster } from '../../../src/controller/tui/data/live-cluster-state.ts';
 import { renderScreen } from '../../../src/controller/tui/screen/screen.ts';
-import type { Model } from '../../../src/controller/tui/state/model.ts';
+import type { Model } from '../../../src/controller/tui/state/screen-model.ts';
 import type { AgentState } from '../../../src/model/status/agent-state.ts';
 import { createAgentState, createCluster, createStore } from './cluster-fixture.ts';
 

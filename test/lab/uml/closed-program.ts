@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { systemClosedConnections } from '../../../src/agent/kernel/closed-connections.ts';
+import { systemClosedConnections } from '../../../src/agent/kernel/expire-closed-connections.ts';
 import { openIpvs } from '../../../src/agent/kernel/netlink-ipvs.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import type { Address } from '../../../src/model/address.ts';

@@ -3,7 +3,7 @@ import { basename, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Config } from '../../../src/model/config/config.ts';
 import { type LoadedTopology, loadTopology } from '../../../src/model/config/load-topology.ts';
-import { formatProblem } from '../../../src/model/config/problem.ts';
+import { formatProblem } from '../../../src/model/config/validation-problem.ts';
 import { loadCases } from './validation-cases.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');

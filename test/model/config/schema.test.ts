@@ -7,8 +7,8 @@ import { buildTopologyJsonSchema } from '../../../src/model/config/json-schema.t
 import type { ValueParser } from '../../../src/model/config/parser/combinators.ts';
 import { parseYamlDocument } from '../../../src/model/config/parser/yaml-document.ts';
 import type { Raw } from '../../../src/model/config/parser/yaml-node-tree.ts';
-import type { Finding } from '../../../src/model/config/problem.ts';
 import { topology } from '../../../src/model/config/schema/topology.ts';
+import type { Finding } from '../../../src/model/config/validation-problem.ts';
 import { findSchemaErrors } from './json-schema-validator.ts';
 import { loadCases } from './validation-cases.ts';
 

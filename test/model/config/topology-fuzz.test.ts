@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
-import { formatProblem } from '../../../src/model/config/problem.ts';
+import { formatProblem } from '../../../src/model/config/validation-problem.ts';
 import { withByteEdits, withLineChanges } from './text-mutations.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');

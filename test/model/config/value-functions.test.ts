@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { toCanonicalJson } from '../../../src/model/config/canonical-json.ts';
 import { parseDuration } from '../../../src/model/config/duration.ts';
 import { getParentFolder, resolveFilePath } from '../../../src/model/config/file-path.ts';
-import { formatProblem } from '../../../src/model/config/problem.ts';
 import { editDistance, suggestName } from '../../../src/model/config/suggest-name.ts';
+import { formatProblem } from '../../../src/model/config/validation-problem.ts';
 
 describe('parseDuration', () => {
   it.each([

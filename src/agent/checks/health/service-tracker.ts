@@ -5,7 +5,7 @@
  */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { HealthStatus } from './check-state.ts';
-import type { CheckedDestination } from './probe-plan.ts';
+import type { CheckedDestination } from './probes-from-config.ts';
 
 /** Sums of the configured realserver weights. */
 export interface HealthyWeight {

@@ -6,9 +6,9 @@
 import type { Address } from '../../../model/address.ts';
 import type { ProbePeer, ProbeSockets } from '../../kernel/probe-sockets.ts';
 import type { ProbeResult } from '../health/check-state.ts';
-import type { ProbeSpec } from '../health/probe-plan.ts';
-import { withEndpointLock } from './endpoint-mutex.ts';
+import type { ProbeSpec } from '../health/probes-from-config.ts';
 import { type Attempt, describeTarget, runAttempt } from './probe-attempt.ts';
+import { withEndpointLock } from './udp-source-port-lock.ts';
 
 export interface DatagramExchange {
   readonly kind: ProbePeer['kind'];

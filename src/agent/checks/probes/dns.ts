@@ -8,7 +8,7 @@ import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import { MalformedError } from '../../wire/byte-cursor.ts';
 import { type DnsAnswer, decodeAnswer, encodeQuery } from '../../wire/dns.ts';
 import type { ProbeResult } from '../health/check-state.ts';
-import type { ProbeSpec } from '../health/probe-plan.ts';
+import type { ProbeSpec } from '../health/probes-from-config.ts';
 import { exchangeDatagrams } from './datagram-exchange.ts';
 import { type DnsCheck, findAnswerProblem, isAnswerTo } from './dns-answer.ts';
 import { type Attempt, describeTarget } from './probe-attempt.ts';

@@ -1,7 +1,7 @@
 /** The file probe passes if the file exists. The probe fails if the path cannot be accessed. */
 import { stat } from 'node:fs/promises';
 import type { ProbeResult } from '../health/check-state.ts';
-import type { ProbeSpec } from '../health/probe-plan.ts';
+import type { ProbeSpec } from '../health/probes-from-config.ts';
 import { runAttempt } from './probe-attempt.ts';
 
 /**

@@ -2,7 +2,7 @@
 import { createHash, type Hash } from 'node:crypto';
 import type { HttpExpectation } from '../../../model/config/health-check.ts';
 import type { ProbeConnection } from '../../kernel/raw-tcp-connection.ts';
-import type { ProbeSpec } from '../health/probe-plan.ts';
+import type { ProbeSpec } from '../health/probes-from-config.ts';
 import { type ResponseHead, ResponseReader } from './http-response.ts';
 import { type Attempt, describeTarget, formatProbeEndpoint } from './probe-attempt.ts';
 import { formatSocketError } from './tcp-connection.ts';

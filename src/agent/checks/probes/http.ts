@@ -2,7 +2,7 @@
 import type { HttpExpectation } from '../../../model/config/health-check.ts';
 import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import type { ProbeResult } from '../health/check-state.ts';
-import type { ProbeSpec } from '../health/probe-plan.ts';
+import type { ProbeSpec } from '../health/probes-from-config.ts';
 import { exchangeHttp } from './http-exchange.ts';
 import { withRawConnection } from './tcp-connection.ts';
 

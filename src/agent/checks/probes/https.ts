@@ -7,7 +7,7 @@ import { connect, type TLSSocket } from 'node:tls';
 import type { CheckKind } from '../../../model/config/health-check.ts';
 import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import type { ProbeResult } from '../health/check-state.ts';
-import type { ProbeSpec } from '../health/probe-plan.ts';
+import type { ProbeSpec } from '../health/probes-from-config.ts';
 import { exchangeHttp } from './http-exchange.ts';
 import { describeTarget } from './probe-attempt.ts';
 import { type SocketAttempt, withSocket } from './tcp-connection.ts';

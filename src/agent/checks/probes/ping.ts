@@ -4,7 +4,7 @@ import { type Address, getFamily } from '../../../model/address.ts';
 import type { ProbeSockets } from '../../kernel/probe-sockets.ts';
 import { encodeEchoRequest, parseEchoReply } from '../../wire/icmp-echo.ts';
 import type { ProbeResult } from '../health/check-state.ts';
-import type { ProbeSpec } from '../health/probe-plan.ts';
+import type { ProbeSpec } from '../health/probes-from-config.ts';
 import { exchangeDatagrams } from './datagram-exchange.ts';
 
 /**

@@ -2,7 +2,7 @@
 
 import { formatEndpoint } from '../../../model/address.ts';
 import type { ProbeResult } from '../health/check-state.ts';
-import type { ProbeSpec } from '../health/probe-plan.ts';
+import type { ProbeSpec } from '../health/probes-from-config.ts';
 import { createCachedClock } from './cached-clock.ts';
 
 const now = createCachedClock(() => performance.now());

@@ -3,7 +3,7 @@
 import type { ProbeSockets } from '../../kernel/probe-sockets.ts';
 import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import type { ProbeResult } from '../health/check-state.ts';
-import type { ProbeSpec } from '../health/probe-plan.ts';
+import type { ProbeSpec } from '../health/probes-from-config.ts';
 import { runDnsProbe } from './dns.ts';
 import { runFileProbe } from './file.ts';
 import { runHttpProbe } from './http.ts';

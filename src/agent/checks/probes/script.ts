@@ -5,7 +5,7 @@
  */
 import type { CheckKind } from '../../../model/config/health-check.ts';
 import type { ProbeResult } from '../health/check-state.ts';
-import type { ProbeSpec } from '../health/probe-plan.ts';
+import type { ProbeSpec } from '../health/probes-from-config.ts';
 
 type ScriptCheck = Extract<CheckKind, { kind: 'script' }>;
 

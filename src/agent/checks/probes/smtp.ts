@@ -5,7 +5,7 @@
 
 import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import type { ProbeResult } from '../health/check-state.ts';
-import type { ProbeSpec } from '../health/probe-plan.ts';
+import type { ProbeSpec } from '../health/probes-from-config.ts';
 import { describeTarget } from './probe-attempt.ts';
 import { ReplyReader } from './smtp-reply.ts';
 import { type RawAttempt, withRawConnection } from './tcp-connection.ts';

@@ -7,7 +7,7 @@ import type { Address } from '../../../model/address.ts';
 import type { ProbeConnection } from '../../kernel/raw-tcp-connection.ts';
 import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import type { ProbeResult } from '../health/check-state.ts';
-import type { ProbeSpec } from '../health/probe-plan.ts';
+import type { ProbeSpec } from '../health/probes-from-config.ts';
 import { type Attempt, describeTarget, runAttempt } from './probe-attempt.ts';
 
 /** A running probe that uses a Node socket. */

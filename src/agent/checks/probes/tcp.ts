@@ -3,7 +3,7 @@
 import type { Address } from '../../../model/address.ts';
 import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import type { ProbeResult } from '../health/check-state.ts';
-import type { ProbeSpec } from '../health/probe-plan.ts';
+import type { ProbeSpec } from '../health/probes-from-config.ts';
 import { runAttempt } from './probe-attempt.ts';
 import { formatSocketError } from './tcp-connection.ts';
 

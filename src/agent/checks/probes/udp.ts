@@ -9,7 +9,7 @@
 import type { CheckKind } from '../../../model/config/health-check.ts';
 import type { ProbeSockets } from '../../kernel/probe-sockets.ts';
 import type { ProbeResult } from '../health/check-state.ts';
-import type { ProbeSpec } from '../health/probe-plan.ts';
+import type { ProbeSpec } from '../health/probes-from-config.ts';
 import { exchangeDatagrams } from './datagram-exchange.ts';
 import { describeTarget } from './probe-attempt.ts';
 

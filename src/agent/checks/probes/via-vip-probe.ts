@@ -6,7 +6,7 @@
 
 import type { Address } from '../../../model/address.ts';
 import type { ProbeResult, SkippedProbe } from '../health/check-state.ts';
-import type { ProbeSpec } from '../health/probe-plan.ts';
+import type { ProbeSpec } from '../health/probes-from-config.ts';
 import type { Probe } from './probe-factory.ts';
 
 /** The firewall mark and source port that are reserved for one running probe. */

@@ -1,8 +1,8 @@
-/** Lists the firewall rules that mark packets for fwmark services. The rules for hand-overs are in connection-relay.ts. */
+/** Lists the firewall rules that mark packets for fwmark services. The rules for hand-overs are in failover-connection-relay.ts. */
 
 import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
-import type { Protocol } from '../../../model/config/listener.ts';
+import type { Protocol } from '../../../model/config/listen-address-schema.ts';
 
 export interface FwmarkRule {
   readonly address: Address;

@@ -1,8 +1,8 @@
 /** Builds alerts from state changes and health changes. Does no I/O. */
 import type { Alert } from '../../../model/status/alert.ts';
+import type { NotifiedState } from '../instances-and-sync-groups.ts';
 import type { NotificationOrigin } from '../scripts/notify-command.ts';
 import type { StateChange } from '../state-changes.ts';
-import type { NotifiedState } from '../vrrp-subject.ts';
 import type { HealthChange } from './health-changes.ts';
 
 /** The event-specific fields of an alert. {@link buildAlert} adds the id, the origin and the message. */

@@ -5,10 +5,10 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { AlertsConfig } from '../../../model/config/config.ts';
+import { type NotifiedState, toSubjectKey } from '../instances-and-sync-groups.ts';
 import type { LastNotifiedStore } from '../last-notified-store.ts';
 import type { NotificationOrigin } from '../scripts/notify-command.ts';
 import type { StateChange } from '../state-changes.ts';
-import { type NotifiedState, toSubjectKey } from '../vrrp-subject.ts';
 import { type AlertEvent, buildAlert, healthChangeToEvent, stateChangeToEvent } from './alert-builder.ts';
 import { type Channel, Delivery, type DeliveryOptions } from './alert-delivery.ts';
 import type { HealthChange } from './health-changes.ts';

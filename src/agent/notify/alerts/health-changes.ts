@@ -2,7 +2,7 @@
 
 import type { CheckState, HealthStatus } from '../../checks/health/check-state.ts';
 import { combineStatuses } from '../../checks/health/check-state.ts';
-import { type ProbePlan, SORRY_SERVER_NAME } from '../../checks/health/probe-plan.ts';
+import { type ProbePlan, SORRY_SERVER_NAME } from '../../checks/health/probes-from-config.ts';
 
 interface HealthEntry {
   /**

@@ -6,15 +6,15 @@
 import type { Clock } from '../../kernel/clock.ts';
 import type { Journal } from '../../runtime/journal.ts';
 import type { ProgramResult, RunProgram } from '../../runtime/script-runner.ts';
+import { type NotifiedState, toSubjectKey, type VrrpSubject } from '../instances-and-sync-groups.ts';
 import type { LastNotified, LastNotifiedStore } from '../last-notified-store.ts';
-import { type NotifiedState, toSubjectKey, type VrrpSubject } from '../vrrp-subject.ts';
 import {
   buildNotifyCommands,
   isServiceSubject,
   type NotificationOrigin,
   type NotifyCommand,
 } from './notify-command.ts';
-import type { ServiceSubject } from './service-subject.ts';
+import type { ServiceSubject } from './quorums-and-realservers.ts';
 import { type AnyStateChange, collapseQueue, enqueueChange } from './state-change-queue.ts';
 
 /**

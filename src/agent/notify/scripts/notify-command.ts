@@ -6,8 +6,8 @@
 import type { Argv, NotifyConfig } from '../../../model/config/vrrp-instance.ts';
 import { toSingleLine } from '../../../model/single-line-text.ts';
 import type { Program } from '../../runtime/script-runner.ts';
-import type { NotifiedState, VrrpSubject } from '../vrrp-subject.ts';
-import type { ServiceSubject } from './service-subject.ts';
+import type { NotifiedState, VrrpSubject } from '../instances-and-sync-groups.ts';
+import type { ServiceSubject } from './quorums-and-realservers.ts';
 import type { AnyStateChange } from './state-change-queue.ts';
 
 /**

@@ -12,12 +12,12 @@ import { isKeptByFailOpen, type ServiceHealth, type ServiceMember } from '../../
 import type { Clock } from '../../kernel/clock.ts';
 import type { Journal } from '../../runtime/journal.ts';
 import type { RunProgram } from '../../runtime/script-runner.ts';
+import { type NotifiedState, toSubjectKey } from '../instances-and-sync-groups.ts';
 import { LastNotifiedStore } from '../last-notified-store.ts';
-import { type NotifiedState, toSubjectKey } from '../vrrp-subject.ts';
 import { limitConcurrency } from './concurrency-limit.ts';
 import { Notifier } from './notifier.ts';
 import type { NotificationOrigin } from './notify-command.ts';
-import { formatRealserverName, listServiceSubjects, type ServiceSubject } from './service-subject.ts';
+import { formatRealserverName, listServiceSubjects, type ServiceSubject } from './quorums-and-realservers.ts';
 
 /** The maximum number of commands that run at once, across all services. */
 const MAX_CONCURRENT_COMMANDS = 8;

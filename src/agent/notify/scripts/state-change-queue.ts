@@ -2,9 +2,10 @@
  * The queue of state changes that wait for their notify commands. It is bounded, so that a flapping instance cannot
  * delay the latest state for ever. Does no I/O.
  */
+
+import type { NotifiedState, VrrpSubject } from '../instances-and-sync-groups.ts';
 import type { StateChange } from '../state-changes.ts';
-import type { NotifiedState, VrrpSubject } from '../vrrp-subject.ts';
-import type { ServiceSubject } from './service-subject.ts';
+import type { ServiceSubject } from './quorums-and-realservers.ts';
 
 /** A state change of an instance, a sync group, a service's quorum or a realserver. */
 export type AnyStateChange = StateChange<VrrpSubject | ServiceSubject>;

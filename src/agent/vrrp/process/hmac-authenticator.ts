@@ -31,7 +31,7 @@ import {
   type SenderState,
 } from '../protocol/replay-protection.ts';
 import type { HmacReport } from '../protocol/supervisor-messages.ts';
-import type { ClockOffsetStore } from './clock-offset-store.ts';
+import type { ClockOffsetStore } from './hmac-clock-offset-store.ts';
 import type { Log } from './journal-log.ts';
 import type { Sign } from './raw-sockets.ts';
 

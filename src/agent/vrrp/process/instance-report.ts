@@ -7,7 +7,7 @@ import type { InstanceReport, TrackerReport, UnknownRouterReport } from '../prot
 import type { HmacAuthenticator } from './hmac-authenticator.ts';
 import type { InstanceLastPackets } from './last-packets.ts';
 import type { PacketReceiver } from './packet-receiver.ts';
-import type { UnknownRouterEntry } from './unknown-router-table.ts';
+import type { UnknownRouterEntry } from './unexpected-vrrp-senders.ts';
 
 /**
  * Returns a status report for each VRRP instance.

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Config } from '../../../model/config/config.ts';
-import { WAIT_FOR_PEERS_MS } from '../../../model/config/peer-sync.ts';
+import { WAIT_FOR_PEERS_MS } from '../../../model/config/peer-sync-settings.ts';
 import { readHmacState } from '../../config/hmac-state-file.ts';
 import type { ServiceManager } from '../../kernel/systemd-notify.ts';
 import { readJson } from '../../runtime/json-file.ts';

@@ -1,8 +1,8 @@
 /** Converts a snapshot of the kernel's links and addresses to the types that the VRRP protocol code uses. Does no I/O. */
 import type { KernelAddress, Link } from '../../kernel/addresses.ts';
-import type { FoundAddress } from '../protocol/inherited-vips.ts';
 import type { HostAddress } from '../protocol/resolve-setups.ts';
 import type { InterfaceState } from '../protocol/tracked-state.ts';
+import type { FoundAddress } from '../protocol/vips-found-at-startup.ts';
 
 export interface NetworkSnapshot {
   readonly links: readonly Link[];

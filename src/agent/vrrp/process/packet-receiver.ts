@@ -13,7 +13,7 @@ import { detectUnknownRouter } from '../protocol/unknown-router.ts';
 import type { HmacAuthenticator } from './hmac-authenticator.ts';
 import { createChangeLogger, type Log } from './journal-log.ts';
 import { LastPackets } from './last-packets.ts';
-import { UnknownRouterTable } from './unknown-router-table.ts';
+import { UnknownRouterTable } from './unexpected-vrrp-senders.ts';
 
 type InstanceAcceptance = Exclude<Acceptance, { verdict: 'foreign' }>;
 

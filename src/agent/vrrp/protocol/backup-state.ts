@@ -3,7 +3,7 @@
  * "Extension".
  */
 
-import { awaitRelay, getRelayWaitEndMs, prepareRelay } from './hand-over-relay.ts';
+import { awaitRelay, getRelayWaitEndMs, prepareRelay } from './hand-over-connection-forwarding.ts';
 import type { EventOf, Instance, Step } from './instance-state.ts';
 import { becomeMaster, chain, getMasterDownMs, noEffects, releaseAddresses } from './state-transitions.ts';
 import { skewMs } from './timer-intervals.ts';

@@ -33,7 +33,7 @@ import {
   shortenLameDuck,
   stepDownFor,
 } from './hand-over.ts';
-import { onRelayReady } from './hand-over-relay.ts';
+import { onRelayReady } from './hand-over-connection-forwarding.ts';
 import type { EventOf, Instance, InstanceEvent, InstanceStateName, Step } from './instance-state.ts';
 import { demoteMaster, onMasterAdvertisement, onMasterTimer, restoreRemovedAddresses } from './master-state.ts';
 import { hasNoPeers } from './peers.ts';

@@ -61,7 +61,7 @@ type DeepReadonly<Value> = { readonly [Key in keyof Value]: DeepReadonly<Value[K
 
 /**
  * The state of an instance in the format of the agent's API. The report types below are derived from this type. Its
- * fields are documented in model/status/instance-state.ts.
+ * fields are documented in model/status/vrrp-instance-state.ts.
  */
 type ApiInstanceState = DeepReadonly<InstanceState>;
 

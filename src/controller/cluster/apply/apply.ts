@@ -13,13 +13,13 @@ import {
   buildAddOnlyState,
   buildReturnRouteState,
   keepForwardingEnabled,
-} from '../../host/operations/rollout-phases.ts';
+} from '../../host/operations/realserver-update-phases.ts';
 import { removesTunnel } from '../../host/operations/tunnels.ts';
 import { switchDefaultRoute } from './default-route.ts';
 import { withExchangeKey } from './distribute-peer-sync-key.ts';
-import { findNewInstances, moveToPreferredDirectors } from './initial-master.ts';
-import { pinBackups, unpinBackups } from './pinning.ts';
-import { convergeHost, type HostRun, type Run, reportActivity } from './run-host-steps.ts';
+import { convergeHost, type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
+import { pinBackups, unpinBackups } from './force-backup-state.ts';
+import { findNewInstances, moveToPreferredDirectors } from './move-to-preferred-master.ts';
 import { applyDirector, refreshAgent, sortDirectorsForApply } from './update-directors.ts';
 import { stageReleases } from './upload-agent-release.ts';
 

@@ -6,12 +6,12 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { ROUTE_TRIAL_SECONDS } from '../../host/desired/default-route-script.ts';
 import { MANAGED_PATHS } from '../../host/desired/managed-file.ts';
 import { findPendingHostRoute, HOST_ROUTE_LABEL } from '../../host/operations/default-route.ts';
-import { runCommand as command } from '../../host/operations/operation.ts';
+import { runCommand as command } from '../../host/operations/host-operation-interface.ts';
 import type { Command } from '../../transport/shell/command.ts';
 import { extractErrorCause } from '../../transport/shell/error-cause.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
 import { createHostFailure, type HostFailure, toHostFailure } from '../host-failure.ts';
-import { failHost, type HostRun, type Run, reportActivity, runSteps } from './run-host-steps.ts';
+import { failHost, type HostRun, type Run, reportActivity, runSteps } from './execute-host-commands.ts';
 
 const UNIT = 'lvs-default-route';
 /**

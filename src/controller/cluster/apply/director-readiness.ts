@@ -3,7 +3,7 @@
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { AgentFacts } from '../../host/facts/agent-status.ts';
-import type { OperationContext } from '../../host/operations/operation.ts';
+import type { OperationContext } from '../../host/operations/host-operation-interface.ts';
 
 export type Readiness =
   | { readonly ready: true }

@@ -4,11 +4,11 @@
  * directors.
  */
 import { randomBytes } from 'node:crypto';
-import { formatKeyFile, parseKeyFile } from '../../../model/config/peer-sync.ts';
+import { formatKeyFile, parseKeyFile } from '../../../model/config/peer-sync-settings.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import { toHostFailure } from '../host-failure.ts';
-import { failHost, type HostRun, type Run, reportActivity } from './run-host-steps.ts';
+import { failHost, type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
 
 /**
  * Returns a copy of `run` that contains the key for state sync between directors, if any director needs this key.

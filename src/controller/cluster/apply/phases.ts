@@ -4,12 +4,12 @@
  */
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
-import type { Change } from '../../host/operations/operation.ts';
-import { buildAddOnlyState } from '../../host/operations/rollout-phases.ts';
+import type { Change } from '../../host/operations/host-operation-interface.ts';
+import { buildAddOnlyState } from '../../host/operations/realserver-update-phases.ts';
 import { buildHostContext, type ClusterContext } from '../plan/plan.ts';
 import type { Target } from '../read-hosts.ts';
 import { type ApplyStage, applyHosts, type RunOutcome } from './apply.ts';
-import type { Run } from './run-host-steps.ts';
+import type { Run } from './execute-host-commands.ts';
 
 /** The phases of an apply, in order. */
 export type ApplyPhase = 'realservers' | 'agents' | 'directors' | 'rest';

@@ -4,13 +4,13 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { agentFact } from '../../host/facts/agent-status.ts';
-import { AGENT_QUERY } from '../../host/operations/facts-query.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
-import { keepForwardingEnabled } from '../../host/operations/rollout-phases.ts';
+import { keepForwardingEnabled } from '../../host/operations/realserver-update-phases.ts';
+import { AGENT_QUERY } from '../../host/operations/required-host-facts.ts';
 import { createHostFailure, toHostFailure } from '../host-failure.ts';
 import { buildHostContext } from '../plan/plan.ts';
 import { checkReadiness } from './director-readiness.ts';
-import { convergeHost, failHost, type HostRun, type Run, reportActivity } from './run-host-steps.ts';
+import { convergeHost, failHost, type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
 
 /**
  * How long an agent may take to become ready after it starts. The agent waits at most 10 s for its first health check

@@ -11,12 +11,18 @@ import {
   findMissingReleaseParts,
   UPLOAD_PATH,
 } from '../../host/operations/agent-release.ts';
-import { AGENT_QUERY } from '../../host/operations/facts-query.ts';
-import { runCommand as command } from '../../host/operations/operation.ts';
+import { runCommand as command } from '../../host/operations/host-operation-interface.ts';
+import { AGENT_QUERY } from '../../host/operations/required-host-facts.ts';
 import { extractErrorCause, suggestRemedy } from '../../transport/shell/error-cause.ts';
 import { HostError, toHostFailure } from '../host-failure.ts';
-import { type Archive, buildRelease, packRelease, type Release, type ReleaseBuilder } from '../release/release.ts';
-import { failHost, type HostRun, type Run, reportActivity } from './run-host-steps.ts';
+import {
+  type Archive,
+  buildRelease,
+  packRelease,
+  type Release,
+  type ReleaseBuilder,
+} from '../release/build-agent-release.ts';
+import { failHost, type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
 
 /** The disk space needed for the unpacked release plus its archive, with and without the Node binary. */
 const REQUIRED_SPACE_KIB = { all: 220_000, 'all but node': 20_000 };

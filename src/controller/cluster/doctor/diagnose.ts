@@ -2,8 +2,9 @@
  * Runs all diagnostic rules of `lvsctl doctor`. The findings are sorted along the path of a client request, from DNS to
  * the realserver's response. Does no I/O.
  */
+
+import type { ClusterEvidence } from './diagnostic-data.ts';
 import { diagnoseArp, diagnoseDns, diagnoseIpvsTable, diagnoseVipOwnership } from './director-rules.ts';
-import type { ClusterEvidence } from './evidence.ts';
 import { type Finding, sortFindings } from './finding.ts';
 import { diagnoseHosts } from './host-rules.ts';
 import {

@@ -5,7 +5,7 @@
 
 import type { Address } from '../../../model/address.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
-import type { ClusterEvidence, HostEvidence } from './evidence.ts';
+import type { ClusterEvidence, HostEvidence } from './diagnostic-data.ts';
 import type { Finding } from './finding.ts';
 
 export function diagnoseDns({ config, names }: ClusterEvidence): Finding[] {

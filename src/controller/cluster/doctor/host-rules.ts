@@ -2,7 +2,7 @@
 
 import type { OperationDiff } from '../../host/operations/host-changes.ts';
 import { renderForDisplay } from '../../transport/shell/render-command.ts';
-import type { ClusterEvidence, HostEvidence } from './evidence.ts';
+import type { ClusterEvidence, HostEvidence } from './diagnostic-data.ts';
 import type { Finding } from './finding.ts';
 
 export function diagnoseHosts({ hosts }: ClusterEvidence): Finding[] {

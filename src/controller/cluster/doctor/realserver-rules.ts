@@ -7,7 +7,7 @@ import { getFamily } from '../../../model/address.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState, CheckState } from '../../../model/status/agent-state.ts';
 import type { ServedListener } from '../../host/desired/desired-host.ts';
-import type { ClusterEvidence, HostEvidence } from './evidence.ts';
+import type { ClusterEvidence, HostEvidence } from './diagnostic-data.ts';
 import type { Finding } from './finding.ts';
 
 /** Reports failing checks, and healthy realservers that get no connections because they are drained. */

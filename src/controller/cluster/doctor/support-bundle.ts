@@ -4,7 +4,7 @@
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { SecretSource } from '../../../model/config/secret-source.ts';
-import type { ClusterEvidence } from './evidence.ts';
+import type { ClusterEvidence } from './diagnostic-data.ts';
 import type { Finding } from './finding.ts';
 
 /**

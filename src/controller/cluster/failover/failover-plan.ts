@@ -2,7 +2,7 @@
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
-import { AGENT_HOLD_OWNER } from '../../../model/status/hold.ts';
+import { AGENT_HOLD_OWNER } from '../../../model/status/master-role-blocked-alarm.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { Endpoint } from '../../host/facts/established-connections.ts';
 

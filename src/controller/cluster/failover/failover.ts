@@ -10,7 +10,7 @@
 
 import type { Address } from '../../../model/address.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
-import { NEW_HAND_OVER, updateHandOverProgress } from '../../../model/status/hand-over-progress.ts';
+import { NEW_HAND_OVER, updateHandOverProgress } from '../../../model/status/planned-failover-progress.ts';
 import {
   type Endpoint,
   type EstablishedConnections,

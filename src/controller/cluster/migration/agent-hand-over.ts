@@ -3,13 +3,13 @@
  * happens before the agent on the first director is stopped.
  */
 import type { DirectorView } from '../../../model/status/status-tables.ts';
-import { failHost, type HostRun, reportActivity } from '../apply/run-host-steps.ts';
+import { failHost, type HostRun, reportActivity } from '../apply/execute-host-commands.ts';
 import { refreshAgent } from '../apply/update-directors.ts';
 import { createDirectorAgent } from '../director-agent.ts';
 import { handOver } from '../failover/failover.ts';
 import { FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
 import { createHostFailure, toHostFailure } from '../host-failure.ts';
-import { getHostName, type MigrationContext } from './context.ts';
+import { getHostName, type MigrationContext } from './migration-state.ts';
 
 /** How long to wait for connections to be synced to the successor. This normally takes at most about 10 s. */
 const CONNECTION_SYNC_TIMEOUT_MS = 30_000;

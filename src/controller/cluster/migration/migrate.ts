@@ -7,7 +7,7 @@ import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import type { RunOutcome } from '../apply/apply.ts';
 import { withExchangeKey } from '../apply/distribute-peer-sync-key.ts';
 import { stageReleases } from '../apply/upload-agent-release.ts';
-import { advanceGeneration, type MigrationContext } from './context.ts';
+import { advanceGeneration, type MigrationContext } from './migration-state.ts';
 import { preemptKeepalived, stepDown, verifySingleMaster } from './move-vips.ts';
 import {
   installAgentFiles,

@@ -5,10 +5,11 @@
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import { buildMixedConfig } from '../../host/desired/keepalived-peer-config.ts';
 import { AGENT_STEP, buildAgentRequest } from '../../host/operations/agent-service.ts';
-import { failHost, type HostRun, type Run, reportActivity, runSteps } from '../apply/run-host-steps.ts';
+import { failHost, type HostRun, type Run, reportActivity, runSteps } from '../apply/execute-host-commands.ts';
 import { applyDirector } from '../apply/update-directors.ts';
 import { createHostFailure } from '../host-failure.ts';
 import { handOverToAgent } from './agent-hand-over.ts';
+import { findHeldInstances } from './director-state.ts';
 import {
   buildConfigStep,
   findSuccessor,
@@ -18,8 +19,7 @@ import {
   hasAnyMovingVips,
   type MigrationContext,
   waitForAddresses,
-} from './context.ts';
-import { findHeldInstances } from './director-state.ts';
+} from './migration-state.ts';
 import { withRaisedPriority } from './raise-priority.ts';
 
 /**

@@ -12,10 +12,11 @@ import {
   isKeepalivedRunning,
   KEEPALIVED_UNIT,
 } from '../../host/operations/keepalived-service.ts';
-import { failHost, reportActivity, runSteps } from '../apply/run-host-steps.ts';
+import { failHost, reportActivity, runSteps } from '../apply/execute-host-commands.ts';
 import { applyDirector, refreshAgent, waitUntilReady } from '../apply/update-directors.ts';
 import { createHostFailure } from '../host-failure.ts';
 import { buildHostContext } from '../plan/plan.ts';
+import { buildShutdownConfig } from './agent-shutdown-config.ts';
 import {
   advanceGeneration,
   buildConfigStep,
@@ -24,9 +25,8 @@ import {
   hasAnyMovingVips,
   type MigrationContext,
   waitForAddresses,
-} from './context.ts';
+} from './migration-state.ts';
 import { formatJournalHint } from './move-vips.ts';
-import { buildShutdownConfig } from './shutdown-config.ts';
 
 const POLL_MS = 300;
 /**

@@ -1,13 +1,13 @@
 /**
  * Detects VRRP changes that are incompatible with the running configuration, such as a new version or password. During
  * a rolling update, old and new directors would ignore each other's advertisements and both become MASTER.
- * apply/pinning.ts prevents that. Does no I/O.
+ * apply/force-backup-state.ts prevents that. Does no I/O.
  */
 import { findVrrpIncompatibilities, type VrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
 import type { DesiredInstance } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
-import type { Change } from '../../host/operations/operation.ts';
+import type { Change } from '../../host/operations/host-operation-interface.ts';
 import type { HostSnapshot } from '../read-hosts.ts';
 
 export interface Pin {

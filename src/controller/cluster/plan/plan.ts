@@ -9,9 +9,9 @@ import { listConflictWarnings } from '../../host/operations/conflict-warnings.ts
 import { listConnectionTableWarnings } from '../../host/operations/connection-table-warnings.ts';
 import { listFirewallWarnings } from '../../host/operations/firewall.ts';
 import { type HostChanges, planHostChanges } from '../../host/operations/host-changes.ts';
+import type { OperationContext } from '../../host/operations/host-operation-interface.ts';
 import { isKeepalivedRunning } from '../../host/operations/keepalived-service.ts';
 import { type FileChange, listFileChanges } from '../../host/operations/managed-files.ts';
-import type { OperationContext } from '../../host/operations/operation.ts';
 import { checkPreconditions } from '../../host/operations/preconditions.ts';
 import { listUnpreparedServices } from '../../host/operations/unprepared-realservers.ts';
 import { listVrrpFaultWarnings } from '../../host/operations/vrrp-fault-warnings.ts';

@@ -5,7 +5,7 @@
  */
 import { z } from 'zod';
 import type { Digest } from '../../host/desired/managed-file.ts';
-import type { Change } from '../../host/operations/operation.ts';
+import type { Change } from '../../host/operations/host-operation-interface.ts';
 import type { HostPlan } from './plan.ts';
 
 const savedPlan = z.strictObject({

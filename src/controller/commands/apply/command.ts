@@ -2,7 +2,7 @@
 
 import { Command } from 'commander';
 import { applyHosts } from '../../cluster/apply/apply.ts';
-import type { HostRun, Run } from '../../cluster/apply/run-host-steps.ts';
+import type { HostRun, Run } from '../../cluster/apply/execute-host-commands.ts';
 import { findAbsentDirectors, isApplyBlocked, needsPartialFlag } from '../../cluster/apply/unavailable-directors.ts';
 import { removeStaleLocks } from '../../cluster/lock.ts';
 import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
@@ -10,11 +10,11 @@ import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
 import type { SavedPlan } from '../../cluster/plan/saved-plan.ts';
 import { closeHostConnections } from '../../cluster/read-hosts.ts';
 import { EXIT, getRunOutcome, type Outcome, toExitCode } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
+import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { formatRecap } from '../../output/play-recap.ts';
-import { createHostsProgress } from '../../tui/hosts-progress.ts';
-import { openCluster, type RefreshableSnapshot, readCluster } from '../context/cluster.ts';
+import { createHostsProgress } from '../../tui/host-progress-table.ts';
+import { openCluster, type RefreshableSnapshot, readCluster } from '../context/load-cluster.ts';
 import { requireConfirmation } from '../context/operator-identity-and-prompt.ts';
 import { requireRemovalsAllowed } from '../context/removal-guards.ts';
 import { type LockedRunOptions, runUnderLock } from '../context/run-under-lock.ts';

@@ -4,7 +4,7 @@
  */
 
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
-import type { HostRun } from '../../cluster/apply/run-host-steps.ts';
+import type { HostRun } from '../../cluster/apply/execute-host-commands.ts';
 import { findAbsentDirectors } from '../../cluster/apply/unavailable-directors.ts';
 import type { HostPlan } from '../../cluster/plan/plan.ts';
 import { listHeldInstances } from '../../host/operations/vrrp-holds.ts';

@@ -13,8 +13,8 @@ import { findFormerRealservers } from '../../cluster/drain/removed-realservers.t
 import { createHostFailure } from '../../cluster/host-failure.ts';
 import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../../cluster/poll-directors.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
-import { type ClusterOptions, openCluster } from './cluster.ts';
+import { Failure } from '../../output/expected-error.ts';
+import { type ClusterOptions, openCluster } from './load-cluster.ts';
 
 export interface DirectorSession {
   readonly config: Config;

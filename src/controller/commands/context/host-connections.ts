@@ -9,7 +9,7 @@ import type { GlobalOptions } from '../../output/output.ts';
 import type { HostConnection } from '../../transport/ssh/connection.ts';
 import { resolveHost } from '../../transport/ssh/resolve-host.ts';
 import { readSshEnvironment } from '../../transport/ssh/ssh-environment.ts';
-import { readInventory } from './inventory.ts';
+import { readInventory } from './load-inventory.ts';
 
 export interface InventoryOptions extends GlobalOptions {
   /** The inventory given with -i. If omitted, the topology's `inventory` key is used. */

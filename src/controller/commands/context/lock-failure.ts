@@ -2,7 +2,7 @@
 
 import { LockHeldError } from '../../cluster/lock.ts';
 import { EXIT } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
+import { Failure } from '../../output/expected-error.ts';
 
 /**
  * Converts an error from acquiring the cluster lock into a Failure with the matching exit code.

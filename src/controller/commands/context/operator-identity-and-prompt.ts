@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { hostname, userInfo } from 'node:os';
 import type { LockHolder } from '../../cluster/lock.ts';
 import { EXIT } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
+import { Failure } from '../../output/expected-error.ts';
 import type { Output } from '../../output/output.ts';
 import { canPrompt, confirm } from '../../output/prompt.ts';
 

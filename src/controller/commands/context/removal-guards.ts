@@ -4,7 +4,7 @@ import { findInUseReasons } from '../../cluster/destroy/hosts-in-use.ts';
 import { type ClusterSnapshot, collectAgentStates } from '../../cluster/plan/cluster-snapshot.ts';
 import { findRemovals } from '../../cluster/plan/service-removals.ts';
 import { EXIT } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
+import { Failure } from '../../output/expected-error.ts';
 
 /**
  * Lists the services that the change removes, if there are so many that `--allow-removals` is required. Otherwise

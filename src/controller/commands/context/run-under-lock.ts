@@ -1,18 +1,18 @@
 /** Runs work on hosts while holding the cluster lock, with progress output, run history and Ctrl-C handling. */
 
 import type { Config } from '../../../model/config/config.ts';
-import type { HostRun, Run } from '../../cluster/apply/run-host-steps.ts';
+import type { HostRun, Run } from '../../cluster/apply/execute-host-commands.ts';
 import { acquireLock } from '../../cluster/lock.ts';
 import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
 import type { ClusterContext } from '../../cluster/plan/plan.ts';
+import type { RunEvent } from '../../cluster/progress-event.ts';
 import { type HostSnapshot, rereadHosts } from '../../cluster/read-hosts.ts';
 import { createRedactor } from '../../cluster/redact-secrets.ts';
-import type { RunEvent } from '../../cluster/run-event.ts';
 import { openRunHistory, type RunHistoryWriter } from '../../cluster/run-history.ts';
 import type { Output } from '../../output/output.ts';
 import { createProgress, type LiveProgressFactory } from '../../output/progress.ts';
 import type { Connect } from '../../transport/ssh/connection.ts';
-import { handleInterrupts, type Interrupt } from './interrupt.ts';
+import { handleInterrupts, type Interrupt } from './interrupt-handler.ts';
 import { type ExcludedDirectors, lockWithExcludedDirectors } from './lock-excluded-directors.ts';
 import { toLockFailure } from './lock-failure.ts';
 import { createLockHolder } from './operator-identity-and-prompt.ts';

@@ -3,9 +3,9 @@
 import type { Command } from 'commander';
 import { parseDuration } from '../../../model/config/duration.ts';
 import { EXIT } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
+import { Failure } from '../../output/expected-error.ts';
 import type { Output } from '../../output/output.ts';
-import type { ClusterOptions, LoadedCluster } from './cluster.ts';
+import type { ClusterOptions, LoadedCluster } from './load-cluster.ts';
 
 export interface SelectionOptions extends ClusterOptions {
   /** The value of --service: the name of the only service to change. */

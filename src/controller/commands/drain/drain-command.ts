@@ -14,13 +14,13 @@ import {
   getDrainTimeout,
 } from '../../cluster/drain/drain-plan.ts';
 import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
+import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { createProgress, isLive } from '../../output/progress.ts';
 import { throttleProgress } from '../../output/progress-throttle.ts';
-import type { ClusterOptions } from '../context/cluster.ts';
 import { type DirectorSession, withDirectors } from '../context/director-session.ts';
-import { handleInterrupts } from '../context/interrupt.ts';
+import { handleInterrupts } from '../context/interrupt-handler.ts';
+import type { ClusterOptions } from '../context/load-cluster.ts';
 import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 import { buildDrainDocument, printDirectorFailures, printDrainResult } from './render.ts';

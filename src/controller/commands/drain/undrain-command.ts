@@ -4,10 +4,10 @@ import { Command } from 'commander';
 import { classifyUndrainTargets } from '../../cluster/drain/drain-plan.ts';
 import { undrain } from '../../cluster/drain/undrain.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
+import { Failure } from '../../output/expected-error.ts';
 import { createOutput } from '../../output/output.ts';
-import type { ClusterOptions } from '../context/cluster.ts';
 import { withDirectors } from '../context/director-session.ts';
+import type { ClusterOptions } from '../context/load-cluster.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 import { buildUndrainDocument, printDirectorFailures, printUndrainResult } from './render.ts';
 

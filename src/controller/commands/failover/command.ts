@@ -18,12 +18,12 @@ import {
 import { acquireLock } from '../../cluster/lock.ts';
 import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../../cluster/poll-directors.ts';
 import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
+import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { createProgress } from '../../output/progress.ts';
 import { canPrompt, confirm } from '../../output/prompt.ts';
-import { type ClusterOptions, openCluster } from '../context/cluster.ts';
-import { handleInterrupts } from '../context/interrupt.ts';
+import { handleInterrupts } from '../context/interrupt-handler.ts';
+import { type ClusterOptions, openCluster } from '../context/load-cluster.ts';
 import { toLockFailure } from '../context/lock-failure.ts';
 import { createLockHolder } from '../context/operator-identity-and-prompt.ts';
 import { buildFailoverDocument, printHandOverResult } from './render.ts';

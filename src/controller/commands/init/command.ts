@@ -4,9 +4,9 @@ import { mkdir, stat, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { EXIT } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
+import { Failure } from '../../output/expected-error.ts';
 import { createOutput } from '../../output/output.ts';
-import { describeFileError } from '../context/topology.ts';
+import { describeFileError } from '../context/load-topology.ts';
 import { STARTER_INVENTORY, STARTER_TOPOLOGY } from './starter-files.ts';
 
 const FILES: readonly (readonly [name: string, content: string])[] = [

@@ -3,8 +3,8 @@
 import { Command } from 'commander';
 import { addDelay, addPacketLoss, cutLink, heal, powerOff, powerOn, reboot, stall } from '../../../../vm-lab/faults.ts';
 import { parseHost, parseMachine, parseNetwork } from '../../../../vm-lab/hosts-and-addresses.ts';
-import { type Lab, openLab } from '../../../../vm-lab/lab.ts';
 import { LabError } from '../../../../vm-lab/lab-error.ts';
+import { type Lab, openLab } from '../../../../vm-lab/open-running-lab.ts';
 import { parseDurationMs, parsePercent } from '../../../../vm-lab/parse-units.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { createOutput } from '../../output/output.ts';

@@ -12,16 +12,16 @@ import {
   sortForMaintenance,
 } from '../../cluster/maintenance/batches.ts';
 import { fetchAllStates, SshDirectorConnections } from '../../cluster/maintenance/director-connections.ts';
-import { type MaintenanceReporter, maintain } from '../../cluster/maintenance/maintain.ts';
+import { type MaintenanceReporter, maintain } from '../../cluster/maintenance/rolling-maintenance.ts';
 import { SYSTEM_POLL_CLOCK } from '../../cluster/poll-clock.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
+import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { createProgress, isLive } from '../../output/progress.ts';
 import { throttleProgress } from '../../output/progress-throttle.ts';
-import { createHostsProgress } from '../../tui/hosts-progress.ts';
-import { type LoadedCluster, openCluster } from '../context/cluster.ts';
-import { handleInterrupts } from '../context/interrupt.ts';
+import { createHostsProgress } from '../../tui/host-progress-table.ts';
+import { handleInterrupts } from '../context/interrupt-handler.ts';
+import { type LoadedCluster, openCluster } from '../context/load-cluster.ts';
 import { toLockFailure } from '../context/lock-failure.ts';
 import { createLockHolder, getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import { collectRepeated } from '../context/shared-options.ts';

@@ -2,7 +2,7 @@
 
 import type { OverrideState } from '../../../model/status/agent-state.ts';
 import type { BatchPreview, MaintainedHost } from '../../cluster/maintenance/batches.ts';
-import type { HostMaintenanceResult, MaintenanceResult } from '../../cluster/maintenance/maintain.ts';
+import type { HostMaintenanceResult, MaintenanceResult } from '../../cluster/maintenance/rolling-maintenance.ts';
 import type { Outcome } from '../../output/exit-code.ts';
 import type { Output } from '../../output/output.ts';
 import { formatRecap } from '../../output/play-recap.ts';

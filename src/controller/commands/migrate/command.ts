@@ -23,9 +23,15 @@ import { listMixedConfigs } from '../../host/desired/keepalived-peer-config.ts';
 import { type KeepalivedFacts, keepalivedFact } from '../../host/facts/keepalived.ts';
 import { isKeepalivedRunning, KEEPALIVED_UNIT } from '../../host/operations/keepalived-service.ts';
 import { EXIT, getRunOutcome, toExitCode } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
+import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
-import { type ClusterOptions, type LoadedCluster, openCluster, readCluster, sha256Hex } from '../context/cluster.ts';
+import {
+  type ClusterOptions,
+  type LoadedCluster,
+  openCluster,
+  readCluster,
+  sha256Hex,
+} from '../context/load-cluster.ts';
 import { requireConfirmation } from '../context/operator-identity-and-prompt.ts';
 import { runUnderLock } from '../context/run-under-lock.ts';
 import { type CheckedMigration, printMigrationPlan, printMigrationResult } from './render.ts';

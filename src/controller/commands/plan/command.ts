@@ -4,7 +4,7 @@ import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
 import { closeHostConnections } from '../../cluster/read-hosts.ts';
 import { type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { createOutput, type Output } from '../../output/output.ts';
-import { openCluster, readCluster } from '../context/cluster.ts';
+import { openCluster, readCluster } from '../context/load-cluster.ts';
 import { findLargeRemovals } from '../context/removal-guards.ts';
 import { addLimitOptions, listHosts, type SelectionOptions } from '../context/shared-options.ts';
 import { collectFileChanges } from './diff.ts';

@@ -12,11 +12,11 @@ import {
   toSavedHosts,
 } from '../../cluster/plan/saved-plan.ts';
 import { EXIT } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
-import { type LoadedCluster, sha256Hex } from '../context/cluster.ts';
+import { Failure } from '../../output/expected-error.ts';
+import { type LoadedCluster, sha256Hex } from '../context/load-cluster.ts';
+import { describeFileError, getTopologyPath } from '../context/load-topology.ts';
 import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import type { SelectionOptions } from '../context/shared-options.ts';
-import { describeFileError, getTopologyPath } from '../context/topology.ts';
 
 export interface PlanToSave {
   readonly cluster: LoadedCluster;

@@ -4,24 +4,24 @@
  */
 
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
+import type { HostRun, Run } from '../../cluster/apply/execute-host-commands.ts';
 import type { ApplyPhase } from '../../cluster/apply/phases.ts';
 import { applyPhase, findPhaseBlocker, listPhaseChanges } from '../../cluster/apply/phases.ts';
-import type { HostRun, Run } from '../../cluster/apply/run-host-steps.ts';
 import { findAbsentDirectors, isApplyBlocked } from '../../cluster/apply/unavailable-directors.ts';
 import { destroyHosts, planDestroy } from '../../cluster/destroy/destroy.ts';
 import { findInUseReasons } from '../../cluster/destroy/hosts-in-use.ts';
 import { type ClusterSnapshot, collectAgentStates } from '../../cluster/plan/cluster-snapshot.ts';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
 import { closeHostConnections, type HostSnapshot } from '../../cluster/read-hosts.ts';
-import type { Change } from '../../host/operations/operation.ts';
+import type { Change } from '../../host/operations/host-operation-interface.ts';
 import type { Output } from '../../output/output.ts';
 import type {
   ClusterOperations as PlaybookCluster,
   ResultsByHost,
 } from '../../playbook/definition/cluster-operations.ts';
 import type { ModuleResult } from '../../playbook/definition/module-result.ts';
-import { type ClusterOptions, openCluster, type RefreshableSnapshot, readCluster } from '../context/cluster.ts';
-import type { Interrupt } from '../context/interrupt.ts';
+import type { Interrupt } from '../context/interrupt-handler.ts';
+import { type ClusterOptions, openCluster, type RefreshableSnapshot, readCluster } from '../context/load-cluster.ts';
 import { requireHostsUnused, requireRemovalsAllowed } from '../context/removal-guards.ts';
 import { type LockedRunOptions, runUnderLock } from '../context/run-under-lock.ts';
 import {

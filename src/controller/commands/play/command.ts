@@ -2,7 +2,7 @@
 
 import { Command } from 'commander';
 import { EXIT, exitCodeToOutcome, type Outcome, toExitCode } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
+import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { formatRecap } from '../../output/play-recap.ts';
 import { canPrompt, promptSecret } from '../../output/prompt.ts';
@@ -10,12 +10,12 @@ import type { Playbook } from '../../playbook/definition/playbook.ts';
 import { TemplateError } from '../../playbook/jinja/template-error.ts';
 import { createLocalFileFinder, DISK_FILES } from '../../playbook/local-files.ts';
 import { parsePlaybook } from '../../playbook/parse/parse-playbook.ts';
-import type { PlayOptions } from '../../playbook/run/run-context.ts';
+import type { PlayOptions } from '../../playbook/run/playbook-run-state.ts';
 import { type PlaybookOutcome, runPlaybook } from '../../playbook/run/run-playbook.ts';
-import type { ClusterOptions } from '../context/cluster.ts';
-import { handleInterrupts } from '../context/interrupt.ts';
+import { handleInterrupts } from '../context/interrupt-handler.ts';
+import type { ClusterOptions } from '../context/load-cluster.ts';
+import { reportInvalidFile } from '../context/load-topology.ts';
 import { collectRepeated } from '../context/shared-options.ts';
-import { reportInvalidFile } from '../context/topology.ts';
 import { createPlaybookCluster } from './cluster-modules.ts';
 import { parseExtraVars } from './extra-vars.ts';
 import { formatPlayList, listPlays } from './list-plays.ts';

@@ -30,9 +30,9 @@ import type {
 } from '../../playbook/definition/cluster-operations.ts';
 import type { ModuleResult } from '../../playbook/definition/module-result.ts';
 import { findHostHealthProblem } from '../../playbook/host-health.ts';
-import { decideUndrain, excludeForeignDrains, type UndrainDecision } from '../../playbook/playbook-drain-selection.ts';
-import { type ClusterOptions, openCluster } from '../context/cluster.ts';
+import { decideUndrain, excludeForeignDrains, type UndrainDecision } from '../../playbook/playbook-drain-ownership.ts';
 import { type DirectorSession, requireDrainTargets, withDirectors } from '../context/director-session.ts';
+import { type ClusterOptions, openCluster } from '../context/load-cluster.ts';
 import { toLockFailure } from '../context/lock-failure.ts';
 import { createLockHolder, getOperatorId } from '../context/operator-identity-and-prompt.ts';
 

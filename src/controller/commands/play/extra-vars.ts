@@ -2,9 +2,9 @@
 
 import { readFileSync } from 'node:fs';
 import { parseYamlDocument } from '../../../model/config/parser/yaml-document.ts';
-import { formatProblem } from '../../../model/config/problem.ts';
+import { formatProblem } from '../../../model/config/validation-problem.ts';
 import { EXIT } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
+import { Failure } from '../../output/expected-error.ts';
 import type { Variables } from '../../playbook/definition/playbook.ts';
 import { splitCommandLine } from '../../playbook/definition/split-command-line.ts';
 import { toPlainValue } from '../../playbook/parse/source-file.ts';

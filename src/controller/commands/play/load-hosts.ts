@@ -10,15 +10,15 @@ import type { Host } from '../../inventory/host.ts';
 import { indexHostsByGroup, matchHosts } from '../../inventory/host-pattern.ts';
 import { resolveAllHosts, resolveInventoryHosts } from '../../inventory/resolve-hosts.ts';
 import { EXIT } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
+import { Failure } from '../../output/expected-error.ts';
 import type { Playbook } from '../../playbook/definition/playbook.ts';
 import type { PlayHost } from '../../playbook/run/host-state.ts';
 import { createLocalHost } from '../../transport/ssh/local-host.ts';
-import type { ClusterOptions } from '../context/cluster.ts';
 import { createConnectionResolver } from '../context/host-connections.ts';
-import { readInventory } from '../context/inventory.ts';
-import { resolveSecrets } from '../context/secrets.ts';
-import { getTopologyPath, readTopology } from '../context/topology.ts';
+import type { ClusterOptions } from '../context/load-cluster.ts';
+import { readInventory } from '../context/load-inventory.ts';
+import { getTopologyPath, readTopology } from '../context/load-topology.ts';
+import { resolveSecrets } from '../context/resolve-secrets.ts';
 import { findFailedPlayHosts } from './run-history.ts';
 
 export interface PlaybookHosts {

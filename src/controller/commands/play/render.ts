@@ -1,15 +1,15 @@
 /** Output of a playbook run: Ansible-style text with timestamps, or NDJSON events with --json. */
 
+import { logRun } from '../../output/command-progress-log.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import type { Output } from '../../output/output.ts';
 import { createProgress, isLive } from '../../output/progress.ts';
-import { logRun } from '../../output/run-log.ts';
 import type { Style } from '../../output/style.ts';
 import type { FileDiff, ModuleResult } from '../../playbook/definition/module-result.ts';
 import { WOULD_RUN } from '../../playbook/host-scripts/run-command.ts';
 import type { PlayEvent, TaskStatus } from '../../playbook/run/play-events.ts';
 import type { PlaybookOutcome } from '../../playbook/run/run-playbook.ts';
-import { createHostsProgress, type HostsProgress } from '../../tui/hosts-progress.ts';
+import { createHostsProgress, type HostsProgress } from '../../tui/host-progress-table.ts';
 
 const WIDTH = 80;
 

@@ -2,8 +2,9 @@
  * Finds handlers that could never run, before the playbook starts. Without this check, a service could keep its old
  * configuration and no error would be reported.
  */
-import type { Problem } from '../../../model/config/problem.ts';
+
 import { suggestName } from '../../../model/config/suggest-name.ts';
+import type { Problem } from '../../../model/config/validation-problem.ts';
 import type { Play, PlayItem, Task } from '../../playbook/definition/playbook.ts';
 import { isTemplated } from '../../playbook/parse/keyword-reader.ts';
 

@@ -4,7 +4,7 @@
 
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import { EXIT } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
+import { Failure } from '../../output/expected-error.ts';
 import type { Playbook, PlayItem } from '../../playbook/definition/playbook.ts';
 import type { TagSelection } from './list-plays.ts';
 

@@ -13,10 +13,10 @@ import {
   reconnectDirectors,
 } from '../../cluster/poll-directors.ts';
 import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
+import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
-import { type ClusterOptions, openCluster } from '../context/cluster.ts';
-import { runUntilInterrupted } from '../context/interrupt.ts';
+import { runUntilInterrupted } from '../context/interrupt-handler.ts';
+import { type ClusterOptions, openCluster } from '../context/load-cluster.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 import {
   buildStatusDocument,

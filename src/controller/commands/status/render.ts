@@ -3,8 +3,8 @@
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { buildDrainRows } from '../../../model/status/drain.ts';
 import { buildFailingCheckRows } from '../../../model/status/failing-checks.ts';
-import { formatPolicyNotes } from '../../../model/status/service-policy-alarms.ts';
-import type { StatusDocument } from '../../../model/status/status-document.ts';
+import { formatPolicyNotes } from '../../../model/status/quorum-and-fallback-alarms.ts';
+import type { StatusDocument } from '../../../model/status/status-json-output.ts';
 import {
   buildVrrpRows,
   collectClusterAlarms,

@@ -4,17 +4,17 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { Command } from 'commander';
 import { LiveDirector } from '../../cluster/director-state-stream.ts';
+import { readRuns } from '../../output/command-progress-log.ts';
 import { EXIT } from '../../output/exit-code.ts';
-import { Failure } from '../../output/failure.ts';
-import { readRuns } from '../../output/run-log.ts';
+import { Failure } from '../../output/expected-error.ts';
 import { isUtf8Locale, shouldUseColor } from '../../output/style.ts';
-import { createLiveCluster } from '../../tui/data/live-cluster.ts';
+import { createLiveCluster } from '../../tui/data/live-cluster-state.ts';
 import { createTheme } from '../../tui/layout/theme.ts';
 import { Store } from '../../tui/state/store.ts';
 import { createUiState, toPreferences } from '../../tui/state/ui-state.ts';
-import { type ClusterOptions, openCluster } from '../context/cluster.ts';
+import { type ClusterOptions, openCluster } from '../context/load-cluster.ts';
 import { startConnectionPoller } from './connection-poller.ts';
-import { executeOperation } from './execute-operation.ts';
+import { executeOperation } from './execute-user-action.ts';
 import { getPreferencesPath, readPreferences, writePreferences } from './preferences-file.ts';
 
 interface TopOptions extends ClusterOptions {
@@ -104,7 +104,7 @@ async function top(options: TopOptions): Promise<number> {
     if (store.model().ui.place.view === 'runs') store.set({ runs: readRuns() });
   }, RUNS_POLL_INTERVAL_MS);
   try {
-    const { runTop } = await import('../../tui/run-top.tsx');
+    const { runTop } = await import('../../tui/start-top-dashboard.tsx');
     return await runTop({
       store,
       isAscii,

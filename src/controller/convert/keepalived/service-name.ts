@@ -1,5 +1,5 @@
 /** Chooses a topology service name for a keepalived virtual_server, which has no name. */
-import type { KeepalivedListener } from './import/listeners.ts';
+import type { KeepalivedListener } from './import/listen-addresses.ts';
 import type { Statement } from './import/statement-parser.ts';
 
 const WELL_KNOWN: Readonly<Record<string, string>> = {

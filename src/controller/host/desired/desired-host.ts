@@ -30,7 +30,7 @@ export interface DesiredHost {
   readonly opens: boolean;
   /**
    * Firewall rules from an earlier apply that must not be removed yet. An apply first only adds settings, and removes
-   * the obsolete ones at the end (see rollout-phases.ts).
+   * the obsolete ones at the end (see realserver-update-phases.ts).
    */
   readonly stillOpen: readonly FirewallAcceptRule[];
   /**

@@ -3,7 +3,7 @@
 import { getFamily } from '../../../model/address.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import { getMetricsEndpoint } from '../../../model/config/metrics-endpoint.ts';
-import { listPeerSyncEndpoints, PEER_SYNC_PORT } from '../../../model/config/peer-sync.ts';
+import { listPeerSyncEndpoints, PEER_SYNC_PORT } from '../../../model/config/peer-sync-settings.ts';
 import type { InboundTraffic } from './desired-host.ts';
 import { listInPathReplyTraffic } from './vip-health-check-settings.ts';
 import { findVirtualInterfaceForVip, type InstanceMembership, listVirtualInterfaces } from './virtual-mac.ts';

@@ -1,16 +1,16 @@
 /** Computes the desired state of a director: kernel modules, sysctls, inbound traffic and agent configuration. */
 
 import { type Family, formatEndpoint, getFamily } from '../../../model/address.ts';
+import { listExecutedFiles } from '../../../model/config/command-executable-paths.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
-import { listExecutedFiles } from '../../../model/config/files-executed-by-command.ts';
 import { getHmacWindowMs } from '../../../model/config/hmac-time-window.ts';
-import type { Listener } from '../../../model/config/listener.ts';
-import { listPeerSyncEndpoints } from '../../../model/config/peer-sync.ts';
-import { listTrackedObjects } from '../../../model/config/tracked-objects.ts';
+import type { Listener } from '../../../model/config/listen-address-schema.ts';
+import { listPeerSyncEndpoints } from '../../../model/config/peer-sync-settings.ts';
 import { getReservedMarks, listInPathProbes } from '../../../model/config/via-vip-probes.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { getVrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
 import type { Argv, InstanceConfig, VipConfig } from '../../../model/config/vrrp-instance.ts';
+import { listTrackedObjects } from '../../../model/config/vrrp-tracked-objects.ts';
 import { serializeAgentConfig } from './agent-config.ts';
 import type { DesiredDirector, DesiredModule, InboundTraffic } from './desired-host.ts';
 import { listDirectorInboundTraffic } from './director-inbound-traffic.ts';

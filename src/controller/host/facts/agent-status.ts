@@ -1,6 +1,6 @@
 /** Reads the agent's current state from its control socket, and the releases installed on disk. */
 import { type AgentState, agentState } from '../../../model/status/agent-state.ts';
-import { type Fact, splitNonEmptyLines } from './fact.ts';
+import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 import { parseRawHttpResponse } from './http-response.ts';
 
 export interface AgentFacts {

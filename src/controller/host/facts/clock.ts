@@ -2,7 +2,7 @@
  * Reads a host's current time by adding the uptime to the boot time (proc_stat(5), proc_uptime(5)). This avoids
  * starting a `date` process.
  */
-import type { Fact } from './fact.ts';
+import type { Fact } from './host-fact-interface.ts';
 
 /**
  * The host's time in milliseconds since the Unix epoch, or null if unknown. The actual time may be up to {@link

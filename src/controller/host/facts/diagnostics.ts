@@ -6,7 +6,7 @@
 
 import { type Address, addressFromBytes, parseAddress } from '../../../model/address.ts';
 import { quote } from '../../transport/shell/quote.ts';
-import { type Fact, splitNonEmptyLines } from './fact.ts';
+import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
 export interface ListeningSocket {
   readonly protocol: 'tcp' | 'udp';

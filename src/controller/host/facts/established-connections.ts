@@ -2,7 +2,7 @@
  * Reads a director's established TCP connections to the given VIPs and ports from /proc/net/ip_vs_conn (ip_vs_conn.c).
  */
 import { type Address, addressToBytes, getFamily } from '../../../model/address.ts';
-import { type Fact, splitNonEmptyLines } from './fact.ts';
+import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
 export interface EstablishedConnections {
   /**

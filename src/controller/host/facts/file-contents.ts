@@ -1,6 +1,6 @@
 /** Reads managed files and /proc/sys values with a single `head` call, which costs one fork. */
 import { quote } from '../../transport/shell/quote.ts';
-import type { Fact } from './fact.ts';
+import type { Fact } from './host-fact-interface.ts';
 
 /**
  * File contents by path. Missing files are omitted. An oversized file is truncated, so its content never equals the

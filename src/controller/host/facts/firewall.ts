@@ -1,7 +1,7 @@
 /**
  * Reads the INPUT and FORWARD rules of iptables and nftables, for IPv4 and IPv6. Only filter tables in use are read.
  */
-import { type Fact, splitNonEmptyLines } from './fact.ts';
+import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 import { parseIptablesFilter } from './iptables-rules.ts';
 import { parseNftablesFilter } from './nftables-rules.ts';
 import type { PacketFilter } from './packet-filter.ts';

@@ -1,29 +1,33 @@
 /** Builds the shell script that reads the current state of a host, and parses the script's output. */
 
 import type { Address } from '../../../model/address.ts';
-import type { Step, StepResult } from '../../transport/shell/step.ts';
+import type { Step, StepResult } from '../../transport/shell/script-step-types.ts';
 import { type AgentFacts, agentFact } from './agent-status.ts';
+import { type ClockFact, clockFact } from './clock.ts';
+import { type ConflictFacts, conflictsFact } from './conflicting-services.ts';
+import { fileContentsFact } from './file-contents.ts';
+import { type FirewallFacts, firewallFact } from './firewall.ts';
+import type { Fact } from './host-fact-interface.ts';
+import {
+  CONNECTION_TABLE_PATHS,
+  type ConnectionTableFacts,
+  parseConnectionTable,
+} from './ipvs-connection-table-size.ts';
+import { type ModuleState, modulesFact } from './kernel-modules.ts';
+import { LOCK_SHELL_FILE } from './lock-paths.ts';
+import { extractRecords, type FileFacts, type FileMarkers, parseManagedFiles } from './managed-files.ts';
+import { type NetworkFacts, type NetworkQuery, networkFact } from './network.ts';
+import { type SystemFacts, systemFact } from './os-and-architecture.ts';
 import {
   parseFirewallRecords,
   parseNetworkRecords,
   parseOriginalSysctls,
   type RecordedAcceptRule,
   type RecordedNetwork,
-} from './applied-state-records.ts';
-import { type ClockFact, clockFact } from './clock.ts';
-import { type ConflictFacts, conflictsFact } from './conflicting-services.ts';
-import { CONNECTION_TABLE_PATHS, type ConnectionTableFacts, parseConnectionTable } from './connection-table.ts';
-import type { Fact } from './fact.ts';
-import { fileContentsFact } from './file-contents.ts';
-import { type FirewallFacts, firewallFact } from './firewall.ts';
-import { type ModuleState, modulesFact } from './kernel-modules.ts';
-import { LOCK_SHELL_FILE } from './lock-paths.ts';
-import { extractRecords, type FileFacts, type FileMarkers, parseManagedFiles } from './managed-files.ts';
-import { type NetworkFacts, type NetworkQuery, networkFact } from './network.ts';
+} from './parse-applied-settings.ts';
 import { rootProgramsFact, type UnsafePathComponents } from './root-program-permissions.ts';
 import { type RouteFact, routesFact } from './routes.ts';
 import { parseSysctls, toSysctlPath } from './sysctls.ts';
-import { type SystemFacts, systemFact } from './system.ts';
 import { type UnitFacts, type UnitQuery, unitsFact } from './systemd-units.ts';
 import { type TunnelFacts, tunnelsFact } from './tunnels.ts';
 

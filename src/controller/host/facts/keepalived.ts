@@ -1,6 +1,7 @@
 /** Detects keepalived on a director and reads its start-up options and configuration files. */
-import { type Fact, splitNonEmptyLines } from './fact.ts';
+
 import { fileContentsFact } from './file-contents.ts';
+import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
 export interface KeepalivedFacts {
   readonly installed: boolean;

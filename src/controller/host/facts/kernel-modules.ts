@@ -1,5 +1,5 @@
 /** Detects whether each kernel module is loaded, available or absent. */
-import { type Fact, splitNonEmptyLines } from './fact.ts';
+import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
 export type ModuleState = 'loaded' | 'available' | 'absent';
 

@@ -5,7 +5,7 @@
 
 import { type Address, parseAddress } from '../../../model/address.ts';
 import { quote } from '../../transport/shell/quote.ts';
-import { type Fact, splitNonEmptyLines } from './fact.ts';
+import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
 export interface HostAddress {
   readonly device: string;

@@ -1,6 +1,6 @@
 /** Checks whether non-root users can modify a program that will run as root, or any folder or link in its path. */
 import { quote } from '../../transport/shell/quote.ts';
-import { type Fact, splitNonEmptyLines } from './fact.ts';
+import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
 /**
  * Maps each unsafe program to the first component of its resolved path that non-root users can modify. Safe programs

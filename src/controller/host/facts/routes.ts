@@ -1,5 +1,5 @@
 /** Reads the IPv4 routes of a realserver that has tunnels, with their MTU and advertised MSS. */
-import { type Fact, splitNonEmptyLines } from './fact.ts';
+import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
 export interface RouteFact {
   /** The route as arguments for `ip route`, without `advmss` and display-only flags. */

@@ -1,6 +1,6 @@
 /** Reads whether systemd units are active, enabled, or running with an outdated unit file. */
 import { quote } from '../../transport/shell/quote.ts';
-import { type Fact, splitNonEmptyLines } from './fact.ts';
+import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
 export interface UnitFacts {
   readonly active: boolean;

@@ -1,6 +1,6 @@
 /** Reads a realserver's GUE ports and the lvsctl GRE device, if the module or device exists. */
 import { type Address, parseAddress } from '../../../model/address.ts';
-import { type Fact, splitNonEmptyLines } from './fact.ts';
+import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
 export interface TunnelFacts {
   readonly guePorts: readonly number[];

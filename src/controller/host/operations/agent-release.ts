@@ -2,7 +2,7 @@
 import type { Command } from '../../transport/shell/command.ts';
 import { AGENT_PATHS } from '../desired/agent-units.ts';
 import type { AgentFacts } from '../facts/agent-status.ts';
-import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
+import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
 
 /**
  * The path to which the archive of an agent release is uploaded. It is on the same file system as the installed

@@ -4,7 +4,7 @@ import type { Command } from '../../transport/shell/command.ts';
 import { AGENT_PATHS, AGENT_UNIT, SCRIPT_USER, VRRP_UNIT } from '../desired/agent-units.ts';
 import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
-import { type Change, type OperationResult, runCommand, toOperationResult } from './operation.ts';
+import { type Change, type OperationResult, runCommand, toOperationResult } from './host-operation-interface.ts';
 
 /** Returns a desired state in which lvsctl manages nothing on the host. */
 export function buildEmptyDesiredHost({ host, cluster }: DesiredHost): DesiredHost {

@@ -5,8 +5,14 @@ import { AGENT_PATHS, AGENT_UNIT, VRRP_UNIT } from '../desired/agent-units.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';
 import { MANAGED_PATHS } from '../desired/managed-file.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
+import {
+  type Change,
+  type Operation,
+  type OperationContext,
+  runCommand,
+  toOperationResult,
+} from './host-operation-interface.ts';
 import { buildDesiredFiles } from './managed-files.ts';
-import { type Change, type Operation, type OperationContext, runCommand, toOperationResult } from './operation.ts';
 
 /**
  * The name of the part of the remote script that configures and starts the agent. If the agent was already running, the

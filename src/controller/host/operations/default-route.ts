@@ -9,7 +9,7 @@ import { HALF_DEFAULT_ROUTES, ROUTE_TRIAL_SECONDS } from '../desired/default-rou
 import type { DesiredHost, ReturnRoute } from '../desired/desired-host.ts';
 import { MANAGED_PATHS } from '../desired/managed-file.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
-import { type Operation, runCommand, toOperationResult } from './operation.ts';
+import { type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
 
 export const HOST_ROUTE_LABEL = 'default route';
 

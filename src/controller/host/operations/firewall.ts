@@ -11,7 +11,7 @@ import { MANAGED_PATHS } from '../desired/managed-file.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import { isSameAcceptRule, listAcceptRules } from './firewall-accept-rules.ts';
 import { findBlockedTraffic } from './firewall-analysis.ts';
-import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
+import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
 
 /**
  * Updates the accept rules that lvsctl adds to the host's firewall. The rules are loaded by a script on the host, which

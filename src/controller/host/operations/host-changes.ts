@@ -7,21 +7,21 @@
  */
 
 import type { Command } from '../../transport/shell/command.ts';
-import type { Step } from '../../transport/shell/step.ts';
+import type { Step } from '../../transport/shell/script-step-types.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import { agentReleaseOperation } from './agent-release.ts';
 import { agentOperation } from './agent-service.ts';
+import { scriptUserOperation } from './create-script-user.ts';
 import { hostRouteOperation } from './default-route.ts';
 import { firewallOperation } from './firewall.ts';
+import type { Change, Operation, OperationContext } from './host-operation-interface.ts';
 import { kernelModulesOperation } from './kernel-modules.ts';
 import { managedFilesOperation } from './managed-files.ts';
 import { addReturnRoute, removeReturnRoute } from './nat-return-route.ts';
-import type { Change, Operation, OperationContext } from './operation.ts';
 import { peerSyncKeyOperation } from './peer-sync-key.ts';
-import { realserverUnitOperation } from './realserver-unit.ts';
+import { realserverUnitOperation } from './realserver-systemd-unit.ts';
 import { addVips, removeVips } from './realserver-vips.ts';
-import { scriptUserOperation } from './script-user.ts';
 import { restoreSysctls, setSysctls } from './sysctls.ts';
 import { tunnelMssOperation } from './tunnel-mss.ts';
 import { addTunnels, removeTunnels } from './tunnels.ts';

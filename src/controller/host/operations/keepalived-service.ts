@@ -6,7 +6,7 @@
 import type { Command } from '../../transport/shell/command.ts';
 import { createManagedFile, MANAGED_PATHS, RECORD_MARK } from '../desired/managed-file.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
-import { type OperationContext, runCommand } from './operation.ts';
+import { type OperationContext, runCommand } from './host-operation-interface.ts';
 
 export const KEEPALIVED_UNIT = 'keepalived.service';
 

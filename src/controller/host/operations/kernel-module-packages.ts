@@ -1,5 +1,5 @@
 /** Suggests the command that installs a missing kernel module on each distribution. */
-import type { SystemFacts } from '../facts/system.ts';
+import type { SystemFacts } from '../facts/os-and-architecture.ts';
 
 interface ModulePackage {
   /** The Linux distribution, as an ID or ID_LIKE value from os-release(5). */

@@ -1,5 +1,5 @@
 /** Plans the commands that load the kernel modules that a host needs. */
-import { type Operation, runCommand, toOperationResult } from './operation.ts';
+import { type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
 
 /**
  * Loads the modules that are not loaded yet. At boot, the modules-load.d file loads them. If the kernel lacks a

@@ -1,11 +1,17 @@
 /** Compares the files that lvsctl manages with their desired content, and writes or removes them. */
 import type { Command } from '../../transport/shell/command.ts';
+import { buildManagedFiles } from '../desired/build-managed-files.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';
 import { MANAGED_PATHS, type ManagedFile } from '../desired/managed-file.ts';
-import { buildManagedFiles } from '../desired/managed-file-set.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import { listAcceptRules } from './firewall-accept-rules.ts';
-import { type Change, type Operation, type OperationContext, runCommand, toOperationResult } from './operation.ts';
+import {
+  type Change,
+  type Operation,
+  type OperationContext,
+  runCommand,
+  toOperationResult,
+} from './host-operation-interface.ts';
 
 /** A managed file that will change. `before` is null for a new file, and `after` is null for a removed one. */
 export interface FileChange {

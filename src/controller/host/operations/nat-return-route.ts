@@ -3,7 +3,7 @@ import { type Address, type Family, getFamily } from '../../../model/address.ts'
 import type { Command } from '../../transport/shell/command.ts';
 import { RETURN_TABLE, type ReturnRoute } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
-import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
+import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
 
 const TABLE = String(RETURN_TABLE);
 

@@ -3,7 +3,7 @@
  * state messages that they send to each other (peer sync).
  */
 import { AGENT_PATHS } from '../desired/agent-units.ts';
-import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
+import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
 
 /**
  * Installs the shared key that authenticates messages between directors. A key that is replaced stays valid for a

@@ -3,7 +3,7 @@ import type { DesiredHost } from '../desired/desired-host.ts';
 import { GRE_DEVICE } from '../desired/tunnels.ts';
 import { getVipAddressOptions } from '../desired/vip-address-options.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
-import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
+import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
 import { needsGreRebuild } from './tunnels.ts';
 
 type PlacedVip = DesiredHost['placed']['vips'][number];

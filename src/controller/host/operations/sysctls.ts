@@ -2,8 +2,8 @@
 import type { DesiredHost } from '../desired/desired-host.ts';
 import { GRE_DEVICE } from '../desired/tunnels.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
-import { type Operation, runCommand, toOperationResult } from './operation.ts';
-import { explainSysctl } from './sysctl-reasons.ts';
+import { type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
+import { explainSysctl } from './sysctl-explanations.ts';
 import { needsGreCreation, needsGreRebuild } from './tunnels.ts';
 
 /**

@@ -3,7 +3,7 @@ import type { Command } from '../../transport/shell/command.ts';
 import { getTunnelMss, getTunnelOverhead } from '../desired/tunnels.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import type { RouteFact } from '../facts/routes.ts';
-import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
+import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
 
 /**
  * Lowers the TCP MSS that a TUN realserver advertises, so that client packets still fit into the MTU after

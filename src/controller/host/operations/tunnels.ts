@@ -4,7 +4,7 @@ import type { Command } from '../../transport/shell/command.ts';
 import type { RealserverNetwork } from '../desired/desired-host.ts';
 import { buildGreArguments, GRE_DEVICE, IPV6_DEVICE } from '../desired/tunnels.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
-import { type Change, type Operation, runCommand, toOperationResult } from './operation.ts';
+import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
 
 type TunnelAction = readonly [Change, ...Command[]];
 

@@ -6,7 +6,7 @@ import type { Command } from '../../transport/shell/command.ts';
 import { AGENT_PATHS } from '../desired/agent-units.ts';
 import type { AgentFacts } from '../facts/agent-status.ts';
 import { buildAgentRequest } from './agent-service.ts';
-import { type Operation, toOperationResult } from './operation.ts';
+import { type Operation, toOperationResult } from './host-operation-interface.ts';
 
 /**
  * The owner name that `lvsctl apply` puts on its holds (instructions to stay BACKUP). The command removes only holds

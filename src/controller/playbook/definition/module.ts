@@ -13,8 +13,9 @@
  *
  * `npm run docs` copies the header comment of a module's file, and the comments on its arguments, into the manual.
  */
+
+import type { StepResult } from '../../transport/shell/script-step-types.ts';
 import type { ShellText } from '../../transport/shell/sh-template.ts';
-import type { StepResult } from '../../transport/shell/step.ts';
 import type { TemplateOptions } from '../jinja/template-lexer.ts';
 import type { ClusterOperations } from './cluster-operations.ts';
 import type { ArgumentTable, ArgumentValues } from './module-argument.ts';

@@ -3,7 +3,7 @@
  * and imports.
  */
 
-import type { Position } from '../../../model/config/problem.ts';
+import type { Position } from '../../../model/config/validation-problem.ts';
 import type { BatchSize } from '../../cluster/batch-size.ts';
 import type { Module } from './module.ts';
 

@@ -1,8 +1,9 @@
 /**
  * Directory support for the `copy` module. Only files that differ are written, and extra files on the host are kept.
  */
+
+import type { StepResult } from '../../transport/shell/script-step-types.ts';
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
-import type { StepResult } from '../../transport/shell/step.ts';
 import type { LocalFile } from '../definition/module.ts';
 import type { ModuleResult } from '../definition/module-result.ts';
 import { parseStepOutput } from './shell-functions.ts';

@@ -1,6 +1,7 @@
 /** Shell fragments and result parsing shared by the command, shell, script and raw modules. */
+
+import type { StepResult } from '../../transport/shell/script-step-types.ts';
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
-import type { StepResult } from '../../transport/shell/step.ts';
 import type { ModuleResult } from '../definition/module-result.ts';
 import { quoteHostPath } from './write-file.ts';
 

@@ -1,6 +1,7 @@
 /** Shell fragments shared by the modules that write files, such as copy, template and lineinfile. */
+
+import type { StepResult } from '../../transport/shell/script-step-types.ts';
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
-import type { StepResult } from '../../transport/shell/step.ts';
 import type { LocalFile } from '../definition/module.ts';
 import type { ModuleResult } from '../definition/module-result.ts';
 import { toPythonJson } from '../jinja/data-filters.ts';

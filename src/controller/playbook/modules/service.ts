@@ -1,6 +1,7 @@
 /** The `service` and `systemd` modules start, stop, enable and disable systemd units. */
+
+import type { StepResult } from '../../transport/shell/script-step-types.ts';
 import { joinShellLines, type ShellText } from '../../transport/shell/sh-template.ts';
-import type { StepResult } from '../../transport/shell/step.ts';
 import { defineHostModule } from '../definition/module.ts';
 import type { ModuleResult } from '../definition/module-result.ts';
 import { parseStepOutput } from '../host-scripts/shell-functions.ts';

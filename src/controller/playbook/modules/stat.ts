@@ -1,6 +1,7 @@
 /** The `stat` module returns the metadata of a path on the host. */
+
+import type { StepResult } from '../../transport/shell/script-step-types.ts';
 import { joinShellLines, sh } from '../../transport/shell/sh-template.ts';
-import type { StepResult } from '../../transport/shell/step.ts';
 import { defineHostModule } from '../definition/module.ts';
 import { parseStepOutput } from '../host-scripts/shell-functions.ts';
 import { quoteHostPath } from '../host-scripts/write-file.ts';

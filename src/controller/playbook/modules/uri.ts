@@ -2,8 +2,9 @@
  * The `uri` module sends an HTTP request from the host with curl. The request is passed on stdin, because every user on
  * the host can read command-line arguments.
  */
+
+import type { StepResult } from '../../transport/shell/script-step-types.ts';
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
-import type { StepResult } from '../../transport/shell/step.ts';
 import { defineHostModule } from '../definition/module.ts';
 import { parseStepOutput } from '../host-scripts/shell-functions.ts';
 import { assignVariables, parseFailure, quoteHostPath } from '../host-scripts/write-file.ts';

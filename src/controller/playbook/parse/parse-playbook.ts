@@ -2,7 +2,7 @@
 
 import { dirname, join, resolve } from 'node:path';
 import { describeNode, type Raw, type RawMap } from '../../../model/config/parser/yaml-node-tree.ts';
-import type { Problem } from '../../../model/config/problem.ts';
+import type { Problem } from '../../../model/config/validation-problem.ts';
 import { parseBatchSize } from '../../cluster/batch-size.ts';
 import type { Play, Playbook, Prompt, Variables, VarsFile } from '../definition/playbook.ts';
 import { BATCH_SIZE_SYNTAX } from '../run/serial-host-batches.ts';

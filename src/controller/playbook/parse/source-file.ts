@@ -2,7 +2,7 @@
 
 import { parseYamlDocument } from '../../../model/config/parser/yaml-document.ts';
 import { createNodeError, type Raw } from '../../../model/config/parser/yaml-node-tree.ts';
-import { type Finding, type Position, type Problem, sortFindings } from '../../../model/config/problem.ts';
+import { type Finding, type Position, type Problem, sortFindings } from '../../../model/config/validation-problem.ts';
 import type { SourcePosition } from '../definition/playbook.ts';
 
 /** File system access for the parser. All paths are absolute. */

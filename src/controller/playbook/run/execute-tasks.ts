@@ -5,18 +5,18 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { toHostFailure } from '../../cluster/host-failure.ts';
-import type { StepResult } from '../../transport/shell/step.ts';
+import type { StepResult } from '../../transport/shell/script-step-types.ts';
 import type { ControllerModule, HostModule } from '../definition/module.ts';
 import type { ModuleResult } from '../definition/module-result.ts';
 import type { Task } from '../definition/playbook.ts';
 import { evaluateExpression, evaluateFlag } from '../jinja/template.ts';
 import { TemplateError } from '../jinja/template-error.ts';
-import { runConnectionModule } from './connection-modules.ts';
 import type { HostState } from './host-state.ts';
 import type { TaskStatus } from './play-events.ts';
+import type { PlayBatch } from './playbook-run-state.ts';
 import { createHostContext, failedResult, type Invocation } from './prepare-task.ts';
-import type { PlayBatch } from './run-context.ts';
-import { disconnect, STEP_TIMEOUT_MS, sendSteps } from './send-steps.ts';
+import { runConnectionModule } from './run-connection-modules.ts';
+import { disconnect, STEP_TIMEOUT_MS, sendSteps } from './send-task-scripts.ts';
 import { TaskError, withPosition } from './task-error.ts';
 import { applyResultConditions, combineLoopResults, isUntilMet, toRegisteredResult } from './task-result.ts';
 

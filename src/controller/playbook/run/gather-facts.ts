@@ -7,8 +7,8 @@ import { toHostFailure } from '../../cluster/host-failure.ts';
 import { sh } from '../../transport/shell/sh-template.ts';
 import type { Playbook, Variables } from '../definition/playbook.ts';
 import type { HostState, PlayHost } from './host-state.ts';
-import type { PlayBatch } from './run-context.ts';
-import { disconnect, sendSteps } from './send-steps.ts';
+import type { PlayBatch } from './playbook-run-state.ts';
+import { disconnect, sendSteps } from './send-task-scripts.ts';
 
 const FACT_REFERENCE =
   /ansible_facts|hostvars|src:.*\{\{|\bansible_(?:hostname|nodename|fqdn|domain|os_family|distribution|kernel|architecture|machine|system|processor|memtotal|default_ipv|all_ipv|interfaces|pkg_mgr|service_mgr|date_time|user_id)/;

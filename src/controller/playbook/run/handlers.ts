@@ -6,9 +6,9 @@
 import type { PlayItem, Task } from '../definition/playbook.ts';
 import { type HostState, isActive } from './host-state.ts';
 import { buildClearHandlersStep } from './pending-handlers.ts';
-import type { PlayBatch } from './run-context.ts';
-import { sendSteps } from './send-steps.ts';
-import { runStandaloneTask } from './standalone-tasks.ts';
+import type { PlayBatch } from './playbook-run-state.ts';
+import { runStandaloneTask } from './run-unbatched-tasks.ts';
+import { sendSteps } from './send-task-scripts.ts';
 import { isStandalone, runSegment } from './task-batches.ts';
 import { resolveTaskName } from './task-names.ts';
 

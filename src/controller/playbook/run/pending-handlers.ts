@@ -5,8 +5,8 @@
  * configuration.
  */
 import { createHash } from 'node:crypto';
+import type { Step } from '../../transport/shell/script-step-types.ts';
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
-import type { Step } from '../../transport/shell/step.ts';
 
 const FOLDER = '/var/lib/lvsctl/notified';
 

@@ -3,13 +3,13 @@
  * evaluation needs a result that is not available yet, {@link ResultPendingError} is thrown and the caller prepares the
  * task again later.
  */
-import type { Step } from '../../transport/shell/step.ts';
+import type { Step } from '../../transport/shell/script-step-types.ts';
 import { coerceArgument } from '../definition/coerce-argument.ts';
 import type { HostModule, TaskContext } from '../definition/module.ts';
 import type { ModuleArgument } from '../definition/module-argument.ts';
 import type { ModuleResult } from '../definition/module-result.ts';
 import type { Condition, Loop, SourcePosition, Task, Variables } from '../definition/playbook.ts';
-import { buildTaskStep } from '../host-scripts/task-step.ts';
+import { buildTaskStep } from '../host-scripts/wrap-task-script.ts';
 import type { Scope } from '../jinja/evaluate.ts';
 import { isDict, repr, toText } from '../jinja/python-values.ts';
 import {
@@ -23,7 +23,7 @@ import {
 import { TemplateError } from '../jinja/template-error.ts';
 import type { HostState } from './host-state.ts';
 import { recordPendingHandlers } from './pending-handlers.ts';
-import type { PlayBatch } from './run-context.ts';
+import type { PlayBatch } from './playbook-run-state.ts';
 import { TaskError, withPosition } from './task-error.ts';
 import { resolveDelegate, resolveTaskUser } from './task-host-and-user.ts';
 import { OMIT } from './template-functions.ts';

@@ -8,9 +8,9 @@ import { gatherFacts, referencesFacts } from './gather-facts.ts';
 import { flushHandlers } from './handlers.ts';
 import { createHostState, type HostState, hasFailed, isActive, type PlayHost } from './host-state.ts';
 import type { RecapCounts } from './play-events.ts';
-import type { PlayBatch, PlaybookRun, PlayOptions } from './run-context.ts';
+import type { PlayBatch, PlaybookRun, PlayOptions } from './playbook-run-state.ts';
 import { runItems } from './run-task-list.ts';
-import { disconnect } from './send-steps.ts';
+import { disconnect } from './send-task-scripts.ts';
 import { resolveBatchSizes, splitIntoBatches } from './serial-host-batches.ts';
 import { createScope } from './variable-scope.ts';
 

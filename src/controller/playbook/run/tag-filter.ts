@@ -1,5 +1,5 @@
 /** Selects tasks according to --tags and --skip-tags. */
-import type { PlayOptions } from './run-context.ts';
+import type { PlayOptions } from './playbook-run-state.ts';
 
 /**
  * Returns true if --tags and --skip-tags select a task that has the given tags. A task tagged `always` runs unless it

@@ -9,8 +9,8 @@ import type { PlayItem, Task } from '../definition/playbook.ts';
 import { executeTasks, type PreparedTask, type ReportResult } from './execute-tasks.ts';
 import type { HostState } from './host-state.ts';
 import { OrderedReporter } from './ordered-result-reporter.ts';
+import type { PlayBatch } from './playbook-run-state.ts';
 import { prepareInvocations } from './prepare-task.ts';
-import type { PlayBatch } from './run-context.ts';
 import { getDisplayName, hasTemplatedName } from './task-names.ts';
 import { ResultPendingError } from './variable-scope.ts';
 

@@ -7,7 +7,7 @@ import type { Scope } from '../jinja/evaluate.ts';
 import { toText } from '../jinja/python-values.ts';
 import { evaluateFlag, expandTemplates } from '../jinja/template.ts';
 import type { HostState } from './host-state.ts';
-import type { PlayBatch } from './run-context.ts';
+import type { PlayBatch } from './playbook-run-state.ts';
 import { TaskError, withPosition } from './task-error.ts';
 import { OMIT } from './template-functions.ts';
 

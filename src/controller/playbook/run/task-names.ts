@@ -5,7 +5,7 @@ import { toText } from '../jinja/python-values.ts';
 import { expandTemplates, isUndefined } from '../jinja/template.ts';
 import { TemplateError } from '../jinja/template-error.ts';
 import type { HostState } from './host-state.ts';
-import type { PlayBatch } from './run-context.ts';
+import type { PlayBatch } from './playbook-run-state.ts';
 import { createScope } from './variable-scope.ts';
 
 export function hasTemplatedName({ name }: Task): boolean {

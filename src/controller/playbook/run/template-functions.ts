@@ -3,7 +3,7 @@
 import type { Callable } from '../jinja/evaluate.ts';
 import { toText } from '../jinja/python-values.ts';
 import { TemplateError } from '../jinja/template-error.ts';
-import type { PlayOptions } from './run-context.ts';
+import type { PlayOptions } from './playbook-run-state.ts';
 
 /** The value of the `omit` variable, as in `default(omit)`. An argument with this value is treated as not given. */
 export const OMIT = '__omit_this_argument__';

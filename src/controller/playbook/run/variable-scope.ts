@@ -10,7 +10,7 @@ import { type LazyDict, toText } from '../jinja/python-values.ts';
 import { expandTemplates } from '../jinja/template.ts';
 import { TemplateError } from '../jinja/template-error.ts';
 import type { HostState } from './host-state.ts';
-import type { PlayBatch } from './run-context.ts';
+import type { PlayBatch } from './playbook-run-state.ts';
 import { OMIT, TEMPLATE_FUNCTIONS } from './template-functions.ts';
 
 /**

@@ -7,7 +7,7 @@
 
 import { quote } from './quote.ts';
 import { getChangedFolder, renderForShell } from './render-command.ts';
-import type { Step } from './step.ts';
+import type { Step } from './script-step-types.ts';
 
 /**
  * Matches a valid nonce, which is 16 random bytes in hexadecimal. The caller generates the nonce, so that the functions

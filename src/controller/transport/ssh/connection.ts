@@ -3,7 +3,7 @@
  * ends on a timeout or an abort signal, and every failure is a ConnectionFailure.
  */
 import type { Duplex, Readable } from 'node:stream';
-import type { ScriptResult, Step, StepResult } from '../shell/step.ts';
+import type { ScriptResult, Step, StepResult } from '../shell/script-step-types.ts';
 
 /** The connection settings of one host, built by resolveHost from the inventory, the topology and ssh_config. */
 export interface HostConnection {

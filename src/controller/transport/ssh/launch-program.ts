@@ -9,7 +9,7 @@ import {
   parseBecomeError,
 } from './become.ts';
 import type { ConnectionFailure } from './connection-failure.ts';
-import { createConnectionFailure } from './dial.ts';
+import { createConnectionFailure } from './open-tcp-or-proxy.ts';
 import type { Channel, Session } from './session.ts';
 import { type WaitLimits, waitFor } from './wait-for-event.ts';
 

@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { createChildChannel } from './child-process-channel.ts';
 import type { HostConnection } from './connection.ts';
 import type { ConnectionFailure } from './connection-failure.ts';
-import { createConnectionFailure } from './dial.ts';
+import { createConnectionFailure } from './open-tcp-or-proxy.ts';
 import type { Session } from './session.ts';
 
 export function openLocalSession(host: HostConnection): Session {

@@ -10,8 +10,8 @@ import { join } from 'node:path';
 import { createChildChannel } from './child-process-channel.ts';
 import type { HostConnection } from './connection.ts';
 import type { ConnectionFailure } from './connection-failure.ts';
-import { createConnectionFailure } from './dial.ts';
 import type { ConnectionPhase, FailureReason } from './failure-details.ts';
+import { createConnectionFailure } from './open-tcp-or-proxy.ts';
 import type { Session } from './session.ts';
 import { type WaitLimits, waitFor } from './wait-for-event.ts';
 

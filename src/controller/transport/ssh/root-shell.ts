@@ -6,11 +6,11 @@
 import { randomBytes } from 'node:crypto';
 import { PRELUDE } from '../shell/prelude.ts';
 import { renderScript } from '../shell/render-script.ts';
-import type { ScriptResult, Step } from '../shell/step.ts';
-import { Transcript } from '../shell/step-output-collector.ts';
+import { Transcript } from '../shell/script-output-collector.ts';
+import type { ScriptResult, Step } from '../shell/script-step-types.ts';
 import type { RunOptions } from './connection.ts';
-import { createConnectionFailure } from './dial.ts';
 import { type LaunchedProgram, launchShell } from './launch-program.ts';
+import { createConnectionFailure } from './open-tcp-or-proxy.ts';
 import type { Session } from './session.ts';
 import { waitFor } from './wait-for-event.ts';
 

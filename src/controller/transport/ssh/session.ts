@@ -3,10 +3,10 @@ import type { Duplex, Readable } from 'node:stream';
 import ssh2, { type Client, type ClientChannel } from 'ssh2';
 import type { HostConnection } from './connection.ts';
 import type { ConnectionFailure } from './connection-failure.ts';
-import { createConnectionFailure } from './dial.ts';
 import { HOST_KEY_PHASE, type HostKeyCheck } from './host-keys.ts';
 import { KEEPALIVE_INTERVAL_MS, watchForDeadConnection } from './keepalive.ts';
 import type { Login } from './login.ts';
+import { createConnectionFailure } from './open-tcp-or-proxy.ts';
 import { type WaitLimits, waitFor } from './wait-for-event.ts';
 
 /** A stream for the stdin and stdout of a running program. The `close` event carries the program's exit status. */

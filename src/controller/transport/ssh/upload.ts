@@ -5,8 +5,8 @@
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { UploadOptions } from './connection.ts';
-import { createConnectionFailure } from './dial.ts';
 import { launch } from './launch-program.ts';
+import { createConnectionFailure } from './open-tcp-or-proxy.ts';
 import type { Session } from './session.ts';
 
 const UPLOAD_TIMEOUT_MS = 600_000;

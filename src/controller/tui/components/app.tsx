@@ -6,7 +6,7 @@ import { renderForScreenReader } from '../screen/screen-reader.ts';
 import type { Effect } from '../state/key-bindings.ts';
 import type { Store } from '../state/store.ts';
 import { DialogBox } from './dialog-box.tsx';
-import { Lines } from './lines.tsx';
+import { Lines } from './text-lines.tsx';
 import { useKeys } from './use-keys.ts';
 
 export interface AppProps {

@@ -1,6 +1,6 @@
 /** The frame around a confirmation dialog. */
 import { Box } from 'ink';
-import { Lines } from './lines.tsx';
+import { Lines } from './text-lines.tsx';
 
 export interface DialogBoxProps {
   readonly lines: readonly string[];

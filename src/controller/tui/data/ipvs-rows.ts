@@ -5,7 +5,7 @@
  * twice. Does no I/O.
  */
 import type { DestinationState, ServiceState } from '../../../model/status/agent-state.ts';
-import { getStaleAge, type LiveCluster, type LiveDirector } from './live-cluster.ts';
+import { getStaleAge, type LiveCluster, type LiveDirector } from './live-cluster-state.ts';
 import { getServiceId, getTrend } from './rate-history.ts';
 
 /**

@@ -3,12 +3,12 @@
  * Does no I/O.
  */
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { getStaleAge, type LiveDirector, listClusterAlarms } from '../data/live-cluster.ts';
+import { getStaleAge, type LiveDirector, listClusterAlarms } from '../data/live-cluster-state.ts';
 import { getTextWidth, toSafeLine, truncate } from '../layout/text-width.ts';
 import type { Tone } from '../layout/theme.ts';
 import { formatAge, formatTime } from '../layout/value-format.ts';
-import { getViewContext, type Model } from '../state/model.ts';
-import type { ViewContext } from '../views/view.ts';
+import { getViewContext, type Model } from '../state/screen-model.ts';
+import type { ViewContext } from '../views/view-interface.ts';
 import { getVrrpStateCell } from '../views/vrrp-view.ts';
 
 interface Segment {

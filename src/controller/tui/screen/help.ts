@@ -1,7 +1,7 @@
 /** Renders the help pane (`?`): the key bindings and the list of views. Does no I/O. */
 
 import { formatLabelledLines, wrapText } from '../layout/text-width.ts';
-import type { Model } from '../state/model.ts';
+import type { Model } from '../state/screen-model.ts';
 import { getView, VIEWS } from '../views/registry.ts';
 
 const NAVIGATION_KEYS: readonly (readonly [string, string])[] = [

@@ -2,9 +2,9 @@
  * Renders the UI for a screen reader: the selected row with its column names, the alarms, and any open dialog. Does no
  * I/O.
  */
-import { listClusterAlarms } from '../data/live-cluster.ts';
-import { getListing, getSelectedIndex, getViewContext, type Model } from '../state/model.ts';
-import { renderPane } from './pane.ts';
+import { listClusterAlarms } from '../data/live-cluster-state.ts';
+import { getListing, getSelectedIndex, getViewContext, type Model } from '../state/screen-model.ts';
+import { renderPane } from './help-details-alarms-panes.ts';
 
 export function renderForScreenReader(model: Model): string[] {
   const { ui } = model;

@@ -4,13 +4,13 @@
  */
 import { renderGrid } from '../layout/table-renderer.ts';
 import { getTextWidth, toSafeLine, truncate, wrapText } from '../layout/text-width.ts';
-import { getListing, getSelectedIndex, getViewContext, type Model } from '../state/model.ts';
-import type { Dialog } from '../state/operation-dialogs.ts';
+import type { Dialog } from '../state/confirmation-dialogs.ts';
+import { getListing, getSelectedIndex, getViewContext, type Model } from '../state/screen-model.ts';
 import { getListSettings, type Prompt } from '../state/ui-state.ts';
 import { getView, VIEWS } from '../views/registry.ts';
 import { FRAME, renderDialog } from './dialog.ts';
 import { renderHeader } from './header.ts';
-import { renderPane } from './pane.ts';
+import { renderPane } from './help-details-alarms-panes.ts';
 
 export interface Size {
   readonly columns: number;

@@ -3,8 +3,15 @@
  * as quitting or starting a drain. Does no I/O.
  */
 
-import { cloneCluster } from '../data/live-cluster.ts';
+import { cloneCluster } from '../data/live-cluster-state.ts';
 import { getView, VIEWS } from '../views/registry.ts';
+import {
+  type ClusterOperation,
+  createDrainDialog,
+  createFailoverDialog,
+  createWeightDialog,
+  type RealserverSelection,
+} from './confirmation-dialogs.ts';
 import {
   getListing,
   getRowDetails,
@@ -12,14 +19,7 @@ import {
   getSelectedRowDetails,
   getTargetKeys,
   type Model,
-} from './model.ts';
-import {
-  type ClusterOperation,
-  createDrainDialog,
-  createFailoverDialog,
-  createWeightDialog,
-  type RealserverSelection,
-} from './operation-dialogs.ts';
+} from './screen-model.ts';
 import { type Action, getListSettings, type Prompt, type ViewLocation } from './ui-state.ts';
 
 export type Effect =

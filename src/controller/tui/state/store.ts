@@ -2,9 +2,9 @@
  * Stores the state of `lvsctl top` and schedules repaints of the screen. A key press causes an immediate repaint, but
  * several updates from directors are combined into one repaint.
  */
-import { type ClusterUpdate, getStaleAge, updateCluster } from '../data/live-cluster.ts';
+import { type ClusterUpdate, getStaleAge, updateCluster } from '../data/live-cluster-state.ts';
 import { type Effect, handleKey, type Key } from './key-bindings.ts';
-import type { Model } from './model.ts';
+import type { Model } from './screen-model.ts';
 import { type Action, reduce } from './ui-state.ts';
 
 /**

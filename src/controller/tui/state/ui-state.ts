@@ -4,9 +4,9 @@
  */
 
 import { nextPerspective, type Perspective, SERVING_DIRECTOR } from '../data/ipvs-rows.ts';
-import type { LiveCluster } from '../data/live-cluster.ts';
+import type { LiveCluster } from '../data/live-cluster-state.ts';
 import { DEFAULT_LIST_SETTINGS, type ListSettings } from '../layout/filtered-sorted-table.ts';
-import type { Dialog } from './operation-dialogs.ts';
+import type { Dialog } from './confirmation-dialogs.ts';
 
 /**
  * A location in the UI: a view, and the object to which the view is restricted. The Esc key returns to the previous

@@ -6,7 +6,7 @@ import { formatEndpoint } from '../../../model/address.ts';
 import type { ConnectionGroup } from '../../../model/status/connection-report.ts';
 import { createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
 import { formatCount } from '../layout/value-format.ts';
-import { NO_TARGET, type TopView, type ViewContext } from './view.ts';
+import { NO_TARGET, type TopView, type ViewContext } from './view-interface.ts';
 
 interface Row extends ConnectionGroup {
   readonly key: string;

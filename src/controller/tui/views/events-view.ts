@@ -3,7 +3,7 @@ import type { AgentEvent } from '../../../model/status/event.ts';
 import { createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
 import type { Symbols } from '../layout/theme.ts';
 import { formatDateTime, formatEventTime } from '../layout/value-format.ts';
-import { getEmptyMessage, NO_TARGET, type TopView, type ViewContext } from './view.ts';
+import { getEmptyMessage, NO_TARGET, type TopView, type ViewContext } from './view-interface.ts';
 
 export const eventsView: TopView = {
   name: 'events',

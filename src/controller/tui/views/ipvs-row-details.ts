@@ -3,7 +3,7 @@ import { FORWARD_LABELS, formatServiceLine } from '../../../model/status/status-
 import { findChecks, findDrain } from '../data/health-labels.ts';
 import { buildTableRows, type DirectorService, getRowKey, type TableRow } from '../data/ipvs-rows.ts';
 import { formatAge, formatDateTime } from '../layout/value-format.ts';
-import { NO_TARGET, type RowDetails, type ViewContext } from './view.ts';
+import { NO_TARGET, type RowDetails, type ViewContext } from './view-interface.ts';
 
 export function getIpvsRowDetails(context: ViewContext, key: string): RowDetails | null {
   const row = buildTableRows(context).find((tableRow) => getRowKey(tableRow) === key);

@@ -18,7 +18,7 @@ import { type Column, createListing, type TableDefinition } from '../layout/filt
 import { formatRate } from '../layout/value-format.ts';
 import { getIpvsRowDetails } from './ipvs-row-details.ts';
 import { formatServiceTitle } from './services-view.ts';
-import { getEmptyMessage, type TopView, type ViewContext } from './view.ts';
+import { getEmptyMessage, type TopView, type ViewContext } from './view-interface.ts';
 
 export const ratesView: TopView = {
   name: 'rates',

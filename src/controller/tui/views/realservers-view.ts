@@ -4,10 +4,10 @@
 import type { CheckState } from '../../../model/status/agent-state.ts';
 import { findChecks, findDrain, getRealserverHealth, markStale } from '../data/health-labels.ts';
 import { SERVING_DIRECTOR } from '../data/ipvs-rows.ts';
-import { getStaleAge, type LiveDirector } from '../data/live-cluster.ts';
+import { getStaleAge, type LiveDirector } from '../data/live-cluster-state.ts';
 import { createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
 import { formatAge, formatCount, formatDateTime } from '../layout/value-format.ts';
-import { getEmptyMessage, NO_TARGET, type TopView, type ViewContext } from './view.ts';
+import { getEmptyMessage, NO_TARGET, type TopView, type ViewContext } from './view-interface.ts';
 
 interface Row {
   readonly key: string;

@@ -1,11 +1,12 @@
 /** The list of all views of `lvsctl top`. */
+
+import { runsView } from './command-progress-view.ts';
 import { connectionsView } from './connections-view.ts';
 import { eventsView } from './events-view.ts';
 import { ratesView } from './rates-view.ts';
 import { realserversView } from './realservers-view.ts';
-import { runsView } from './runs-view.ts';
 import { servicesView } from './services-view.ts';
-import type { TopView } from './view.ts';
+import type { TopView } from './view-interface.ts';
 import { vrrpView } from './vrrp-view.ts';
 
 /** All views, in the order of the number keys that select them, starting at `1`. */

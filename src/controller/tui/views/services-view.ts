@@ -17,7 +17,7 @@ import {
 import { type Column, createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
 import { formatCount } from '../layout/value-format.ts';
 import { getIpvsRowDetails } from './ipvs-row-details.ts';
-import { getEmptyMessage, type TopView, type ViewContext } from './view.ts';
+import { getEmptyMessage, type TopView, type ViewContext } from './view-interface.ts';
 
 type Count = 'weight' | 'active' | 'inactive';
 

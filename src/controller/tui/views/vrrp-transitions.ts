@@ -1,7 +1,7 @@
 /** Formats the state transitions of a VRRP instance from the events of all directors. Does no I/O. */
 import { formatEventTime } from '../layout/value-format.ts';
 import { formatEventMessage } from './events-view.ts';
-import type { ViewContext } from './view.ts';
+import type { ViewContext } from './view-interface.ts';
 
 const MAX_TRANSITIONS = 8;
 

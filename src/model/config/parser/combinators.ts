@@ -8,8 +8,8 @@
  * zod is not used, because its unions report only one unspecific error and its errors have no line numbers.
  */
 
-import type { Finding } from '../problem.ts';
 import { suggestName } from '../suggest-name.ts';
+import type { Finding } from '../validation-problem.ts';
 import { parseYamlDocument } from './yaml-document.ts';
 import { createNodeError, describeNode, type Raw, type RawMap } from './yaml-node-tree.ts';
 

@@ -1,6 +1,6 @@
 /** Parsers for IP addresses, `listen` entries (VIP, port and protocol), VIPs, firewall marks and netmasks. */
 import { type Address, getFamily, getHostPrefix, parseAddress } from '../../address.ts';
-import type { Listener, Protocol } from '../listener.ts';
+import type { Listener, Protocol } from '../listen-address-schema.ts';
 import type { VipConfig } from '../vrrp-instance.ts';
 import { alternatives, defaulted, mapped, optional, record, required, type ValueParser } from './combinators.ts';
 import { oneOf, scalar, text } from './scalars.ts';

@@ -1,7 +1,7 @@
 /** Parsers for scalar values: strings, numbers and durations. */
 import { DURATION_PATTERN, parseDuration } from '../duration.ts';
-import type { Finding } from '../problem.ts';
 import { suggestName } from '../suggest-name.ts';
+import type { Finding } from '../validation-problem.ts';
 import { type Json, reportMismatch, type ValueParser } from './combinators.ts';
 import { createNodeError, describeNode, type Raw, type RawScalar } from './yaml-node-tree.ts';
 

@@ -4,7 +4,7 @@
  * and are never thrown.
  */
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument, visit, type YAMLError } from 'yaml';
-import type { Finding, Position } from '../problem.ts';
+import type { Finding, Position } from '../validation-problem.ts';
 import type { Raw } from './yaml-node-tree.ts';
 import { parseYaml11Scalar } from './yaml11-scalars.ts';
 

@@ -2,7 +2,7 @@
  * A YAML document as a plain tree in which every value records its source position. Aliases and merge keys are already
  * resolved, so consumers need no knowledge of YAML.
  */
-import type { Finding, Position } from '../problem.ts';
+import type { Finding, Position } from '../validation-problem.ts';
 
 interface NodeSource {
   /** The key path, such as `services.http.checks[0]`. */

@@ -4,8 +4,8 @@
  */
 
 import { createNodeError, findClosestNode, listSectionNames, type Raw } from '../parser/yaml-node-tree.ts';
-import { type Finding, sortFindings } from '../problem.ts';
 import { suggestName } from '../suggest-name.ts';
+import { type Finding, sortFindings } from '../validation-problem.ts';
 
 interface Reference {
   /**

@@ -1,10 +1,11 @@
 /** Runs the validation rules, which find settings that are well-formed but conflict or cannot work. */
-import type { Finding } from '../problem.ts';
+
 import type { ProblemReporter } from '../problem-reporter.ts';
+import type { Finding } from '../validation-problem.ts';
 import { FAMILY_RULES } from './address-family-rules.ts';
 import { ADDRESS_RULES } from './address-rules.ts';
 import { ALERT_RULES } from './alert-rules.ts';
-import { LISTENER_RULES } from './listener-rules.ts';
+import { LISTENER_RULES } from './listen-address-rules.ts';
 import { NAT_RULES } from './nat-rules.ts';
 import { REALSERVER_RULES } from './realserver-rules.ts';
 import type { Rule, RuleContext } from './rule.ts';

@@ -15,9 +15,9 @@ import {
   simulateElection,
   sumPositiveWeights,
 } from './election-simulation.ts';
-import { PriorityFormatter } from './priority-formatter.ts';
 import type { Rule, RuleContext } from './rule.ts';
 import { explainAlwaysDown, listTrackers, type Tracker } from './tracker-rules.ts';
+import { PriorityFormatter } from './vrrp-priority-messages.ts';
 
 /** VRRP instances that fail over together, with their trackers. This is either a sync group or a single instance. */
 interface FailoverUnit {

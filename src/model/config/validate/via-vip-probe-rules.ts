@@ -16,7 +16,7 @@ import {
   MAX_PATHS_PER_LISTENER,
 } from '../via-vip-probes.ts';
 import type { ServiceConfig } from '../virtual-service.ts';
-import { formatListener } from './listener-rules.ts';
+import { formatListener } from './listen-address-rules.ts';
 import { listLocatedChecks } from './realserver-rules.ts';
 import type { Rule, RuleContext } from './rule.ts';
 

@@ -1,6 +1,6 @@
 /** Builds checks and probes for tests, with defaults for everything that a test does not set. */
 
-import type { ProbeSpec } from '../../../../src/agent/checks/health/probe-plan.ts';
+import type { ProbeSpec } from '../../../../src/agent/checks/health/probes-from-config.ts';
 import { createProbeFactory, type Probe } from '../../../../src/agent/checks/probes/probe-factory.ts';
 import type { CheckConfig, CheckTiming, HttpExpectation } from '../../../../src/model/config/health-check.ts';
 import { FakeProbeSockets } from '../../kernel/fakes/fake-probe-sockets.ts';

@@ -1,6 +1,6 @@
 /** A fake {@link ClosedConnections} that records the expiry requests. */
 
-import type { ClosedConnections, SyncEndpoint } from '../../../../src/agent/kernel/closed-connections.ts';
+import type { ClosedConnections, SyncEndpoint } from '../../../../src/agent/kernel/expire-closed-connections.ts';
 import type { Address } from '../../../../src/model/address.ts';
 
 export class FakeClosedConnections implements ClosedConnections {

@@ -4,7 +4,7 @@ import { healthChangeToEvent, stateChangeToEvent } from '../../../../src/agent/n
 import { getRetryDelayMs } from '../../../../src/agent/notify/alerts/alert-delivery.ts';
 import { formatMail } from '../../../../src/agent/notify/alerts/mail-channel.ts';
 import { redactSecrets } from '../../../../src/agent/notify/alerts/redact-secrets.ts';
-import { listVrrpSubjects } from '../../../../src/agent/notify/vrrp-subject.ts';
+import { listVrrpSubjects } from '../../../../src/agent/notify/instances-and-sync-groups.ts';
 import { alert as alertSchema } from '../../../../src/model/status/alert.ts';
 import { configuration, instance } from '../../vrrp/protocol/config-fixtures.ts';
 import { alert, alertEvent } from './alert-fixture.ts';

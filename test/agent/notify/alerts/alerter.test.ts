@@ -5,9 +5,13 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Alerter } from '../../../../src/agent/notify/alerts/alerter.ts';
 import { Spool } from '../../../../src/agent/notify/alerts/spool.ts';
+import {
+  listVrrpSubjects,
+  type NotifiedState,
+  type VrrpSubject,
+} from '../../../../src/agent/notify/instances-and-sync-groups.ts';
 import { LastNotifiedStore } from '../../../../src/agent/notify/last-notified-store.ts';
 import type { StateChange } from '../../../../src/agent/notify/state-changes.ts';
-import { listVrrpSubjects, type NotifiedState, type VrrpSubject } from '../../../../src/agent/notify/vrrp-subject.ts';
 import { Journal } from '../../../../src/agent/runtime/journal.ts';
 import type { AlertsConfig } from '../../../../src/model/config/config.ts';
 import { FakeClock } from '../../kernel/fakes/fake-clock.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { HealthStatus } from '../../../../src/agent/checks/health/check-state.ts';
-import type { ProbePlan } from '../../../../src/agent/checks/health/probe-plan.ts';
+import type { ProbePlan } from '../../../../src/agent/checks/health/probes-from-config.ts';
 import {
   buildHealthSnapshot,
   findHealthChanges,

@@ -3,10 +3,14 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import {
+  listVrrpSubjects,
+  type NotifiedState,
+  type VrrpSubject,
+} from '../../../../src/agent/notify/instances-and-sync-groups.ts';
 import { LastNotifiedStore } from '../../../../src/agent/notify/last-notified-store.ts';
 import { Notifier } from '../../../../src/agent/notify/scripts/notifier.ts';
 import type { StateChange } from '../../../../src/agent/notify/state-changes.ts';
-import { listVrrpSubjects, type NotifiedState, type VrrpSubject } from '../../../../src/agent/notify/vrrp-subject.ts';
 import { Journal } from '../../../../src/agent/runtime/journal.ts';
 import type { Program, ProgramResult } from '../../../../src/agent/runtime/script-runner.ts';
 import type { NotifyConfig } from '../../../../src/model/config/vrrp-instance.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import { listVrrpSubjects } from '../../../../src/agent/notify/instances-and-sync-groups.ts';
 import { buildNotifyCommands } from '../../../../src/agent/notify/scripts/notify-command.ts';
 import type { StateChange } from '../../../../src/agent/notify/state-changes.ts';
-import { listVrrpSubjects } from '../../../../src/agent/notify/vrrp-subject.ts';
 import { configuration, instance } from '../../vrrp/protocol/config-fixtures.ts';
 
 const notify = { master: ['/m', 'up'], backup: null, fault: null, stop: ['/s'], any: ['/any', 'x'], user: 'joe' };

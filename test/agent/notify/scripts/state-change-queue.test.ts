@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import type { NotifiedState } from '../../../../src/agent/notify/instances-and-sync-groups.ts';
 import {
   collapseQueue,
   enqueueChange,
   MAX_QUEUED_CHANGES,
 } from '../../../../src/agent/notify/scripts/state-change-queue.ts';
 import type { StateChange } from '../../../../src/agent/notify/state-changes.ts';
-import type { NotifiedState } from '../../../../src/agent/notify/vrrp-subject.ts';
 
 const stateChange = (to: NotifiedState) => ({ to }) as StateChange;
 

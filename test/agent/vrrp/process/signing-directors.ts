@@ -1,7 +1,7 @@
 /** Simulated directors with HMAC enabled. Each has an adjustable wall clock and a process that can be restarted. */
 import { expect } from 'vitest';
-import type { ClockOffsetStore, ClockOffsets } from '../../../../src/agent/vrrp/process/clock-offset-store.ts';
 import type { LoopDependencies } from '../../../../src/agent/vrrp/process/event-loop.ts';
+import type { ClockOffsetStore, ClockOffsets } from '../../../../src/agent/vrrp/process/hmac-clock-offset-store.ts';
 import type { InstanceConfig } from '../../../../src/model/config/vrrp-instance.ts';
 import { configuration, instance } from '../protocol/config-fixtures.ts';
 import { type Host, Segment } from './simulated-segment.ts';

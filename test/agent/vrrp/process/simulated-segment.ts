@@ -1,7 +1,7 @@
 /** A simulated network segment whose hosts run the real event loop on a fake kernel and share one fake clock. */
 
-import type { SupervisorNotification } from '../../../../src/agent/vrrp/process/effect-executor.ts';
 import { type LoopDependencies, VrrpLoop } from '../../../../src/agent/vrrp/process/event-loop.ts';
+import type { SupervisorNotification } from '../../../../src/agent/vrrp/process/execute-state-machine-actions.ts';
 import type { FromVrrp, InstanceReport } from '../../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import type { Address } from '../../../../src/model/address.ts';
 import type { Config } from '../../../../src/model/config/config.ts';

@@ -4,9 +4,9 @@
  */
 import { expect, it } from 'vitest';
 import { switchDefaultRoute } from '../../../../src/controller/cluster/apply/default-route.ts';
-import type { HostRun, Run } from '../../../../src/controller/cluster/apply/run-host-steps.ts';
+import type { HostRun, Run } from '../../../../src/controller/cluster/apply/execute-host-commands.ts';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
-import type { ScriptResult, Step } from '../../../../src/controller/transport/shell/step.ts';
+import type { ScriptResult, Step } from '../../../../src/controller/transport/shell/script-step-types.ts';
 import type { Connection } from '../../../../src/controller/transport/ssh/connection.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { freshFacts } from '../../host/operations/host-facts-fixture.ts';

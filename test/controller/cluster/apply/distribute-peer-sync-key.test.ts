@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { chooseExchangeKey } from '../../../../src/controller/cluster/plan/choose-peer-sync-key.ts';
 import type { HostSnapshot } from '../../../../src/controller/cluster/read-hosts.ts';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
-import { parseKeyFile } from '../../../../src/model/config/peer-sync.ts';
+import { parseKeyFile } from '../../../../src/model/config/peer-sync-settings.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { digest, freshFacts, runningAgent } from '../../host/operations/host-facts-fixture.ts';
 import { SimulatedCluster } from '../simulated-cluster.ts';

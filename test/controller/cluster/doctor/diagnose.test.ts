@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { diagnose } from '../../../../src/controller/cluster/doctor/diagnose.ts';
-import type { ClusterEvidence, HostEvidence } from '../../../../src/controller/cluster/doctor/evidence.ts';
+import type { ClusterEvidence, HostEvidence } from '../../../../src/controller/cluster/doctor/diagnostic-data.ts';
 import { formatSupportBundle, redactSecrets } from '../../../../src/controller/cluster/doctor/support-bundle.ts';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import { diagnosticsFact, type HostDiagnostics } from '../../../../src/controller/host/facts/diagnostics.ts';

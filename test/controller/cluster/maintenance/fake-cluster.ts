@@ -2,8 +2,11 @@
 import type { DirectorAgent } from '../../../../src/controller/cluster/director-agent.ts';
 import { selectMaintenanceHosts } from '../../../../src/controller/cluster/maintenance/batches.ts';
 import type { DirectorConnections } from '../../../../src/controller/cluster/maintenance/director-connections.ts';
-import { type MaintenanceOptions, maintain } from '../../../../src/controller/cluster/maintenance/maintain.ts';
 import type { MaintenanceWork, WorkResult } from '../../../../src/controller/cluster/maintenance/maintenance-task.ts';
+import {
+  type MaintenanceOptions,
+  maintain,
+} from '../../../../src/controller/cluster/maintenance/rolling-maintenance.ts';
 import type { PollClock } from '../../../../src/controller/cluster/poll-clock.ts';
 import type { AgentState, OverrideState } from '../../../../src/model/status/agent-state.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';

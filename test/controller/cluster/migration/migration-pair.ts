@@ -4,7 +4,7 @@
  */
 
 import type { RunOutcome } from '../../../../src/controller/cluster/apply/apply.ts';
-import type { HostRun } from '../../../../src/controller/cluster/apply/run-host-steps.ts';
+import type { HostRun } from '../../../../src/controller/cluster/apply/execute-host-commands.ts';
 import { getMigrationState } from '../../../../src/controller/cluster/migration/director-state.ts';
 import { migrate } from '../../../../src/controller/cluster/migration/migrate.ts';
 import { type MigrationPlan, planMigration } from '../../../../src/controller/cluster/migration/plan.ts';

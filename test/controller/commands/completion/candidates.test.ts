@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { CATALOGUE } from '../../../../src/controller/commands/catalogue.ts';
+import { CATALOGUE } from '../../../../src/controller/commands/command-list.ts';
 import { findCompletions } from '../../../../src/controller/commands/completion/candidates.ts';
 
 const names = async () => ({

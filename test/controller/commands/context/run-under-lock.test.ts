@@ -3,8 +3,8 @@ import { beforeEach, expect, it, vi } from 'vitest';
 import { buildClusterSnapshot } from '../../../../src/controller/cluster/plan/cluster-snapshot.ts';
 import * as cluster from '../../../../src/controller/cluster/read-hosts.ts';
 import * as journal from '../../../../src/controller/cluster/run-history.ts';
+import { readForService } from '../../../../src/controller/commands/context/load-single-service.ts';
 import { runUnderLock } from '../../../../src/controller/commands/context/run-under-lock.ts';
-import { readForService } from '../../../../src/controller/commands/context/single-service.ts';
 import {
   renderAgentConfigFile,
   serializeAgentConfig,

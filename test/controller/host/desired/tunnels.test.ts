@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { buildManagedFiles } from '../../../../src/controller/host/desired/build-managed-files.ts';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import type { DesiredHost } from '../../../../src/controller/host/desired/desired-host.ts';
 import { MANAGED_PATHS } from '../../../../src/controller/host/desired/managed-file.ts';
-import { buildManagedFiles } from '../../../../src/controller/host/desired/managed-file-set.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
 import type { ServiceConfig } from '../../../../src/model/config/virtual-service.ts';
 import { loadExampleTopology } from './example-topologies.ts';

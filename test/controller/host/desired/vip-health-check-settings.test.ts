@@ -6,7 +6,7 @@ import {
   describeBlockedTraffic,
   findBlockedTraffic,
 } from '../../../../src/controller/host/operations/firewall-analysis.ts';
-import type { OperationContext } from '../../../../src/controller/host/operations/operation.ts';
+import type { OperationContext } from '../../../../src/controller/host/operations/host-operation-interface.ts';
 import { setSysctls } from '../../../../src/controller/host/operations/sysctls.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 import { freshFacts } from '../operations/host-facts-fixture.ts';

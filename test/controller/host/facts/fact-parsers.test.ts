@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { agentFact } from '../../../../src/controller/host/facts/agent-status.ts';
-import {
-  parseNetworkRecords,
-  parseOriginalSysctls,
-} from '../../../../src/controller/host/facts/applied-state-records.ts';
 import { parseRawHttpResponse } from '../../../../src/controller/host/facts/http-response.ts';
 import { modulesFact } from '../../../../src/controller/host/facts/kernel-modules.ts';
 import { extractRecords, parseManagedFiles } from '../../../../src/controller/host/facts/managed-files.ts';
+import { systemFact } from '../../../../src/controller/host/facts/os-and-architecture.ts';
+import {
+  parseNetworkRecords,
+  parseOriginalSysctls,
+} from '../../../../src/controller/host/facts/parse-applied-settings.ts';
 import { rootProgramsFact } from '../../../../src/controller/host/facts/root-program-permissions.ts';
 import { parseSysctls, toSysctlPath } from '../../../../src/controller/host/facts/sysctls.ts';
-import { systemFact } from '../../../../src/controller/host/facts/system.ts';
 import { unitsFact } from '../../../../src/controller/host/facts/systemd-units.ts';
 import { agentState } from './agent-state-fixture.ts';
 

@@ -12,10 +12,10 @@ import { firewallFact } from '../../../../src/controller/host/facts/firewall.ts'
 import { keepalivedFact } from '../../../../src/controller/host/facts/keepalived.ts';
 import { modulesFact } from '../../../../src/controller/host/facts/kernel-modules.ts';
 import { networkFact } from '../../../../src/controller/host/facts/network.ts';
+import { systemFact } from '../../../../src/controller/host/facts/os-and-architecture.ts';
 import { rootProgramsFact } from '../../../../src/controller/host/facts/root-program-permissions.ts';
 import { routesFact } from '../../../../src/controller/host/facts/routes.ts';
 import { parseSysctls, toSysctlPath } from '../../../../src/controller/host/facts/sysctls.ts';
-import { systemFact } from '../../../../src/controller/host/facts/system.ts';
 import { unitsFact } from '../../../../src/controller/host/facts/systemd-units.ts';
 import { tunnelsFact } from '../../../../src/controller/host/facts/tunnels.ts';
 

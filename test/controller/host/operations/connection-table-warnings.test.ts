@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { buildManagedFiles } from '../../../../src/controller/host/desired/build-managed-files.ts';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
-import { buildManagedFiles } from '../../../../src/controller/host/desired/managed-file-set.ts';
-import { parseConnectionTable } from '../../../../src/controller/host/facts/connection-table.ts';
+import { parseConnectionTable } from '../../../../src/controller/host/facts/ipvs-connection-table-size.ts';
 import { listConnectionTableWarnings } from '../../../../src/controller/host/operations/connection-table-warnings.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { freshFacts } from './host-facts-fixture.ts';

@@ -3,7 +3,7 @@ import { buildDesiredHosts } from '../../../../src/controller/host/desired/compu
 import type { DesiredHost } from '../../../../src/controller/host/desired/desired-host.ts';
 import { MANAGED_PATHS } from '../../../../src/controller/host/desired/managed-file.ts';
 import { hostRouteOperation } from '../../../../src/controller/host/operations/default-route.ts';
-import { buildAddOnlyState } from '../../../../src/controller/host/operations/rollout-phases.ts';
+import { buildAddOnlyState } from '../../../../src/controller/host/operations/realserver-update-phases.ts';
 import { renderForDisplay } from '../../../../src/controller/transport/shell/render-command.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { CONTEXT, convergedFacts, freshFacts } from './host-facts-fixture.ts';

@@ -4,14 +4,14 @@ import { buildDesiredHosts } from '../../../../src/controller/host/desired/compu
 import type { DesiredHost } from '../../../../src/controller/host/desired/desired-host.ts';
 import { renderFirewallScript } from '../../../../src/controller/host/desired/firewall-script.ts';
 import { MANAGED_PATHS, RECORD_MARK } from '../../../../src/controller/host/desired/managed-file.ts';
-import { parseFirewallRecords } from '../../../../src/controller/host/facts/applied-state-records.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import { parseIptablesFilter } from '../../../../src/controller/host/facts/iptables-rules.ts';
+import { parseFirewallRecords } from '../../../../src/controller/host/facts/parse-applied-settings.ts';
 import { firewallOperation, listFirewallWarnings } from '../../../../src/controller/host/operations/firewall.ts';
 import { listAcceptRules } from '../../../../src/controller/host/operations/firewall-accept-rules.ts';
 import { managedFilesOperation } from '../../../../src/controller/host/operations/managed-files.ts';
 import { checkPreconditions } from '../../../../src/controller/host/operations/preconditions.ts';
-import { buildAddOnlyState } from '../../../../src/controller/host/operations/rollout-phases.ts';
+import { buildAddOnlyState } from '../../../../src/controller/host/operations/realserver-update-phases.ts';
 import { renderForDisplay } from '../../../../src/controller/transport/shell/render-command.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { CONTEXT, freshFacts } from './host-facts-fixture.ts';

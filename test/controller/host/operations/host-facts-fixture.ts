@@ -1,10 +1,10 @@
 /** Builds the facts of a freshly installed host. Tests override the fields that they need. */
 import { createHash } from 'node:crypto';
+import { buildManagedFiles } from '../../../../src/controller/host/desired/build-managed-files.ts';
 import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../../../src/controller/host/desired/desired-host.ts';
-import { buildManagedFiles } from '../../../../src/controller/host/desired/managed-file-set.ts';
 import type { AgentFacts } from '../../../../src/controller/host/facts/agent-status.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
-import type { OperationContext } from '../../../../src/controller/host/operations/operation.ts';
+import type { OperationContext } from '../../../../src/controller/host/operations/host-operation-interface.ts';
 import { type Address, parseAddress } from '../../../../src/model/address.ts';
 import { agentState } from '../facts/agent-state-fixture.ts';
 

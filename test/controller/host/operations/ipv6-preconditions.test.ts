@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import { FORWARDING_SYSCTLS } from '../../../../src/controller/host/desired/director-state.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
-import { buildHostQuery } from '../../../../src/controller/host/operations/facts-query.ts';
 import { findIpv6Problems } from '../../../../src/controller/host/operations/ipv6-preconditions.ts';
+import { buildHostQuery } from '../../../../src/controller/host/operations/required-host-facts.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { address, freshFacts } from './host-facts-fixture.ts';
 

@@ -9,14 +9,14 @@ import {
   findMissingReleaseParts,
 } from '../../../../src/controller/host/operations/agent-release.ts';
 import { agentOperation, buildAgentRequest } from '../../../../src/controller/host/operations/agent-service.ts';
+import { scriptUserOperation } from '../../../../src/controller/host/operations/create-script-user.ts';
 import { planHostChanges } from '../../../../src/controller/host/operations/host-changes.ts';
+import type { Operation } from '../../../../src/controller/host/operations/host-operation-interface.ts';
 import { kernelModulesOperation } from '../../../../src/controller/host/operations/kernel-modules.ts';
 import { managedFilesOperation } from '../../../../src/controller/host/operations/managed-files.ts';
 import { addReturnRoute, removeReturnRoute } from '../../../../src/controller/host/operations/nat-return-route.ts';
-import type { Operation } from '../../../../src/controller/host/operations/operation.ts';
-import { realserverUnitOperation } from '../../../../src/controller/host/operations/realserver-unit.ts';
+import { realserverUnitOperation } from '../../../../src/controller/host/operations/realserver-systemd-unit.ts';
 import { addVips, removeVips } from '../../../../src/controller/host/operations/realserver-vips.ts';
-import { scriptUserOperation } from '../../../../src/controller/host/operations/script-user.ts';
 import { restoreSysctls, setSysctls } from '../../../../src/controller/host/operations/sysctls.ts';
 import { addTunnels, removeTunnels } from '../../../../src/controller/host/operations/tunnels.ts';
 import { renderForDisplay } from '../../../../src/controller/transport/shell/render-command.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
-import type { OperationContext } from '../../../../src/controller/host/operations/operation.ts';
+import type { OperationContext } from '../../../../src/controller/host/operations/host-operation-interface.ts';
 import { peerSyncKeyOperation } from '../../../../src/controller/host/operations/peer-sync-key.ts';
 import { renderForDisplay, renderForShell } from '../../../../src/controller/transport/shell/render-command.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';

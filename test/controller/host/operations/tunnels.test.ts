@@ -5,7 +5,7 @@ import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../../../src/cont
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import { planHostChanges } from '../../../../src/controller/host/operations/host-changes.ts';
 import { checkKernelVersion } from '../../../../src/controller/host/operations/preconditions.ts';
-import { buildAddOnlyState } from '../../../../src/controller/host/operations/rollout-phases.ts';
+import { buildAddOnlyState } from '../../../../src/controller/host/operations/realserver-update-phases.ts';
 import { addTunnels, removesTunnel, removeTunnels } from '../../../../src/controller/host/operations/tunnels.ts';
 import { renderForDisplay } from '../../../../src/controller/transport/shell/render-command.ts';
 import type { ServiceConfig } from '../../../../src/model/config/virtual-service.ts';

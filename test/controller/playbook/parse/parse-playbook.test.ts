@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import { parsePlaybook } from '../../../../src/controller/playbook/parse/parse-playbook.ts';
-import { formatProblem } from '../../../../src/model/config/problem.ts';
+import { formatProblem } from '../../../../src/model/config/validation-problem.ts';
 import { withByteEdits, withLineChanges } from '../../../model/config/text-mutations.ts';
 
 function problems(files: Readonly<Record<string, string>>): string[] {

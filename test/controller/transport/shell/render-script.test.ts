@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { PRELUDE } from '../../../../src/controller/transport/shell/prelude.ts';
 import { renderScript } from '../../../../src/controller/transport/shell/render-script.ts';
-import type { ScriptResult, Step } from '../../../../src/controller/transport/shell/step.ts';
-import { Transcript } from '../../../../src/controller/transport/shell/step-output-collector.ts';
+import { Transcript } from '../../../../src/controller/transport/shell/script-output-collector.ts';
+import type { ScriptResult, Step } from '../../../../src/controller/transport/shell/script-step-types.ts';
 
 const NONCE = 'a'.repeat(32);
 

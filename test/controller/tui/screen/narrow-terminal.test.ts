@@ -1,6 +1,6 @@
 /** Tests what remains visible on a narrow terminal. */
 import { expect, it } from 'vitest';
-import { updateCluster } from '../../../../src/controller/tui/data/live-cluster.ts';
+import { updateCluster } from '../../../../src/controller/tui/data/live-cluster-state.ts';
 import { createAgentState, createCluster } from '../cluster-fixture.ts';
 import { createClusterWith, ONE_SERVICE, pressKeys, renderText } from '../screen-fixture.ts';
 

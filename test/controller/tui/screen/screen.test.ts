@@ -1,6 +1,6 @@
 /** Tests the screen content after key presses, without a terminal. */
 import { describe, expect, it } from 'vitest';
-import { updateCluster } from '../../../../src/controller/tui/data/live-cluster.ts';
+import { updateCluster } from '../../../../src/controller/tui/data/live-cluster-state.ts';
 import { getTextWidth } from '../../../../src/controller/tui/layout/text-width.ts';
 import { renderScreen } from '../../../../src/controller/tui/screen/screen.ts';
 import type { Effect } from '../../../../src/controller/tui/state/key-bindings.ts';

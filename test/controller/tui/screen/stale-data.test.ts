@@ -1,6 +1,6 @@
 /** Tests that stale data from an unresponsive director is not shown as current. */
 import { expect, it } from 'vitest';
-import { createLiveCluster, updateCluster } from '../../../../src/controller/tui/data/live-cluster.ts';
+import { createLiveCluster, updateCluster } from '../../../../src/controller/tui/data/live-cluster-state.ts';
 import { createAgentState } from '../cluster-fixture.ts';
 import { createClusterWith, ONE_SERVICE, pressKeys, renderText, withWeights } from '../screen-fixture.ts';
 

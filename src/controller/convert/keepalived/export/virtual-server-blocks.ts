@@ -1,7 +1,7 @@
 /** Exports a service as one `virtual_server` per port, because a keepalived real_server has only one port. */
 
 import { getFamily, getHostPrefix } from '../../../../model/address.ts';
-import type { Listener } from '../../../../model/config/listener.ts';
+import type { Listener } from '../../../../model/config/listen-address-schema.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../../model/config/virtual-service.ts';
 import { formatNetmask } from '../../ipvsadm-rules.ts';
 import { getDefaultServiceName } from '../service-name.ts';

@@ -3,7 +3,7 @@
  */
 
 import type { InstanceConfig } from '../../../../model/config/vrrp-instance.ts';
-import type { Origin } from '../../topology-draft.ts';
+import type { Origin } from '../../editable-yaml-tree.ts';
 import { formatStatement, getBlockStatements } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';

@@ -3,7 +3,7 @@
  * user in an import note.
  */
 import { type Address, parseAddress } from '../../../../model/address.ts';
-import { type Draft, type Entry, entry, type Origin, values } from '../../topology-draft.ts';
+import { type Draft, type Entry, entry, type Origin, values } from '../../editable-yaml-tree.ts';
 import type { ImportNote, ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
 import { splitCommand } from './tokenizer.ts';

@@ -1,6 +1,6 @@
 /** Converts the checkers of a keepalived `real_server` into topology health checks. */
 import { parseAddress } from '../../../../model/address.ts';
-import { type Draft, type Entry, entry, map, type Origin, values } from '../../topology-draft.ts';
+import { type Draft, type Entry, entry, map, type Origin, values } from '../../editable-yaml-tree.ts';
 import {
   escapeSecretSyntax,
   formatDuration,

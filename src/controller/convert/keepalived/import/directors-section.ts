@@ -3,7 +3,7 @@
  * for VRRP.
  */
 import type { Address } from '../../../../model/address.ts';
-import { type Draft, type Entry, entry, map, type Origin, values } from '../../topology-draft.ts';
+import { type Draft, type Entry, entry, map, type Origin, values } from '../../editable-yaml-tree.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { ImportedDirector, VirtualRouter } from './merge-directors.ts';
 import type { KeepalivedInstance } from './vrrp-instance-block.ts';

@@ -1,5 +1,5 @@
 /** Converts the gratuitous ARP keywords: `garp_*` in `vrrp_instance` and `vrrp_garp_*` in `global_defs`. */
-import { type Entry, entry, map, type Origin } from '../../topology-draft.ts';
+import { type Entry, entry, map, type Origin } from '../../editable-yaml-tree.ts';
 import { formatDuration, type KeywordHandlers, parseInteger, parseSecondsAsMs } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';

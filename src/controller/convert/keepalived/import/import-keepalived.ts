@@ -7,9 +7,17 @@
 import type { Address } from '../../../../model/address.ts';
 import type { Config } from '../../../../model/config/config.ts';
 import { loadTopology } from '../../../../model/config/load-topology.ts';
-import type { Problem } from '../../../../model/config/problem.ts';
+import type { Problem } from '../../../../model/config/validation-problem.ts';
+import {
+  type Draft,
+  type Entry,
+  entry,
+  findItemsOnPath,
+  type Item,
+  map,
+  removeItems,
+} from '../../editable-yaml-tree.ts';
 import { formatYaml } from '../../format-yaml.ts';
-import { type Draft, type Entry, entry, findItemsOnPath, type Item, map, removeItems } from '../../topology-draft.ts';
 import { buildDirectorsSection, type DirectorAddress } from './directors-section.ts';
 import { type ImportNote, ImportNotes } from './import-notes.ts';
 import { parseKeepalivedConfig } from './keepalived-config.ts';

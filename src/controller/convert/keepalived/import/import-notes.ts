@@ -2,7 +2,7 @@
  * Collects import notes: keepalived.conf statements that are not imported or that need a decision, each with its source
  * line.
  */
-import type { Origin } from '../../topology-draft.ts';
+import type { Origin } from '../../editable-yaml-tree.ts';
 
 export interface ImportNote {
   readonly at: Origin;

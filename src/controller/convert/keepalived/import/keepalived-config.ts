@@ -1,5 +1,5 @@
 /** Converts the statements of one keepalived.conf into topology entries, and adds notes for everything else. */
-import { type Draft, type Entry, entry, map } from '../../topology-draft.ts';
+import { type Draft, type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import {
   formatDuration,
   getBlockStatements,
@@ -10,7 +10,7 @@ import {
 } from './block-reader.ts';
 import { createGarpHandlers, type GarpSettings } from './gratuitous-arp.ts';
 import type { ImportNotes } from './import-notes.ts';
-import { type KeepalivedListener, parseServerGroup } from './listeners.ts';
+import { type KeepalivedListener, parseServerGroup } from './listen-addresses.ts';
 import { buildNotifyEntry, createNotifyHandlers, type NotifyState, parseUser } from './notify-commands.ts';
 import { SKIPPED_AT_TOP_LEVEL, SKIPPED_IN_GLOBAL_DEFS, SKIPPED_IN_SYNC_GROUP } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';

@@ -1,6 +1,6 @@
 /** Merges the keepalived.conf files of several directors into one cluster, and reports where they conflict. */
 import type { Address } from '../../../../model/address.ts';
-import { areDraftsEqual, type Draft, type Entry, entry, map, value } from '../../topology-draft.ts';
+import { areDraftsEqual, type Draft, type Entry, entry, map, value } from '../../editable-yaml-tree.ts';
 import { formatOrigin, type ImportNotes } from './import-notes.ts';
 import type { KeepalivedConfig } from './keepalived-config.ts';
 import type { KeepalivedInstance } from './vrrp-instance-block.ts';

@@ -4,7 +4,7 @@
  */
 
 import { type Address, commonPrefixLength, getFamily, isLinkLocal, parseAddress } from '../../../../model/address.ts';
-import type { Draft } from '../../topology-draft.ts';
+import type { Draft } from '../../editable-yaml-tree.ts';
 import type { ImportedDirector, VirtualRouter } from './merge-directors.ts';
 
 /**

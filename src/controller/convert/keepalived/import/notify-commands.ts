@@ -1,5 +1,5 @@
 /** Converts the `notify*` commands of VRRP instances and sync groups. */
-import { type Entry, entry, map } from '../../topology-draft.ts';
+import { type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import { type KeywordHandlers, parseCommand } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';

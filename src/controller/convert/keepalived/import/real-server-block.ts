@@ -1,6 +1,6 @@
 /** Converts a `real_server … { … }` block of a virtual_server. */
 import { type Address, parseAddress } from '../../../../model/address.ts';
-import { areDraftsEqual, type Draft, type Entry, entry, map, type Origin } from '../../topology-draft.ts';
+import { areDraftsEqual, type Draft, type Entry, entry, map, type Origin } from '../../editable-yaml-tree.ts';
 import {
   escapeSecretSyntax,
   formatStatement,

@@ -3,7 +3,7 @@
  * (keepalived.conf(5)). Like keepalived, it removes quotes and comments, resolves escapes and expands `include`.
  * Preprocessor features (definitions, conditions, sequences) are reported as errors.
  */
-import type { Origin } from '../../topology-draft.ts';
+import type { Origin } from '../../editable-yaml-tree.ts';
 import { ImportNotes } from './import-notes.ts';
 import { type TokenizedLine, tokenizeLine } from './tokenizer.ts';
 

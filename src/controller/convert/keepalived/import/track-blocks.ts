@@ -1,5 +1,5 @@
 /** Converts `track_interface`, `track_script` and `vrrp_script` blocks. */
-import { type Draft, type Entry, entry, map, value } from '../../topology-draft.ts';
+import { type Draft, type Entry, entry, map, value } from '../../editable-yaml-tree.ts';
 import {
   formatDuration,
   formatStatement,

@@ -1,6 +1,6 @@
 /** Converts one line of a `virtual_ipaddress` block. */
 import { type Address, getHostPrefix, parseAddress } from '../../../../model/address.ts';
-import { type Draft, type Entry, entry, map } from '../../topology-draft.ts';
+import { type Draft, type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import { escapeSecretSyntax, formatStatement } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';

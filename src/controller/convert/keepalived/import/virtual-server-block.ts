@@ -1,6 +1,6 @@
 /** Converts a `virtual_server … { … }` block (keepalived.conf(5), "LVS configuration"). */
 import { formatEndpoint } from '../../../../model/address.ts';
-import { areDraftsEqual, type Draft, type Entry, entry, map, type Origin, values } from '../../topology-draft.ts';
+import { areDraftsEqual, type Draft, type Entry, entry, map, type Origin, values } from '../../editable-yaml-tree.ts';
 import { chooseServiceName } from '../service-name.ts';
 import {
   escapeSecretSyntax,
@@ -14,7 +14,7 @@ import {
 } from './block-reader.ts';
 import { createTimingHandlers, type Timing } from './checker-block.ts';
 import type { ImportNotes } from './import-notes.ts';
-import { type KeepalivedListener, resolveListeners } from './listeners.ts';
+import { type KeepalivedListener, resolveListeners } from './listen-addresses.ts';
 import { type KeepalivedDestination, parseRealServer } from './real-server-block.ts';
 import { SKIPPED_IN_VIRTUAL_SERVER } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';

@@ -1,6 +1,6 @@
 /** Converts a `vrrp_instance NAME { … }` block (keepalived.conf(5), "VRRP instance(s)"). */
 import { type Address, type Family, getFamily } from '../../../../model/address.ts';
-import { type Draft, type Entry, entry, type Item, map, type Origin } from '../../topology-draft.ts';
+import { type Draft, type Entry, entry, type Item, map, type Origin } from '../../editable-yaml-tree.ts';
 import { type HmacSettings, parseAuthHmac } from './auth-hmac-block.ts';
 import {
   formatDuration,

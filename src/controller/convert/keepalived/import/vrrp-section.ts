@@ -1,6 +1,6 @@
 /** Builds the `vrrp` and `sync_groups` sections. */
 import type { Address } from '../../../../model/address.ts';
-import { type Draft, type Entry, entry, map, type Origin, values } from '../../topology-draft.ts';
+import { type Draft, type Entry, entry, map, type Origin, values } from '../../editable-yaml-tree.ts';
 import { escapeSecretSyntax } from './block-reader.ts';
 import { formatOrigin, type ImportNotes } from './import-notes.ts';
 import {

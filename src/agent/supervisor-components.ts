@@ -1,0 +1,214 @@
+/** Creates the supervisor's components and connects them to each other. */
+import { dirname } from 'node:path';
+import { listMasterVips, VrrpRequests } from './api/vrrp-requests.ts';
+import { ActiveConfig } from './config/active-config.ts';
+import type { StoredConfig } from './config/config-schema.ts';
+import { AutomaticStepDown } from './failover/automatic-step-down.ts';
+import { HandOverManager } from './failover/hand-over-manager.ts';
+import { KeyRotator } from './failover/hmac-key-rotation.ts';
+import { HoldManager, type HoldManagerOptions } from './failover/takeover-hold-manager.ts';
+import type { RunScript } from './failover/tracked-scripts.ts';
+import { Trackers } from './failover/trackers.ts';
+import { VrrpClient } from './failover/vrrp-client.ts';
+import { createRescheduleSwitch, withConnectionExpiry } from './ipvs/expire-connections.ts';
+import { IpvsController, type IpvsControllerOptions } from './ipvs/ipvs-controller.ts';
+import { TemporarySysctls } from './ipvs/temporary-sysctls.ts';
+import type { ClosedConnections } from './kernel/expire-closed-connections.ts';
+import type { Sysctls } from './kernel/sysctls.ts';
+import { NotificationDispatcher, type NotificationDispatcherOptions } from './notify/dispatcher.ts';
+import { OverrideManager } from './overrides/override-manager.ts';
+import { OverrideStore } from './overrides/override-store.ts';
+import type { ToVrrp } from './vrrp/protocol/supervisor-messages.ts';
+
+export interface ComponentsOptions
+  extends Pick<IpvsControllerOptions, 'clock' | 'random' | 'ipvs' | 'firewall' | 'journal' | 'createProbe'>,
+    Pick<NotificationDispatcherOptions, 'runProgram'>,
+    Pick<HoldManagerOptions, 'datagrams'> {
+  readonly sysctls: Sysctls;
+  readonly closed: ClosedConnections;
+  readonly runScript: RunScript;
+  /** Path of config.json; last-good.json is in the same folder. */
+  readonly configPath: string;
+  /**
+   * The folder for persistent state: overrides.json, removals.json, holds.json, table.json, the key for messages
+   * between agents, and the notification state.
+   */
+  readonly stateFolder: string;
+  /** Folder of state that is valid until reboot: relays.json, sysctls.json and probe-paths.json. */
+  readonly runtimeFolder: string;
+  readonly vrrpSocket: string;
+}
+
+/** Callbacks that the supervisor provides for tasks that involve several of its components. */
+export interface SupervisorHooks {
+  /**
+   * Applies a configuration, or no configuration if null.
+   * @returns the errors from the kernel and the VRRP process
+   */
+  readonly apply: (stored: StoredConfig | null) => Promise<readonly string[]>;
+  /** Called after every reconciliation. */
+  readonly onReconciled: () => void;
+  /** Returns the messages to send to the VRRP process each time the supervisor connects to it. */
+  readonly getInitialMessages: () => ToVrrp[];
+}
+
+export class Components {
+  readonly activeConfig: ActiveConfig;
+  readonly overrides: OverrideManager;
+  readonly holdManager: HoldManager;
+  readonly stepDown: AutomaticStepDown;
+  readonly keyRotation: KeyRotator;
+  readonly ipvsController: IpvsController;
+  readonly trackers: Trackers;
+  readonly vrrpClient: VrrpClient;
+  /** Forwards operator requests to the VRRP process. */
+  readonly vrrp: VrrpRequests;
+  readonly notifications: NotificationDispatcher;
+  readonly handOvers: HandOverManager;
+  readonly temporarySysctls: TemporarySysctls;
+
+  constructor(options: ComponentsOptions, hooks: SupervisorHooks) {
+    const { clock, journal, runScript, stateFolder, configPath } = options;
+    const wall = (): number => clock.wall();
+    const config = () => this.activeConfig.stored?.config ?? null;
+    const send = (message: ToVrrp): boolean => this.vrrpClient.send(message);
+    const overrideStore = new OverrideStore({ folder: stateFolder, journal, wall });
+    const getConfiguredSysctl = (name: string) => config()?.ipvs.sysctl[name.replace('net.ipv4.vs.', '')];
+    this.temporarySysctls = new TemporarySysctls(
+      options.sysctls,
+      journal,
+      `${options.runtimeFolder}/sysctls.json`,
+      getConfiguredSysctl,
+    );
+    this.activeConfig = new ActiveConfig({
+      configPath,
+      journal,
+      apply: hooks.apply,
+      onConfirmed: (stored) => this.holdManager.configure(stored),
+    });
+    this.ipvsController = this.#createIpvsController(options, overrideStore, hooks);
+    const { prober } = this.ipvsController;
+    this.overrides = new OverrideManager({
+      store: overrideStore,
+      journal,
+      wall,
+      config,
+      apply: (cause) => this.ipvsController.reconcile(cause),
+      isAnyPeerOutOfSync: () => this.holdManager.peerSync.isAnyPeerOutOfSync,
+      onChange: () => this.holdManager.peerSync.broadcast(),
+    });
+    this.stepDown = new AutomaticStepDown({
+      clock,
+      journal,
+      send,
+      stored: () => this.activeConfig.stored,
+      getReachability: () => this.ipvsController.policies.getReachability(),
+      findHealthierPeer: (query) => this.holdManager.peerSync.findHealthierPeer(query),
+      reports: () => this.vrrpClient.instances,
+      onReachabilityChange: () => this.holdManager.peerSync.broadcast(),
+    });
+    this.holdManager = new HoldManager({
+      ...options,
+      send,
+      overrideSet: () => overrideStore.overrideSet,
+      mergeOverrides: (remote, from) => this.overrides.mergeFromPeer(remote, from),
+      masters: () => listMasterVips(this.vrrpClient),
+      degradedVips: () => this.stepDown.degradedVips,
+      getDeferrals: () => this.stepDown.deferrals,
+      onChange: () => this.keyRotation.advance(),
+    });
+    this.keyRotation = new KeyRotator({
+      paths: { hmacState: `${stateFolder}/hmac.json`, lastGood: `${dirname(configPath)}/last-good.json` },
+      clock,
+      journal,
+      send,
+      peerHasConfig: (director, stored) => this.holdManager.peerSync.peerHasConfig(director, stored),
+      reports: () => this.vrrpClient.instances,
+    });
+    this.trackers = new Trackers({ clock, journal, runScript, prober, send });
+    this.notifications = new NotificationDispatcher({ ...options, prober });
+    this.vrrpClient = this.#createVrrpClient(options, hooks.getInitialMessages);
+    this.vrrp = new VrrpRequests(this.vrrpClient, journal);
+    this.handOvers = this.#createHandOvers(options, config);
+  }
+
+  #createIpvsController(
+    options: ComponentsOptions,
+    overrideStore: OverrideStore,
+    hooks: SupervisorHooks,
+  ): IpvsController {
+    const { stateFolder } = options;
+    return new IpvsController({
+      ...options,
+      overrides: overrideStore,
+      ownershipPath: `${stateFolder}/table.json`,
+      leasesPath: `${options.runtimeFolder}/probe-paths.json`,
+      relays: { services: () => this.handOvers.services, markings: () => this.handOvers.markings },
+      withConnectionExpiry: (work) => withConnectionExpiry(this.temporarySysctls, work),
+      setRescheduling: createRescheduleSwitch(this.temporarySysctls),
+      policy: this.#buildPolicyHooks(options),
+      onHealthChange: () => {
+        this.trackers.scheduleUpdate();
+        this.notifications.scheduleHealthChanges();
+      },
+      onReconciled: hooks.onReconciled,
+    });
+  }
+
+  #createHandOvers(options: ComponentsOptions, config: () => StoredConfig['config'] | null): HandOverManager {
+    const { clock, journal } = options;
+    return new HandOverManager({
+      journal,
+      wall: () => clock.wall(),
+      config,
+      temporarySysctls: this.temporarySysctls,
+      closed: options.closed,
+      folder: options.runtimeFolder,
+      self: () => this.activeConfig.stored?.self ?? '',
+      entries: () => this.ipvsController.view.entries,
+      apply: (cause) => this.ipvsController.reconcileWithMarks(cause),
+      hasMarks: () => this.ipvsController.hasMarks,
+      instances: () => (this.vrrpClient.isAlive ? this.vrrpClient.instances : null),
+      send: (message) => void this.vrrpClient.send(message),
+    });
+  }
+
+  #buildPolicyHooks({ journal }: ComponentsOptions): IpvsControllerOptions['policy'] {
+    return {
+      getNotifiedQuorum: (service) => this.notifications.services.getNotifiedQuorum(service),
+      onEvent: ({ level, code, message, service }) =>
+        journal.log(level, code, message, {
+          service: service.name,
+        }),
+      onEvaluated: (...args) => this.notifications.services.onEvaluated(...args),
+    };
+  }
+
+  #createVrrpClient(
+    { clock, journal, vrrpSocket }: ComponentsOptions,
+    getInitialMessages: SupervisorHooks['getInitialMessages'],
+  ): VrrpClient {
+    return new VrrpClient({
+      path: vrrpSocket,
+      clock,
+      getInitialMessages,
+      onTransition: (transition) => {
+        setImmediate(() => this.holdManager.peerSync.broadcast()); // deferred, because the updated report follows the transition
+        this.notifications.onTransition(transition);
+        this.handOvers.onTransition(transition.instance, transition.to);
+      },
+      onFirstReport: (instances) => this.notifications.onConnected(instances),
+      onRelay: ({ instance, to }) => void this.handOvers.prepareRelay(instance, to),
+      onHandOver: (handOver) => this.handOvers.recordHandOver(handOver),
+      onReport: (instances) => {
+        this.ipvsController.updateRoles(instances);
+        this.handOvers.onReport(instances);
+        this.notifications.onReport(instances);
+      },
+      onAlive: (alive) => {
+        if (alive) journal.log('info', 'vrrp.process_up', 'the VRRP process is responding');
+        else journal.log('error', 'vrrp.process_down', 'the VRRP process is not responding');
+      },
+    });
+  }
+}

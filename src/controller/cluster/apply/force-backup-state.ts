@@ -1,0 +1,147 @@
+/**
+ * Rolls out a VRRP change after which updated and old directors ignore each other's advertisements (see
+ * plan/incompatible-vrrp.ts). To prevent two MASTERs, all BACKUPs of the instance are forced to stay BACKUP. The code
+ * calls this "pinning" the instance, and calls the restriction on one director a "hold". The MASTER is updated last.
+ * The holds are released when the BACKUPs receive its advertisements again.
+ *
+ * If the apply fails, the holds stay in place as long as the MASTER reports that it is still MASTER. The next apply
+ * resumes the rollout.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import type { InstanceState } from '../../../model/status/agent-state.ts';
+import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
+import { AGENT_STEP } from '../../host/operations/agent-service.ts';
+import {
+  buildHoldCommand,
+  buildHoldsFileCommand,
+  buildReleaseHoldsCommand,
+  type InstanceHold,
+  listHeldInstances,
+} from '../../host/operations/vrrp-holds.ts';
+import { createHostFailure } from '../host-failure.ts';
+import { findInstancesSharingVips, type Pin } from '../plan/incompatible-vrrp.ts';
+import { failHost, type HostRun, type Run, reportActivity, runSteps } from './execute-host-commands.ts';
+import { refreshAgent } from './update-directors.ts';
+
+/**
+ * How long to wait for an advertisement from the updated MASTER. The MASTER advertises immediately after its update,
+ * but a busy network can cause a delay.
+ */
+const ADVERT_TIMEOUT_MS = 30_000;
+const POLL_MS = 300;
+
+/**
+ * Forces the BACKUPs to stay BACKUP, for each instance whose new VRRP settings are incompatible with the running ones.
+ * This prevents two MASTERs, so it must run before any director is updated. Returns false if it fails on a director.
+ */
+export async function pinBackups(run: Run, directors: readonly HostRun[]): Promise<boolean> {
+  for (const host of directors) {
+    const pins = run.shared.pins.flatMap((pin) => listInstancesToHold(host, pin));
+    if (pins.length > 0 && !(await holdInstances(run, host, pins))) return false;
+  }
+  return true;
+}
+
+async function holdInstances(run: Run, host: HostRun, pins: readonly InstanceHold[]): Promise<boolean> {
+  const { wanted } = host.target;
+  const { state, silence } = host.facts.agent ?? { state: null, silence: null };
+  if (state === null && !host.facts.units[AGENT_UNIT]?.active) {
+    return runSteps(run, host, [{ name: 'holds', commands: [buildHoldsFileCommand(pins, new Date())] }]);
+  }
+  if (state === null) {
+    return failHost(
+      run,
+      host,
+      createHostFailure(
+        wanted.host,
+        `cannot force this director to stay BACKUP because its agent is not responding: ${silence}.`,
+      ),
+    );
+  }
+  if (state.holds === undefined) {
+    return failHost(
+      run,
+      host,
+      createHostFailure(wanted.host, 'cannot force this director to stay BACKUP because its agent is too old.', [
+        'Apply the previous topology first to upgrade the agents, then apply this change.',
+      ]),
+    );
+  }
+  reportActivity(run, host, 'held as BACKUP');
+  return runSteps(
+    run,
+    host,
+    pins.map((pin) => ({ name: AGENT_STEP, commands: [buildHoldCommand(pin)] })),
+  );
+}
+
+/**
+ * Lists the instance names for which this director must be forced to stay BACKUP. The update may rename the instance,
+ * so the list has both its running name and its new name. The list is empty if this director is the MASTER or does not
+ * take part in the instance.
+ */
+function listInstancesToHold({ target, facts }: HostRun, { instance, why }: Pin): InstanceHold[] {
+  const wanted = target.wanted.director?.instances.find(({ name }) => name === instance);
+  if (wanted === undefined) return [];
+  const running = findInstancesSharingVips(facts, wanted);
+  if (running.some(({ state }) => state === 'MASTER')) return [];
+  const vips = [...new Set([...wanted.vips, ...running.flatMap((item) => item.vips)])];
+  return [...new Set([instance, ...running.map(({ name }) => name)])].map((name) => ({ instance: name, why, vips }));
+}
+
+/**
+ * Allows the directors that were forced to stay BACKUP to become MASTER again, once each of them receives
+ * advertisements from the MASTER.
+ */
+export async function unpinBackups(run: Run, directors: readonly HostRun[]): Promise<boolean> {
+  const held =
+    run.shared.pins.length === 0 ? [] : directors.filter(({ facts }) => listHeldInstances(facts.agent).length > 0);
+  for (const host of held.length > 0 ? directors : []) {
+    if (!(await refreshAgent(run, host))) return false;
+  }
+  const withMaster = run.shared.pins
+    .map(({ instance }) => instance)
+    .filter((name) => directors.some((host) => isMaster(host, name)));
+  for (const host of held) {
+    if (!(await waitForAdverts(run, host, withMaster))) return false;
+  }
+  for (const host of held) {
+    if (!(await runSteps(run, host, [{ name: AGENT_STEP, commands: [buildReleaseHoldsCommand()] }]))) return false;
+  }
+  return true;
+}
+
+function getRunningInstances({ facts }: HostRun): InstanceState[] {
+  return facts.agent?.state?.vrrp.instances ?? [];
+}
+
+function isMaster(host: HostRun, instance: string): boolean {
+  return getRunningInstances(host).some(({ name, state }) => name === instance && state === 'MASTER');
+}
+
+/**
+ * Waits until the BACKUP instances on this host receive advertisements from their MASTER.
+ * @param withMaster - the instances that have a MASTER; no advertisements are expected for the other instances
+ */
+async function waitForAdverts(run: Run, host: HostRun, withMaster: readonly string[]): Promise<boolean> {
+  const deadline = Date.now() + ADVERT_TIMEOUT_MS;
+  for (;;) {
+    const waiting = getRunningInstances(host).find(
+      ({ name, state, master }) => withMaster.includes(name) && state === 'BACKUP' && master === null,
+    );
+    if (waiting === undefined) return true;
+    const why = `no advertisements from the MASTER of ${waiting.name} since the update`;
+    if (Date.now() > deadline || run.signal?.aborted) {
+      return failHost(
+        run,
+        host,
+        createHostFailure(host.target.wanted.host, `${why}; this director is still forced to stay BACKUP.`, [
+          'check the firewalls and the VRRP interface on both directors, then apply again',
+        ]),
+      );
+    }
+    reportActivity(run, host, why);
+    await pause(POLL_MS);
+    if (!(await refreshAgent(run, host))) return false;
+  }
+}

@@ -1,0 +1,124 @@
+/**
+ * Collects the data that `lvsctl doctor` needs for a diagnosis. The hosts are queried over the open SSH connections.
+ * The controller itself resolves the DNS names and connects to the VIP and port of each service.
+ */
+import { resolve4, resolve6 } from 'node:dns/promises';
+import { connect as dial } from 'node:net';
+import { type Address, formatEndpoint } from '../../../model/address.ts';
+import type { Config } from '../../../model/config/config.ts';
+import { type AgentEvent, agentEvent } from '../../../model/status/event.ts';
+import { diagnosticsFact } from '../../host/facts/diagnostics.ts';
+import { listOperationDiffs } from '../../host/operations/host-changes.ts';
+import { createAgentClient, createDialer } from '../../transport/agent-client/client.ts';
+import type { ClusterSnapshot } from '../plan/cluster-snapshot.ts';
+import { buildHostContext, type HostPlan, planHosts } from '../plan/plan.ts';
+import type { HostSnapshot } from '../read-hosts.ts';
+import type { ClusterEvidence, HostEvidence, ListenerProbe } from './diagnostic-data.ts';
+
+const TIMEOUT_MS = 20_000;
+/**
+ * The maximum age of the agent events that the diagnosis uses. These events reveal problems that the agent has already
+ * corrected.
+ */
+const RECENT_MS = 600_000;
+
+export async function collectEvidence(config: Config, view: ClusterSnapshot): Promise<ClusterEvidence> {
+  const { hostSnapshots, shared } = view;
+  const plans = new Map(planHosts(hostSnapshots, shared).map((plan) => [plan.host, plan]));
+  const [hosts, names, answers] = await Promise.all([
+    Promise.all(
+      hostSnapshots.flatMap((snapshot) => {
+        const plan = plans.get(snapshot.target.wanted.host);
+        return plan === undefined ? [] : [collectHostEvidence(snapshot, plan, view)];
+      }),
+    ),
+    resolveDnsNames(config),
+    probeListeners(config),
+  ]);
+  return { config, hosts, names, answers };
+}
+
+type ReachableSnapshot = Extract<HostSnapshot, { readonly facts: unknown }>;
+
+async function collectHostEvidence(
+  snapshot: HostSnapshot,
+  plan: HostPlan,
+  { shared }: ClusterSnapshot,
+): Promise<HostEvidence> {
+  const { wanted } = snapshot.target;
+  const base = { host: wanted.host, wanted, plan };
+  if (!('facts' in snapshot)) return { ...base, read: null };
+  const { facts, connection } = snapshot;
+  const own = facts.network.addresses.map(({ address }) => address);
+  const vips = (wanted.director?.vips ?? []).map(({ address }) => address).filter((vip) => !own.includes(vip));
+  const steps = [{ name: diagnosticsFact.name, text: diagnosticsFact.script({ vips }) }];
+  const [output, events] = await Promise.all([
+    connection.runScript(steps, { timeoutMs: TIMEOUT_MS }).then(
+      (result) => result.steps[0]?.stdout ?? '',
+      () => '',
+    ),
+    facts.agent?.state ? fetchRecentEvents(snapshot) : [],
+  ]);
+  const differences = plan.unmanaged ? [] : listOperationDiffs(wanted, facts, buildHostContext(facts, shared));
+  return { ...base, read: { facts, vitals: diagnosticsFact.parse(output), differences, events } };
+}
+
+async function fetchRecentEvents({ target, connection }: ReachableSnapshot): Promise<AgentEvent[]> {
+  const client = createAgentClient(target.wanted.host, createDialer(connection));
+  const events: AgentEvent[] = [];
+  try {
+    for await (const line of client.stream('/v1/events', { signal: AbortSignal.timeout(TIMEOUT_MS) })) {
+      const event = agentEvent.safeParse(line);
+      if (event.success) events.push(event.data);
+    }
+  } catch {
+    // The event stream failed or ended. Continue with the events received so far.
+  }
+  const newest = events.at(-1)?.at ?? 0;
+  return events.filter(({ at }) => at >= Math.max(newest, Date.now()) - RECENT_MS);
+}
+
+async function resolveDnsNames({ dns }: Config): Promise<ClusterEvidence['names']> {
+  const found = Object.keys(dns).map(async (name) => {
+    const lookups = await Promise.allSettled([resolve4(name), resolve6(name)]);
+    const addresses = lookups.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+    const reason = lookups.flatMap((result) =>
+      result.status === 'rejected' ? [(result.reason as Error).message] : [],
+    )[0];
+    return [name, addresses.length > 0 ? addresses : (reason ?? 'no address records')] as const;
+  });
+  return Object.fromEntries(await Promise.all(found));
+}
+
+/**
+ * Opens a test connection to the VIP and port of each TCP service. No request is sent, because the application protocol
+ * is unknown.
+ */
+async function probeListeners({ services }: Config): Promise<ListenerProbe[]> {
+  const listeners = services.flatMap(({ name, listen }) =>
+    listen
+      .filter(({ protocol, port }) => protocol === 'tcp' && port > 0)
+      .map((listener) => ({ service: name, ...listener })),
+  );
+  return Promise.all(
+    listeners.slice(0, MAX_PROBED_LISTENERS).map(async ({ service, address, port }) => ({
+      service,
+      listener: formatEndpoint(address, port),
+      error: await tryConnect(address, port),
+    })),
+  );
+}
+
+const MAX_PROBED_LISTENERS = 50;
+
+function tryConnect(host: Address, port: number): Promise<string | null> {
+  return new Promise((resolve) => {
+    const socket = dial({ host, port, timeout: 2_000 });
+    const end = (error: string | null) => (): void => {
+      socket.destroy();
+      resolve(error);
+    };
+    socket.on('connect', end(null)).on('timeout', end('timed out after 2 s'));
+    socket.on('error', (error) => end(error.message)());
+  });
+}

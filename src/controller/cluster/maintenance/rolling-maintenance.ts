@@ -1,0 +1,273 @@
+/**
+ * Runs rolling maintenance. For each batch of hosts, lvsctl drains the hosts on every director and runs the maintenance
+ * work (a command or a playbook). lvsctl then waits until every director sees the hosts as healthy, and undrains the
+ * hosts.
+ *
+ * No new batch starts once more than `maxFail` hosts have failed, for any reason. A host whose work failed stays
+ * drained. A host whose work never started is undrained.
+ */
+import type { Config } from '../../../model/config/config.ts';
+import { type BatchSize, getBatchSize } from '../batch-size.ts';
+import { findMaintenanceDrains } from '../drain/maintenance-drains.ts';
+import { createHostFailure, type HostFailure, toHostFailure } from '../host-failure.ts';
+import type { PollClock } from '../poll-clock.ts';
+import { chooseNextBatch, listDrainTargets, type MaintainedHost, sortForMaintenance } from './batches.ts';
+import { type DirectorConnections, fetchAllStates } from './director-connections.ts';
+import { drainForMaintenance, undrainAfterMaintenance } from './drain-realservers.ts';
+import type { MaintenanceWork, WorkResult } from './maintenance-task.ts';
+import { evacuateDirector, findDirectorProblem } from './move-master-roles.ts';
+import { findHealthProblem } from './realserver-health.ts';
+
+export interface MaintenanceOptions {
+  readonly config: Config;
+  readonly hosts: readonly MaintainedHost[];
+  readonly connections: DirectorConnections;
+  readonly work: MaintenanceWork;
+  readonly owner: string;
+  readonly serial: readonly BatchSize[];
+  readonly maxFail: number;
+  /**
+   * The timeout for each of the three waits: for draining, for the maintenance work, and for health checks. If null,
+   * the defaults are the services' `drain.timeout` for draining, 30 minutes for the work, and 5 minutes for health
+   * checks.
+   */
+  readonly timeoutMs: number | null;
+  readonly reporter: MaintenanceReporter;
+  /** Returns true once no new work may start. */
+  readonly stopping: () => boolean;
+  /** Aborts all waiting. */
+  readonly signal: AbortSignal;
+  readonly time: PollClock;
+}
+
+/** Receives the progress of a maintenance run and the output of its hosts, line by line. */
+export interface MaintenanceReporter {
+  doing(host: string, what: string): void;
+  done(host: string, what: string, finish: 'good' | 'changed' | 'bad' | 'attention'): void;
+  line(text: string): void;
+  onOutput(host: string, line: string): void;
+}
+
+export interface HostMaintenanceResult {
+  readonly host: string;
+  /**
+   * The result of the maintenance on this host. `left` means that lvsctl stopped waiting, and the command may still be
+   * running.
+   */
+  readonly outcome: 'done' | 'failed' | 'unhealthy' | 'left';
+  readonly failure: HostFailure | null;
+  readonly seconds: number;
+}
+
+/** The reason why maintenance stopped early. */
+export interface StopReason {
+  readonly kind: 'policy' | 'interrupted' | HostFailure['kind'];
+  readonly why: string;
+  readonly hints: readonly string[];
+}
+
+export interface MaintenanceResult {
+  readonly hosts: readonly HostMaintenanceResult[];
+  /** Hosts on which no work was started. */
+  readonly notBegun: readonly string[];
+  readonly stop: StopReason | null;
+}
+
+const DEFAULT_WORK_TIMEOUT_MS = 1_800_000;
+const DEFAULT_HEALTH_TIMEOUT_MS = 300_000;
+/**
+ * How long to wait until the next batch can be drained without breaking a service's quorum. The previous batch needs
+ * this time to pass its checks and get its weights back.
+ */
+const QUORUM_TIMEOUT_MS = 30_000;
+const POLL_MS = 1_000;
+
+/**
+ * Runs the maintenance on all selected hosts, one batch after another. Failures of hosts and directors are returned,
+ * not thrown.
+ */
+export async function maintain(run: MaintenanceOptions): Promise<MaintenanceResult> {
+  const done = await findAlreadyFinished(run);
+  let waiting = excludeFinished(run.hosts, done);
+  let stop: StopReason | null = null;
+  for (let index = 0; waiting.length > 0 && stop === null; index++) {
+    const size = getBatchSize(run.serial, index, run.hosts.length);
+    const batch = await runBatch(run, waiting, size).catch((error: unknown): BatchResult => {
+      const { kind, message, hints } = toHostFailure('', error);
+      return { hosts: [], stop: { kind, why: message, hints } };
+    });
+    done.push(...batch.hosts);
+    waiting = excludeFinished(waiting, batch.hosts);
+    stop = batch.stop ?? (waiting.length > 0 ? checkFailureLimit(run, done) : null);
+  }
+  if (stop === null && done.every(({ outcome }) => outcome === 'done'))
+    await run.work.forget(done.map(({ host }) => host));
+  return { hosts: done, notBegun: waiting.map(({ name }) => name), stop };
+}
+
+function excludeFinished(hosts: readonly MaintainedHost[], done: readonly HostMaintenanceResult[]): MaintainedHost[] {
+  return hosts.filter(({ name }) => !done.some(({ host }) => host === name));
+}
+
+/** Finds the hosts on which an interrupted earlier run has already completed the maintenance and removed the drain. */
+async function findAlreadyFinished({
+  hosts,
+  work,
+  connections,
+  time,
+  reporter,
+}: MaintenanceOptions): Promise<HostMaintenanceResult[]> {
+  const finished = await work.finished(hosts.map(({ name }) => name));
+  if (finished.size === 0) return [];
+  const stillDrained = new Set(
+    findMaintenanceDrains(await fetchAllStates(connections, time)).map(({ realserver }) => realserver),
+  );
+  const done = hosts.filter(({ name }) => finished.has(name) && !stillDrained.has(name));
+  for (const { name } of done) reporter.done(name, 'already finished by an earlier, interrupted run', 'good');
+  return done.map(({ name }) => ({ host: name, outcome: 'done', failure: null, seconds: 0 }));
+}
+
+interface BatchResult {
+  readonly hosts: readonly HostMaintenanceResult[];
+  readonly stop: StopReason | null;
+}
+
+function checkFailureLimit(
+  { maxFail, stopping }: MaintenanceOptions,
+  done: readonly HostMaintenanceResult[],
+): StopReason | null {
+  if (stopping()) return { kind: 'interrupted', why: 'interrupted', hints: [] };
+  const failed = done.filter(({ outcome }) => outcome !== 'done').length;
+  if (failed <= maxFail) return null;
+  return {
+    kind: 'policy',
+    why: `${failed} ${failed === 1 ? 'host' : 'hosts'} failed, which exceeds --max-fail ${maxFail}`,
+    hints: [],
+  };
+}
+
+async function runBatch(
+  run: MaintenanceOptions,
+  waiting: readonly MaintainedHost[],
+  size: number,
+): Promise<BatchResult> {
+  const { hosts, objections } = await waitForNextBatch(run, waiting, size);
+  if (run.stopping()) return { hosts: [], stop: { kind: 'interrupted', why: 'interrupted', hints: [] } };
+  if (hosts.length === 0)
+    return { hosts: [], stop: createPolicyStop(`no host can be taken out of service: ${objections.join('; ')}`) };
+  const startMs = run.time.now();
+  const stop = await takeOutOfService(run, hosts);
+  if (stop !== null) {
+    await undrainAfterMaintenance(run.connections, run.time, listDrainTargets(hosts));
+    return { hosts: [], stop };
+  }
+  const results = await run.work.perform(
+    hosts.map(({ name }) => name),
+    {
+      timeoutMs: run.timeoutMs ?? DEFAULT_WORK_TIMEOUT_MS,
+      signal: run.signal,
+      time: run.time,
+      doing: run.reporter.doing,
+      onOutput: run.reporter.onOutput,
+    },
+  );
+  const after = await Promise.all(hosts.map((host) => returnToService(run, host, results.get(host.name))));
+  const seconds = Math.round((run.time.now() - startMs) / 1000);
+  return { hosts: after.map((maintained) => ({ ...maintained, seconds })), stop: null };
+}
+
+function createPolicyStop(why: string, hints: readonly string[] = []): StopReason {
+  return { kind: 'policy', why, hints };
+}
+
+/**
+ * Chooses the next batch of hosts. If no host can be taken out of service yet, retries for a while, because a host that
+ * has just returned to service may not have its weight back yet.
+ */
+async function waitForNextBatch(run: MaintenanceOptions, waiting: readonly MaintainedHost[], size: number) {
+  const deadline = run.time.now() + QUORUM_TIMEOUT_MS;
+  for (;;) {
+    const states = await fetchAllStates(run.connections, run.time);
+    const next = chooseNextBatch(run.config, states, sortForMaintenance(waiting, states), size);
+    if (next.hosts.length > 0 || run.stopping() || run.time.now() > deadline) return next;
+    run.reporter.doing(waiting[0]?.name ?? '', `waiting: ${next.objections.join('; ')}`);
+    await run.time.pause(POLL_MS);
+  }
+}
+
+/**
+ * Drains the hosts and moves their MASTER roles to other directors. Returns null once the hosts carry no traffic,
+ * otherwise the reason why the maintenance must stop.
+ */
+async function takeOutOfService(run: MaintenanceOptions, hosts: readonly MaintainedHost[]): Promise<StopReason | null> {
+  const { config, connections, owner, timeoutMs, reporter, stopping, time } = run;
+  const context = { config, connections, doing: reporter.doing, stopping, time };
+  const drainProblem = await drainForMaintenance(
+    { ...context, owner, timeoutMs, what: run.work.what },
+    listDrainTargets(hosts),
+  );
+  if (stopping()) return { kind: 'interrupted', why: drainProblem ?? 'interrupted', hints: [] };
+  if (drainProblem !== null) return createPolicyStop(drainProblem, ['use --timeout to wait longer']);
+  for (const { name } of hosts.filter(({ isDirector }) => isDirector)) {
+    const blocker = await evacuateDirector({ ...context, director: name });
+    if (blocker !== null) return createPolicyStop(blocker.why, blocker.hints);
+  }
+  return stopping() ? { kind: 'interrupted', why: 'interrupted', hints: [] } : null;
+}
+
+async function returnToService(
+  run: MaintenanceOptions,
+  host: MaintainedHost,
+  workResult: WorkResult | undefined,
+): Promise<HostMaintenanceResult> {
+  const { name } = host;
+  const result = (outcome: HostMaintenanceResult['outcome'], failure: HostFailure | null): HostMaintenanceResult => {
+    const summary = failure === null ? 'done' : failure.message.replace(`${name}: `, '');
+    run.reporter.done(name, summary, outcome === 'done' ? 'changed' : 'bad');
+    return { host: name, outcome, failure, seconds: 0 };
+  };
+  if (workResult === undefined || workResult.outcome === 'left')
+    return result('left', {
+      ...createHostFailure(
+        name,
+        workResult?.note ?? 'it is not known whether the maintenance command or playbook succeeded',
+      ),
+      kind: 'interrupted',
+    });
+  if (workResult.outcome === 'failed') return result('failed', workResult.failure);
+  if (workResult.note !== null) run.reporter.doing(name, workResult.note);
+  try {
+    const why = await waitUntilHealthy(run, host);
+    if (why !== null) return result('unhealthy', createHostFailure(name, `not healthy after maintenance: ${why}`));
+    for (const note of await undrainAfterMaintenance(run.connections, run.time, listDrainTargets([host])))
+      run.reporter.line(note);
+    return result('done', null);
+  } catch (error) {
+    return result('failed', toHostFailure(name, error));
+  }
+}
+
+/**
+ * Waits until the host is healthy after its maintenance.
+ * @returns null once every director sees the host as healthy, or the remaining problem after a timeout or abort
+ */
+async function waitUntilHealthy(run: MaintenanceOptions, host: MaintainedHost): Promise<string | null> {
+  const { config, connections, time } = run;
+  const deadline = time.now() + (run.timeoutMs ?? DEFAULT_HEALTH_TIMEOUT_MS);
+  const backAt = new Map<string, number>();
+  for (;;) {
+    const views = await connections.views();
+    const problems = views.map((view) => {
+      const { director, state, silence } = view;
+      if (state === null) return `${director} is not responding: ${silence}`;
+      backAt.set(director, backAt.get(director) ?? state.at);
+      return host.drainTarget && findHealthProblem(config, state, host.drainTarget, backAt.get(director) ?? state.at);
+    });
+    const directorProblem = host.isDirector ? findDirectorProblem(config, views, host.name) : null;
+    const why = directorProblem ?? problems.find((candidate) => candidate !== null) ?? null;
+    if (why === null) return null;
+    if (time.now() > deadline || run.signal.aborted) return why;
+    run.reporter.doing(host.name, `waiting until healthy: ${why}`);
+    await time.pause(POLL_MS);
+  }
+}

@@ -1,0 +1,11 @@
+/** The progress events of a run. They are shown to the operator and stored in the run history. */
+import type { Change } from '../host/operations/host-operation-interface.ts';
+
+export type RunEvent =
+  /** A new stage starts. */
+  | { readonly type: 'stage'; readonly name: string }
+  | { readonly type: 'doing'; readonly host: string; readonly what: string }
+  /** One command in the script that is running on the host has finished. */
+  | { readonly type: 'step'; readonly host: string; readonly what: string; readonly step: string }
+  | { readonly type: 'changed'; readonly host: string; readonly what: string; readonly changes: readonly Change[] }
+  | { readonly type: 'failed'; readonly host: string; readonly message: string; readonly hints: readonly string[] };

@@ -1,0 +1,134 @@
+/**
+ * The list of all commands with their one-line summaries. A command's module is loaded only when the command runs, so
+ * that `--help` does not load the YAML parser, SSH or the terminal UI.
+ */
+import type { Command } from 'commander';
+
+export interface CatalogueEntry {
+  readonly name: string;
+  readonly summary: string;
+  readonly load: () => Promise<Command>;
+}
+
+export const CATALOGUE: readonly CatalogueEntry[] = [
+  {
+    name: 'init',
+    summary: 'create an example topology and inventory',
+    load: async () => (await import('./init/command.ts')).initCommand(),
+  },
+  {
+    name: 'validate',
+    summary: 'check a topology and report every error with its position',
+    load: async () => (await import('./validate.ts')).validateCommand(),
+  },
+  {
+    name: 'schema',
+    summary: 'print the JSON Schema of the topology or of a JSON output',
+    load: async () => (await import('./schema.ts')).schemaCommand(),
+  },
+  {
+    name: 'explain',
+    summary: 'describe a topology key and its default',
+    load: async () => (await import('./explain.ts')).explainCommand(),
+  },
+  {
+    name: 'import',
+    summary: 'convert keepalived.conf to a topology',
+    load: async () => (await import('./import.ts')).importCommand(),
+  },
+  {
+    name: 'export',
+    summary: 'export a topology for keepalived, ipvsadm, DNS or Ansible',
+    load: async () => (await import('./export.ts')).exportCommand(),
+  },
+  {
+    name: 'plan',
+    summary: 'show what `lvsctl apply` would change on each host',
+    load: async () => (await import('./plan/command.ts')).planCommand(),
+  },
+  {
+    name: 'apply',
+    summary: 'apply the topology to the hosts',
+    load: async () => (await import('./apply/command.ts')).applyCommand(),
+  },
+  {
+    name: 'destroy',
+    summary: 'remove everything that `lvsctl apply` installed',
+    load: async () => (await import('./destroy.ts')).destroyCommand(),
+  },
+  {
+    name: 'lock',
+    summary: 'show or release the cluster lock',
+    load: async () => (await import('./lock.ts')).lockCommand(),
+  },
+  {
+    name: 'migrate',
+    summary: 'replace keepalived with lvs-agent on one director, or switch back',
+    load: async () => (await import('./migrate/command.ts')).migrateCommand(),
+  },
+  {
+    name: 'status',
+    summary: 'show the VRRP states and IPVS tables of all directors',
+    load: async () => (await import('./status/command.ts')).statusCommand(),
+  },
+  {
+    name: 'doctor',
+    summary: 'diagnose the cluster and suggest fixes',
+    load: async () => (await import('./doctor.ts')).doctorCommand(),
+  },
+  {
+    name: 'events',
+    summary: 'show the events of all directors in time order',
+    load: async () => (await import('./events.ts')).eventsCommand(),
+  },
+  {
+    name: 'metrics',
+    summary: "print the directors' metrics in Prometheus format",
+    load: async () => (await import('./metrics.ts')).metricsCommand(),
+  },
+  {
+    name: 'top',
+    summary: 'monitor and control the cluster in a live full-screen view',
+    load: async () => (await import('./top/command.ts')).topCommand(),
+  },
+  {
+    name: 'failover',
+    summary: 'move the MASTER role to another director',
+    load: async () => (await import('./failover/command.ts')).failoverCommand(),
+  },
+  {
+    name: 'drain',
+    summary: 'stop sending new connections to realservers',
+    load: async () => (await import('./drain/drain-command.ts')).drainCommand(),
+  },
+  {
+    name: 'undrain',
+    summary: 'return drained realservers to service',
+    load: async () => (await import('./drain/undrain-command.ts')).undrainCommand(),
+  },
+  {
+    name: 'maintain',
+    summary: 'rolling maintenance: drain hosts, run a command, return them to service',
+    load: async () => (await import('./maintain/command.ts')).maintainCommand(),
+  },
+  {
+    name: 'play',
+    summary: 'run an Ansible-style playbook (no Python needed on the hosts)',
+    load: async () => (await import('./play/command.ts')).playCommand(),
+  },
+  {
+    name: 'digest',
+    summary: "print a web page's MD5 and SHA-256 for use in a health check",
+    load: async () => (await import('./http-digest.ts')).digestCommand(),
+  },
+  {
+    name: 'completion',
+    summary: 'print a shell completion script for bash, zsh or fish',
+    load: async () => (await import('./completion/command.ts')).completionCommand(CATALOGUE),
+  },
+  {
+    name: 'lab',
+    summary: 'run a test cluster of local virtual machines and inject faults',
+    load: async () => (await import('./lab/command.ts')).labCommand(),
+  },
+];

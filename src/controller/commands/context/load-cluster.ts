@@ -1,0 +1,150 @@
+/**
+ * Loads the cluster's configuration, hosts and connection settings according to the command-line options, and reads the
+ * current state of each host.
+ */
+
+import { createHash } from 'node:crypto';
+import type { Config } from '../../../model/config/config.ts';
+import {
+  buildClusterSnapshot,
+  type ClusterSnapshot,
+  findKeepalivedDirectors,
+} from '../../cluster/plan/cluster-snapshot.ts';
+import { closeHostConnections, type HostSnapshot, readHosts, type Target } from '../../cluster/read-hosts.ts';
+import { buildRelease, ReleaseMissingError } from '../../cluster/release/build-agent-release.ts';
+import { findLastFailedHosts } from '../../cluster/run-history.ts';
+import { buildDesiredHosts } from '../../host/desired/compute-desired-state.ts';
+import type { ReleaseHashes } from '../../host/operations/agent-release.ts';
+import type { Host } from '../../inventory/host.ts';
+import { indexHostsByGroup, matchHosts } from '../../inventory/host-pattern.ts';
+import { EXIT } from '../../output/exit-code.ts';
+import { Failure } from '../../output/expected-error.ts';
+import { createOutput } from '../../output/output.ts';
+import { canPrompt, promptSecret } from '../../output/prompt.ts';
+import type { Connect, HostConnection } from '../../transport/ssh/connection.ts';
+import { createConnectionResolver, loadClusterHosts } from './host-connections.ts';
+import { readForService } from './load-single-service.ts';
+import { readTopology, type TopologyOptions } from './load-topology.ts';
+import { resolveSecrets } from './resolve-secrets.ts';
+
+export interface ClusterOptions extends TopologyOptions {
+  readonly inventory?: string | undefined;
+  readonly limit?: string | undefined;
+}
+
+export interface LoadedCluster {
+  readonly config: Config;
+  /** The hosts selected by --limit. */
+  readonly targets: readonly Target[];
+  /** The directors excluded by --limit. */
+  readonly excludedDirectors: readonly HostConnection[];
+  /** Whether --limit selects the host. */
+  readonly isSelected: (host: string) => boolean;
+  readonly connect: Connect;
+}
+
+export interface RefreshableSnapshot extends ClusterSnapshot {
+  /** Rebuilds the cluster snapshot after the state of the same hosts has been read again. */
+  readonly rebuild: (readings: readonly HostSnapshot[]) => ClusterSnapshot;
+}
+
+/**
+ * Loads the topology, its secrets and the inventory. Does not connect to any host.
+ * @param ignoresLimit - include all hosts in `targets`, ignoring --limit
+ * @throws Failure (bad input) if the topology, inventory, secrets or --limit are invalid
+ */
+export async function openCluster(options: ClusterOptions, { ignoresLimit = false } = {}): Promise<LoadedCluster> {
+  const config = await resolveSecrets(await readTopology(options));
+  const hosts = await loadClusterHosts(config, options);
+  const isSelected = await parseLimit(config.cluster, hosts, options.limit);
+  const connectionTo = createConnectionResolver(config);
+  const connections = new Map(hosts.map((host) => [host.name, connectionTo(host)] as const));
+  const { createConnect } = await import('../../transport/ssh/connect.ts');
+  const wanted = buildDesiredHosts(config).filter(({ host }) => ignoresLimit || isSelected(host));
+  const targets = wanted.flatMap((desired) => {
+    const connection = connections.get(desired.host);
+    return connection === undefined ? [] : [{ wanted: desired, connection }];
+  });
+  const excludedDirectors = config.directors.flatMap(({ name }) =>
+    ignoresLimit || isSelected(name) ? [] : (connections.get(name) ?? []),
+  );
+  const isInteractive = canPrompt(createOutput(options));
+  const connect = createConnect(
+    isInteractive ? { askPassphrase: (file) => promptSecret(`Passphrase for ${file}: `) } : {},
+  );
+  return { config, targets, excludedDirectors, isSelected, connect };
+}
+
+export interface ReadClusterOptions {
+  /** The name of the only service to change. All other services keep their running configuration. */
+  readonly service?: string | undefined;
+  /**
+   * The current time in Unix seconds, or the time at which a saved plan was made. It becomes the configuration's
+   * generation (version number) if a director cannot report the generation that it runs.
+   */
+  readonly nowSeconds?: number | undefined;
+}
+
+/** Reads the current state of all hosts in parallel, and returns a snapshot of the cluster. */
+export async function readCluster(
+  { config, targets, connect }: LoadedCluster,
+  options: ReadClusterOptions = {},
+): Promise<RefreshableSnapshot> {
+  // Hash the agent releases while the state of the hosts is being read.
+  const hashing = Promise.all([hashRelease('x64'), hashRelease('arm64')]);
+  const localRelease = hashing.then(([x64, arm64]) => (process.arch === 'arm64' ? arm64 : x64));
+  const release = localRelease.then((built) => ('hash' in built ? built.hash : null));
+  release.catch(() => undefined);
+  const readings = await readHosts(targets, { connect, release });
+  try {
+    const [x64, arm64] = await hashing;
+    const nowSeconds = options.nowSeconds ?? Math.floor(Date.now() / 1000);
+    const environment = { digest: sha256Hex, releases: { x64, arm64 }, nowSeconds };
+    if (options.service !== undefined) return await readForService(config, options.service, readings, environment);
+    const rebuild = (readings: readonly HostSnapshot[]) =>
+      buildClusterSnapshot(config, findKeepalivedDirectors(config, readings), readings, environment);
+    return { ...rebuild(readings), rebuild };
+  } catch (error) {
+    await closeHostConnections(readings);
+    throw error;
+  }
+}
+
+export function sha256Hex(text: string): string {
+  return createHash('sha256').update(text).digest('hex');
+}
+
+async function hashRelease(architecture: 'x64' | 'arm64'): Promise<ReleaseHashes | { problem: string }> {
+  try {
+    const { hash, node, vrrpParts } = await buildRelease(architecture);
+    return { hash, node, vrrpParts };
+  } catch (error) {
+    if (error instanceof ReleaseMissingError) return { problem: error.message };
+    throw error;
+  }
+}
+
+/**
+ * Returns a predicate for the hosts that --limit selects.
+ * @throws Failure (bad input) if a name is unknown or no host matches
+ */
+async function parseLimit(
+  cluster: string,
+  hosts: readonly Host[],
+  limit: string | undefined,
+): Promise<(name: string) => boolean> {
+  if (limit === undefined) return () => true;
+  const failed = limit.includes('@failed') ? await findLastFailedHosts(cluster) : [];
+  if (failed === null)
+    throw new Failure(EXIT.badInput, `--limit @failed: this machine has no record of an earlier run on ${cluster}`);
+  const found = matchHosts(limit, indexHostsByGroup(hosts), new Map([['failed', failed]]));
+  if ('hosts' in found && found.hosts.length > 0) return (name) => found.hosts.includes(name);
+  if ('hosts' in found) throw new Failure(EXIT.badInput, `--limit ${limit} matches no host`);
+  const problems = found.problems.map(
+    ({ message, suggestion }) => `${message}${suggestion === null ? '' : `; did you mean ${suggestion}?`}`,
+  );
+  const knownNames = [...new Set(hosts.flatMap(({ name, groups }) => [name, ...groups]))];
+  throw new Failure(EXIT.badInput, `--limit: ${problems.join('; ')}`, [
+    `known hosts and groups: ${knownNames.join(', ')}`,
+  ]);
+}

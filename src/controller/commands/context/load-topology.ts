@@ -1,0 +1,76 @@
+/** Loads the topology file, so that all commands use the same search path, messages and exit code. */
+
+import { readFile } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import { dirname, resolve } from 'node:path';
+import type { Config } from '../../../model/config/config.ts';
+import { type LoadedTopology, loadTopology } from '../../../model/config/load-topology.ts';
+import { formatProblem, type Problem } from '../../../model/config/validation-problem.ts';
+import { escapeControlChars } from '../../output/escape-control-characters.ts';
+import { EXIT } from '../../output/exit-code.ts';
+import { Failure } from '../../output/expected-error.ts';
+import { createOutput, type GlobalOptions, type Output } from '../../output/output.ts';
+
+export interface TopologyOptions extends GlobalOptions {
+  /**
+   * The path of the topology file, from the positional argument or -t. Defaults to $LVSCTL_TOPOLOGY, or to
+   * ./topology.yaml if that variable is not set.
+   */
+  readonly topology?: string | undefined;
+}
+
+export function getTopologyPath(options: TopologyOptions, environment: NodeJS.ProcessEnv = process.env): string {
+  return options.topology ?? environment['LVSCTL_TOPOLOGY'] ?? 'topology.yaml';
+}
+
+/**
+ * Reads and validates the topology file. Validation errors are not thrown, but returned as `problems`.
+ * @throws Failure (bad input) if the file cannot be read
+ */
+export async function loadTopologyFile(
+  options: TopologyOptions,
+): Promise<{ readonly file: string } & (LoadedTopology | { readonly problems: readonly Problem[] })> {
+  const file = getTopologyPath(options);
+  const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
+    const hint =
+      options.topology === undefined
+        ? 'specify a topology with -t FILE or $LVSCTL_TOPOLOGY, or create one with `lvsctl init`'
+        : 'check the path, or create a topology with `lvsctl init`';
+    throw new Failure(EXIT.badInput, `cannot read the topology ${file}: ${describeFileError(error)}`, [hint], {
+      cause: error,
+    });
+  });
+  return { file, ...loadTopology(text, file, dirname(resolve(file))) };
+}
+
+export function describeFileError(error: NodeJS.ErrnoException): string {
+  if (error.code === 'ENOENT') return 'no such file or directory';
+  if (error.code === 'EISDIR') return 'it is a directory';
+  if (error.code === 'EACCES') return 'permission denied';
+  return error.code ?? error.message;
+}
+
+/**
+ * Loads and validates the topology. Prints problems and warnings on stderr.
+ * @throws Failure (bad input) if the topology is invalid or uses keys that this version does not support
+ */
+export async function readTopology(options: TopologyOptions): Promise<Config> {
+  const output = createOutput(options);
+  const loaded = await loadTopologyFile(options);
+  if ('problems' in loaded) throw reportInvalidFile(loaded.file, loaded.problems, output);
+  if (output.verbosity >= 0) printProblems(loaded.warnings, output);
+  const { inventory } = loaded.config;
+  return { ...loaded.config, inventory: inventory?.replace(/^~(?=\/|$)/, homedir()) ?? null };
+}
+
+/** Prints problems on stderr, one per line, in the `file:line:column` format of compilers. */
+export function printProblems(problems: readonly Problem[], output: Output): void {
+  for (const problem of problems) output.messages.write(`${escapeControlChars(formatProblem(problem))}\n`);
+}
+
+/** Prints the problems and returns a Failure that gives the number of errors. */
+export function reportInvalidFile(file: string, problems: readonly Problem[], output: Output): Failure {
+  printProblems(problems, output);
+  const errors = problems.filter(({ severity }) => severity === 'error').length;
+  return new Failure(EXIT.badInput, `${file} has ${errors} error${errors === 1 ? '' : 's'}`);
+}

@@ -1,0 +1,79 @@
+/** Reads basic host information: CPU architecture, kernel, distribution, C library and systemd. */
+import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
+
+export interface SystemFacts {
+  /**
+   * The CPU architecture, or null if it is unsupported. An architecture is reported only if it matches the kernel and
+   * its dynamic loader is installed.
+   */
+  readonly architecture: 'x64' | 'arm64' | null;
+  /**
+   * The machine type, as printed by `uname -m`. It is null before Linux 6.1, where reading it would need an extra
+   * process.
+   */
+  readonly machine: string | null;
+  /** The kernel release, as printed by `uname -r`. */
+  readonly kernel: string;
+  /** ID and ID_LIKE from os-release(5), such as `['ubuntu', 'debian']`. Empty if unknown. */
+  readonly distribution: readonly string[];
+  readonly systemd: boolean;
+  /** The glibc version, such as `2.36`. null if it was not queried or the C library is not glibc. */
+  readonly glibc: string | null;
+  readonly libstdcxx: boolean;
+  /** Whether the system user `lvs-script` exists. The agent runs check and notify scripts as this user. */
+  readonly scriptUser: boolean;
+}
+
+export interface SystemQuery {
+  /**
+   * The hash of the agent release that the host should run. If that release is already installed, the script does not
+   * read the glibc version, which saves starting a process.
+   */
+  readonly release: string | null;
+}
+
+export const systemFact: Fact<SystemQuery, Omit<SystemFacts, 'scriptUser'>> = {
+  name: 'system',
+  script: ({ release }) => `read -r v </proc/sys/kernel/osrelease && printf 'kernel %s\\n' "$v"
+[ ! -r /proc/sys/kernel/arch ] || { read -r v </proc/sys/kernel/arch && printf 'machine %s\\n' "$v"; }
+[ ! -r /etc/os-release ] || while IFS='=' read -r k v; do case $k in ID | ID_LIKE) echo "os $v" ;; esac; done </etc/os-release
+[ ! -e /lib64/ld-linux-x86-64.so.2 ] || echo arch x64
+[ ! -e /lib/ld-linux-aarch64.so.1 ] || echo arch arm64
+[ ! -d /run/systemd/system ] || echo systemd
+for f in /usr/lib/*/libstdc++.so.6 /usr/lib64/libstdc++.so.6 /usr/lib/libstdc++.so.6; do [ ! -e "$f" ] || echo libstdcxx; done
+${release === null ? ':' : `[ -d '/opt/lvs-agent/releases/${release}' ] || getconf GNU_LIBC_VERSION 2>/dev/null || :`}`,
+  parse(printed) {
+    const lines = splitNonEmptyLines(printed);
+    const findValue = (word: string) => lines.find((line) => line.startsWith(`${word} `))?.slice(word.length + 1);
+    const machine = findValue('machine') ?? null;
+    return {
+      architecture: detectArchitecture(machine, lines),
+      machine,
+      kernel: findValue('kernel') ?? '',
+      distribution: parseDistribution(lines),
+      systemd: lines.includes('systemd'),
+      glibc: findValue('glibc') ?? null,
+      libstdcxx: lines.includes('libstdcxx'),
+    };
+  },
+};
+
+/** Returns the values of ID and then ID_LIKE from os-release, regardless of their order and quoting in the file. */
+function parseDistribution(lines: readonly string[]): string[] {
+  const values = lines.filter((line) => line.startsWith('os ')).map((line) => line.slice(3).replace(/["']/g, ''));
+  const words = values
+    .toSorted((a, b) => a.split(' ').length - b.split(' ').length)
+    .flatMap((value) => value.split(' '));
+  return [...new Set(words.filter((word) => word !== ''))];
+}
+
+const MACHINES = { x64: 'x86_64', arm64: 'aarch64' };
+
+/**
+ * Returns the architecture whose dynamic loader is installed. The architecture must also match the kernel's machine
+ * type if that is known, because an emulator or cross compiler may have installed a loader for another architecture.
+ */
+function detectArchitecture(machine: string | null, lines: readonly string[]): SystemFacts['architecture'] {
+  const loaders = (['x64', 'arm64'] as const).filter((name) => lines.includes(`arch ${name}`));
+  return loaders.find((name) => machine === null || MACHINES[name] === machine) ?? null;
+}

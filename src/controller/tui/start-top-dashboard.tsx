@@ -1,0 +1,85 @@
+/** Runs the full-screen UI of `lvsctl top`. The terminal is always restored, regardless of how the UI ends. */
+
+import { render, type useApp } from 'ink';
+import { EXIT } from '../output/exit-code.ts';
+import { App } from './components/app.tsx';
+import type { ClusterOperation } from './state/confirmation-dialogs.ts';
+import type { Effect } from './state/key-bindings.ts';
+import type { Store } from './state/store.ts';
+
+export interface RunTopOptions {
+  readonly store: Store;
+  readonly isAscii: boolean;
+  readonly isScreenReader: boolean;
+  readonly refresh: () => void;
+  /**
+   * Performs an operation on the cluster, such as a drain. The promise resolves to a one-line message about the result.
+   */
+  readonly executeOperation: (operation: ClusterOperation) => Promise<string>;
+}
+
+const TICK_MS = 100;
+
+/**
+ * Runs the full-screen UI until the operator quits.
+ * @returns the exit code
+ */
+export async function runTop({
+  store,
+  isAscii,
+  isScreenReader,
+  refresh,
+  executeOperation,
+}: RunTopOptions): Promise<number> {
+  let code: number = EXIT.success;
+  const runEffect = (effect: Effect, app: ReturnType<typeof useApp>): void => {
+    if (effect.type === 'interrupt') code = EXIT.interrupted;
+    if (effect.type === 'quit' || effect.type === 'interrupt') app.exit();
+    else if (effect.type === 'suspend') void app.suspendTerminal(stopUntilForeground);
+    else if (effect.type === 'refresh') refresh();
+    else void executeOperation(effect.operation).then((note) => store.dispatch({ type: 'show-note', note }));
+  };
+  const instance = render(<App store={store} isAscii={isAscii} runEffect={runEffect} />, {
+    exitOnCtrlC: false,
+    patchConsole: false,
+    interactive: true,
+    alternateScreen: !isScreenReader,
+    isScreenReaderEnabled: isScreenReader,
+  });
+  const end = (signal: NodeJS.Signals): void => {
+    code = signal === 'SIGINT' ? EXIT.interrupted : EXIT.success;
+    instance.unmount();
+  };
+  const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+  for (const signal of signals) process.on(signal, end);
+  // End the UI after a write error, because such an error means that the terminal was closed.
+  const onTerminalClosed = (): void => instance.unmount();
+  process.stdout.once('error', onTerminalClosed);
+  // Save an uncaught exception and rethrow it after the terminal is restored. The exception is then reported in one
+  // line, like any other error.
+  let uncaughtError: unknown;
+  const onUncaughtException = (error: unknown): void => {
+    uncaughtError ??= error;
+    instance.unmount();
+  };
+  process.on('uncaughtException', onUncaughtException);
+  const ticking = setInterval(() => store.tick(), TICK_MS);
+  try {
+    await instance.waitUntilExit();
+    if (uncaughtError !== undefined) throw uncaughtError;
+    return code;
+  } finally {
+    clearInterval(ticking);
+    store.end();
+    process.stdout.off('error', onTerminalClosed);
+    // If an uncaught exception occurred, keep the exception handler installed, because the same code may throw again
+    // before the process exits.
+    if (uncaughtError === undefined) process.off('uncaughtException', onUncaughtException);
+    for (const signal of signals) process.off(signal, end);
+  }
+}
+
+/** Handles Ctrl-Z: suspends the process until `fg`. */
+function stopUntilForeground(): void {
+  process.kill(process.pid, 'SIGSTOP');
+}
