@@ -79,9 +79,14 @@ it('upgrades a cluster of release 0.1.0 under load, and keeps its roles and its 
   expect((await lvsctl(lab(), ['plan', topologyFile])).exitCode).toBe(0);
 });
 
-it('maintains a realserver under load and returns it to service', async () => {
-  const args = ['maintain', 'web2', '--run', 'systemctl restart nginx && touch /run/maintained'];
-  await withoutFailedRequests(() => runJson(args, 'maintain.json'));
+it('keeps a realserver drained after a failed maintenance, and returns it to service after a good one', async () => {
+  await withoutFailedRequests(async () => {
+    const { drained } = await runJson(['maintain', 'web2', '--run', 'exit 3'], 'maintain.json', [2]);
+    expect(drained).toMatchObject([{ realserver: 'web2' }]);
+    const command = 'systemctl restart nginx && touch /run/maintained';
+    const { exitCode, stderr } = await lvsctl(lab(), ['maintain', 'web2', '--run', command, '-t', topologyFile]);
+    expect(exitCode, stderr).toBe(0);
+  });
   expect(await sh(lab(), 'web2', 'ls /run/maintained')).toContain('/run/maintained');
   await eventually(
     () => sendRequests(lab(), DR_URL, 6, REQUEST_TIMEOUT_MS),
