@@ -17,7 +17,10 @@ export async function writeLabState(paths: LabPaths, record: LabState): Promise<
   await rename(`${paths.upFile}.new`, paths.upFile);
 }
 
-/** Reads the lab's state file, up.json. Returns undefined if the lab is not running or is still starting. */
+/**
+ * Reads the lab's state file, up.json. Returns undefined if the file is missing or invalid, for example while the lab
+ * is still starting. Does not check whether the lab is still running.
+ */
 export async function readLabState(paths: LabPaths): Promise<LabState | undefined> {
   try {
     const { profile, image } = JSON.parse(await readFile(paths.upFile, 'utf8'));

@@ -16,8 +16,8 @@ const MAX_GROUPS = 200;
 export const CONNECTION_TABLE = '/proc/net/ip_vs_conn';
 
 /**
- * Reads the kernel's connection table from `path` and summarises it by client. The report is empty if the file does not
- * exist, which means that IPVS is not loaded.
+ * Reads the kernel's connection table from `path` and summarises it by client. The report is empty if the file cannot
+ * be opened, for example because IPVS is not loaded.
  */
 export async function reportConnections(
   path: string,

@@ -43,8 +43,8 @@ const AGENT_TIMEOUT_MS = 30_000;
 
 /**
  * Runs one `lvs-agent ctl` command.
- * @returns the exit code: 0 for success, 1 if the agent rejects the request or does not respond, 64 for wrong usage
- * (EX_USAGE in sysexits.h)
+ * @returns the exit code: 0 for success; 1 if the agent rejects the request or does not respond, or if the awaited
+ * drain or failover does not succeed; 64 for wrong usage (EX_USAGE in sysexits.h)
  */
 export async function runCtl(socketPath: string, argv: readonly string[], write = writeOutput): Promise<number> {
   const ctlRequest = parseCtlArguments(argv);

@@ -44,7 +44,10 @@ export interface StateInputs {
   /** The sysctls that the agent has changed temporarily and will restore. */
   readonly lent: NonNullable<AgentState['lent']>;
   readonly vrrp: { readonly alive: boolean; readonly report: Report | undefined };
-  /** Returns the error message of a VRRP tracker that is down, or null if there is no error. */
+  /**
+   * Returns why a tracked script last failed, or why a tracked file cannot be checked. Returns null if there is no
+   * problem.
+   */
   readonly getTrackerProblem: (kind: TrackerKind, name: string) => string | null;
   readonly alarms: readonly string[];
   readonly metadata: Pick<AgentState, 'at' | 'release' | 'version' | 'startedAt'> & {

@@ -23,8 +23,8 @@ export class ConfigStore {
   }
 
   /**
-   * Loads config.json. Falls back to last-good.json if config.json is unusable. `stored` is null if there is no
-   * configuration.
+   * Loads config.json. Falls back to last-good.json if config.json exists but is unreadable or invalid. `stored` is
+   * null if there is no usable configuration.
    */
   load(): { readonly stored: StoredConfig | null; readonly error: string | null } {
     const [current, error] = this.#read(this.path);

@@ -105,8 +105,8 @@ export class VrrpClient {
 
   /**
    * Sends a configuration to the VRRP process.
-   * @returns why the configuration was rejected, or null if it was accepted. The result is also null if the process
-   * does not reply, because the process reads config.json when it starts.
+   * @returns why the configuration was rejected, or null if it was accepted. The result is also null if the process is
+   * not connected or does not reply, because the process reads config.json when it starts.
    */
   configure(config: Config): Promise<string | null> {
     this.#resolveConfigure?.(null);

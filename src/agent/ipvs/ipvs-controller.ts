@@ -185,7 +185,7 @@ export class IpvsController {
     await this.#reconcileAll('the VRRP role has changed');
   }
 
-  /** Names of the `only_when_master` services that are inactive because another director is MASTER. */
+  /** Names of the `only_when_master` services that are inactive because this director is not their MASTER. */
   get standbyServices(): readonly string[] {
     return this.#masterOnly.standbyServices;
   }

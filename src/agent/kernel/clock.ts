@@ -6,7 +6,7 @@ export interface Clock {
    * KernelAddress.refreshedAtMs}.
    */
   now(): number;
-  /** Returns the wall-clock time in epoch ms. This clock is never used to measure intervals. */
+  /** Returns the wall-clock time in epoch ms. This clock can jump, so timers use {@link now} instead. */
   wall(): number;
   /**
    * Calls `fn` once when {@link now} reaches `atMs`, at most 1 ms early (the resolution of libuv's timers). If `atMs`

@@ -10,8 +10,8 @@ export interface IpvsInfo {
 }
 
 /**
- * Access to the kernel's IPVS table. A failed read rejects with IpvsNotLoadedError if the ip_vs module is missing, and
- * with KernelError in all other cases.
+ * Access to the kernel's IPVS table. A failed request rejects with IpvsNotLoadedError if the ip_vs module is missing,
+ * and with KernelError for other kernel errors. A reply that cannot be decoded rejects with MalformedError.
  */
 export interface Ipvs {
   info(): Promise<IpvsInfo>;

@@ -5,7 +5,10 @@
 import { spawn } from 'node:child_process';
 
 export interface ProgramResult {
-  /** The exit code: null if the program was killed (timeout), 127 if it was not found. */
+  /**
+   * The exit code. It is null if a signal killed the program, for example on timeout, and 127 if the program could not
+   * be started.
+   */
   readonly status: number | null;
   readonly stdout: string;
   readonly stderr: string;

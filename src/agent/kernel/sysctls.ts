@@ -8,7 +8,7 @@ import { KernelError } from './kernel-error.ts';
 
 export interface Sysctls {
   /**
-   * Returns the value of a sysctl. Returns undefined if the sysctl does not exist, for example because its module is
+   * Returns the value of a sysctl. Returns undefined if the sysctl cannot be read, for example because its module is
    * not loaded.
    */
   read(name: string): string | undefined;

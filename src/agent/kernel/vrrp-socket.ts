@@ -38,7 +38,8 @@ export interface VrrpHandlers {
 export interface VrrpSocket {
   /**
    * Sends a VRRP message.
-   * @returns the error (ENETDOWN, or ENODEV while the interface is missing), or undefined if the packet was sent
+   * @returns the error (for example ENETDOWN, or ENODEV while the interface is missing), or undefined if the packet was
+   * sent
    */
   send(payload: Uint8Array, destination: Address): KernelError | undefined;
   close(): void;

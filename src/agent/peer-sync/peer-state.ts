@@ -26,7 +26,7 @@ export interface LocalState {
   readonly masters: readonly string[];
   /**
    * The first VIP of each VRRP instance that has a degraded service on this director. A service is degraded if it lacks
-   * quorum, or if fewer than half of its undrained realservers are up.
+   * quorum, is in fail-open, or has fewer than half of its undrained realservers up.
    */
   readonly degradedVips: readonly string[];
 }

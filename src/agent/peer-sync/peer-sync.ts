@@ -1,8 +1,9 @@
 /**
  * Synchronises state between the agents of a cluster. Every second, and on every change, each agent sends its
- * configuration generation and its overrides to all peers. A director that learns of a newer configuration is kept in
- * BACKUP until it has that configuration. A starting director waits briefly for a peer's message. peer-state.ts has the
- * rules for accepting messages.
+ * configuration generation and a hash of its overrides to all peers. The overrides themselves go to peers whose hash
+ * differs. A director that learns of a newer configuration avoids becoming MASTER until it has that configuration
+ * (outdated-config-hold.ts). A starting director waits briefly for a peer's message. peer-state.ts has the rules for
+ * accepting messages.
  */
 
 import type { Address } from '../../model/address.ts';
@@ -57,7 +58,7 @@ export interface PeerSyncOptions {
   readonly masters: () => readonly string[];
   /**
    * Returns the first VIP of each VRRP instance that has a degraded service on this director. A service is degraded if
-   * it lacks quorum, or if fewer than half of its undrained realservers are up.
+   * it lacks quorum, is in fail-open, or has fewer than half of its undrained realservers up.
    */
   readonly degradedVips: () => readonly string[];
   /**

@@ -51,8 +51,8 @@ export interface PeerSyncMessage {
   readonly masters: readonly string[];
   /**
    * The first VIP of each virtual router that has a degraded service on the sender. A service is degraded if it lacks
-   * quorum, or if fewer than half of its undrained realservers are up. null if the sender's release does not report
-   * this.
+   * quorum, is in fail-open, or has fewer than half of its undrained realservers up. null if the sender's release does
+   * not report this.
    */
   readonly degradedVips: readonly string[] | null;
   readonly entries: readonly PeerOverrideEntry[];

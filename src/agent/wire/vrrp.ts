@@ -171,8 +171,8 @@ function readAddresses(bytes: Uint8Array, family: Family, count: number): Addres
 }
 
 /**
- * Returns the form of the packet's checksum (with or without the pseudo-header), or undefined if the checksum is wrong
- * in both forms.
+ * Returns the form of the packet's checksum (with or without the pseudo-header), or undefined if the checksum is wrong.
+ * Both forms are accepted only for version 3 over IPv4.
  */
 function findChecksumForm(
   bytes: Uint8Array,

@@ -24,8 +24,8 @@ export interface LiveOptions {
 }
 
 /**
- * The time to wait for data from an agent, in addition to the update interval. An agent that sends nothing for longer
- * is considered unreachable.
+ * The time to wait for data from an agent, in addition to the update interval and {@link CONNECT_TIMEOUT_MS}. The state
+ * stream is aborted if the agent sends no state for the sum of these three times.
  */
 const STREAM_TIMEOUT_MS = 5_000;
 const CONNECT_TIMEOUT_MS = 8_000;

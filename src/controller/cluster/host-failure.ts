@@ -43,8 +43,8 @@ export class FatalHostError extends Error {
 }
 
 /**
- * Converts an error to a HostFailure. For an SSH transport error, the exit code determines the kind of failure. Any
- * other error gets the kind `failed`.
+ * Converts an error to a HostFailure. The exit code in the error's `code` property determines the kind of failure: 4 is
+ * `unreachable`, 7 is `refused` and 130 is `interrupted`. Any other error gets the kind `failed`.
  */
 export function toHostFailure(host: string, error: unknown): HostFailure {
   const { code, hints } = error as { readonly code?: unknown; readonly hints?: unknown };

@@ -5,7 +5,7 @@ export type RunEvent =
   /** A new stage starts. */
   | { readonly type: 'stage'; readonly name: string }
   | { readonly type: 'doing'; readonly host: string; readonly what: string }
-  /** One command in the script that is running on the host has finished. */
+  /** One step of the script that is running on the host has succeeded. A step can consist of several commands. */
   | { readonly type: 'step'; readonly host: string; readonly what: string; readonly step: string }
   | { readonly type: 'changed'; readonly host: string; readonly what: string; readonly changes: readonly Change[] }
   | { readonly type: 'failed'; readonly host: string; readonly message: string; readonly hints: readonly string[] };

@@ -45,7 +45,8 @@ export interface KeyInput {
 let promptQueue: Promise<unknown> = Promise.resolve();
 
 /**
- * Prompts for a secret without echoing it. Concurrent prompts are queued. Returns null for an empty line or Ctrl-D.
+ * Prompts for a secret without echoing it. Concurrent prompts are queued. Enter or Ctrl-D ends the input. Returns null
+ * if the input is empty.
  * @throws AbortError on Ctrl-C
  */
 export function promptSecret(

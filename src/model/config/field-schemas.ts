@@ -6,7 +6,6 @@
 import * as z from 'zod/mini';
 import { type Address, parseAddress } from '../address.ts';
 import { findMismatch } from './schema-mismatch.ts';
-// biome-ignore format: a list of words
 
 /** The type of the values that a schema accepts, read-only at every level. */
 export type Infer<Schema extends z.ZodMiniType> = DeepReadonly<z.output<Schema>>;

@@ -12,8 +12,8 @@ import type { Config } from './config.ts';
 export const PEER_SYNC_PORT = 8112;
 
 /**
- * How long a starting agent keeps its director from becoming MASTER while it waits for the agents on the other
- * directors. Their messages tell it whether its configuration is out of date. The wait happens only at start-up.
+ * The longest time that a starting agent keeps its director from becoming MASTER while it waits for the agents on the
+ * other directors. Their messages tell it whether its configuration is out of date. The wait happens only at start-up.
  */
 export const WAIT_FOR_PEERS_MS = 2_000;
 

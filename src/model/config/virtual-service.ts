@@ -56,7 +56,10 @@ const destinationSchema = z.object({
    */
   port: z.nullable(portSchema),
   weight: weightSchema,
-  /** The upper and lower connection thresholds of the realserver. 0 means no limit. */
+  /**
+   * The upper and lower connection thresholds of the realserver. An upper threshold of 0 means no limit. A lower
+   * threshold of 0 means the kernel's default, three quarters of the upper threshold.
+   */
   upperThreshold: integer(0, 0xffff_ffff),
   lowerThreshold: integer(0, 0xffff_ffff),
   /**

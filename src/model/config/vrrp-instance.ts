@@ -79,8 +79,8 @@ const garpSchema = z.object({
 export type GarpConfig = Infer<typeof garpSchema>;
 
 /**
- * The schema of the commands that run when the VRRP state changes. The commands are not restricted in any way. They run
- * with the permissions of the account named in `user`.
+ * The schema of the commands that run when the VRRP state changes. The schema allows any program. The commands run with
+ * the permissions of the account named in `user`.
  */
 const notifySchema = z.object({
   master: z.nullable(argvSchema),

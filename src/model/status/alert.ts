@@ -28,8 +28,8 @@ export const alert = z.object({
   /** The cause of the state change, in one sentence. */
   cause: z.string(),
   /**
-   * Whether the alert is late, because the agent process that sends alerts (the supervisor) was not running when the
-   * state changed.
+   * Whether the alert is late. This happens if the agent process that sends alerts (the supervisor) was not running, or
+   * not connected to the VRRP process, when the state changed.
    */
   late: z.boolean(),
   /** A one-sentence summary of the alert. */

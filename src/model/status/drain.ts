@@ -62,8 +62,8 @@ interface View {
 }
 
 /**
- * Builds the rows of the drain table, starting with the header row. Each row describes one drain and lists the
- * directors on which it is set.
+ * Builds the rows of the drain table, starting with the header row. Each row describes one drain or weight override,
+ * and lists the directors on which it is set.
  */
 export function buildDrainRows(views: readonly View[]): string[][] {
   const states = views.flatMap(({ state }) => (state === null ? [] : [state]));
@@ -88,7 +88,10 @@ export function formatUtcTime(ms: number): string {
 
 const STALE_DRAIN_MS = 86_400_000;
 
-/** Returns an alarm for a drain that is older than a day and has no end time, since it may have been forgotten. */
+/**
+ * Returns an alarm for a drain or weight override that is older than a day and has no end time, since it may have been
+ * forgotten.
+ */
 export function formatStaleDrainAlarm(
   { realserver, service, since, until, owner, reason }: OverrideState,
   at: number,

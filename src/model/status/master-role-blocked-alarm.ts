@@ -3,7 +3,7 @@ import type { HoldState } from './agent-state.ts';
 
 /**
  * The `owner` value of a hold (a temporary block on becoming MASTER) that an agent places on its own director. The
- * agent does this when its configuration is out of date.
+ * agent does this when its configuration is out of date, or when another director has better health check results.
  */
 export const AGENT_HOLD_OWNER = 'lvs-agent';
 

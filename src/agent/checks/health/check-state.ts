@@ -57,7 +57,10 @@ export interface CheckState {
   readonly falls: number;
   /** The weight set by the last successful probe (`sets_weight`), or null to use the configured weight. */
   readonly weight: number | null;
-  /** The certificate expiry seen by the last successful probe, in epoch ms. Absent if there was no certificate. */
+  /**
+   * The certificate expiry from the last successful probe that saw a certificate, in epoch ms. Absent if no such probe
+   * has run.
+   */
   readonly certificateUntil?: number;
 }
 
@@ -89,7 +92,7 @@ export function createCheckState(
 /**
  * Returns the check state after a probe that ran from `startedMs` to `endedMs`.
  * @param useDamping - whether a flapping check needs more than `rise` successes to come up. The caller passes false
- * when the service has no healthier realserver.
+ * when a service that uses the check has lost its quorum.
  */
 export function updateCheckState(
   state: CheckState,

@@ -28,7 +28,10 @@ export interface FailOpenRules {
 export interface FailOpenState {
   /** The realservers that were up at the last update. */
   readonly up: ReadonlySet<string>;
-  /** When each down realserver went from up to down. Realservers that were never up are not listed. */
+  /**
+   * When each down realserver went from up to down. Realservers that were never up, or that failed before the last
+   * fail-open ended, are not listed.
+   */
   readonly failedAtMs: ReadonlyMap<string, number>;
   /** The state of the active fail-open, or null while fail-open is inactive. */
   readonly open: ActiveFailOpen | null;

@@ -1,8 +1,8 @@
 /**
  * Flap damping. Each time a realserver fails soon after it came up, it needs twice as many consecutive successes to
  * come up again. The count of such failures resets when the realserver has been up for five minutes. Damping never
- * makes a realserver wait longer than five minutes. The prober skips damping when the service has no healthier
- * realserver left. Does no I/O.
+ * makes a realserver wait longer than five minutes. The prober skips damping when a service that uses the check has
+ * lost its quorum. Does no I/O.
  */
 import type { CheckTiming } from '../../../model/config/health-check.ts';
 

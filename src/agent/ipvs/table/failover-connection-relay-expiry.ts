@@ -10,13 +10,16 @@ export interface RelayProgress {
    * Whether this director has been MASTER at any time since it started to forward connections to the previous MASTER.
    */
   readonly wasMaster: boolean;
-  /** When the last connection that was forwarded to the previous MASTER ended, or null while such connections exist. */
+  /**
+   * Since when no connections have been forwarded to the previous MASTER. It is null while such connections exist, and
+   * before the first count.
+   */
   readonly quietSince: number | null;
 }
 
 export interface RelayObservation {
   readonly wall: number;
-  /** Whether this director is MASTER, or undefined if the VRRP process has not reported the role. */
+  /** Whether this director is MASTER, or undefined if the VRRP process is not responding. */
   readonly isMaster: boolean | undefined;
   readonly connections: number;
   /**

@@ -1,7 +1,7 @@
 /**
  * Runs the `notify` commands. The commands for one subject (instance, sync group, service quorum or realserver) run one
- * at a time, in the order of the state changes, and once per change. The last notified state is stored on disk. A new
- * agent process therefore runs the commands for exactly the changes that happened while no agent was running.
+ * at a time, in the order of the state changes, and once per change. The last notified state is stored on disk. If the
+ * state changed while no agent was running, the next agent process therefore runs the commands for the current state.
  */
 import type { Clock } from '../../kernel/clock.ts';
 import type { Journal } from '../../runtime/journal.ts';
@@ -74,9 +74,10 @@ export class Notifier {
   }
 
   /**
-   * Stops the notifier. If the agent stops permanently, the `stop` command runs for every instance, sync group, quorum
-   * or realserver that has not been reported as stopped yet. If the agent restarts, running commands are allowed to
-   * finish, and the next agent process handles the queued changes.
+   * Stops the notifier. If the agent stops permanently, the `stop` commands run for the instances and sync groups, and
+   * for the quorums with `on_stop: down`, unless they were already reported as stopped. If the agent restarts, running
+   * commands get a few seconds to finish and the queued changes are dropped. The next agent process then notifies the
+   * current state.
    */
   async stop(isPermanent: boolean, at: number): Promise<void> {
     const { clock } = this.#options;
@@ -129,8 +130,8 @@ export class Notifier {
   }
 
   /**
-   * Returns the state whose commands are running. If none are running, returns the last state whose commands all
-   * finished.
+   * Returns the state whose commands are running. If none are running, returns the last notified state. Returns
+   * undefined if no state has been notified, or if the commands for the last one did not all finish.
    */
   #getLastState({ key, running }: SubjectQueue): NotifiedState | undefined {
     if (running !== null) return running.to;

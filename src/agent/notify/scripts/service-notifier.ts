@@ -60,7 +60,10 @@ export class ServiceNotifier {
     this.#notifier.configure(origin, subjects);
   }
 
-  /** Returns the last notified quorum state, or `unknown` if the service has no quorum commands. */
+  /**
+   * Returns the last notified quorum state. Returns `unknown` if the service has no quorum commands, nothing has been
+   * notified yet, or the last notified state is STOP.
+   */
   getNotifiedQuorum(service: string): Quorum {
     const state = this.#lastNotified.get(toSubjectKey({ type: 'QUORUM', name: service }))?.state;
     return state === 'UP' ? 'up' : state === 'DOWN' ? 'down' : 'unknown';

@@ -1,6 +1,6 @@
 /**
- * Manages the raw VRRP sockets. Instances with the same interface and transport share one socket. An instance that
- * sends from a virtual MAC has an additional send-only socket.
+ * Manages the raw VRRP sockets. Instances with the same interface, source address, transport and multicast group share
+ * one socket. An instance that sends from a virtual MAC has an additional send-only socket.
  */
 
 import type { Address } from '../../../model/address.ts';

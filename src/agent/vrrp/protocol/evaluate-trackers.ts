@@ -116,8 +116,8 @@ function getTrackerStatus(
 
 /**
  * Decides whether an instance may become MASTER yet (an extension to the RFC). Its link must have been up long enough
- * for the spanning tree protocol to enable the switch port. The first health check and tracker results must have
- * arrived.
+ * for the spanning tree protocol to enable the switch port. The instance also waits for the first health check and
+ * tracker results, but only for a limited time after the process starts.
  *
  * The instance waits for all script and file trackers, whatever their weight. Without their results, its priority could
  * be too high. It would then preempt the MASTER, only to lose the role again.

@@ -17,7 +17,7 @@ import { aheadMs, incrementSequence, isAfter, sequenceAt } from './hmac-sequence
 const IDLE_RESET_MS = 60_000;
 /**
  * If the clock for advertisement timestamps is ahead of the wall clock by more than this, it is set back at once. A
- * smaller lead is corrected by slowing the clock down.
+ * smaller lead is corrected by slowing the clock down. This limit applies only if lvsctl manages all peers.
  */
 export const MAX_SLEW_MS = 86_400_000;
 

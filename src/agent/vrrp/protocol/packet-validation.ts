@@ -1,6 +1,7 @@
 /**
  * Validates received packets as in RFC 9568 section 7.1 and RFC 3768 section 7.1, in the order of keepalived's
- * vrrp_check_packet. A dropped packet is counted by reason and has no other effect.
+ * vrrp_check_packet. A dropped packet is counted by reason. It affects the VRRP state only if its signature proves that
+ * the sender is alive.
  */
 
 import { type Address, getFamily } from '../../../model/address.ts';

@@ -46,8 +46,8 @@ function mapToNewVirtualMac({ addresses, virtualMac }: InstanceSetup, after: Ins
 }
 
 /**
- * Applies new settings to a running instance. Running timers keep their deadlines. A MASTER uses the new interval from
- * its next advertisement.
+ * Applies new settings to a running instance. The master_down timer keeps its deadline. A MASTER sends its next
+ * advertisement as scheduled, or earlier if the new interval requires that.
  */
 export function reconfigureInstance(instance: Instance, { setup }: EventOf<'setup'>, nowMs: number): Step {
   const next: Instance = {

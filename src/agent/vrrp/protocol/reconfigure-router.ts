@@ -13,7 +13,7 @@ import { getFoundStateInGroup } from './sync-group.ts';
 
 /**
  * Stops, updates and starts instances to match a new configuration. `found`, `silentMs` and `probes` apply to new
- * instances only. See the `config` event in router.ts.
+ * instances only. See the `config` event in router-state.ts.
  */
 export function reconfigureRouter(
   draft: RouterDraft,

@@ -1,8 +1,8 @@
 /**
  * Replay protection for signed advertisements. A packet is accepted only if its sequence number is higher than the
- * sender's last one. The first packet of a sender is checked against the local wall clock. After that, the sender's
- * time is also tracked with the monotonic clock, so that a wall-clock step on either side does not cause a live
- * MASTER's packets to be dropped. Does no I/O.
+ * sender's last one, unless the sender has corrected a clock that was far ahead. The first packet of a sender is
+ * checked against the local wall clock. After that, the sender's time is also tracked with the monotonic clock, so that
+ * a wall-clock step on either side does not cause a live MASTER's packets to be dropped. Does no I/O.
  */
 import { aheadMs, isAfter, sequenceAt } from './hmac-sequence.ts';
 import { type ClockReading, MAX_SLEW_MS } from './hmac-signing-clock.ts';

@@ -42,8 +42,9 @@ export type ToVrrp =
    */
   | { readonly type: 'protections' }
   /**
-   * Tells the VRRP process that IPVS is ready to forward existing connections to the old MASTER, so the takeover can
-   * proceed. This is the reply to the `relay` message.
+   * Tells the VRRP process that the takeover can proceed. IPVS is then normally ready to forward existing connections
+   * to the old MASTER, but the message is also sent if no forwarding was set up. This is the reply to the `relay`
+   * message.
    */
   | { readonly type: 'relay-ready'; readonly instance: string }
   /**

@@ -43,8 +43,8 @@ export interface Eligibility {
   readonly faults: readonly string[];
   readonly waitingFor: string | null;
   /**
-   * The time at which the instance stops waiting and may become MASTER even if no further event arrives. null if there
-   * is no such time.
+   * The next time at which a reason for waiting expires without any further event, or null if there is no such time.
+   * Other reasons may still prevent the instance from becoming MASTER after that time.
    */
   readonly opensAtMs: number | null;
 }

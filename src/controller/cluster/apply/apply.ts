@@ -24,8 +24,8 @@ import { applyDirector, refreshAgent, sortDirectorsForApply } from './update-dir
 import { stageReleases } from './upload-agent-release.ts';
 
 /**
- * How long to wait for the connections of removed realservers to end. After this time, the clean-up of those
- * realservers is left to the next apply.
+ * How long to wait for the connections of removed realservers to end. After this time, the clean-up runs even if
+ * connections remain.
  */
 const REMOVAL_DRAIN_TIMEOUT_MS = 630_000;
 const POLL_MS = 1_000;

@@ -221,7 +221,8 @@ const NO_CONNECTIONS: EstablishedConnections = { connections: new Map(), isWhole
 
 /**
  * Ends the last phase of a hand-over, in which the new MASTER forwards unsynced connections to the old MASTER. Both
- * directors are told to stop. Errors are ignored, because older agents neither support nor need these requests.
+ * directors are told to stop. Errors from the agents are ignored, because older agents neither support nor need these
+ * requests. SSH errors are thrown.
  */
 async function endRelay({ move, directors }: HandOverOptions): Promise<void> {
   for (const instance of move.instances) {

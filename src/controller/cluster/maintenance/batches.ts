@@ -60,8 +60,8 @@ export interface NextBatch {
 }
 
 /**
- * Takes up to `size` hosts from the front of `waiting`, but only as many as can be out of service without breaking any
- * service's quorum. A director is always alone in its batch.
+ * Takes up to `size` hosts from the front of `waiting`, but only as many as can be drained safely. A drain is unsafe if
+ * it breaks a service's quorum or makes the scheduler refuse clients. A director is always alone in its batch.
  */
 export function chooseNextBatch(
   config: Config,

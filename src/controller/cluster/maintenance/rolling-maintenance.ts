@@ -83,8 +83,9 @@ const QUORUM_TIMEOUT_MS = 30_000;
 const POLL_MS = 1_000;
 
 /**
- * Runs the maintenance on all selected hosts, one batch after another. Failures of hosts and directors are returned,
- * not thrown.
+ * Runs the maintenance on all selected hosts, one batch after another. Failures of hosts and directors during a batch
+ * are returned, not thrown.
+ * @throws HostError if a director does not respond while lvsctl checks which hosts an earlier run has finished
  */
 export async function maintain(run: MaintenanceOptions): Promise<MaintenanceResult> {
   const done = await findAlreadyFinished(run);

@@ -85,8 +85,8 @@ function createTimeoutError(host: string, status: CommandStatus | null, timeoutM
 }
 
 /**
- * Returns the status of the maintenance command, or null if the host does not respond. Authentication and host key
- * errors (exit code 7) are thrown, because retrying will not help.
+ * Returns the status of the maintenance command. Returns null if the host does not respond, the status script fails, or
+ * its output is invalid. Authentication and host key errors (exit code 7) are thrown, because retrying will not help.
  */
 async function pollCommand(session: HostSession, position: number): Promise<CommandStatus | null> {
   try {

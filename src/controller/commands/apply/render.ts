@@ -66,8 +66,8 @@ export function formatRemainingHosts(plans: readonly HostPlan[]): string[] {
 
 /**
  * Builds a host's line in the Ansible-style PLAY RECAP. Each kind of setting, such as sysctls or VIPs, counts as one
- * task. `ok` counts the successful tasks, changed or not, plus one for reading the host's state. `skipped` counts the
- * tasks that were not needed.
+ * task. `ok` counts the tasks that ran successfully, plus one for reading the host's state. `skipped` counts the tasks
+ * that were not needed.
  */
 export function buildHostRecap(plan: HostPlan, run: HostRun | undefined): HostRecap {
   const failure = run?.failure ?? plan.failure;

@@ -82,9 +82,9 @@ async function migrate(director: string, options: MigrateOptions): Promise<numbe
   const all = await openCluster({ ...options, limit: undefined });
   const cluster = {
     ...all,
-    targets: all.targets.filter(({ wanted: absolutePattern }) => absolutePattern.director !== null),
+    targets: all.targets.filter(({ wanted }) => wanted.director !== null),
   };
-  const names = cluster.targets.map(({ wanted: absolutePattern }) => absolutePattern.host);
+  const names = cluster.targets.map(({ wanted }) => wanted.host);
   if (!names.includes(director))
     throw new Failure(EXIT.badInput, `the topology has no director ${director}`, [
       `known directors: ${names.join(', ')}`,

@@ -84,7 +84,8 @@ async function plan(options: PlanOptions): Promise<number> {
 }
 
 /**
- * Prints on stderr each host's warnings and the problems that block an apply. Each problem is followed by its hints.
+ * Prints on stderr each host's warnings and the problems that block an apply. If a host could not be read, prints that
+ * error with its hints.
  */
 export function printPlanProblems(plans: readonly HostPlan[], output: Output): void {
   for (const { host, failure, problems, warnings } of plans) {

@@ -65,8 +65,8 @@ export async function savePlan(file: string, planned: PlanToSave, options: Selec
 }
 
 /**
- * Reads a plan that `lvsctl plan -o` saved. Returns null if the file is missing or is not a saved plan.
- * @throws Failure (bad input) if the plan is corrupt
+ * Reads a plan that `lvsctl plan -o` saved. Returns null if the file cannot be read or is not a saved plan.
+ * @throws Failure (bad input) if the plan is corrupt or not valid for this version of lvsctl
  */
 export async function readSavedPlan(file: string | undefined): Promise<SavedPlan | null> {
   const text = file === undefined ? '' : await readFile(file, 'utf8').catch(() => '');

@@ -186,8 +186,8 @@ async function executePlaybook(
 }
 
 /**
- * Returns the function that asks the operator for the values of a playbook's `vars_prompt`. That function fails if
- * there is no terminal.
+ * Returns the function that asks the operator for input, for a playbook's `vars_prompt` and the `pause` module. That
+ * function fails if there is no terminal.
  */
 export function createPromptHandler(output: Output): PlayOptions['promptOperator'] {
   return async (question) => {

@@ -23,8 +23,8 @@ import { findFailedPlayHosts } from './run-history.ts';
 
 export interface PlaybookHosts {
   /**
-   * The cluster configuration from the topology. It is null if no topology was given and the playbook does not need
-   * one.
+   * The cluster configuration from the topology. It is null if only an inventory was given and the playbook does not
+   * need a topology.
    */
   readonly config: Config | null;
   readonly hosts: readonly PlayHost[];

@@ -20,8 +20,8 @@ export function matchPlayHosts(play: Play, { limit, ...known }: PlaybookHosts, v
 }
 
 /**
- * Checks the host names and patterns in a playbook. Throws if a host or group name is unknown, or if no play matches
- * any host.
+ * Checks the hosts and handlers of a playbook. Throws if a host or group name is unknown, if a handler is unknown or
+ * unsupported, or if no play matches any host.
  */
 export function checkHosts(playbook: Playbook, playHosts: PlaybookHosts, vars: Variables, output: Output): void {
   const groups = getPatternGroups(playHosts);

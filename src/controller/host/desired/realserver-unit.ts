@@ -5,7 +5,7 @@ export const REALSERVER_UNIT = 'lvs-realserver.service';
 
 /**
  * Renders the realserver unit. The unit does not wait for network-online.target: a VIP on lo needs no network, and the
- * script retries until it can add its route.
+ * script retries adding its route for up to a minute.
  */
 export function renderRealserverUnit(): string {
   return `[Unit]

@@ -7,7 +7,7 @@ export interface KeepalivedFacts {
   readonly installed: boolean;
   /** Path of the configuration file that keepalived uses, or would use if started. */
   readonly config: string;
-  /** The content of every file in keepalived's configuration folder, by path. */
+  /** The content of every `*.conf` file in /etc/keepalived and its subfolders, by path. */
   readonly files: Readonly<Record<string, string>>;
 }
 

@@ -38,7 +38,10 @@ export interface NetworkFacts {
    * to override the host's default route without removing it.
    */
   readonly halfVias: readonly Address[];
-  /** The result of `ip route get` for each queried IP address. Unreachable addresses are omitted. */
+  /**
+   * The result of `ip route get` for each queried IP address. Unreachable addresses and the host's own addresses are
+   * omitted.
+   */
   readonly ways: Readonly<Record<Address, RouteLookup>>;
   /** The queried interfaces that are up (IFF_UP). */
   readonly up: readonly string[];

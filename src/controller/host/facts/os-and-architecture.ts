@@ -58,7 +58,10 @@ ${release === null ? ':' : `[ -d '/opt/lvs-agent/releases/${release}' ] || getco
   },
 };
 
-/** Returns the values of ID and then ID_LIKE from os-release, regardless of their order and quoting in the file. */
+/**
+ * Returns the values of ID and ID_LIKE from os-release, without quotes or duplicates. ID comes first, unless ID_LIKE is
+ * a single word and precedes ID in the file.
+ */
 function parseDistribution(lines: readonly string[]): string[] {
   const values = lines.filter((line) => line.startsWith('os ')).map((line) => line.slice(3).replace(/["']/g, ''));
   const words = values

@@ -13,7 +13,7 @@ export interface PacketFilter {
    * into a separate table.
    */
   readonly program: string;
-  /** The nft table name, or `filter` for iptables. */
+  /** The family and name of the nft table, such as `inet filter`, or `filter` for iptables. */
   readonly table: string;
   readonly base: string;
   /** Whether the policy of the base chain is drop. */

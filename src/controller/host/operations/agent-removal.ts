@@ -16,8 +16,8 @@ export function buildEmptyDesiredHost({ host, cluster }: DesiredHost): DesiredHo
 const NO_SUCH_UNIT = 5;
 
 /**
- * The command that stops lvs-agent and lvs-vrrp with one `systemctl` call. If only one unit stopped, it would assume a
- * restart. Stopping both signals a permanent shutdown, so a MASTER releases its VIPs.
+ * The command that stops lvs-agent and lvs-vrrp with one `systemctl` call. Both units treat this as a permanent
+ * shutdown and not as a restart, so a MASTER releases its VIPs.
  */
 export const STOP_AGENT: Command = {
   kind: 'run',

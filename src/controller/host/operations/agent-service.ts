@@ -15,8 +15,8 @@ import {
 import { buildDesiredFiles } from './managed-files.ts';
 
 /**
- * The name of the part of the remote script that configures and starts the agent. If the agent was already running, the
- * output of this part is its HTTP response to the new configuration.
+ * The name of the part of the remote script that configures and starts the agent. If a running agent receives a new
+ * configuration without a restart, the output of this part is the agent's HTTP response.
  */
 export const AGENT_STEP = 'agent';
 

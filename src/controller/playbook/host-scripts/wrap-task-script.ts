@@ -16,7 +16,8 @@ export interface TaskStepOptions {
   readonly user: string | null;
   /**
    * Shell code that records on the host which handlers the task notifies, so that they are not lost if the playbook is
-   * interrupted. The code runs when the task reports a change, or before the task if `isEarly` is set.
+   * interrupted. The code runs when the task reports a change, and also before the task if `isEarly` is set. It does
+   * not run in check mode or if `user` is set.
    */
   readonly handlerRecord?: { readonly text: ShellText; readonly isEarly: boolean } | null;
 }

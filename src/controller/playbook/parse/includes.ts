@@ -32,8 +32,8 @@ export function parseInclude(kind: 'include_tasks' | 'import_tasks', raw: Raw, c
     else return parseTaskFile(context, fileName, fileName.value, context.base.settings);
     return [];
   }
-  // Included tasks do not inherit `when`, `vars` and `tags` from the `include_tasks` entry, because these keywords are
-  // evaluated only once, for that entry itself.
+  // Do not copy `when`, `vars` and `tags` from the `include_tasks` entry to the included tasks. `when` and `tags` apply
+  // only to the entry itself. Its `vars` are passed to the included tasks at run time.
   const { when: _when, vars: _vars, tags: _tags, ...inherited } = context.base.settings;
   const includedSettings = {
     ...inherited,

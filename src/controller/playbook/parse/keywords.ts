@@ -1,8 +1,8 @@
 /** The supported playbook keywords, and hints for the Ansible keywords and modules that lvsctl does not support. */
 
 /**
- * The keywords that tasks, blocks, includes and plays all accept. A task inherits these keywords from its enclosing
- * block.
+ * The keywords that tasks, blocks and includes all accept. Plays accept them too, except `when`, `delegate_to` and
+ * `run_once`. A task inherits the settings of its enclosing block.
  */
 export const SHARED_KEYWORDS = [
   'name',

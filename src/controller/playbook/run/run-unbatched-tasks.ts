@@ -47,7 +47,7 @@ export async function runStandaloneTask(
 
 /**
  * Copies the outcome of a `run_once` task from the host that ran it to the other hosts: the `register` variable, the
- * Ansible facts and any failure.
+ * variables from `set_fact` and any failure.
  */
 function shareResult(first: HostState, hosts: readonly HostState[], { register, module, args }: Task): void {
   const names = [...(register === null ? [] : [register]), ...(module.name === 'set_fact' ? args.keys() : [])];

@@ -30,8 +30,8 @@ export interface HostConnection {
   readonly jumps: readonly HostConnection[];
   readonly knownHostsFiles: readonly string[];
   /**
-   * The name that is looked up in the known_hosts files. It is the HostKeyAlias from ssh_config if one is set, and
-   * otherwise the address.
+   * The name that is looked up in the known_hosts files. It is the HostKeyAlias if one is set. Otherwise it is the
+   * address, written as `[address]:port` if the port is not 22.
    */
   readonly hostKeyName: string;
   readonly hostKeyPolicy: HostKeyPolicy;

@@ -6,6 +6,6 @@ import type { ConnectionReport } from '../../../model/status/connection-report.t
 
 export interface ConnectionReports {
   readonly reports: ReadonlyMap<string, ConnectionReport>;
-  /** The error message of each director that did not respond, keyed by director name. */
+  /** The error message of each director for which the request failed, keyed by director name. */
   readonly errors: ReadonlyMap<string, string>;
 }

@@ -53,7 +53,7 @@ export interface TableDefinition<Row> {
 
 /** The sort order and filter of one view. These settings are saved for the next start of `lvsctl top`. */
 export interface ListSettings {
-  /** The title of the column to sort by. With null, the rows stay in the order of the topology. */
+  /** The title of the column to sort by. With null, the rows stay in the default order of the view. */
   readonly sort: string | null;
   readonly isReversed: boolean;
   readonly filter: string;
@@ -150,7 +150,8 @@ function groupRows<Row>({ rows, isChild }: TableDefinition<Row>): Group<Row>[] {
 
 /**
  * Filters a parent row and its children. If the parent matches, all its children are kept. Otherwise only the matching
- * children are kept, together with their parent.
+ * children are kept, together with their parent. With an inverted filter, a parent that matches the pattern is removed
+ * together with all its children.
  */
 function filterGroup<Row>(
   { columns, title, hasTotals }: TableDefinition<Row>,

@@ -24,8 +24,8 @@ export function parseFilter(text: string, titles: readonly string[]): Filter | n
   const isColumn = word !== '' && titles.some((title) => matchesTitle(title, word.toLowerCase()));
   const searchText = isColumn ? value : rest;
   if (searchText === '') return null;
-  // If the search text is a number, do not match it inside a longer number. For example, `weight:0` must not match
-  // weight 100.
+  // In a column filter, do not match a number inside a longer number. For example, `weight:0` must not match weight
+  // 100.
   const source = isColumn && /^\d+$/.test(searchText) ? `(?<!\\d)${searchText}(?!\\d)` : searchText;
   return { isInverted, column: isColumn ? word.toLowerCase() : null, pattern: compilePattern(source) };
 }

@@ -190,7 +190,7 @@ function setRefreshInterval(everyMs: number | undefined): KeyResult[] {
 
 /**
  * Sorts the table by the next or previous column. Moving past the first or last column turns sorting off, so the rows
- * appear in the order of the topology file.
+ * appear in the default order of the view.
  */
 function cycleSortColumn(model: Model, by: 1 | -1): KeyResult[] {
   const titles = [null, ...getListing(model).columns.map(({ title }) => title)];

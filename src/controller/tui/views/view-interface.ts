@@ -17,8 +17,8 @@ export interface ViewContext {
   readonly everyMs: number;
   readonly perspective: Perspective;
   /**
-   * The name of the service or realserver that the operator selected with Enter. The view shows only that object. null
-   * shows all objects.
+   * The name of the service, realserver or VRRP instance that the operator selected with Enter. The view shows only
+   * that object. null shows all objects.
    */
   readonly scope: string | null;
   readonly connections: ConnectionReports | null;

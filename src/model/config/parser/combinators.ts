@@ -21,7 +21,7 @@ export interface ValueParser<out T> {
   readonly json: Json;
   /**
    * The parsers of the values nested in this YAML value. `step` is the part that a nested value adds to the key path:
-   * its key, `*` for any user-defined key, or '' for a list item.
+   * its key, `*` for any user-defined key, or '' for a list item or an alternative form of the same value.
    */
   readonly children: readonly {
     readonly step: string;
@@ -44,7 +44,10 @@ export interface Field<out T> {
   /** The rationale for the default. */
   readonly reason: string | null;
   readonly example: string;
-  /** Returns the default value of this key, or undefined if the default depends on other keys. */
+  /**
+   * Returns the value to use if this key is missing or invalid: the default value, or the placeholder of a required
+   * key. Returns undefined if there is neither.
+   */
   readonly fallback: () => T | undefined;
 }
 

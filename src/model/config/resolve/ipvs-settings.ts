@@ -40,11 +40,11 @@ function selectSyncFamily({ sync, directors }: RawTopology): Family {
 const SYNC_SOCKET_BYTES = 4 * 1024 * 1024;
 
 /**
- * Returns the default IPVS sysctls (Documentation/networking/ipvs-sysctl.rst). Two of them differ from the kernel's
- * defaults, so that a drained realserver (weight 0) gets no new connections:
- * - conn_reuse_mode is 3. With the default of 1, a new DR or TUN connection that reuses a source port can still go to
- * the drained realserver.
- * - expire_quiescent_template is 1. With the default of 0, persistent clients stay on the drained realserver.
+ * Returns the default IPVS sysctls (Documentation/networking/ipvs-sysctl.rst). Two of them ensure that a drained
+ * realserver (weight 0) gets no new connections:
+ * - conn_reuse_mode is 3 if a service uses DR or TUN. With the kernel's default of 1, a new connection that reuses a
+ * source port can still go to the drained realserver.
+ * - expire_quiescent_template is 1. With the kernel's default of 0, persistent clients stay on the drained realserver.
  *
  * The sysctls with value 0 equal the kernel's defaults. They are set in case other software has changed them.
  */

@@ -59,8 +59,8 @@ function checkQuiesceWithPersistence({ config, report }: RuleContext): void {
 
 /**
  * Validates `on_fail.after`, the time that a failed realserver stays in IPVS with weight 0 before it is removed. The
- * setting has no effect with `action: quiesce`, which never removes the realserver. It is also reported if clients
- * would be refused or sent to the failed realserver during that time.
+ * setting has no effect with `action: quiesce`, because it applies only to `action: remove`. It is also reported if
+ * clients would be refused or sent to the failed realserver during that time.
  */
 function checkRemovalDelay({ config, report }: RuleContext): void {
   for (const service of config.services) {

@@ -26,7 +26,7 @@ interface FailoverUnit {
   readonly group: string | null;
   /** The directors, highest priority first. */
   readonly candidates: readonly Candidate[];
-  /** The trackers with a non-zero weight, without duplicates. */
+  /** The trackers with a non-zero weight, without duplicates. Trackers that are always down are left out. */
   readonly trackers: readonly Tracker[];
   readonly preempt: boolean;
 }
@@ -70,9 +70,9 @@ function checkTrackerWeights({ config, report }: RuleContext): void {
   for (const unit of listFailoverUnits(config)) {
     const { candidates, trackers, members } = unit;
     const [preferred] = candidates;
-    // Skip elections that cannot be simulated. The priorities of VRRP peers that lvsctl does not manage, such as
-    // keepalived hosts, are unknown. A sync group whose instances run on different directors is invalid, and another
-    // validation rule reports it.
+    // Skip elections that cannot be simulated. If a director's only VRRP peers are not managed by lvsctl, such as
+    // keepalived hosts, their priorities are unknown. A sync group whose instances run on different directors, or
+    // prefer different ones, is invalid, and another validation rule reports it.
     if (preferred === undefined || members.some(hasOnlyUnmanagedPeers) || !haveSameDirectors(members)) continue;
     if (candidates.length === 1) {
       for (const { label, steps } of trackers) {

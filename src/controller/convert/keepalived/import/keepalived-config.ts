@@ -112,8 +112,8 @@ function createGlobalHandlers(globals: Globals, notes: ImportNotes): KeywordHand
 }
 
 /**
- * Converts `lvs_sync_daemon INTERFACE [[inst] INSTANCE] [id N] …`. Both keepalived and lvsctl use the VRID of the
- * instance as the default sync ID.
+ * Converts `lvs_sync_daemon INTERFACE [[inst] INSTANCE] [id N] …`. INSTANCE is not imported. Without `id`, keepalived
+ * uses the VRID of INSTANCE as the sync ID, and lvsctl uses the VRID of the topology's first VRRP instance.
  */
 function parseSyncDaemon({ words, at }: Statement, notes: ImportNotes): Entry {
   const keys: Readonly<Record<string, 'number' | 'text'>> = {

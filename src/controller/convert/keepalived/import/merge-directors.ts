@@ -78,8 +78,8 @@ export function findHighestPrioritySide({ sides }: VirtualRouter): VirtualRouter
 }
 
 /**
- * Merges the topology entries from several files by key. If the files differ, the value from the first file is used and
- * the difference is reported.
+ * Merges the topology entries from several files by key. `sides` has one list of entries per file. The first list is
+ * used, and each difference from the other lists is reported.
  */
 export function mergeEntries(sides: readonly (readonly Entry[])[], what: string, notes: ImportNotes): Entry[] {
   const [first = [], ...others] = sides;

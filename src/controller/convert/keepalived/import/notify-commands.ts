@@ -32,8 +32,8 @@ export function createNotifyHandlers(notifyState: NotifyState, notes: ImportNote
 }
 
 /**
- * Parses the user name of a notify command. lvsctl runs all commands of one `notify` section as the same user, so only
- * the first user in the file is imported.
+ * Parses the name of the user that runs a notify command or a script. lvsctl runs all commands of one `notify` section
+ * as the same user, so only the first user of that section is imported.
  */
 export function parseUser(statement: Statement, index: number, into: { user: Entry | null }, notes: ImportNotes): void {
   const [name, group] = statement.words.slice(index);

@@ -88,7 +88,7 @@ export function parseRealServer(
 
 /**
  * Parses the `notify_up` or `notify_down` command of a real_server. In lvsctl, all realservers of a service share one
- * such command, so only the first command in the file is imported.
+ * such command, so only the first command in the virtual_server is imported.
  */
 function parseNotifyCommand(
   key: 'up' | 'down',

@@ -30,7 +30,9 @@ const LINE_CONTINUATION = /\\[ \t\r]*$/;
 
 interface OpenBlock {
   readonly statements: Statement[];
-  /** The file and line of the statement that opened the block, or null for the top level. */
+  /**
+   * The file and line of the statement that opened the block. It is null for the top level and for an invalid block.
+   */
   readonly at: Origin | null;
 }
 
