@@ -158,8 +158,8 @@ function buildKernelArgs(paths: LabPaths, machine: Machine, image: string): stri
 interface MachineProcess {
   readonly pid: number;
   /**
-   * True if the process is a program inside the machine, which the machine's kernel traces. False if the process is the
-   * kernel itself.
+   * In User-Mode Linux, the VM's kernel is an ordinary process that controls the VM's programs with ptrace(2). True
+   * for one of those programs, false for the kernel.
    */
   readonly traced: boolean;
   readonly stopped: boolean;

@@ -53,8 +53,8 @@ export function findCheckControlledWeights(service: ServiceConfig, weights: Kern
 }
 
 /**
- * Resumes the slow starts that an agent restart interrupted. This applies to realservers whose weight is set by a
- * health check, because their full weight is unknown until the check has run.
+ * Resumes the slow starts that an agent restart interrupted. Other slow starts resume at start-up. This
+ * function handles realservers whose weight is set by a health check: their full weight is known only after that check.
  * @param adoptedWeights - the kernel weights at start-up. A realserver is deleted from this map when its slow start is
  * resumed.
  */

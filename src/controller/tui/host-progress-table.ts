@@ -1,6 +1,6 @@
 /**
  * Shows the progress of a command such as `lvsctl apply` as a table with one line per host, redrawn in place. The
- * layout matches view 7 of `lvsctl top`. Full error messages, and messages that concern no single host, are printed
+ * layout matches the runs view of `lvsctl top`. Full error messages, and messages that concern no single host, are printed
  * above the table. The table stays on the screen when the command ends.
  */
 

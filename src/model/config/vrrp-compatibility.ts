@@ -74,10 +74,10 @@ export function findVrrpIncompatibilities(before: VrrpParameters, after: VrrpPar
 }
 
 /**
- * Finds changes to the list of directors that would cause rejected advertisements. A changed source address is always
- * reported. With unicast, so is an added or removed director, because unknown senders are rejected. With multicast, an
- * added director is reported only if the HMAC key for signing advertisements changes too, because that director lacks
- * the old key.
+ * Finds changes to the list of directors that would cause rejected advertisements. It reports:
+ * - a changed source address
+ * - with unicast, an added or removed director, because unknown senders are rejected
+ * - with multicast, an added director if the HMAC key changes too, because the new director lacks the old key
  */
 function findRouterChanges(before: VrrpParameters, after: VrrpParameters): string[] {
   const names = [...new Set([...Object.keys(before.speakers), ...Object.keys(after.speakers)])];

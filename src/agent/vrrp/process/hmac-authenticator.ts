@@ -97,8 +97,8 @@ export class HmacAuthenticator {
   }
 
   /**
-   * Applies the progress of each HMAC key change, as stored by the supervisor, to the running instances. The progress
-   * is also remembered for later configurations.
+   * Sets which HMAC keys each running instance signs with and accepts. The supervisor stores this state during a key
+   * change. The state is also remembered for later configurations.
    */
   setKeyRotations(rotations: KeyRotations): void {
     this.#stored = rotations;

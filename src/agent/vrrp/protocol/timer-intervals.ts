@@ -46,5 +46,5 @@ export const FIRST_RESULTS_TIMEOUT_MS = 10_000;
 export const PROBE_COUNT = 3;
 export const PROBE_INTERVAL_MS = 200;
 
-/** The duration of one check that no other host uses the VIPs: all probes, and the wait for replies. */
+/** How long one round of duplicate address detection takes: all probes for the VIPs, and the wait for replies. */
 export const PROBE_ROUND_MS = PROBE_COUNT * PROBE_INTERVAL_MS;

@@ -153,7 +153,7 @@ export interface InboundTraffic {
    * address `from` and the source port `port`, and arrive on one of `interfaces`.
    */
   readonly forwarded?: { readonly from: Address; readonly interfaces: readonly string[] };
-  /** Human-readable reason for the traffic. */
+  /** Why the firewall must let these packets in, as shown to the operator. */
   readonly purpose: string;
 }
 
