@@ -8,8 +8,7 @@ const CHECKS: Readonly<Record<string, readonly string[]>> = {
   types: ['tsc'],
   lint: ['biome', 'check', '--error-on-warnings', '.'],
   'dead code': ['knip'],
-  // By default vitest leaves one CPU idle.
-  'unit tests': ['vitest', 'run', '--config', 'test/vitest.config.ts', '--project', 'unit', '--maxWorkers=100%'],
+  'unit tests': ['vitest', 'run', '--config', 'test/vitest.config.ts', '--project', 'unit'],
 };
 
 const results = await Promise.all(

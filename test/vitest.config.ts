@@ -23,11 +23,13 @@ const projects = {
     testTimeout: isSoak ? 600_000 : 30_000,
     // files share a process, because loading the same modules again took most of the time
     isolate: false,
+    // by default, vitest leaves one processor free
+    maxWorkers: '100%',
     expect: LONG_POLL,
   },
   netns: {
     include: ['test/netns/**/*.test.ts'],
-    globalSetup: ['test/netns/native-setup.ts'],
+    globalSetup: ['test/netns/build-setup.ts'],
     testTimeout: 60_000,
     hookTimeout: 60_000,
     // these files mostly wait for timers, each in its own namespaces, and they measure with kernel timestamps

@@ -11,7 +11,7 @@ import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import { waitUntil } from './vrrp/wait-until.ts';
 
-const AGENT = resolve(import.meta.dirname, '../../src/agent.ts');
+const AGENT = resolve(import.meta.dirname, '../../dist/agent.mjs');
 const VIP = '10.9.0.100';
 let lan: VrrpLan;
 beforeEach(() => {

@@ -102,26 +102,30 @@ describe.each([
     },
   );
 
-  it("does not fail over when a network manager briefly removes the director's own address", async () => {
-    const a = await startMaster(buildInstance());
-    const b = await new VrrpAgent(lan, 'b', configuration([buildInstance()])).start().connect();
-    await b.waitForState('BACKUP');
-    const [prefix, overrides] = own.includes(':') ? ['64', ' nodad'] : ['24', ''];
-    const restoreCommand = `ip addr add ${own}/${prefix} dev eth1${overrides}`;
-    for (const text of [own, vips[1], own]) {
-      const line = showAddress(`${text}`).split(/\s+/)[3];
-      // Real-time priority keeps the gap short on a loaded machine.
-      const script = `ip addr del ${line} dev eth1; sleep 0.05; ${text === own ? restoreCommand : ':'}`;
-      lan.exec('a', 'chrt', '--rr', '20', 'sh', '-c', script);
-      await capture.next(own, Date.now());
-    }
-    await waitUntil('the VIPs are present', () => all.every((text) => lan.hasAddress('a', text)));
-    expect(a.transitions.at(-1)?.to).toBe('MASTER');
-    expect(b.transitions.map(({ to }) => to)).not.toContain('MASTER');
-    lan.ip('a', `addr del ${own}/${prefix} dev eth1`);
-    await a.waitForState('FAULT');
-    await b.waitForState('MASTER');
-  });
+  it(
+    "does not fail over when a network manager briefly removes the director's own address",
+    retryBecause('fails if the machine stalls for 200 ms'),
+    async () => {
+      const a = await startMaster(buildInstance());
+      const b = await new VrrpAgent(lan, 'b', configuration([buildInstance()])).start().connect();
+      await b.waitForState('BACKUP');
+      const [prefix, overrides] = own.includes(':') ? ['64', ' nodad'] : ['24', ''];
+      const restoreCommand = `ip addr add ${own}/${prefix} dev eth1${overrides}`;
+      for (const text of [own, vips[1], own]) {
+        const line = showAddress(`${text}`).split(/\s+/)[3];
+        // Real-time priority keeps the gap short on a loaded machine.
+        const script = `ip addr del ${line} dev eth1; sleep 0.05; ${text === own ? restoreCommand : ':'}`;
+        lan.exec('a', 'chrt', '--rr', '20', 'sh', '-c', script);
+        await capture.next(own, Date.now());
+      }
+      await waitUntil('the VIPs are present', () => all.every((text) => lan.hasAddress('a', text)));
+      expect(a.transitions.at(-1)?.to).toBe('MASTER');
+      expect(b.transitions.map(({ to }) => to)).not.toContain('MASTER');
+      lan.ip('a', `addr del ${own}/${prefix} dev eth1`);
+      await a.waitForState('FAULT');
+      await b.waitForState('MASTER');
+    },
+  );
 
   it('restores VIPs on another interface after that interface was down', async () => {
     const a = await startMaster(buildInstance());

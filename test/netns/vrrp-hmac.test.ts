@@ -25,7 +25,7 @@ const OTHER_KEY = 'c3'.repeat(32);
 const hmac = (hex: string, id: number, mode: 'permissive' | 'enforce' = 'enforce'): Partial<InstanceConfig> => ({
   hmac: { key: { source: 'literal', value: `${id} hex:${hex}` }, mode },
 });
-const AGENT = resolve(import.meta.dirname, '../../src/agent.ts');
+const AGENT = resolve(import.meta.dirname, '../../dist/agent.mjs');
 const FRAMES_PROGRAM = resolve(import.meta.dirname, 'vrrp-frames-program.ts');
 
 let lan: VrrpLan;

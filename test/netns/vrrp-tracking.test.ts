@@ -56,7 +56,7 @@ class Director {
       handover: join(lan.dir, this.host, 'handover'),
     };
     const argv = Object.entries(paths).flatMap(([name, value]) => [`--${name}`, value]);
-    this.#supervisor = lan.spawn(this.host, [process.execPath, join(ROOT, 'src/agent.ts'), ...argv]);
+    this.#supervisor = lan.spawn(this.host, [process.execPath, join(ROOT, 'dist/agent.mjs'), ...argv]);
     this.#supervisor.stdout?.on('data', (text: Buffer) => this.lines.push(text.toString()));
     this.#supervisor.stderr?.on('data', (text: Buffer) => this.lines.push(text.toString()));
     await waitUntil(

@@ -44,7 +44,7 @@ beforeEach(async () => {
 });
 
 function start(...args: string[]) {
-  return execa(process.execPath, [resolve(ROOT, 'src/cli.ts'), ...args, ...files], {
+  return execa(process.execPath, [resolve(ROOT, 'dist/cli.js'), ...args, ...files], {
     cwd: '/',
     reject: false,
     stdin: 'ignore',

@@ -22,7 +22,7 @@ describe('invalid arguments', () => {
     [['drain', 'web1', '--reason', 'x'.repeat(201), '-t', DR], 'error: --reason: expected at most 200 characters'],
     [['drain', '-t', DR], "missing required argument 'rs'"],
   ])('%j exits with 5 without connecting', async (args, error) => {
-    const { exitCode, stdout, stderr } = await execa(process.execPath, [resolve(ROOT, 'src/cli.ts'), ...args], {
+    const { exitCode, stdout, stderr } = await execa(process.execPath, [resolve(ROOT, 'dist/cli.js'), ...args], {
       cwd: '/',
       reject: false,
       stdin: 'ignore',

@@ -1,4 +1,4 @@
-/** Runs lvsctl from source as a child process, without colours and without LVSCTL_TOPOLOGY. */
+/** Runs the built lvsctl as a child process, without colours and without LVSCTL_TOPOLOGY. */
 import { resolve } from 'node:path';
 import { execa } from 'execa';
 
@@ -13,7 +13,7 @@ export interface RunResult {
 /** @param folder - the working directory */
 export function createLvsctlRunner(folder: string): (...args: string[]) => Promise<RunResult> {
   return async (...args) => {
-    const { stdout, stderr, exitCode } = await execa(process.execPath, [resolve(ROOT, 'src/cli.ts'), ...args], {
+    const { stdout, stderr, exitCode } = await execa(process.execPath, [resolve(ROOT, 'dist/cli.js'), ...args], {
       cwd: folder,
       reject: false,
       stdin: 'ignore',

@@ -1,14 +1,16 @@
 /** Runs our VRRP process on a host of the test LAN. The test takes the supervisor's end of the link. */
+
 import type { ChildProcess } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { createConnection, type Socket } from 'node:net';
 import { join, resolve } from 'node:path';
 import type { FromVrrp, InstanceReport, ToVrrp } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
+import { VRRP_NODE_OPTIONS } from '../../../src/controller/host/desired/agent-units.ts';
 import type { Config } from '../../../src/model/config/config.ts';
 import type { VrrpLan } from './lan.ts';
 import { waitUntil } from './wait-until.ts';
 
-const PROCESS = resolve(import.meta.dirname, '../../../src/vrrp-process.ts');
+const PROCESS = resolve(import.meta.dirname, '../../../dist/vrrp.mjs');
 const TWIN = resolve(import.meta.dirname, '../../../dist/native', process.arch, 'twin');
 
 export class VrrpAgent {
@@ -49,7 +51,7 @@ export class VrrpAgent {
     const at = (end: string): string => join(this.#lan.dir, `${this.#host}.${end}`);
     const files = ['--config', this.#configPath, '--socket', this.#socketPath, '--handover', this.#handoverPath];
     const state = ['--protections', at('hmac'), '--clocks', at('clocks')];
-    const program = [process.execPath, PROCESS, ...files, ...state, ...extraArgs];
+    const program = [process.execPath, ...VRRP_NODE_OPTIONS, PROCESS, ...files, ...state, ...extraArgs];
     const command = mode === 'alone' ? program : [TWIN, ...program, '--in-turn'];
     // Use real-time scheduling like the unit (CPUSchedulingPolicy=rr), so that machine load does not distort timings.
     const child = this.#lan.spawn(this.#host, ['chrt', '--rr', '20', ...command]);
