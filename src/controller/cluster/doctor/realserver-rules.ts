@@ -117,7 +117,9 @@ function diagnoseListeningSocket(
           service: service.name,
           what: `nothing is listening on ${at} port ${port} on ${host}`,
           seen: where === '' ? `no socket is bound to ${protocol} port ${port}` : `the port is bound only to ${where}`,
-          mend: [`ssh ${host} systemctl --failed   # start the program that serves ${service.name}`],
+          mend: [
+            `ssh ${host} systemctl --failed   # lists failed units; then start the program that serves ${service.name}`,
+          ],
         },
       ];
     });
