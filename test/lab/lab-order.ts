@@ -29,7 +29,7 @@ const ROWS: readonly (readonly string[])[] = [
 ];
 
 /** The files that `npm test` has time for. All others run in the soak. */
-const ALWAYS = ['machines', 'kernel-ipvs', 'agent', 'failover', 'operations'];
+const ALWAYS = ['machines', 'kernel-ipvs', 'operations'];
 
 const LAB_ORDER = ROWS.flat();
 
