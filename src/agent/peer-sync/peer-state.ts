@@ -62,7 +62,7 @@ export function findMessageProblem(
 /**
  * Returns whether a message is newer than the peer's last accepted message, and is therefore not a replay. The start
  * times of the sending agent processes are compared first. The message counters decide only within one process, because
- * each process starts counting anew.
+ * each process restarts its counter.
  */
 export function isNewMessage(message: PeerSyncMessage, lastMessage: PeerMessage | null, nowMs: number): boolean {
   if (lastMessage === null || nowMs - lastMessage.atMs > REPLAY_WINDOW_MS) return true;
