@@ -111,3 +111,8 @@ export async function findVrrpPid(lab: Lab, machine: Machine): Promise<string> {
   const listening = await sh(lab, machine, "ss -xlpH | grep '/run/lvs-agent/vrrp.sock' || :");
   return /pid=(\d+)/.exec(listening)?.[1] ?? '';
 }
+
+/** Returns the path of a topology in test/lab/situations, such as `cluster/base`. */
+export function situationPath(name: string): string {
+  return resolve(ROOT, 'test/lab/situations', `${name}.yaml`);
+}
