@@ -6,6 +6,7 @@ import { reboot } from '../../vm-lab/faults.ts';
 import { type Host, MACHINES, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import type { Lab } from '../../vm-lab/open-running-lab.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
+import { LVSCTL } from '../scenarios/lvsctl-process.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 
@@ -35,7 +36,7 @@ export async function lvsctl(
   env: Record<string, string> = {},
 ): Promise<CommandResult> {
   const fullArgs = [...withAllowRemovals(args), '-i', lab.paths.inventory];
-  const { exitCode, stdout, stderr } = await execa(resolve(ROOT, 'bin/lvsctl'), fullArgs, {
+  const { exitCode, stdout, stderr } = await execa(LVSCTL, fullArgs, {
     cwd: '/',
     reject: false,
     stdin: 'ignore',

@@ -2,7 +2,8 @@
 import { resolve } from 'node:path';
 import { execa } from 'execa';
 
-const LVSCTL = resolve(import.meta.dirname, '../../bin/lvsctl');
+/** Set LVSCTL_TEST_PROGRAM to the `lvsctl` of another release, to confirm that a regression test fails there. */
+export const LVSCTL = resolve(process.env['LVSCTL_TEST_PROGRAM'] ?? resolve(import.meta.dirname, '../../bin/lvsctl'));
 
 export interface ProcessResult {
   readonly exitCode: number;
