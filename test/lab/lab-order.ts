@@ -10,6 +10,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['maintain'],
   ['trust'],
   ['machines', 'faults', 'lifetime', 'kernel-ipvs', 'agent', 'reconcile', 'drain', 'schedulers', 'failover'],
+  ['random-actions'],
   ['playbooks'],
   ['topologies'],
   ['apply-faults', 'doctor', 'top'],
