@@ -1,0 +1,35 @@
+/** The codes of the state verification, and the constructor of its findings. */
+import type { VerificationFinding } from '../../../model/status/verification.ts';
+
+const SEVERITIES = {
+  'state.agent_unreadable': 'not-verified',
+  'state.not_applied': 'warning',
+  'state.vrrp_not_running': 'failure',
+  'state.fault': 'failure',
+  'state.no_master': 'failure',
+  'state.master_unknown': 'not-verified',
+  'state.multiple_masters': 'failure',
+  'state.master_not_heard': 'failure',
+  'state.peer_not_heard': 'failure',
+  'state.table_not_programmed': 'failure',
+  'state.no_healthy_realserver': 'failure',
+  'state.realserver_down': 'warning',
+  'state.check_pending': 'not-verified',
+} as const satisfies Record<string, VerificationFinding['severity']>;
+
+export type StateCode = keyof typeof SEVERITIES;
+
+type Subject = Partial<Pick<VerificationFinding, 'director' | 'instance' | 'service' | 'realserver'>>;
+
+export function createStateFinding(
+  code: StateCode,
+  { director = null, instance = null, service = null, realserver = null }: Subject,
+  message: string,
+  hints: readonly string[] = [],
+): VerificationFinding {
+  return { code, severity: SEVERITIES[code], director, instance, service, realserver, message, hints: [...hints] };
+}
+
+export function hasCode(finding: VerificationFinding, ...codes: readonly StateCode[]): boolean {
+  return codes.some((code) => code === finding.code);
+}

@@ -1,0 +1,53 @@
+/**
+ * The state part of the cluster verification. It judges what the agents report against what each director should hold
+ * in its role. Does no I/O.
+ */
+import type { Config } from '../../../model/config/config.ts';
+import { PEER_SYNC_PORT } from '../../../model/config/peer-sync-settings.ts';
+import type { AgentState } from '../../../model/status/agent-state.ts';
+import type { DirectorView } from '../../../model/status/status-tables.ts';
+import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { verifyServices } from './service-state.ts';
+import { createStateFinding } from './state-finding.ts';
+import { verifyInstance } from './vrrp-state.ts';
+
+/** Agents send a peer sync message every second. They too count a peer as lost after this time. */
+const PEER_TIMEOUT_MS = 10_000;
+
+/** @param views - the directors that were asked; a director of `config` that is missing here is not judged */
+export function verifyState(config: Config, views: readonly DirectorView[]): VerificationFinding[] {
+  return [
+    ...config.instances.flatMap((instance) => verifyInstance(instance, views)),
+    ...views.flatMap(({ director, state, silence, foreign }) => {
+      if (state !== null)
+        return [...verifyPeerSync(director, state, views), ...verifyServices(config, director, state)];
+      const cause = foreign === undefined ? (silence ?? 'its agent does not respond') : `it runs ${foreign.program}`;
+      return [createStateFinding('state.agent_unreadable', { director }, `${director} was not verified: ${cause}`)];
+    }),
+  ];
+}
+
+/** Reports each peer that should be sending to this director but is not heard. */
+function verifyPeerSync(
+  director: string,
+  { exchange, at }: AgentState,
+  views: readonly DirectorView[],
+): VerificationFinding[] {
+  if (exchange === undefined || exchange.key === null) return [];
+  return exchange.peers.flatMap((peer) => {
+    const sender = views.find((view) => view.director === peer.director)?.state?.exchange;
+    const isSending =
+      sender !== undefined && sender.key !== null && sender.peers.some((to) => to.director === director);
+    if (!isSending || (peer.heardAt !== null && at - peer.heardAt < PEER_TIMEOUT_MS)) return [];
+    const hint =
+      sender.key === exchange.key
+        ? `allow UDP port ${PEER_SYNC_PORT} between the directors, and check that their clocks agree`
+        : 'the directors have different peer sync keys: run lvsctl apply';
+    return createStateFinding(
+      'state.peer_not_heard',
+      { director },
+      `${director} receives no peer sync messages (UDP port ${PEER_SYNC_PORT}) from ${peer.director} at ${peer.address}`,
+      [hint],
+    );
+  });
+}

@@ -1,0 +1,126 @@
+/** Verifies that a VRRP instance has exactly one MASTER, and that its BACKUPs hear that MASTER. Does no I/O. */
+import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
+import { formatSplitBrainAlarm, type Master } from '../../../model/status/split-brain.ts';
+import type { DirectorView } from '../../../model/status/status-tables.ts';
+import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { createStateFinding } from './state-finding.ts';
+
+export const ALLOW_VRRP_HINT =
+  'allow VRRP (IP protocol 112) between the directors, in their firewalls and in the network';
+
+/** One director's report of the instance, in any role. */
+type Member = Master;
+
+export function verifyInstance(config: InstanceConfig, views: readonly DirectorView[]): VerificationFinding[] {
+  const speakers = views.filter((view) => config.speakers.some(({ director }) => director === view.director));
+  const members = speakers.flatMap((view) => findMember(config, view));
+  const missing = speakers.filter(({ director }) => !members.some((member) => member.director === director));
+  const masters = findMasters(members);
+  const notRunning = missing.flatMap((view) => describeMissingMember(config.name, view));
+  const isApplied = members.length > 0 || notRunning.some(({ severity }) => severity === 'failure');
+  return [
+    ...(isApplied ? verifyMasterCount(config, members, masters, speakers) : []),
+    ...notRunning,
+    ...members.flatMap((member) => verifyMember(config.name, member, masters)),
+  ];
+}
+
+/** Finds the running instance by its name or, if it was renamed, by its VIPs. */
+function findMember({ name, vips }: InstanceConfig, { director, state }: DirectorView): Member[] {
+  if (state === null || !state.vrrp.alive) return [];
+  const { instances } = state.vrrp;
+  const instance =
+    instances.find((running) => running.name === name) ??
+    instances.find((running) => vips.some(({ address }) => running.vips.includes(address)));
+  return instance === undefined ? [] : [{ director, at: state.at, instance }];
+}
+
+/** In a planned failover, the old MASTER serves until the new one advertises. Only the new one counts then. */
+function findMasters(members: readonly Member[]): Member[] {
+  const all = members.filter(({ instance }) => instance.state === 'MASTER');
+  const staying = all.filter(({ instance }) => instance.handingOver === undefined);
+  return staying.length > 0 ? staying : all;
+}
+
+function describeMissingMember(instance: string, { director, state }: DirectorView): VerificationFinding[] {
+  if (state === null) return [];
+  const subject = { director, instance };
+  if (state.vrrp.alive) {
+    const message = `${director} does not run VRRP instance ${instance} yet`;
+    return [createStateFinding('state.not_applied', subject, message, ['run lvsctl apply'])];
+  }
+  const message = `the VRRP process of ${director} is not responding, so it cannot be MASTER of ${instance}`;
+  return [createStateFinding('state.vrrp_not_running', subject, message, [`on ${director}: journalctl -u lvs-vrrp`])];
+}
+
+function verifyMasterCount(
+  config: InstanceConfig,
+  members: readonly Member[],
+  masters: readonly Member[],
+  speakers: readonly DirectorView[],
+): VerificationFinding[] {
+  const subject = { instance: config.name };
+  if (masters.length > 1)
+    return [createStateFinding('state.multiple_masters', subject, formatSplitBrainAlarm(config.name, masters))];
+  const [master] = masters;
+  if (master !== undefined) return findUnmanagedRival(config, master);
+  // The MASTER may be an unmanaged peer, or a director that could not be read.
+  if (members.some((member) => member.instance.state === 'BACKUP' && hearsMaster(member))) return [];
+  const roles = members.map(({ director, instance }) => `${director} is ${instance.state}`).join(', ');
+  const isAllRead = speakers.filter(({ state }) => state !== null).length === config.speakers.length;
+  const isListening = members.some(({ instance }) => instance.state === 'BACKUP');
+  if (!isListening && (!isAllRead || config.foreignPeers.length > 0)) {
+    const message = `the MASTER of ${config.name} is unknown, because not all of its routers were read`;
+    return [createStateFinding('state.master_unknown', subject, message)];
+  }
+  const message = `${config.name} has no MASTER, so no director answers for its VIPs${roles === '' ? '' : ` (${roles})`}`;
+  return [
+    createStateFinding('state.no_master', subject, message, ['lvsctl status shows what each director waits for']),
+  ];
+}
+
+/** Only a MASTER advertises. An unmanaged peer that still does so long after our takeover is a second MASTER. */
+function findUnmanagedRival({ name, foreignPeers }: InstanceConfig, master: Member): VerificationFinding[] {
+  const { lastAdvert, since, advertIntervalMs } = master.instance;
+  if (lastAdvert == null || !foreignPeers.some((peer) => peer === lastAdvert.source)) return [];
+  if (!hasRecentAdvert(master) || lastAdvert.at - since < 4 * advertIntervalMs) return [];
+  const message = `${name} has 2 MASTERs: ${master.director} and the unmanaged peer ${lastAdvert.source}`;
+  return [createStateFinding('state.multiple_masters', { instance: name }, message, [ALLOW_VRRP_HINT])];
+}
+
+function verifyMember(name: string, member: Member, masters: readonly Member[]): VerificationFinding[] {
+  const { director, instance } = member;
+  const subject = { director, instance: name };
+  if (instance.state === 'FAULT')
+    return [createStateFinding('state.fault', subject, `${name} is in FAULT on ${director}: ${instance.cause}`)];
+  if (instance.state === 'INIT') {
+    const message = `${name} has not started on ${director}: ${instance.waitingFor ?? instance.cause}`;
+    return [createStateFinding('state.vrrp_not_running', subject, message)];
+  }
+  const [master] = masters;
+  if (instance.state !== 'BACKUP' || master === undefined || hearsMaster(member)) return [];
+  const dropped = Object.entries(instance.lastDropped ?? {})
+    .filter(([, { source, at }]) => source === master.instance.source && isRecent(member, at))
+    .map(([reason]) => reason);
+  const [problem, hint] =
+    dropped.length > 0
+      ? [`drops the VRRP advertisements (${dropped.join(', ')})`, 'compare their configurations with lvsctl plan']
+      : ['receives no VRRP advertisements (IP protocol 112)', ALLOW_VRRP_HINT];
+  const message = `${director} ${problem} from ${master.director}, the MASTER of ${name}`;
+  return [createStateFinding('state.master_not_heard', subject, message, [hint])];
+}
+
+/** A BACKUP that is about to preempt receives advertisements without accepting their sender as MASTER. */
+function hearsMaster(member: Member): boolean {
+  return member.instance.master !== null || hasRecentAdvert(member);
+}
+
+function hasRecentAdvert(member: Member): boolean {
+  const { lastAdvert } = member.instance;
+  return lastAdvert != null && lastAdvert.priority > 0 && isRecent(member, lastAdvert.at);
+}
+
+/** A packet counts as recent for the master-down interval, plus one second for the age of the report. */
+function isRecent({ at, instance }: Member, packetAt: number): boolean {
+  return at - packetAt <= 4 * instance.advertIntervalMs + 1_000;
+}
