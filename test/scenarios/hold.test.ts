@@ -81,6 +81,6 @@ describe('a hold', () => {
     writeFileSync(join(agent.folder, 'holds.json'), '[{"instance": 1}]');
     await agent.start();
     expect((await agent.state()).holds).toEqual([]);
-    expect(agent.lines.some((line) => line.includes('the saved holds are lost: holds[0].instance'))).toBe(true);
+    expect(agent.lines.some((line) => line.includes('saved holds are missing: holds[0].instance'))).toBe(true);
   });
 });

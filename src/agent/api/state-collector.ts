@@ -1,30 +1,32 @@
 /** Collects the current state of every component for `GET /v1/state`. */
 
 import type { AgentState } from '../../model/status/agent-state.ts';
-import type { Clock } from '../kernel/clock.ts';
 import type { RunningRelease } from '../runtime/running-release.ts';
+import { getSetAsideAlarms } from '../runtime/set-aside-files.ts';
 import { WallClockOffset } from '../runtime/wall-clock-offset.ts';
-import type { Components } from '../supervisor-components.ts';
+import type { Components, ComponentsOptions } from '../supervisor-components.ts';
 import { CheckReport } from './check-report.ts';
 import { listDrainingEntries, TableReport } from './ipvs-table-report.ts';
 import { buildAgentState } from './state-report.ts';
 import { getVrrpAlarms } from './vrrp-requests.ts';
 
+interface StateCollectorOptions extends Pick<ComponentsOptions, 'clock' | 'journal' | 'stateFolder' | 'runtimeFolder'> {
+  readonly release: RunningRelease;
+}
+
 export class StateCollector {
   readonly #components: Components;
-  readonly #clock: Clock;
-  readonly #release: RunningRelease;
+  readonly #options: StateCollectorOptions;
   readonly #startedAt: number;
   readonly #wallOffset: WallClockOffset;
   readonly #table = new TableReport();
   readonly #checks = new CheckReport();
 
-  constructor(components: Components, { clock, release }: { readonly clock: Clock; readonly release: RunningRelease }) {
+  constructor(components: Components, options: StateCollectorOptions) {
     this.#components = components;
-    this.#clock = clock;
-    this.#release = release;
-    this.#startedAt = clock.wall();
-    this.#wallOffset = new WallClockOffset(clock);
+    this.#options = options;
+    this.#startedAt = options.clock.wall();
+    this.#wallOffset = new WallClockOffset(options.clock);
   }
 
   collect(): AgentState {
@@ -39,7 +41,7 @@ export class StateCollector {
       self: activeConfig.stored?.self ?? '',
       table: { leaving: listDrainingEntries(config, view), errors: view.errors },
       services: this.#table.build(config, desiredServices, view),
-      checks: this.#checks.build({ plan: prober.plan, getState, nowMs: this.#clock.now(), toEpochMs }),
+      checks: this.#checks.build({ plan: prober.plan, getState, nowMs: this.#options.clock.now(), toEpochMs }),
       policies: policies.states(toEpochMs),
       waiting: ipvsController.standbyServices,
       sync: ipvsController.sync,
@@ -62,7 +64,10 @@ export class StateCollector {
 
   #collectAlarms(): string[] {
     const { activeConfig, holdManager, keyRotation, stepDown, vrrpClient } = this.#components;
+    const { journal, stateFolder, runtimeFolder } = this.#options;
     return [
+      ...journal.alarms,
+      ...getSetAsideAlarms([stateFolder, runtimeFolder]),
       ...getVrrpAlarms(vrrpClient, activeConfig.stored),
       ...holdManager.peerSync.alarms(),
       ...keyRotation.alarms(),
@@ -74,8 +79,8 @@ export class StateCollector {
 
   #collectMetadata(): Pick<AgentState, 'at' | 'release' | 'version' | 'startedAt' | 'config'> {
     const { stored, error } = this.#components.activeConfig;
-    const { hash, version } = this.#release;
+    const { hash, version } = this.#options.release;
     const config = { hash: stored?.hash ?? '', generation: stored?.generation ?? 0, error };
-    return { at: this.#clock.wall(), release: hash, version, startedAt: this.#startedAt, config };
+    return { at: this.#options.clock.wall(), release: hash, version, startedAt: this.#startedAt, config };
   }
 }

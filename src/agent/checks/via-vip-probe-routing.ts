@@ -31,8 +31,7 @@ import {
 } from '../ipvs/table/via-vip-probe-services.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import type { Journal } from '../runtime/journal.ts';
-import { readJson, writeJson } from '../runtime/json-file.ts';
-import { validate } from '../runtime/json-validator.ts';
+import { StateFile } from '../runtime/state-file.ts';
 import type { SkippedProbe } from './health/check-state.ts';
 import type { ProbePlan, ProbeSpec } from './health/probes-from-config.ts';
 import { leasesSchema, type StoredLeases } from './probe-fwmark-allocation-schema.ts';
@@ -74,13 +73,24 @@ export class ProbePaths implements PathReservations {
   /** For each realserver's range of source ports, the index of the port that a probe used last. */
   readonly #lastPortIndex = new Map<string, number>();
   readonly #failures = new Map<string, { readonly count: number; readonly reason: string }>();
+  readonly #leasesFile: StateFile<StoredLeases>;
   #leases: StoredLeases;
   #stored: StoredConfig | null = null;
   #services: readonly DesiredService[] = [];
 
   constructor(options: ProbePathsOptions) {
     this.#options = options;
-    this.#leases = readLeases(options);
+    this.#leasesFile = new StateFile({
+      path: options.leasesPath,
+      journal: options.journal,
+      name: 'leases',
+      schema: leasesSchema,
+      entryDepth: 2,
+      consequence: '`via: vip` checks may get other firewall marks and source ports',
+      readFailedCode: 'check.leases_read_failed',
+      writeFailedCode: 'check.leases_write_failed',
+    });
+    this.#leases = this.#leasesFile.read() ?? { marks: {}, ports: {} };
   }
 
   /**
@@ -101,7 +111,7 @@ export class ProbePaths implements PathReservations {
       if (mark !== undefined) this.#markedPaths.set(key, { path, mark });
     }
     this.#services = [...this.#markedPaths.values()].map(({ path, mark }) => buildInPathService(path, mark));
-    this.#saveLeases({ marks, ports: this.#leasePorts(specs) });
+    this.#saveLeases({ ...this.#leases, marks, ports: this.#leasePorts(specs) });
     for (const key of this.#failures.keys()) if (!plan.probes.has(key)) this.#failures.delete(key);
   }
 
@@ -237,15 +247,7 @@ export class ProbePaths implements PathReservations {
   #saveLeases(leases: StoredLeases): void {
     if (JSON.stringify(leases) === JSON.stringify(this.#leases)) return;
     this.#leases = leases;
-    try {
-      writeJson(this.#options.leasesPath, leases);
-    } catch (error) {
-      this.#log(
-        'error',
-        'check.leases_write_failed',
-        `cannot write ${this.#options.leasesPath}: ${(error as Error).message}`,
-      );
-    }
+    this.#leasesFile.write(leases);
   }
 
   #recordFailure({ key }: ProbeSpec, reason: string): SkippedProbe {
@@ -278,17 +280,4 @@ function toListenerKey({ address, port }: ProbeSpec): string {
 
 function toPortKey(spec: ProbeSpec, port: number): string {
   return `${toListenerKey(spec)} ${port}`;
-}
-
-function readLeases({ leasesPath, journal }: ProbePathsOptions): StoredLeases {
-  try {
-    return validate(leasesSchema, readJson(leasesPath) ?? { marks: {}, ports: {} }, 'leases');
-  } catch (error) {
-    journal.log(
-      'error',
-      'check.leases_read_failed',
-      `cannot read ${leasesPath}, ignoring it: ${(error as Error).message}`,
-    );
-    return { marks: {}, ports: {} };
-  }
 }

@@ -47,7 +47,6 @@ export class ActiveConfig {
   load(): StoredConfig | null {
     const { stored: loaded, error } = this.#store.load();
     const stored = loaded && upgradeConfig(loaded);
-    if (error !== null) this.#options.journal.log('error', 'config.load_failed', error);
     this.#stored = stored;
     this.#error = error;
     return stored;

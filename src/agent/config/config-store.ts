@@ -2,37 +2,50 @@
  * Stores the active configuration (config.json, also read by the VRRP process) and the last one known to work
  * (last-good.json).
  */
-import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Journal } from '../runtime/journal.ts';
-import { readJson, writeJson } from '../runtime/json-file.ts';
-import { validate } from '../runtime/json-validator.ts';
+import { StateFile } from '../runtime/state-file.ts';
 import type { StoredConfig } from './config-schema.ts';
 import { storedConfigSchema } from './config-schema.ts';
 
 export class ConfigStore {
-  readonly path: string;
-  readonly #lastGoodPath: string;
-  readonly #journal: Journal;
+  readonly #path: string;
+  readonly #current: StateFile<StoredConfig>;
+  readonly #lastGood: StateFile<StoredConfig>;
 
   /** @param path - path of config.json; last-good.json is in the same folder */
   constructor(path: string, journal: Journal) {
-    this.path = path;
-    this.#lastGoodPath = join(path, '..', 'last-good.json');
-    this.#journal = journal;
+    const shared = {
+      journal,
+      name: 'config',
+      schema: storedConfigSchema,
+      readFailedCode: 'config.load_failed',
+      writeFailedCode: 'config.write_failed',
+    } as const;
+    this.#path = path;
+    this.#current = new StateFile<StoredConfig>({
+      ...shared,
+      path,
+      consequence: 'the agent uses the last configuration that worked, if there is one',
+    });
+    this.#lastGood = new StateFile<StoredConfig>({
+      ...shared,
+      path: join(path, '..', 'last-good.json'),
+      consequence: 'the agent has no configuration to fall back to until the next `lvsctl apply`',
+    });
   }
 
   /**
-   * Loads config.json. Falls back to last-good.json if config.json exists but is unreadable or invalid. `stored` is
-   * null if there is no usable configuration.
+   * Loads config.json. If config.json exists but is unreadable or invalid, it is set aside and last-good.json takes its
+   * place, because the VRRP process also reads config.json. `stored` is null if there is no usable configuration.
    */
   load(): { readonly stored: StoredConfig | null; readonly error: string | null } {
-    const [current, error] = this.#read(this.path);
-    if (current !== null || error === null) return { stored: current, error };
-    const [lastGood, lastGoodError] = this.#read(this.#lastGoodPath);
-    if (lastGoodError !== null) this.#journal.log('error', 'config.load_failed', lastGoodError);
-    if (lastGood !== null) this.#restore(lastGood);
-    return { stored: lastGood, error };
+    const current = this.#current.read();
+    const lastGood = this.#lastGood.read();
+    const problem = this.#current.readProblem;
+    if (problem === null) return { stored: current ?? null, error: null };
+    if (lastGood !== undefined) this.#current.write(lastGood);
+    return { stored: lastGood ?? null, error: `cannot load ${this.#path}: ${problem}` };
   }
 
   /**
@@ -40,40 +53,11 @@ export class ConfigStore {
    * @throws if the write fails
    */
   save(stored: StoredConfig | null): void {
-    if (stored === null) rmSync(this.path, { force: true });
-    else writeJson(this.path, stored);
+    this.#current.writeOrThrow(stored ?? undefined);
   }
 
   /** Saves a configuration that was applied successfully as last-good.json. */
   saveLastGood(stored: StoredConfig): void {
-    try {
-      writeJson(this.#lastGoodPath, stored);
-    } catch (error) {
-      this.#journal.log(
-        'error',
-        'config.write_failed',
-        `cannot write ${this.#lastGoodPath}: ${(error as Error).message}`,
-      );
-    }
-  }
-
-  /**
-   * Overwrites config.json with the last configuration known to work, because the VRRP process also reads config.json.
-   */
-  #restore(lastGood: StoredConfig): void {
-    try {
-      this.save(lastGood);
-    } catch (error) {
-      this.#journal.log('error', 'config.write_failed', `cannot write ${this.path}: ${(error as Error).message}`);
-    }
-  }
-
-  #read(path: string): [StoredConfig | null, string | null] {
-    try {
-      const value = readJson(path);
-      return [value === undefined ? null : validate(storedConfigSchema, value, 'config'), null];
-    } catch (error) {
-      return [null, `cannot load ${path}: ${(error as Error).message}`];
-    }
+    this.#lastGood.write(stored);
   }
 }

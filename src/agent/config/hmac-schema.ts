@@ -2,6 +2,7 @@
 import * as z from 'zod/mini';
 import { dictionary } from '../../model/config/field-schemas.ts';
 import { hmacKeySchema, hmacModeSchema, hmacSchema } from '../../model/config/hmac-schema.ts';
+import type { StateFormat } from '../runtime/state-format.ts';
 import type { KeyRotations } from '../vrrp/protocol/key-rotation.ts';
 
 const hmacSettings = z.nullable(z.object({ mode: hmacModeSchema, key: hmacKeySchema }));
@@ -11,9 +12,15 @@ const hmacSettings = z.nullable(z.object({ mode: hmacModeSchema, key: hmacKeySch
  * settings (`wanted`), the settings it currently signs with (`sends`), and old settings that it still accepts
  * (`former`).
  */
-export const rotationStatesSchema: z.ZodMiniType<KeyRotations> = dictionary(
-  z.object({ wanted: hmacSettings, sends: hmacSettings, former: z.array(hmacSettings) }),
-);
+const rotationSchema = z.object({ wanted: hmacSettings, sends: hmacSettings, former: z.array(hmacSettings) });
+
+/** The format of hmac.json, which has the rotation state of each instance. */
+export const ROTATIONS_FORMAT: StateFormat<KeyRotations> = {
+  name: 'rotations',
+  schema: dictionary(rotationSchema),
+  entryDepth: 1,
+  entryFields: Object.keys(rotationSchema.shape),
+};
 
 /** Schema of the HMAC fields of a stored configuration. Other fields are not validated. */
 export const hmacConfigSchema = z.object({

@@ -5,8 +5,9 @@
 
 import { readJson } from '../runtime/json-file.ts';
 import { validate } from '../runtime/json-validator.ts';
+import { readStateFile } from '../runtime/state-file.ts';
 import { type KeyRotations, startRotation } from '../vrrp/protocol/key-rotation.ts';
-import { hmacConfigSchema, rotationStatesSchema } from './hmac-schema.ts';
+import { hmacConfigSchema, ROTATIONS_FORMAT } from './hmac-schema.ts';
 
 export interface HmacStatePaths {
   readonly hmacState: string;
@@ -17,11 +18,13 @@ export interface HmacStatePaths {
 /**
  * Reads the key rotation state from hmac.json. If hmac.json does not exist, the state is derived from last-good.json.
  * Returns undefined if neither file exists.
- * @throws if a file is unreadable or invalid
+ * Invalid entries are left out. The files are not changed, because only the supervisor may set them aside.
+ * @throws if nothing in a file is valid
  */
 export function readHmacState({ hmacState, lastGood }: HmacStatePaths): KeyRotations | undefined {
-  const stored = readJson(hmacState);
-  if (stored !== undefined) return validate(rotationStatesSchema, stored, hmacState);
+  const { value, problem } = readStateFile(hmacState, ROTATIONS_FORMAT);
+  if (value !== undefined) return value;
+  if (problem !== null) throw new Error(`cannot read ${hmacState}: ${problem}`);
   const lastGoodConfig = readJson(lastGood);
   if (lastGoodConfig === undefined) return undefined;
   const { instances } = validate(hmacConfigSchema, lastGoodConfig, lastGood).config;

@@ -33,8 +33,7 @@ import type { FwmarkRule } from '../ipvs/table/fwmark-rules.ts';
 import type { TemporarySysctls } from '../ipvs/temporary-sysctls.ts';
 import type { ClosedConnections } from '../kernel/expire-closed-connections.ts';
 import type { Journal } from '../runtime/journal.ts';
-import { readJson, writeJson } from '../runtime/json-file.ts';
-import { validate } from '../runtime/json-validator.ts';
+import { StateFile } from '../runtime/state-file.ts';
 import type { FromVrrp, InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 import { relaysSchema } from './connection-relay-schema.ts';
@@ -75,7 +74,7 @@ const LAME_DUCK_SYSCTLS = { 'net.ipv4.vs.sync_threshold': '0 1' };
 
 export class HandOverManager {
   readonly #options: HandOverManagerOptions;
-  readonly #path: string;
+  readonly #file: StateFile<readonly RelayRequest[]>;
   #relays: readonly RelayProgress[];
   /** Instances for which this director is not MASTER. */
   #standbyInstances: readonly string[] = [];
@@ -92,8 +91,15 @@ export class HandOverManager {
 
   constructor(options: HandOverManagerOptions) {
     this.#options = options;
-    this.#path = `${options.folder}/relays.json`;
-    this.#relays = readRelays(this.#path, options.journal).map(createRelayProgress);
+    this.#file = new StateFile({
+      path: `${options.folder}/relays.json`,
+      journal: options.journal,
+      name: 'relays',
+      schema: relaysSchema,
+      entryDepth: 1,
+      consequence: 'connections may no longer be forwarded to the previous MASTER',
+    });
+    this.#relays = (this.#file.read() ?? []).map(createRelayProgress);
     this.#isMarked = this.#relays.length > 0;
   }
 
@@ -331,27 +337,10 @@ export class HandOverManager {
 
   #saveRelays(relays: readonly RelayProgress[]): void {
     this.#relays = relays;
-    try {
-      writeJson(this.#path, this.#orders);
-    } catch (error) {
-      this.#options.journal.log(
-        'error',
-        'agent.state_write_failed',
-        `cannot write ${this.#path}: ${(error as Error).message}`,
-      );
-    }
+    this.#file.write(this.#orders);
   }
 }
 
 function isSyncEnabled({ sync, directors }: Config): boolean {
   return sync.enabled && directors.length > 1;
-}
-
-function readRelays(path: string, journal: Journal): readonly RelayRequest[] {
-  try {
-    return validate(relaysSchema, readJson(path) ?? [], 'relays');
-  } catch (error) {
-    journal.log('error', 'agent.state_read_failed', `cannot read ${path}, ignoring it: ${(error as Error).message}`);
-    return [];
-  }
 }

@@ -7,10 +7,11 @@
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import type { EventCode } from '../../model/status/event-code.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
+import { ROTATIONS_FORMAT } from '../config/hmac-schema.ts';
 import { type HmacStatePaths, readHmacState } from '../config/hmac-state-file.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { Journal } from '../runtime/journal.ts';
-import { writeJson } from '../runtime/json-file.ts';
+import { StateFile } from '../runtime/state-file.ts';
 import {
   finishRotation,
   getHmacSettings,
@@ -52,6 +53,7 @@ export interface KeyRotatorOptions {
 
 export class KeyRotator {
   readonly #options: KeyRotatorOptions;
+  readonly #file: StateFile<KeyRotations>;
   #states: KeyRotations;
   #stored: StoredConfig | null = null;
   /** When each instance's rotation state last changed, in monotonic ms. */
@@ -59,7 +61,16 @@ export class KeyRotator {
 
   constructor(options: KeyRotatorOptions) {
     this.#options = options;
-    this.#states = this.#read();
+    this.#file = new StateFile({
+      ...ROTATIONS_FORMAT,
+      path: options.paths.hmacState,
+      journal: options.journal,
+      consequence: 'previous HMAC settings may no longer be accepted',
+      readFailedCode: 'vrrp.hmac_read_failed',
+      writeFailedCode: 'vrrp.hmac_write_failed',
+      onSavedLate: () => options.send({ type: 'protections' }),
+    });
+    this.#states = this.#file.read() ?? this.#readFromLastGood();
   }
 
   /**
@@ -111,7 +122,7 @@ export class KeyRotator {
     if (changed.length === 0 && entries.length === Object.keys(before).length) return;
     this.#states = Object.fromEntries(entries);
     for (const [name, state] of changed) this.#logChange(name, before[name], state);
-    this.#write();
+    this.#file.write(this.#states);
     this.#options.send({ type: 'protections' });
   }
 
@@ -153,7 +164,7 @@ export class KeyRotator {
     return stored === null ? others : others.filter((director) => !this.#options.peerHasConfig(director, stored));
   }
 
-  #read(): KeyRotations {
+  #readFromLastGood(): KeyRotations {
     const { paths, journal } = this.#options;
     try {
       return readHmacState(paths) ?? {};
@@ -164,15 +175,6 @@ export class KeyRotator {
         `cannot read the previous HMAC settings, using only the configured ones: ${(error as Error).message}`,
       );
       return {};
-    }
-  }
-
-  #write(): void {
-    const { paths, journal } = this.#options;
-    try {
-      writeJson(paths.hmacState, this.#states);
-    } catch (error) {
-      journal.log('error', 'vrrp.hmac_write_failed', `cannot write ${paths.hmacState}: ${(error as Error).message}`);
     }
   }
 }

@@ -2,8 +2,7 @@
 
 import type { EventCode } from '../../model/status/event-code.ts';
 import type { Journal } from '../runtime/journal.ts';
-import { readJson, writeJson } from '../runtime/json-file.ts';
-import { validate } from '../runtime/json-validator.ts';
+import { StateFile } from '../runtime/state-file.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
 import { type HoldRecord, holdsSchema } from './takeover-hold-schema.ts';
 
@@ -21,11 +20,21 @@ export interface HoldStoreOptions {
 
 export class HoldStore {
   readonly #options: HoldStoreOptions;
+  readonly #file: StateFile<readonly HoldRecord[]>;
   #all: readonly HoldRecord[];
 
   constructor(options: HoldStoreOptions) {
     this.#options = options;
-    this.#all = readHolds(options);
+    this.#file = new StateFile({
+      path: options.path,
+      journal: options.journal,
+      name: 'holds',
+      schema: holdsSchema,
+      entryDepth: 1,
+      consequence: 'saved holds are missing',
+      readFailedCode: 'vrrp.holds_read_failed',
+    });
+    this.#all = this.#file.read() ?? [];
   }
 
   /** The holds (restrictions on becoming MASTER) that have not expired. */
@@ -33,10 +42,7 @@ export class HoldStore {
     return this.#all.filter((held) => !this.#isExpired(held));
   }
 
-  /**
-   * Adds a hold (a restriction on becoming MASTER). It replaces any hold by the same owner on the same instance.
-   * @throws if the file cannot be written; nothing changes in that case
-   */
+  /** Adds a hold (a restriction on becoming MASTER). It replaces any hold by the same owner on the same instance. */
   add(hold: HoldRecord): void {
     const { instance, owner, reason, until } = hold;
     this.#save([...this.#all.filter((held) => held.instance !== instance || held.owner !== owner), hold]);
@@ -53,7 +59,6 @@ export class HoldStore {
    * @param instance - null matches all instances
    * @param owner - null matches all owners
    * @returns the removed holds
-   * @throws if the file cannot be written
    */
   release(instance: string | null, owner: string | null): readonly HoldRecord[] {
     const matches = (held: HoldRecord): boolean =>
@@ -66,11 +71,7 @@ export class HoldStore {
    * @returns true if any hold was removed
    */
   expire(): boolean {
-    try {
-      return this.#remove((held) => this.#isExpired(held), 'vrrp.hold_expired').length > 0;
-    } catch {
-      return false; // The disk is probably full. Expired holds have no effect, and the next call tries again.
-    }
+    return this.#remove((held) => this.#isExpired(held), 'vrrp.hold_expired').length > 0;
   }
 
   #isExpired(hold: HoldRecord): boolean {
@@ -96,7 +97,7 @@ export class HoldStore {
   }
 
   #save(holds: readonly HoldRecord[]): void {
-    writeJson(this.#options.path, holds);
+    this.#file.write(holds);
     this.#all = holds;
   }
 }
@@ -116,17 +117,4 @@ export function toVrrpHold(
 
 function formatHoldSubject(instance: string | null): string {
   return instance === null ? 'all instances are' : `${instance} is`;
-}
-
-function readHolds({ path, journal }: HoldStoreOptions): readonly HoldRecord[] {
-  try {
-    return validate(holdsSchema, readJson(path) ?? [], 'holds');
-  } catch (error) {
-    journal.log(
-      'error',
-      'vrrp.holds_read_failed',
-      `cannot read ${path}, so the saved holds are lost: ${(error as Error).message}`,
-    );
-    return [];
-  }
 }

@@ -1,10 +1,19 @@
 /** Schema of table.json, the saved list of IPVS services that the agent manages. */
 import * as z from 'zod/mini';
 import { dictionary, timeSchema } from '../../model/config/field-schemas.ts';
+import type { StateFormat } from '../runtime/state-format.ts';
+import type { TableOwnership } from './table/managed-services.ts';
 
-export const ownershipSchema = dictionary(
-  z.object({
-    drain: z.object({ timeoutMs: timeSchema, waitForPersistent: z.boolean() }),
-    leaving: dictionary(timeSchema),
-  }),
-);
+const entrySchema = z.object({
+  drain: z.object({ timeoutMs: timeSchema, waitForPersistent: z.boolean() }),
+  leaving: dictionary(timeSchema),
+});
+
+export const ownershipSchema = dictionary(entrySchema);
+
+export const OWNERSHIP_FORMAT: StateFormat<TableOwnership> = {
+  name: 'ownership',
+  schema: ownershipSchema,
+  entryDepth: 1,
+  entryFields: Object.keys(entrySchema.shape),
+};

@@ -4,10 +4,9 @@ import type { EventCode } from '../../model/status/event-code.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import { IpvsNotLoadedError } from '../kernel/kernel-error.ts';
 import type { Journal } from '../runtime/journal.ts';
-import { readJson, writeJson } from '../runtime/json-file.ts';
-import { validate } from '../runtime/json-validator.ts';
+import { StateFile } from '../runtime/state-file.ts';
 import { destinationKey, type IpvsChange, type ServiceEntry, type ServiceId, serviceKey } from '../wire/ipvs.ts';
-import { ownershipSchema } from './managed-services-schema.ts';
+import { OWNERSHIP_FORMAT } from './managed-services-schema.ts';
 import type { DesiredService } from './table/desired-table.ts';
 import type { TableOwnership } from './table/managed-services.ts';
 import { hasEntriesAtZeroWeight } from './table/reused-source-ports.ts';
@@ -64,6 +63,7 @@ export class TableReconciler {
    * that it manages.
    */
   readonly #internalKeys = new Set<string>();
+  readonly #ownershipFile: StateFile<TableOwnership>;
   #owned: TableOwnership;
   /** The list of managed services that was last written to disk, as JSON. */
   #savedOwnership: string;
@@ -78,7 +78,13 @@ export class TableReconciler {
 
   constructor(options: TableReconcilerOptions) {
     this.#options = options;
-    this.#owned = readOwnership(options);
+    this.#ownershipFile = new StateFile({
+      ...OWNERSHIP_FORMAT,
+      path: options.ownershipPath,
+      journal: options.journal,
+      consequence: 'services that are no longer configured may stay in the IPVS table',
+    });
+    this.#owned = this.#ownershipFile.read() ?? {};
     this.#savedOwnership = JSON.stringify(this.#owned);
   }
 
@@ -205,7 +211,7 @@ export class TableReconciler {
     const text = JSON.stringify(persistent);
     if (text === this.#savedOwnership) return;
     this.#savedOwnership = text;
-    writeJson(this.#options.ownershipPath, persistent);
+    this.#ownershipFile.write(persistent);
   }
 
   #logChanges(changes: readonly IpvsChange[], reason: string | null): void {
@@ -250,22 +256,5 @@ function describeChange(change: IpvsChange): string {
       return `${change.op} ${destinationKey(change.destination)} weight ${change.destination.weight} of ${serviceKey(change.id)}`;
     case 'delete-destination':
       return `${change.op} ${destinationKey(change.destination)} of ${serviceKey(change.id)}`;
-  }
-}
-
-/**
- * Reads the saved list of managed services. An unreadable file is treated as an empty list. In that case the agent
- * still manages the services in its configuration.
- */
-function readOwnership({ ownershipPath, journal }: TableReconcilerOptions): TableOwnership {
-  try {
-    return validate(ownershipSchema, readJson(ownershipPath) ?? {}, 'ownership');
-  } catch (error) {
-    journal.log(
-      'error',
-      'agent.state_read_failed',
-      `cannot read ${ownershipPath}, ignoring it: ${(error as Error).message}`,
-    );
-    return {};
   }
 }

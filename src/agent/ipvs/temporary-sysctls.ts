@@ -6,8 +6,7 @@ import * as z from 'zod/mini';
 import { dictionary } from '../../model/config/field-schemas.ts';
 import type { Sysctls } from '../kernel/sysctls.ts';
 import type { Journal } from '../runtime/journal.ts';
-import { readJson, writeJson } from '../runtime/json-file.ts';
-import { validate } from '../runtime/json-validator.ts';
+import { StateFile } from '../runtime/state-file.ts';
 
 interface SysctlChange {
   readonly before: string;
@@ -16,7 +15,7 @@ interface SysctlChange {
 
 type Settings = Readonly<Record<string, string>>;
 
-const changesSchema = dictionary(z.object({ before: z.string(), now: z.string() }));
+const changeSchema = z.object({ before: z.string(), now: z.string() });
 
 /**
  * How long a restored sysctl is still reported as temporarily changed. This is needed because lvsctl reads a host's
@@ -28,7 +27,7 @@ const REPORT_AFTER_RESTORE_MS = 10_000;
 export class TemporarySysctls {
   readonly #sysctls: Sysctls;
   readonly #journal: Journal;
-  readonly #path: string;
+  readonly #file: StateFile<Readonly<Record<string, SysctlChange>>>;
   readonly #getConfiguredValue: (name: string) => string | undefined;
   #changes: Readonly<Record<string, SysctlChange>>;
   /**
@@ -57,8 +56,16 @@ export class TemporarySysctls {
     this.#getConfiguredValue = getConfiguredValue;
     this.#sysctls = sysctls;
     this.#journal = journal;
-    this.#path = path;
-    this.#changes = readChanges(path, journal);
+    this.#file = new StateFile<Readonly<Record<string, SysctlChange>>>({
+      path,
+      journal,
+      name: 'sysctls',
+      schema: dictionary(changeSchema),
+      entryDepth: 1,
+      entryFields: Object.keys(changeSchema.shape),
+      consequence: 'temporarily changed sysctls may not be restored',
+    });
+    this.#changes = this.#file.read() ?? {};
     this.#inherited = new Map(Object.entries(this.#changes).map(([name, { now }]) => [name, now]));
   }
 
@@ -144,19 +151,6 @@ export class TemporarySysctls {
 
   #save(changes: Readonly<Record<string, SysctlChange>>): void {
     this.#changes = changes;
-    try {
-      writeJson(this.#path, changes);
-    } catch (error) {
-      this.#journal.log('error', 'agent.state_write_failed', `cannot write ${this.#path}: ${(error as Error).message}`);
-    }
-  }
-}
-
-function readChanges(path: string, journal: Journal): Readonly<Record<string, SysctlChange>> {
-  try {
-    return validate(changesSchema, readJson(path) ?? {}, 'sysctls');
-  } catch (error) {
-    journal.log('error', 'agent.state_read_failed', `cannot read ${path}, ignoring it: ${(error as Error).message}`);
-    return {};
+    this.#file.write(changes);
   }
 }

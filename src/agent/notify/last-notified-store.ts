@@ -5,8 +5,7 @@
 import * as z from 'zod/mini';
 import { dictionary } from '../../model/config/field-schemas.ts';
 import type { Journal } from '../runtime/journal.ts';
-import { readJson, writeJson } from '../runtime/json-file.ts';
-import { validate } from '../runtime/json-validator.ts';
+import { StateFile } from '../runtime/state-file.ts';
 import type { NotifiedState } from './instances-and-sync-groups.ts';
 
 export interface LastNotified {
@@ -15,13 +14,13 @@ export interface LastNotified {
   readonly left: readonly string[];
 }
 
-const lastNotifiedSchema = dictionary(
-  z.object({ state: z.literal(['MASTER', 'BACKUP', 'FAULT', 'STOP', 'UP', 'DOWN']), left: z.array(z.string()) }),
-);
+const entrySchema = z.object({
+  state: z.literal(['MASTER', 'BACKUP', 'FAULT', 'STOP', 'UP', 'DOWN']),
+  left: z.array(z.string()),
+});
 
 export class LastNotifiedStore {
-  readonly #path: string;
-  readonly #journal: Journal;
+  readonly #file: StateFile<Readonly<Record<string, LastNotified>>>;
   readonly #entries: Map<string, LastNotified>;
   readonly #scheduleWrite: (write: () => void) => void;
   #isDirty = false;
@@ -31,10 +30,17 @@ export class LastNotifiedStore {
    * function that delays the write to save many changes at once.
    */
   constructor(path: string, journal: Journal, scheduleWrite: (write: () => void) => void = (write) => write()) {
-    this.#path = path;
-    this.#journal = journal;
+    this.#file = new StateFile<Readonly<Record<string, LastNotified>>>({
+      path,
+      journal,
+      name: 'states',
+      schema: dictionary(entrySchema),
+      entryDepth: 1,
+      entryFields: Object.keys(entrySchema.shape),
+      consequence: 'notifications may be repeated',
+    });
     this.#scheduleWrite = scheduleWrite;
-    this.#entries = new Map(Object.entries(this.#read()));
+    this.#entries = new Map(Object.entries(this.#file.read() ?? {}));
   }
 
   get(key: string): LastNotified | undefined {
@@ -64,35 +70,12 @@ export class LastNotifiedStore {
   flush(): void {
     if (!this.#isDirty) return;
     this.#isDirty = false;
-    this.#write();
+    this.#file.write(Object.fromEntries(this.#entries));
   }
 
   #markDirty(): void {
     if (this.#isDirty) return;
     this.#isDirty = true;
     this.#scheduleWrite(() => this.flush());
-  }
-
-  #read(): Readonly<Record<string, LastNotified>> {
-    try {
-      return validate(lastNotifiedSchema, readJson(this.#path) ?? {}, 'states');
-    } catch (error) {
-      const reason = (error as Error).message;
-      this.#journal.log(
-        'error',
-        'agent.state_read_failed',
-        `cannot read ${this.#path}, so notifications may be repeated: ${reason}`,
-      );
-      return {};
-    }
-  }
-
-  /** Writes all entries to the file. A write error is only logged, so that a full disk does not block notifications. */
-  #write(): void {
-    try {
-      writeJson(this.#path, Object.fromEntries(this.#entries));
-    } catch (error) {
-      this.#journal.log('error', 'agent.state_write_failed', `cannot write ${this.#path}: ${(error as Error).message}`);
-    }
   }
 }

@@ -52,7 +52,7 @@ export class OverrideManager {
 
   /**
    * Stores and applies drains or weight overrides.
-   * @throws HttpError if a realserver or service is not in the configuration; Error if the overrides cannot be saved
+   * @throws HttpError if a realserver or service is not in the configuration
    */
   async add(overrides: readonly Override[]): Promise<void> {
     for (const { realserver, service } of overrides) this.#assertConfigured(realserver, service);
@@ -65,7 +65,6 @@ export class OverrideManager {
   /**
    * Removes the overrides of the given realservers in the given services.
    * @returns the number of overrides removed
-   * @throws if the overrides cannot be saved
    */
   async remove(realservers: readonly string[], services: readonly (string | null)[] | null): Promise<number> {
     const { store, isAnyPeerOutOfSync } = this.#options;
@@ -82,22 +81,14 @@ export class OverrideManager {
 
   /** Merges the overrides received from a peer. */
   mergeFromPeer(remote: OverrideSet, from: string): void {
-    const { store, journal, onChange, apply } = this.#options;
-    try {
-      const { added, removed, hasChanged } = store.merge(remote);
-      for (const override of added)
-        this.#log('override.set', override.realserver, `${describeOverride(override)}, synced from ${from}`);
-      const ended = removed.filter((override) => !added.some((other) => isSameOverrideTarget(override, other)));
-      this.#logEnded('override.removed', ended, `was removed, synced from ${from}`);
-      if (hasChanged) onChange();
-      if (added.length > 0 || removed.length > 0) void apply(`overrides were synced from ${from}`);
-    } catch (error) {
-      journal.log(
-        'error',
-        'override.sync_failed',
-        `cannot save the drains and weight overrides received from ${from}: ${(error as Error).message}`,
-      );
-    }
+    const { store, onChange, apply } = this.#options;
+    const { added, removed, hasChanged } = store.merge(remote);
+    for (const override of added)
+      this.#log('override.set', override.realserver, `${describeOverride(override)}, synced from ${from}`);
+    const ended = removed.filter((override) => !added.some((other) => isSameOverrideTarget(override, other)));
+    this.#logEnded('override.removed', ended, `was removed, synced from ${from}`);
+    if (hasChanged) onChange();
+    if (added.length > 0 || removed.length > 0) void apply(`overrides were synced from ${from}`);
   }
 
   /**
@@ -105,12 +96,7 @@ export class OverrideManager {
    * ignored when it is computed.
    */
   expire(): void {
-    try {
-      this.#logEnded('override.expired', this.#options.store.expire(this.#options.wall()), 'has expired');
-    } catch {
-      // Ignore the write error, which probably means that the disk is full. This is safe because expired overrides have
-      // no effect, and the next call tries again.
-    }
+    this.#logEnded('override.expired', this.#options.store.expire(this.#options.wall()), 'has expired');
   }
 
   #logEnded(code: EventCode, removed: readonly Override[], outcome: string): void {

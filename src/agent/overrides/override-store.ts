@@ -1,8 +1,9 @@
-/** Stores drains and weight overrides on disk, so that they survive a restart of the agent or the machine. */
+/**
+ * Stores drains and weight overrides on disk, so that they survive a restart of the agent or the machine. A change
+ * takes effect even if the disk is full.
+ */
 
-import type * as z from 'zod/mini';
 import { toCanonicalJson } from '../../model/config/canonical-json.ts';
-import type { Infer } from '../../model/config/field-schemas.ts';
 import {
   hasExpired,
   isSameOverrideTarget,
@@ -16,10 +17,10 @@ import {
   mergeOverrides,
   type OverrideSet,
   stampOverrides,
+  type Tombstone,
 } from '../ipvs/table/weight-override-set.ts';
 import type { Journal } from '../runtime/journal.ts';
-import { readJson, writeJson } from '../runtime/json-file.ts';
-import { validate } from '../runtime/json-validator.ts';
+import { StateFile } from '../runtime/state-file.ts';
 import { overridesSchema, removalsSchema } from './override-schema.ts';
 
 export interface OverrideStoreOptions {
@@ -45,22 +46,30 @@ export interface MergeResult {
 
 export class OverrideStore {
   readonly #options: OverrideStoreOptions;
+  readonly #overridesFile: StateFile<readonly Override[]>;
+  readonly #removalsFile: StateFile<readonly Tombstone[]>;
   #overrideSet: OverrideSet;
 
   constructor(options: OverrideStoreOptions) {
     this.#options = options;
-    const overrides = readList(
-      options,
-      OVERRIDES_FILE,
-      overridesSchema,
-      'the saved drains and weight overrides are lost',
-    );
-    const removals = readList(
-      options,
-      REMOVALS_FILE,
-      removalsSchema,
-      'drains that were already removed may be synced back from another director',
-    );
+    const { folder, journal } = options;
+    const shared = { journal, entryDepth: 1, readFailedCode: 'override.read_failed' } as const;
+    this.#overridesFile = new StateFile({
+      ...shared,
+      path: `${folder}/overrides.json`,
+      name: 'overrides',
+      schema: overridesSchema,
+      consequence: 'saved drains and weight overrides are missing unless another director has them',
+    });
+    this.#removalsFile = new StateFile({
+      ...shared,
+      path: `${folder}/removals.json`,
+      name: 'removals',
+      schema: removalsSchema,
+      consequence: 'drains that were already removed may be synced back from another director',
+    });
+    const overrides = this.#overridesFile.read() ?? [];
+    const removals = this.#removalsFile.read() ?? [];
     // Reconcile the two files when loading them. After a crash between writing one file and the other, they can contain
     // both an override and the marker of its removal (its tombstone).
     this.#overrideSet = mergeOverrides({ overrides, removals }, EMPTY_SET, options.wall());
@@ -70,15 +79,17 @@ export class OverrideStore {
     return this.#overrideSet.overrides;
   }
 
+  /** Why the last change is only in memory, or null if it is on disk. */
+  get writeProblem(): string | null {
+    return this.#overridesFile.writeProblem ?? this.#removalsFile.writeProblem;
+  }
+
   /** The current overrides, together with the markers of removed overrides (tombstones). */
   get overrideSet(): OverrideSet {
     return this.#overrideSet;
   }
 
-  /**
-   * Adds overrides and saves them to disk.
-   * @throws if the files cannot be written; nothing changes in that case
-   */
+  /** Adds overrides and saves them to disk. */
   add(added: readonly Override[]): void {
     const overrides = withOverrides(this.all, stampOverrides(added, this.#overrideSet));
     this.#save(mergeOverrides(this.#overrideSet, { overrides, removals: [] }, this.#options.wall()));
@@ -90,7 +101,6 @@ export class OverrideStore {
    * @param remoteTargets - further realserver and service pairs that get a marker. A peer may have overrides for them
    * that this director has not received.
    * @returns the removed overrides
-   * @throws if the files cannot be written
    */
   remove(
     realservers: readonly string[],
@@ -109,7 +119,6 @@ export class OverrideStore {
   /**
    * Removes expired overrides.
    * @returns the removed overrides
-   * @throws if the files cannot be written
    */
   expire(wallMs: number): readonly Override[] {
     const removed = this.all.filter((override) => hasExpired(override, wallMs));
@@ -117,10 +126,7 @@ export class OverrideStore {
     return removed;
   }
 
-  /**
-   * Merges the override set of a peer.
-   * @throws if the files cannot be written
-   */
+  /** Merges the override set of a peer. */
   merge(remote: OverrideSet): MergeResult {
     const before = this.all;
     const overrideSet = mergeOverrides(this.#overrideSet, remote, this.#options.wall());
@@ -135,35 +141,17 @@ export class OverrideStore {
   }
 
   #save(overrideSet: OverrideSet): void {
-    const { folder } = this.#options;
     if (overrideSet.removals.length > 0 || this.#overrideSet.removals.length > 0)
-      writeJson(`${folder}/${REMOVALS_FILE}`, overrideSet.removals);
-    writeJson(`${folder}/${OVERRIDES_FILE}`, overrideSet.overrides);
+      this.#removalsFile.write(overrideSet.removals);
+    this.#overridesFile.write(overrideSet.overrides);
     this.#overrideSet = overrideSet;
   }
 }
 
-const OVERRIDES_FILE = 'overrides.json';
-const REMOVALS_FILE = 'removals.json';
 const EMPTY_SET: OverrideSet = { overrides: [], removals: [] };
 
 /** Returns the items of `list` that have no identical item in `known`. */
 function findMissing<T>(known: readonly T[], list: readonly T[]): T[] {
   const texts = new Set(known.map(toCanonicalJson));
   return list.filter((item) => !texts.has(toCanonicalJson(item)));
-}
-
-function readList<T>(
-  { folder, journal }: OverrideStoreOptions,
-  name: string,
-  schema: z.ZodMiniType<readonly T[]>,
-  consequence: string,
-): Infer<typeof schema> {
-  const path = `${folder}/${name}`;
-  try {
-    return validate(schema, readJson(path) ?? [], name.replace('.json', ''));
-  } catch (error) {
-    journal.log('error', 'override.read_failed', `cannot read ${path}, so ${consequence}: ${(error as Error).message}`);
-    return [];
-  }
 }

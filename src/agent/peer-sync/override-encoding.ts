@@ -3,7 +3,7 @@
  * Does no I/O.
  */
 import type { Override } from '../ipvs/table/weight-override.ts';
-import type { OverrideSet } from '../ipvs/table/weight-override-set.ts';
+import { type OverrideSet, toSyncedOverride } from '../ipvs/table/weight-override-set.ts';
 import { encodeEntry, type PeerOverrideEntry } from '../wire/peer-message.ts';
 
 /**
@@ -12,19 +12,9 @@ import { encodeEntry, type PeerOverrideEntry } from '../wire/peer-message.ts';
  */
 const MAX_ENTRIES_BYTES = 1_000;
 
-/** The maximum lengths of an override's owner name and reason. Longer texts are truncated to fit the datagram. */
-const [MAX_NAME_LENGTH, MAX_REASON_LENGTH] = [255, 1_000] as const;
-
 export function toEntries({ overrides, removals }: OverrideSet): PeerOverrideEntry[] {
   const tombstoneFields = { weight: null, owner: '', reason: null, until: null };
-  return [
-    ...overrides.map((override) => ({
-      ...override,
-      owner: override.owner.slice(0, MAX_NAME_LENGTH),
-      reason: override.reason?.slice(0, MAX_REASON_LENGTH) ?? null,
-    })),
-    ...removals.map((tombstone) => ({ ...tombstone, ...tombstoneFields })),
-  ];
+  return [...overrides.map(toSyncedOverride), ...removals.map((tombstone) => ({ ...tombstone, ...tombstoneFields }))];
 }
 
 export function toOverrideSet(entries: readonly PeerOverrideEntry[]): OverrideSet {

@@ -2,13 +2,15 @@
  * Stores recent events on disk, so that they are still available after a restart. It uses two append-only JSON Lines
  * files. When the current file is full, it is renamed and replaces the older file. Writes are batched and asynchronous.
  */
-import { appendFileSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { appendFile, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { AgentEvent } from '../../model/status/event.ts';
+import { setAside } from './set-aside-files.ts';
 
 const MAX_LINES_PER_FILE = 1_000;
 const FLUSH_DELAY_MS = 500;
+const EVENT_START = '{"seq":';
 
 export class EventFile {
   readonly #path: string;
@@ -18,6 +20,8 @@ export class EventFile {
   #writing: Promise<void> = Promise.resolve();
   #lines = 0;
   #hasFailed = false;
+  /** True if the file may end in the middle of a line, after a crash or a failed write. */
+  #isTorn = false;
 
   /** @param onError - called once when writes start to fail; the journal keeps working in memory */
   constructor(path: string, onError: (message: string) => void) {
@@ -27,39 +31,55 @@ export class EventFile {
 
   /** Returns the stored events, oldest first. Skips invalid lines, which a crash can leave behind. */
   read(): AgentEvent[] {
-    const [older, newer] = [`${this.#path}.1`, this.#path].map(readEvents);
-    this.#lines = newer?.length ?? 0;
-    return [...(older ?? []), ...(newer ?? [])];
+    const [older = '', newer = ''] = [`${this.#path}.1`, this.#path].map((path) => this.#readText(path));
+    this.#lines = newer.split('\n').length - 1;
+    this.#isTorn = newer !== '' && !newer.endsWith('\n');
+    // A write that fails halfway is repeated, so a line can occur twice.
+    return [...new Set(`${older}\n${newer}`.split('\n'))].flatMap(parseLine);
   }
 
   add(event: AgentEvent): void {
     this.#buffer.push(`${JSON.stringify(event)}\n`);
+    this.#scheduleWrite();
+  }
+
+  /** Writes the buffered events immediately. Call it before the process exits. */
+  async close(): Promise<void> {
+    await this.#writing;
+    clearTimeout(this.#timer);
+    const lines = this.#takeBuffer();
+    if (lines.length === 0) return;
+    try {
+      mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 });
+      if (this.#lines >= MAX_LINES_PER_FILE) {
+        renameSync(this.#path, `${this.#path}.1`);
+        this.#lines = 0;
+      }
+      appendFileSync(this.#path, this.#join(lines), { mode: 0o600 });
+      this.#recordSuccess(lines);
+    } catch (error) {
+      this.#recordFailure(lines, error);
+    }
+  }
+
+  #scheduleWrite(): void {
     this.#timer ??= setTimeout(() => {
       this.#writing = this.#writing.then(() => this.#write());
     }, FLUSH_DELAY_MS).unref();
   }
 
-  /** Writes the buffered events immediately. Call it before the process exits. */
-  async close(): Promise<void> {
-    clearTimeout(this.#timer);
-    await this.#writing;
-    const lines = this.#takeBuffer();
-    if (lines.length === 0) return;
-    this.#try(() => {
-      mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 });
-      if (this.#countAndCheckFull(lines)) renameSync(this.#path, `${this.#path}.1`);
-      appendFileSync(this.#path, lines.join(''), { mode: 0o600 });
-    });
-  }
-
   async #write(): Promise<void> {
     const lines = this.#takeBuffer();
     try {
-      if (this.#countAndCheckFull(lines)) await rename(this.#path, `${this.#path}.1`);
-      await appendFile(this.#path, lines.join(''), { mode: 0o600 });
-      this.#hasFailed = false;
+      if (this.#lines >= MAX_LINES_PER_FILE) {
+        this.#lines = 0;
+        await rename(this.#path, `${this.#path}.1`);
+      }
+      await appendFile(this.#path, this.#join(lines), { mode: 0o600 });
+      this.#recordSuccess(lines);
     } catch (error) {
-      this.#reportFailure(error);
+      this.#recordFailure(lines, error);
+      this.#scheduleWrite();
     }
   }
 
@@ -68,34 +88,46 @@ export class EventFile {
     return this.#buffer.splice(0);
   }
 
-  #countAndCheckFull(lines: readonly string[]): boolean {
-    const isFull = this.#lines >= MAX_LINES_PER_FILE;
-    this.#lines = (isFull ? 0 : this.#lines) + lines.length;
-    return isFull;
+  #join(lines: readonly string[]): string {
+    return `${this.#isTorn ? '\n' : ''}${lines.join('')}`;
   }
 
-  #try(work: () => void): void {
-    try {
-      work();
-    } catch (error) {
-      this.#reportFailure(error);
-    }
+  #recordSuccess(lines: readonly string[]): void {
+    this.#lines += lines.length;
+    this.#isTorn = false;
+    this.#hasFailed = false;
   }
 
-  #reportFailure(error: unknown): void {
+  /** Keeps the newest lines for the next write. */
+  #recordFailure(lines: readonly string[], error: unknown): void {
     if (!this.#hasFailed) this.#onError(`cannot save events to disk: ${(error as Error).message}`);
     this.#hasFailed = true;
+    this.#isTorn = true;
+    this.#buffer = [...lines, ...this.#buffer].slice(-MAX_LINES_PER_FILE);
+  }
+
+  /** Returns the text of a file. A file that exists but cannot be read is set aside, so that rotation cannot drop it. */
+  #readText(path: string): string {
+    try {
+      return readFileSync(path, 'utf8');
+    } catch (error) {
+      const { code, message } = error as NodeJS.ErrnoException;
+      if (code === 'ENOENT' || code === 'ENOTDIR') return '';
+      try {
+        this.#onError(`cannot read ${path}: ${message}; the file is kept as ${setAside(path)}`);
+        rmSync(path, { force: true });
+      } catch (cause) {
+        this.#onError(`cannot read ${path} or set it aside: ${(cause as Error).message}`);
+      }
+      return '';
+    }
   }
 }
 
-function readEvents(path: string): AgentEvent[] {
-  let text: string;
-  try {
-    text = readFileSync(path, 'utf8');
-  } catch {
-    return [];
-  }
-  return text.split('\n').flatMap((line) => parseEvent(line) ?? []);
+/** Release 0.1.0 appended the next event directly to a partly written line, so an event may start within a line. */
+function parseLine(line: string): AgentEvent[] {
+  const event = parseEvent(line) ?? parseEvent(line.slice(Math.max(0, line.lastIndexOf(EVENT_START))));
+  return event === undefined ? [] : [event];
 }
 
 function parseEvent(line: string): AgentEvent | undefined {

@@ -24,6 +24,7 @@ export type EventFields = AgentEvent['fields'];
 export class Journal {
   readonly #events: AgentEvent[] = [];
   readonly #subscribers = new Set<(event: AgentEvent) => void>();
+  readonly #alarms = new Map<string, string>();
   readonly #write: (line: string) => void;
   readonly #wall: () => number;
   readonly #store: EventStore | undefined;
@@ -36,6 +37,17 @@ export class Journal {
     this.#store = store;
     this.#events.push(...(store?.read() ?? []).slice(-MAX_EVENTS));
     this.#seq = Math.max(0, ...this.#events.map(({ seq }) => seq));
+  }
+
+  /** The problems that were reported with {@link setAlarm} and have not ended. */
+  get alarms(): string[] {
+    return [...this.#alarms.values()];
+  }
+
+  /** Raises the alarm about `subject`, or ends it if `message` is null. The agent's state lists the alarm. */
+  setAlarm(subject: string, message: string | null): void {
+    if (message === null) this.#alarms.delete(subject);
+    else this.#alarms.set(subject, message);
   }
 
   /** Records an event and writes it to stdout. */

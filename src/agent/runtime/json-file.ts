@@ -1,6 +1,6 @@
 /** Reads and writes small JSON files. Writes are crash-safe: write a temporary file, fsync it, then rename it. */
-import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { mkdir, open, rename } from 'node:fs/promises';
+import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 /**
@@ -15,7 +15,12 @@ export function readJson(path: string): unknown {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw error;
   }
-  return JSON.parse(text);
+  try {
+    return JSON.parse(text);
+  } catch {
+    // The message of JSON.parse quotes the text, which may contain a secret key.
+    throw new SyntaxError('the file is not valid JSON');
+  }
 }
 
 /**
@@ -29,6 +34,9 @@ export function writeJson(path: string, value: unknown): void {
   try {
     writeFileSync(file, `${JSON.stringify(value)}\n`);
     fsyncSync(file);
+  } catch (error) {
+    rmSync(temporaryPath, { force: true });
+    throw error;
   } finally {
     closeSync(file);
   }
@@ -43,6 +51,9 @@ export async function writeJsonAsync(path: string, value: unknown): Promise<void
   try {
     await file.writeFile(`${JSON.stringify(value)}\n`);
     await file.sync();
+  } catch (error) {
+    await rm(temporaryPath, { force: true });
+    throw error;
   } finally {
     await file.close();
   }

@@ -18,8 +18,9 @@ export const EVENT_CODES = {
   'agent.reconcile_failed':
     'An unexpected error occurred while the agent was updating IPVS to match the configuration.',
   'agent.request_failed': 'An API request failed with an internal error.',
-  'agent.state_read_failed': 'A state file is unreadable or invalid and was ignored.',
-  'agent.state_write_failed': 'A state file could not be written.',
+  'agent.state_read_failed': 'A state file is unreadable or has invalid entries. The original was set aside.',
+  'agent.state_write_failed': 'A state file could not be written. The change is in effect, and the agent will retry.',
+  'agent.state_write_recovered': 'A state file that could not be written is saved now.',
   'agent.sysctl_write_failed': 'A temporary sysctl value could not be set or restored.',
 
   'alert.channel_removed':
@@ -29,7 +30,7 @@ export const EVENT_CODES = {
     'The mail server rejected a recipient, or the webhook server rejected an alert. The agent does not retry.',
   'alert.send_failed': 'Alerts could not be sent. The agent will retry.',
   'alert.sent': 'Alerts were sent by mail or to the webhook.',
-  'alert.spool_file_invalid': 'A file in the alert queue is not a valid alert and was deleted.',
+  'alert.spool_file_invalid': 'A file in the alert queue is not a valid alert and was set aside.',
   'alert.spool_read_failed': 'The folder of the alert queue could not be read.',
   'alert.spool_write_failed': 'The alert queue could not be updated on disk.',
 
@@ -87,7 +88,6 @@ export const EVENT_CODES = {
     'The agent could not read the saved drains and weight overrides, or the saved list of removed drains and overrides.',
   'override.removed': 'A drain or weight override was removed, here or on another director.',
   'override.set': 'A drain or weight override was set, here or on another director.',
-  'override.sync_failed': 'Drains or weight overrides received from another director could not be saved.',
 
   'tracker.file_check_failed': 'The agent cannot determine whether a tracked file exists.',
   'tracker.file_down': 'A tracked file exists, so its tracker is down.',

@@ -187,7 +187,7 @@ describe('hmac.json', () => {
   it('is ignored with an error if corrupt, and the configured key is used', () => {
     writeFileSync(paths().hmacState, '{"public":{"wanted":{"mode":"enforce","key":"s3cret"}}}');
     createRotation().configure(config(1, signed(1)));
-    expect(lines[0]).toContain('cannot read the previous HMAC settings, using only the configured ones: ');
+    expect(lines[0]).toContain('hmac.json, so previous HMAC settings may no longer be accepted: ');
     expect(lines.join()).not.toContain('s3cret');
     expect(keyId()).toBe(1);
   });

@@ -1,4 +1,4 @@
-import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
@@ -34,6 +34,25 @@ it('keeps events and sequence numbers across a restart, even after a partly writ
     [3, 'three'],
   ]);
   expect(after.journal.since(2)).toHaveLength(1);
+  await after.file.close();
+  expect(readFileSync(join(folder, 'a'), 'utf8')).toContain('"at":1\n{"seq":3,');
+  expect(openJournal('a').journal.since(2)).toMatchObject([{ message: 'three' }]);
+});
+
+it('finds an event that an older release appended to a partly written line', () => {
+  const event = { seq: 3, at: 1, message: 'three', fields: {} };
+  appendFileSync(join(folder, 'glued'), `{"seq":2,"at${JSON.stringify(event)}\n`);
+  expect(openJournal('glued').journal.since(0)).toEqual([event]);
+});
+
+it('saves the events of a failed write later', async () => {
+  const { file, journal } = openJournal('late');
+  mkdirSync(join(folder, 'late'));
+  journal.record('info', 'agent.peer_lost', 'one');
+  await file.close();
+  rmSync(join(folder, 'late'), { recursive: true });
+  await file.close();
+  expect(openJournal('late').journal.since(0)).toMatchObject([{ message: 'one' }]);
 });
 
 it('keeps the last 1,000 events and limits the file size', async () => {

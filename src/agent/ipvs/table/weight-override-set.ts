@@ -26,6 +26,9 @@ export interface OverrideSet {
  */
 export const TOMBSTONE_TTL_MS = 2_592_000_000;
 
+/** The maximum lengths of an override's owner and reason in a peer sync datagram. */
+const [MAX_OWNER_LENGTH, MAX_REASON_LENGTH] = [255, 1_000] as const;
+
 type Entry = Override | Tombstone;
 
 /**
@@ -44,7 +47,30 @@ export function mergeOverrides(local: OverrideSet, remote: OverrideSet, wallMs: 
 /** Serializes the unexpired entries in canonical form. Directors that are in sync produce the same text. */
 export function serializeOverrideSet(set: OverrideSet, wallMs: number): string {
   const { overrides, removals } = dropExpired([...set.overrides, ...set.removals], wallMs);
-  return [...overrides, ...removals].map(toCanonicalJson).sort().join('\n');
+  return [...overrides, ...removals].map(serializeEntry).sort().join('\n');
+}
+
+/** Returns the part of an override that peer sync transmits: no unknown fields, and texts that fit a datagram. */
+export function toSyncedOverride({ realserver, service, weight, owner, reason, since, until }: Override): Override {
+  const shorten = (text: string, length: number): string => text.slice(0, length).toWellFormed();
+  return {
+    realserver,
+    service,
+    weight,
+    owner: shorten(owner, MAX_OWNER_LENGTH),
+    reason: reason === null ? null : shorten(reason, MAX_REASON_LENGTH),
+    since,
+    until,
+  };
+}
+
+/** Serializes only what peer sync transmits, because directors can never agree on anything else. */
+function serializeEntry(entry: Entry): string {
+  return toCanonicalJson(isOverride(entry) ? toSyncedOverride(entry) : toTombstone(entry));
+}
+
+function toTombstone({ realserver, service, since }: Entry): Tombstone {
+  return { realserver, service, since };
 }
 
 /**
@@ -76,7 +102,7 @@ function findNextTimestamp(target: Entry, since: number, { overrides, removals }
 function dropExpired(entries: readonly Entry[], wallMs: number): OverrideSet {
   const overrides = entries.filter(isOverride).filter((entry) => !hasExpired(entry, wallMs));
   const ended = entries.filter((entry) => !isOverride(entry) || hasExpired(entry, wallMs));
-  const removals = ended.map(({ realserver, service, since }) => ({ realserver, service, since }));
+  const removals = ended.map((entry) => (isOverride(entry) ? toTombstone(entry) : entry));
   return { overrides, removals: removals.filter(({ since }) => since > wallMs - TOMBSTONE_TTL_MS) };
 }
 
@@ -87,7 +113,7 @@ function isOverride(entry: Entry): entry is Override {
 function isNewer(entry: Entry, before: Entry): boolean {
   if (entry.since !== before.since) return entry.since > before.since;
   if (isOverride(entry) !== isOverride(before)) return !isOverride(entry);
-  return toCanonicalJson(entry) > toCanonicalJson(before);
+  return serializeEntry(entry) > serializeEntry(before);
 }
 
 function getTargetKey({ realserver, service }: Entry): string {

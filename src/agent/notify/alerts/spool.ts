@@ -13,6 +13,7 @@ import type { Alert } from '../../../model/status/alert.ts';
 import type { Journal } from '../../runtime/journal.ts';
 import { readJson, writeJsonAsync } from '../../runtime/json-file.ts';
 import { validate } from '../../runtime/json-validator.ts';
+import { setAside } from '../../runtime/set-aside-files.ts';
 import { formatAlertCount } from './alert-builder.ts';
 
 export type ChannelName = 'mail' | 'webhook';
@@ -183,21 +184,31 @@ export class Spool {
     }
   }
 
-  /** Reads one stored alert from its file. Deletes the file if it does not contain a valid alert. */
+  /** Reads one stored alert from its file. Sets the file aside if it does not contain a valid alert. */
   #read(file: string): SpoolEntry[] {
     const path = join(this.#options.folder, file);
     try {
       if (!/^\d+-[\w-]+\.json$/.test(file)) throw new Error('unexpected file name');
-      return [{ file, ...validate(spoolEntrySchema, readJson(path), 'alert') }];
+      return [{ ...validate(spoolEntrySchema, readJson(path), 'alert'), file }];
     } catch (error) {
-      const reason = (error as Error).message;
-      this.#options.journal.log(
-        'error',
-        'alert.spool_file_invalid',
-        `deleting ${path}, which is not a valid alert: ${reason}`,
-      );
-      rmSync(path, { force: true, recursive: true });
+      const message = `${path} is not a valid alert and is not sent: ${(error as Error).message}`;
+      this.#options.journal.log('error', 'alert.spool_file_invalid', `${message}; ${this.#setAside(file)}`, { path });
       return [];
+    }
+  }
+
+  /**
+   * Moves a file out of the spool folder, where an older release would delete it.
+   * @returns the outcome, as part of a log message
+   */
+  #setAside(file: string): string {
+    const { folder } = this.#options;
+    try {
+      const copy = setAside(join(folder, file), `${folder}-${file}`);
+      rmSync(join(folder, file), { force: true });
+      return `the file is kept as ${copy}`;
+    } catch (error) {
+      return `it cannot be set aside (${(error as Error).message})`;
     }
   }
 }

@@ -5,11 +5,11 @@
  * valid for one boot only.
  */
 
-import { renameSync, writeFileSync } from 'node:fs';
+import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import * as z from 'zod/mini';
 import { decimal, dictionary } from '../../../model/config/field-schemas.ts';
-import { readJson } from '../../runtime/json-file.ts';
-import { validate } from '../../runtime/json-validator.ts';
+import { setAside } from '../../runtime/set-aside-files.ts';
+import { readStateFile } from '../../runtime/state-file.ts';
 
 export interface ClockOffsets {
   /** When the offsets were saved, in CLOCK_MONOTONIC ms. */
@@ -44,14 +44,13 @@ const clockOffsetsSchema: z.ZodMiniType<ClockOffsets> = z.object({
 });
 
 export function openClockOffsetStore(path: string): ClockOffsetStore {
+  let mustSetAside = false;
   return {
     read(nowMs) {
-      try {
-        const clocks = validate(clockOffsetsSchema, readJson(path) ?? {}, path);
-        return clocks.atMs <= nowMs ? clocks : undefined; // A time in the future comes from an earlier boot.
-      } catch {
-        return undefined;
-      }
+      const { value, problem } = readStateFile(path, { name: 'clocks', schema: clockOffsetsSchema, entryDepth: 2 });
+      mustSetAside = problem !== null;
+      // A time in the future comes from an earlier boot.
+      return value !== undefined && value.atMs <= nowMs ? value : undefined;
     },
     /**
      * Saves the clock offsets. This method runs every 10 s in a real-time process, so it does not call fsync and it
@@ -59,6 +58,8 @@ export function openClockOffsetStore(path: string): ClockOffsetStore {
      */
     write(clocks) {
       try {
+        if (mustSetAside && existsSync(path)) setAside(path); // The supervisor raises the alarm about this file.
+        mustSetAside = false;
         writeFileSync(`${path}.new`, JSON.stringify(clocks), { mode: 0o600 });
         renameSync(`${path}.new`, path);
       } catch {

@@ -54,7 +54,7 @@ it('drops and logs the oldest alerts above 1,000 and those older than three days
   expect(lines.at(-1)).toMatch(/^<3>dropped 1000 alerts: not delivered within three days/);
 });
 
-it('skips and deletes corrupt or foreign files', async () => {
+it('sets corrupt or foreign files aside', async () => {
   await openSpool().add(alert('good'), ['mail']);
   writeFileSync(join(folder, '000000000009-half.json'), '{"alert": {"schema": 1');
   writeFileSync(join(folder, '000000000010-odd.json'), '{"alert": {}, "pending": ["mail"]}');
@@ -64,6 +64,8 @@ it('skips and deletes corrupt or foreign files', async () => {
   expect(ids(spool)).toEqual(['good']);
   expect(readdirSync(folder)).toHaveLength(1);
   expect(lines).toHaveLength(4);
+  expect(readdirSync(join(folder, '..')).filter((name) => name.endsWith('.unreadable-1'))).toHaveLength(4);
+  expect(readFileSync(`${folder}-000000000009-half.json.unreadable-1`, 'utf8')).toBe('{"alert": {"schema": 1');
 });
 
 it('drops pending alerts for a channel that is no longer configured', async () => {

@@ -1,0 +1,155 @@
+/**
+ * Reads and writes one of the agent's state files without losing data. An unreadable file is set aside before anything
+ * replaces it, and its valid entries are still used. A value that cannot be written, for example because the disk is
+ * full, raises an alarm and is written as soon as possible.
+ */
+import { rmSync } from 'node:fs';
+import type { EventCode } from '../../model/status/event-code.ts';
+import type { Journal } from './journal.ts';
+import { readJson, writeJson } from './json-file.ts';
+import { setAside } from './set-aside-files.ts';
+import { type RecoveredState, recoverEntries, type StateFormat, withUnknownFields } from './state-format.ts';
+
+const WRITE_RETRY_MS = 1_000;
+
+export interface StateFileOptions<T> extends StateFormat<T> {
+  readonly path: string;
+  readonly journal: Journal;
+  /** What happens without the content of the file. It completes the sentence "…, so …". */
+  readonly consequence: string;
+  /** @default 'agent.state_read_failed' */
+  readonly readFailedCode?: EventCode;
+  /** @default 'agent.state_write_failed' */
+  readonly writeFailedCode?: EventCode;
+  /** Called when a value that could not be written at first has reached the disk. */
+  readonly onSavedLate?: () => void;
+}
+
+/** Reads the valid part of a state file, and changes nothing. A missing file has no value and no problem. */
+export function readStateFile<T>(path: string, format: StateFormat<T>): RecoveredState<T> {
+  try {
+    const content = readJson(path);
+    return content === undefined ? { value: undefined, problem: null } : recoverEntries(format, content);
+  } catch (error) {
+    return { value: undefined, problem: (error as Error).message };
+  }
+}
+
+export class StateFile<T> {
+  readonly #options: StateFileOptions<T>;
+  /** The content that was last read or written. */
+  #stored: T | undefined;
+  #readProblem: string | null = null;
+  /** True while the file is unreadable and has no second name yet. Nothing may replace it during that time. */
+  #mustSetAside = false;
+  #writeProblem: string | null = null;
+  #retryTimer: NodeJS.Timeout | undefined;
+
+  constructor(options: StateFileOptions<T>) {
+    this.#options = options;
+  }
+
+  /** Why the last read did not return the whole file, or null. */
+  get readProblem(): string | null {
+    return this.#readProblem;
+  }
+
+  /** Why the last value is only in memory, or null if it is on disk. */
+  get writeProblem(): string | null {
+    return this.#writeProblem;
+  }
+
+  /** Returns the valid entries of the file, or undefined if the file is missing or nothing in it is valid. */
+  read(): T | undefined {
+    const { path, journal, consequence, readFailedCode = 'agent.state_read_failed' } = this.#options;
+    const { value, problem } = readStateFile(path, this.#options);
+    this.#stored = value;
+    this.#readProblem = problem;
+    if (problem === null) return value;
+    const what = value === undefined ? path : `some entries of ${path}`;
+    const message = `cannot read ${what}, so ${consequence}: ${problem}; ${this.#trySetAside()}`;
+    journal.log('error', readFailedCode, message, { path });
+    if (value !== undefined) this.write(value);
+    else if (this.#options.entryDepth !== undefined) this.#removeSetAsideFile();
+    return value;
+  }
+
+  /** Writes a value. If that fails, an alarm is raised and the write is repeated until it succeeds. */
+  write(value: T): void {
+    try {
+      this.writeOrThrow(value);
+    } catch (error) {
+      this.#reportWriteProblem((error as Error).message);
+      clearTimeout(this.#retryTimer);
+      this.#retryTimer = setTimeout(() => this.#retry(value), WRITE_RETRY_MS).unref();
+    }
+  }
+
+  /**
+   * Writes a value that must not take effect unless it is on disk.
+   * @param value - undefined removes the file
+   * @throws the I/O error
+   */
+  writeOrThrow(value: T | undefined): void {
+    const { path, journal } = this.#options;
+    if (this.#mustSetAside) this.#setAside();
+    const content = value === undefined ? undefined : withUnknownFields(this.#options, this.#stored, value);
+    if (content === undefined) rmSync(path, { force: true });
+    else writeJson(path, content);
+    this.#stored = content;
+    clearTimeout(this.#retryTimer);
+    if (this.#writeProblem === null) return;
+    this.#writeProblem = null;
+    journal.setAlarm(path, null);
+    journal.log('notice', 'agent.state_write_recovered', `${path} is saved on disk again`, { path });
+  }
+
+  #retry(value: T): void {
+    this.write(value);
+    if (this.#writeProblem === null) this.#options.onSavedLate?.();
+  }
+
+  #reportWriteProblem(cause: string): void {
+    const { path, journal, writeFailedCode = 'agent.state_write_failed' } = this.#options;
+    const message = `cannot write ${path}: ${cause}; the changes are in effect, but are lost if the agent restarts before it can save them`;
+    if (this.#writeProblem === null) journal.log('error', writeFailedCode, message, { path });
+    this.#writeProblem = cause;
+    journal.setAlarm(path, message);
+  }
+
+  /** @returns the outcome, as part of a log message */
+  #trySetAside(): string {
+    const { path, journal } = this.#options;
+    this.#mustSetAside = true;
+    try {
+      return `the original is kept as ${this.#setAside()}`;
+    } catch (error) {
+      const outcome = `it cannot be set aside (${(error as Error).message})`;
+      journal.setAlarm(`${path} unreadable`, `the state file ${path} is unreadable, and ${outcome}`);
+      return outcome;
+    }
+  }
+
+  #setAside(): string {
+    const { path, journal } = this.#options;
+    let copy = path;
+    try {
+      copy = setAside(path);
+    } catch (error) {
+      // After a failed attempt, an operator may have moved the file away.
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    }
+    this.#mustSetAside = false;
+    journal.setAlarm(`${path} unreadable`, null);
+    return copy;
+  }
+
+  /** Removes the old name of a file that was set aside, so that the next start does not report the file again. */
+  #removeSetAsideFile(): void {
+    try {
+      this.writeOrThrow(undefined);
+    } catch {
+      // The file stays where it is. The log message and the alarm already name it.
+    }
+  }
+}
