@@ -1,5 +1,5 @@
 /** Renders docs/reference/events.md from the table of event codes. */
-import { agentEvent } from '../../src/model/status/event.ts';
+import { EVENT_KINDS } from '../../src/model/status/event.ts';
 import { EVENT_CODES } from '../../src/model/status/event-code.ts';
 import { escapeText, formatCode, formatPage, formatTable } from './markdown.ts';
 
@@ -16,7 +16,7 @@ lvsctl events --since 2d --json | jq 'select(.code == "vrrp.transition")'
 The part of a code before the dot is the \`kind\` of the event.`;
 
 export function renderEventsPage(): string {
-  const sections = agentEvent.shape.kind.options.flatMap((kind) => {
+  const sections = EVENT_KINDS.flatMap((kind) => {
     const rows = Object.entries(EVENT_CODES)
       .filter(([code]) => code.startsWith(`${kind}.`))
       .map(([code, meaning]) => [formatCode(code), escapeText(meaning)]);

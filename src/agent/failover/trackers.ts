@@ -77,9 +77,8 @@ export class Trackers {
    * problem.
    */
   getProblem(kind: TrackerKind, name: string): string | null {
-    const problems = { script: this.#scripts.problems(), file: this.#files.problems(), interface: {}, service: {} };
-    const byName: Record<string, string | null> = problems[kind];
-    return byName[name] ?? null;
+    if (kind === 'script') return this.#scripts.problems()[name] ?? null;
+    return kind === 'file' ? (this.#files.problems()[name] ?? null) : null;
   }
 
   stop(): void {

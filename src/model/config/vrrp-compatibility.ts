@@ -8,7 +8,8 @@ export interface VrrpParameters {
   readonly vrid: number;
   readonly version: 2 | 3;
   readonly family: 4 | 6;
-  readonly transport: 'unicast' | 'multicast';
+  /** `unicast` or `multicast`. The agent of a later release may report another value. */
+  readonly transport: string;
   /** The multicast group; null for unicast. */
   readonly group: string | null;
   /**

@@ -3,6 +3,19 @@
  * added, but a change in meaning requires a new `schema` number.
  */
 import { z } from 'zod';
+import { openEnum } from './open-enum.ts';
+
+export const EVENT_KINDS = [
+  'agent',
+  'alert',
+  'check',
+  'config',
+  'ipvs',
+  'notify',
+  'override',
+  'tracker',
+  'vrrp',
+] as const;
 
 export const agentEvent = z.object({
   /**
@@ -13,8 +26,9 @@ export const agentEvent = z.object({
   /** The time of the event, in milliseconds since the Unix epoch. */
   at: z.number(),
   director: z.string(),
-  level: z.enum(['error', 'warning', 'notice', 'info']),
-  kind: z.enum(['agent', 'alert', 'check', 'config', 'ipvs', 'notify', 'override', 'tracker', 'vrrp']),
+  /** A level that a later release adds is read as `warning`, so that a filter does not hide the event. */
+  level: z.union([z.enum(['error', 'warning', 'notice', 'info']), z.string().transform(() => 'warning' as const)]),
+  kind: openEnum(EVENT_KINDS),
   /**
    * The stable identifier of the event type, such as `ipvs.external_change`. Agents of release 0.1.0 do not send this
    * field.

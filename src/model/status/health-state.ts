@@ -1,12 +1,13 @@
 /** The schemas of check results and service policy state in `GET /v1/state`. Times are in epoch ms. */
 import { z } from 'zod';
+import { openEnum } from './open-enum.ts';
 
 export const checkState = z.object({
   service: z.string(),
   realserver: z.string(),
   /** A readable description of the health check, such as `http 10.77.1.21:80 /index.html`. */
   check: z.string(),
-  verdict: z.enum(['up', 'down', 'unknown']),
+  verdict: openEnum(['up', 'down', 'unknown']),
   since: z.number(),
   lastError: z.string().nullable(),
   /** Duration of the last successful probe. */
@@ -33,7 +34,7 @@ export const policyState = z.object({
   /** The service name. */
   name: z.string(),
   quorum: z.object({
-    state: z.enum(['up', 'down', 'unknown']),
+    state: openEnum(['up', 'down', 'unknown']),
     since: z.number(),
     /** Total weight of healthy realservers. Drained realservers count as 0. */
     alive: z.number().int(),
@@ -46,7 +47,7 @@ export const policyState = z.object({
    * The state of the sorry server: serving in place of the realservers (`serves`), on standby (`ready`), or `down`.
    * null if the service has no sorry server.
    */
-  sorry: z.enum(['serves', 'ready', 'down']).nullable(),
+  sorry: openEnum(['serves', 'ready', 'down']).nullable(),
   /**
    * The realservers that fail their health checks but still get traffic, because nearly all realservers failed at once
    * (fail-open).

@@ -1,5 +1,6 @@
 /** The schema of the kernel's IPVS table in `GET /v1/state`. The counters are those of `ipvsadm -Ln --stats`. */
 import { z } from 'zod';
+import { openEnum } from './open-enum.ts';
 
 /** Rates per second, as in `ipvsadm -Ln --rate`. */
 export const rates = z.object({
@@ -15,7 +16,7 @@ export const destinationState = z.object({
   name: z.string().nullable(),
   address: z.string(),
   port: z.number().int(),
-  forward: z.enum(['dr', 'nat', 'tun', 'local']),
+  forward: openEnum(['dr', 'nat', 'tun', 'local']),
   weight: z.number().int(),
   active: z.number().int(),
   inactive: z.number().int(),
@@ -32,7 +33,7 @@ export const destinationState = z.object({
 export const serviceState = z.object({
   /** The service name, or null for an entry that is not in the topology. */
   name: z.string().nullable(),
-  protocol: z.enum(['tcp', 'udp', 'sctp', 'fwm']),
+  protocol: openEnum(['tcp', 'udp', 'sctp', 'fwm']),
   /** The VIP. Empty for a firewall mark service. */
   address: z.string(),
   port: z.number().int(),

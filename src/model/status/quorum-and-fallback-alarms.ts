@@ -13,7 +13,7 @@ export function formatPolicyAlarms({ name, quorum, sorry, failOpen }: PolicyStat
     const { alive, needed, since } = quorum;
     const weights = `the weight of its healthy realservers is ${alive}, but ${needed} is required`;
     alarms.push(
-      `service ${name} lost its quorum at ${formatUtcTime(since)} UTC: ${weights}${SORRY_SERVER_SUFFIXES[sorry ?? 'none']}`,
+      `service ${name} lost its quorum at ${formatUtcTime(since)} UTC: ${weights}${SORRY_SERVER_SUFFIXES[sorry ?? 'none'] ?? ''}`,
     );
   } else if (sorry === 'down') alarms.push(`the sorry server of service ${name} is down`);
   if (failOpen !== null) {
@@ -25,12 +25,10 @@ export function formatPolicyAlarms({ name, quorum, sorry, failOpen }: PolicyStat
   return alarms;
 }
 
-const SORRY_SERVER_SUFFIXES = {
-  none: '',
+const SORRY_SERVER_SUFFIXES: Readonly<Record<string, string>> = {
   serves: '; traffic goes to the sorry server',
-  ready: '',
   down: '; the sorry server is also down',
-} as const;
+};
 
 /** Returns notes about conditions that affect the IPVS table but are not problems, such as slow start. */
 export function formatPolicyNotes({ policies = [], waiting = [] }: AgentState): string[] {

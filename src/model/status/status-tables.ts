@@ -10,7 +10,12 @@ import { formatSilentPeer } from './unresponsive-peer-alarm.ts';
 import { describeHmacState } from './vrrp-hmac-status.ts';
 import { describePriorityAdjustments } from './vrrp-tracker-status.ts';
 
-export const FORWARD_LABELS = { dr: 'Route', nat: 'Masq', tun: 'Tunnel', local: 'Local' } as const;
+const FORWARD_LABELS: Readonly<Record<string, string>> = { dr: 'Route', nat: 'Masq', tun: 'Tunnel', local: 'Local' };
+
+/** Returns the name that ipvsadm gives to a forwarding method. */
+export function formatForwardMethod(forward: DestinationState['forward']): string {
+  return FORWARD_LABELS[forward] ?? forward;
+}
 
 /** Formats the IPVS table with the same columns, order and widths as ipvsadm(8). */
 export function formatIpvsTable(services: readonly ServiceState[]): string {
@@ -42,7 +47,7 @@ export function formatServiceLine({
 }
 
 function formatDestinationLine({ address, port, forward, weight, active, inactive }: DestinationState): string {
-  const [where, how] = [formatEndpoint(address, port).padEnd(28), FORWARD_LABELS[forward].padEnd(7)];
+  const [where, how] = [formatEndpoint(address, port).padEnd(28), formatForwardMethod(forward).padEnd(7)];
   return `  -> ${where} ${how} ${String(weight).padEnd(6)} ${String(active).padEnd(10)} ${inactive}`;
 }
 

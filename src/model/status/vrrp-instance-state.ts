@@ -1,15 +1,16 @@
 /** The schema of one VRRP instance in `GET /v1/state`. Times are in epoch ms. */
 import { z } from 'zod';
+import { openEnum } from './open-enum.ts';
 import { VRRP_STATES } from './vrrp-state.ts';
 
 export const trackerState = z.object({
-  kind: z.enum(['interface', 'script', 'service', 'file']),
+  kind: openEnum(['interface', 'script', 'service', 'file']),
   /** The name of the tracked object, or the path for a file tracker. */
   name: z.string(),
   /** The tracker's weight. With weight 0, the instance goes to FAULT when the tracker is down. */
   weight: z.number().int(),
   /** The state of the tracked object. A file tracker is down while the file exists. */
-  state: z.enum(['up', 'down', 'unknown']),
+  state: openEnum(['up', 'down', 'unknown']),
   /** Whether the tracker counts as down. A script with `reverse` counts as down while it succeeds. */
   isDown: z.boolean(),
   /** The last error of a tracked script, or the reason why a tracked file cannot be checked. */
@@ -24,7 +25,7 @@ const protocolParameters = z.object({
   vrid: z.number().int(),
   version: z.literal([2, 3]),
   family: z.literal([4, 6]),
-  transport: z.enum(['unicast', 'multicast']),
+  transport: openEnum(['unicast', 'multicast']),
   group: z.string().nullable(),
   advertIntervalMs: z.number().nullable(),
   secret: z.string().nullable(),
@@ -37,7 +38,7 @@ const hmacState = z.object({
    * The configured mode of HMAC signing for advertisements, an extension to VRRP. `off` appears while signing is being
    * turned off: it is no longer configured here, but other directors may still sign.
    */
-  mode: z.enum(['receive', 'permissive', 'enforce', 'off']),
+  mode: openEnum(['receive', 'permissive', 'enforce', 'off']),
   /** The ID of the HMAC key in the configuration. */
   keyId: z.number().int().nullable(),
   /** The ID of the HMAC key that currently signs advertisements, or null if advertisements are sent unsigned. */
@@ -64,7 +65,7 @@ export const instanceState = z.object({
   vrid: z.number().int(),
   version: z.literal([2, 3]),
   interface: z.string(),
-  state: z.enum(VRRP_STATES),
+  state: openEnum(VRRP_STATES),
   /** When the instance entered its current VRRP state. */
   since: z.number(),
   /** The cause of the last transition, one sentence. */

@@ -37,7 +37,7 @@ describe('a line of the state stream', () => {
       { patch: { ipvs: { services: { 1: { destinations: 5 } } } } },
       'ipvs.services.1.destinations',
     ],
-    ['an invalid check', { patch: { checks: { 0: { verdict: 'fine' } } } }, 'checks.0.verdict'],
+    ['an invalid check', { patch: { checks: { 0: { verdict: 1 } } } }, 'checks.0.verdict'],
     ['an invalid ipvs section', { patch: { ipvs: 5 } }, 'ipvs'],
     ['a patch before the first state', { patch: {} }, ''],
   ])('is rejected with the path of the error: %s', (_what, line, place) => {

@@ -58,7 +58,7 @@ export type ToVrrp =
    */
   | { readonly type: 'record'; readonly on: boolean };
 
-type DeepReadonly<Value> = { readonly [Key in keyof Value]: DeepReadonly<Value[Key]> };
+type DeepReadonly<Value> = Value extends string ? Value : { readonly [Key in keyof Value]: DeepReadonly<Value[Key]> };
 
 /**
  * The state of an instance in the format of the agent's API. The report types below are derived from this type. Its

@@ -1,5 +1,7 @@
 /** Reads the agent's current state from its control socket, and the releases installed on disk. */
+
 import { type AgentState, agentState } from '../../../model/status/agent-state.ts';
+import { type AgentStateCore, agentStateCore } from '../../../model/status/agent-state-core.ts';
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 import { parseRawHttpResponse } from './http-response.ts';
 
@@ -8,6 +10,11 @@ export interface AgentFacts {
   readonly state: AgentState | null;
   /** Why the agent's state could not be read, such as `it is not running`. Null if the state was read. */
   readonly silence: string | null;
+  /**
+   * Present if the agent responded but `state` is null, because lvsctl does not understand the response. `core` is null
+   * if not even the version and the roles could be read.
+   */
+  readonly unreadable?: { readonly core: AgentStateCore | null };
   /** Folder name of the release that the `current` link points to, if that release is complete. */
   readonly current: string | null;
   /** The folder names of the agent releases that are completely installed. */
@@ -91,16 +98,27 @@ fi
   },
 };
 
-function parseStateResponse(response: string): Pick<AgentFacts, 'state' | 'silence'> {
+function parseStateResponse(response: string): Pick<AgentFacts, 'state' | 'silence' | 'unreadable'> {
   const parsed = parseRawHttpResponse(response);
   if (parsed === null) return { state: null, silence: `the request failed (${response.trim().slice(0, 200)})` };
-  if (parsed.status !== 200) return { state: null, silence: `it returned HTTP status ${parsed.status}` };
+  if (parsed.status !== 200)
+    return { state: null, silence: `it returned HTTP status ${parsed.status}`, unreadable: { core: null } };
   try {
-    const state = agentState.safeParse(JSON.parse(parsed.body));
+    const body: unknown = JSON.parse(parsed.body);
+    const state = agentState.safeParse(body);
     if (state.success) return { state: state.data, silence: null };
     const issue = state.error.issues[0];
-    return { state: null, silence: `its state has an unexpected format (${issue?.path.join('.')}: ${issue?.message})` };
+    return {
+      state: null,
+      silence: `its state has an unexpected format (${issue?.path.join('.')}: ${issue?.message})`,
+      unreadable: { core: agentStateCore.safeParse(body).data ?? null },
+    };
   } catch {
-    return { state: null, silence: 'its response is not valid JSON' };
+    return { state: null, silence: 'its response is not valid JSON', unreadable: { core: null } };
   }
+}
+
+/** Returns the version, the generation and the roles that the agent reported, or null if they are unknown. */
+export function getAgentCore(agent: AgentFacts | null): AgentStateCore | null {
+  return agent?.state ?? agent?.unreadable?.core ?? null;
 }

@@ -1,5 +1,5 @@
 /** Builds the content of the details pane for a row of the services view or the rates view. */
-import { FORWARD_LABELS, formatServiceLine } from '../../../model/status/status-tables.ts';
+import { formatForwardMethod, formatServiceLine } from '../../../model/status/status-tables.ts';
 import { findChecks, findDrain } from '../data/health-labels.ts';
 import { buildTableRows, type DirectorService, getRowKey, type TableRow } from '../data/ipvs-rows.ts';
 import { formatAge, formatDateTime } from '../layout/value-format.ts';
@@ -26,7 +26,7 @@ function describeService(row: TableRow): [string, string][] {
           ['Realserver', row.destination.name ?? 'not in the topology'] as [string, string],
           [
             'Address',
-            `${row.destination.address} port ${row.destination.port}, ${FORWARD_LABELS[row.destination.forward]}`,
+            `${row.destination.address} port ${row.destination.port}, ${formatForwardMethod(row.destination.forward)}`,
           ] as [string, string],
         ]
       : []),

@@ -4,7 +4,7 @@
  */
 import { formatEndpoint } from '../../../model/address.ts';
 import type { DestinationState } from '../../../model/status/agent-state.ts';
-import { FORWARD_LABELS, formatServiceLine } from '../../../model/status/status-tables.ts';
+import { formatForwardMethod, formatServiceLine } from '../../../model/status/status-tables.ts';
 import { getRealserverHealth, getServiceHealth, markStale } from '../data/health-labels.ts';
 import {
   buildTableRows,
@@ -44,7 +44,7 @@ function buildTable(context: ViewContext): TableDefinition<TableRow> {
       {
         title: 'Forward',
         dropOrder: 5,
-        text: (row) => (row.kind === 'service' ? '' : FORWARD_LABELS[row.destination.forward]),
+        text: (row) => (row.kind === 'service' ? '' : formatForwardMethod(row.destination.forward)),
       },
       ...(isSideBySide
         ? cluster.directors.flatMap((director, index) => createCountColumns(index, director.name))
