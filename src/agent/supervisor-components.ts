@@ -1,6 +1,7 @@
 /** Creates the supervisor's components and connects them to each other. */
 import { dirname } from 'node:path';
 import { listMasterVips, VrrpRequests } from './api/vrrp-requests.ts';
+import { PathProber } from './checks/path-prober.ts';
 import { ActiveConfig } from './config/active-config.ts';
 import type { StoredConfig } from './config/config-schema.ts';
 import { AutomaticStepDown } from './failover/automatic-step-down.ts';
@@ -59,6 +60,7 @@ export class Components {
   readonly stepDown: AutomaticStepDown;
   readonly keyRotation: KeyRotator;
   readonly ipvsController: IpvsController;
+  readonly pathProber: PathProber;
   readonly trackers: Trackers;
   readonly vrrpClient: VrrpClient;
   /** Forwards operator requests to the VRRP process. */
@@ -88,6 +90,7 @@ export class Components {
     });
     this.ipvsController = this.#createIpvsController(options, overrideStore, hooks);
     const { prober } = this.ipvsController;
+    this.pathProber = this.#createPathProber(options);
     this.overrides = new OverrideManager({
       store: overrideStore,
       journal,
@@ -152,6 +155,17 @@ export class Components {
         this.notifications.scheduleHealthChanges();
       },
       onReconciled: hooks.onReconciled,
+    });
+  }
+
+  #createPathProber(options: ComponentsOptions): PathProber {
+    const { prober, policies } = this.ipvsController;
+    return new PathProber({
+      ...options,
+      temporarySysctls: this.temporarySysctls,
+      withProbePaths: (specs, work) => this.ipvsController.withProbePaths(specs, work),
+      isDown: (service, realserver) =>
+        prober.getCombinedHealth(policies.getProbeKeys(service, realserver)).verdict === 'down',
     });
   }
 

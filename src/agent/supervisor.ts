@@ -8,6 +8,7 @@ import type { AgentState } from '../model/status/agent-state.ts';
 import { StateCollector } from './api/state-collector.ts';
 import { type StateStreamOptions, streamState } from './api/state-stream.ts';
 import type { VrrpRequests } from './api/vrrp-requests.ts';
+import type { PathProber } from './checks/path-prober.ts';
 import type { StoredConfig } from './config/config-schema.ts';
 import type { HandOverManager } from './failover/hand-over-manager.ts';
 import type { HoldManager } from './failover/takeover-hold-manager.ts';
@@ -112,6 +113,10 @@ export class Supervisor {
 
   get overrides(): OverrideManager {
     return this.#components.overrides;
+  }
+
+  get pathProber(): PathProber {
+    return this.#components.pathProber;
   }
 
   get holdManager(): HoldManager {

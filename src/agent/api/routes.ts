@@ -62,6 +62,7 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
   '/v1/yield': { POST: stepDown },
   '/v1/hold': { POST: hold },
   '/v1/release': { POST: release },
+  '/v1/probe': { POST: probePaths },
   '/v1/record': { POST: record },
   '/v1/lame-duck/end': { POST: endLameDuck },
   '/v1/relay/end': { POST: endRelay },
@@ -181,6 +182,17 @@ async function undrain({ supervisor }: ApiContext, { body }: ApiRequest): Promis
   const { realservers, services = null } = validate(undrainSchema, body, 'undrain');
   const removed = await supervisor.overrides.remove(realservers, services);
   return { json: { removed, overrides: supervisor.overrides.all } };
+}
+
+const probeSchema = z.object({
+  services: z.optional(z.array(nameSchema)),
+  realservers: z.optional(z.array(nameSchema)),
+});
+
+async function probePaths({ supervisor }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
+  const selection = validate(probeSchema, body ?? {}, 'probe');
+  const { stored, pathProber } = supervisor;
+  return { json: { probes: stored === null ? [] : await pathProber.run(stored, selection) } };
 }
 
 async function record({ supervisor }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {

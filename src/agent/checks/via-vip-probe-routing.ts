@@ -33,7 +33,7 @@ import type { Ipvs } from '../kernel/ipvs.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import type { SkippedProbe } from './health/check-state.ts';
-import type { ProbePlan, ProbeSpec } from './health/probes-from-config.ts';
+import { NO_PROBES, type ProbePlan, type ProbeSpec } from './health/probes-from-config.ts';
 import { leasesSchema, type StoredLeases } from './probe-fwmark-allocation-schema.ts';
 import type { PathReservation, PathReservations } from './probes/via-vip-probe.ts';
 
@@ -76,6 +76,8 @@ export class ProbePaths implements PathReservations {
   readonly #leasesFile: StateFile<StoredLeases>;
   #leases: StoredLeases;
   #stored: StoredConfig | null = null;
+  #plan: ProbePlan = NO_PROBES;
+  #oneTimeSpecs: readonly ProbeSpec[] = [];
   #services: readonly DesiredService[] = [];
 
   constructor(options: ProbePathsOptions) {
@@ -99,7 +101,20 @@ export class ProbePaths implements PathReservations {
    */
   configure(plan: ProbePlan, stored: StoredConfig | null): void {
     this.#stored = stored;
-    const specs = [...plan.probes.values()];
+    this.#plan = plan;
+    this.#assign();
+    for (const key of this.#failures.keys()) if (!plan.probes.has(key)) this.#failures.delete(key);
+  }
+
+  /** Sets the probes of a path verification, which get marks and source ports in addition to the configured probes. */
+  setOneTimeProbes(specs: readonly ProbeSpec[]): void {
+    this.#oneTimeSpecs = specs;
+    this.#assign();
+  }
+
+  #assign(): void {
+    const stored = this.#stored;
+    const specs = [...this.#plan.probes.values(), ...this.#oneTimeSpecs];
     const paths = new Map(
       specs.flatMap(({ path }) => (path === undefined ? [] : [[formatPathKey(path), path] as const])),
     );
@@ -112,7 +127,6 @@ export class ProbePaths implements PathReservations {
     }
     this.#services = [...this.#markedPaths.values()].map(({ path, mark }) => buildInPathService(path, mark));
     this.#saveLeases({ ...this.#leases, marks, ports: this.#leasePorts(specs) });
-    for (const key of this.#failures.keys()) if (!plan.probes.has(key)) this.#failures.delete(key);
   }
 
   /** The IPVS services that the probes need. */
@@ -251,6 +265,7 @@ export class ProbePaths implements PathReservations {
   }
 
   #recordFailure({ key }: ProbeSpec, reason: string): SkippedProbe {
+    if (!this.#plan.probes.has(key)) return { skipReason: reason };
     const count = (this.#failures.get(key)?.count ?? 0) + 1;
     this.#failures.set(key, { count, reason });
     if (count === FAILURE_REPORT_THRESHOLD)

@@ -8,7 +8,7 @@ import { buildProbePlan, NO_PROBES, type ProbeSpec } from '../checks/health/prob
 import { buildInitialStates, snapshotHealth } from '../checks/initial-probe-state.ts';
 import { Prober } from '../checks/prober.ts';
 import type { Probe } from '../checks/probes/probe-factory.ts';
-import { createViaVipProbe } from '../checks/probes/via-vip-probe.ts';
+import { createViaVipProbe, type PathReservations } from '../checks/probes/via-vip-probe.ts';
 import { ServicePolicies, type ServicePoliciesOptions } from '../checks/service-health-evaluator.ts';
 import { ProbePaths } from '../checks/via-vip-probe-routing.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
@@ -26,7 +26,12 @@ import { isReservedMark } from './table/failover-connection-relay.ts';
 import type { FwmarkRule } from './table/fwmark-rules.ts';
 import type { InstanceRole } from './table/inactive-master-only-services.ts';
 import { findOverride } from './table/weight-override.ts';
-import { TableReconciler, type TableReconcilerOptions, type TableView } from './table-reconciler.ts';
+import {
+  PATH_VERIFICATION_CAUSE,
+  TableReconciler,
+  type TableReconcilerOptions,
+  type TableView,
+} from './table-reconciler.ts';
 
 export interface IpvsControllerOptions {
   readonly clock: Clock;
@@ -256,6 +261,22 @@ export class IpvsController {
       (service) => this.policies.getHealth(service),
       internalServices,
     );
+  }
+
+  /** Keeps the IPVS services for the given `via: vip` probes in the kernel while `work` runs. Calls must not overlap. */
+  async withProbePaths<T>(specs: readonly ProbeSpec[], work: (paths: PathReservations) => Promise<T>): Promise<T> {
+    if (specs.length === 0) return work(this.#probePaths);
+    const install = (wanted: readonly ProbeSpec[]): Promise<void> =>
+      this.#loop.runExclusive(() => {
+        this.#probePaths.setOneTimeProbes(wanted);
+        return this.#loop.reconcileLocked(PATH_VERIFICATION_CAUSE);
+      });
+    try {
+      await install(specs);
+      return await work(this.#probePaths);
+    } finally {
+      await install([]);
+    }
   }
 
   /** Reasons why `via: vip` checks cannot run, one message each. */

@@ -56,6 +56,9 @@ const REMOVE_IMMEDIATELY = { timeoutMs: 0, waitForPersistent: false } as const;
 /** The maximum number of changes listed in a log line. Further changes are only counted. */
 const MAX_LOGGED_CHANGES = 5;
 
+/** The cause of adding or deleting the services of a path verification. Such routine changes are not logged. */
+export const PATH_VERIFICATION_CAUSE = 'path verification';
+
 export class TableReconciler {
   readonly #options: TableReconcilerOptions;
   /**
@@ -191,7 +194,8 @@ export class TableReconciler {
     const results = await (leavesStaleUdpFlows(changes, desired, entries) ? withConnectionExpiry(apply) : apply());
     const errors = results.flatMap((error) => (error === undefined ? [] : [error.message]));
     if (errors.length === 0) this.#setOwnership(owned);
-    this.#logChanges(changes, reason);
+    if (reason !== PATH_VERIFICATION_CAUSE || !changes.map(getServiceId).every(isInternal))
+      this.#logChanges(changes, reason);
     this.#updateView(await ipvs.read(), desired, leaving);
     return errors;
   }

@@ -27,6 +27,8 @@ export type ProbeResult =
       readonly error: string;
       /** True if the probe failed locally, before anything was sent. */
       readonly isUnsent?: true;
+      /** True if the probe failed because its time ran out. */
+      readonly isTimeout?: true;
     };
 
 /**

@@ -32,7 +32,11 @@ export function runAttempt(
   return new Promise((resolve) => {
     const started = now();
     const current: Attempt = { stage: '', settle };
-    const expire = (): void => settle(onTimeout === 'passes' ? undefined : formatTimeout(spec, current.stage));
+    let isTimeout = false;
+    const expire = (): void => {
+      isTimeout = true;
+      settle(onTimeout === 'passes' ? undefined : formatTimeout(spec, current.stage));
+    };
     // Node runs timers before I/O. Defer the timeout, so that a response that arrived while this process was stalled
     // still counts.
     const timer = setTimeout(() => setImmediate(expire), spec.timing.timeoutMs);
@@ -47,7 +51,14 @@ export function runAttempt(
       close?.();
       const latencyMs = now() - started;
       if (error === undefined) resolve({ ok: true, latencyMs });
-      else resolve({ ok: false, latencyMs, error, ...(isUnsent ? { isUnsent } : {}) });
+      else
+        resolve({
+          ok: false,
+          latencyMs,
+          error,
+          ...(isUnsent ? { isUnsent } : {}),
+          ...(isTimeout ? { isTimeout } : {}),
+        });
     }
     signal.addEventListener('abort', abort, { once: true });
     if (signal.aborted) {

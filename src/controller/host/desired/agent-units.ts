@@ -101,6 +101,8 @@ RestrictRealtime=yes
 CapabilityBoundingSet=CAP_NET_ADMIN CAP_NET_RAW CAP_NET_BIND_SERVICE CAP_SETUID CAP_SETGID CAP_SETPCAP CAP_KILL
 # The agent changes sloppy_tcp and other settings during a handover. The path exists only if ip_vs is loaded.
 ReadWritePaths=-/proc/sys/net/ipv4/vs
+# The agent sets accept_local and rp_filter while it verifies the paths to the realservers.
+ReadWritePaths=-/proc/sys/net/ipv4/conf
 # The agent raises this limit briefly while it starts the kernel's sync daemon.
 ReadWritePaths=-/proc/sys/net/core/rmem_max
 ${SHARED_UNIT_SETTINGS}

@@ -1,0 +1,123 @@
+/**
+ * Chooses the probes of a path verification: one for each realserver and listener of a service, sent to the VIP through
+ * IPVS. A probe is the service's own check where that check tests the listener's port, and otherwise a plain TCP
+ * connection. Does no I/O.
+ */
+import { formatEndpoint } from '../../../model/address.ts';
+import { CHECK_KINDS } from '../../../model/config/check-kinds.ts';
+import type { Config } from '../../../model/config/config.ts';
+import type { CheckConfig, CheckTiming } from '../../../model/config/health-check.ts';
+import type { Listener } from '../../../model/config/listen-address-schema.ts';
+import { buildProbePath } from '../../../model/config/via-vip-probes.ts';
+import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { buildProbePlan, type ProbeSpec } from './probes-from-config.ts';
+
+/** Selects what to probe. A missing list selects everything. */
+export interface PathSelection {
+  readonly services?: readonly string[] | undefined;
+  readonly realservers?: readonly string[] | undefined;
+}
+
+export interface PlannedPathProbe {
+  readonly service: ServiceConfig;
+  readonly destination: DestinationConfig;
+  /** The listener, with the port of the check if the listener accepts every port. */
+  readonly listener: Listener;
+  readonly realserverPort: number;
+  /** The probe to send, or the reason why there is none. */
+  readonly spec: ProbeSpec | { readonly skipReason: string };
+  /** True for a UDP check without `expect`. A working server may ignore its request. */
+  readonly mayStaySilent: boolean;
+}
+
+/** A shorter timeout could fail a working path while the director resolves the realserver's MAC address. */
+const MIN_TIMEOUT_MS = 1_000;
+/** How long to wait for an answer that a working server need not send. */
+const SILENCE_MS = 500;
+const CONNECT_TIMING: CheckTiming = {
+  intervalMs: 2_000,
+  timeoutMs: 2_000,
+  retries: 0,
+  retryDelayMs: 0,
+  rise: 1,
+  warmupMs: 0,
+};
+const THROUGH_VIP = { address: null, port: null, from: null, mark: null, via: 'vip' } as const;
+
+/** @param self - the name of the director that sends the probes */
+export function planPathProbes(config: Config, self: string, selection: PathSelection): PlannedPathProbe[] {
+  return config.services
+    .filter(({ name }) => selection.services?.includes(name) ?? true)
+    .flatMap((service) =>
+      service.realservers
+        .filter(({ name }) => selection.realservers?.includes(name) ?? true)
+        .flatMap((destination) => service.listen.map((listener) => planProbe(service, destination, listener, self))),
+    );
+}
+
+function planProbe(
+  service: ServiceConfig,
+  destination: DestinationConfig,
+  configured: Listener,
+  self: string,
+): PlannedPathProbe {
+  const translatedPort = (service.mode === 'nat' && destination.port) || null;
+  const own = findOwnCheck(destination, configured, translatedPort);
+  const listener = { ...configured, port: configured.port || (own?.target.port ?? translatedPort ?? 0) };
+  const realserverPort = translatedPort ?? listener.port;
+  const mayStaySilent = own?.kind === 'udp' && own.expectHex === null;
+  const planned = { service, destination, listener, realserverPort, mayStaySilent };
+  if (listener.port === 0) return { ...planned, spec: { skipReason: 'no check of the service names a port' } };
+  if (own === undefined && listener.protocol !== 'tcp')
+    return { ...planned, spec: { skipReason: `no check tests ${listener.protocol} port ${listener.port}` } };
+
+  const check: CheckConfig =
+    own === undefined
+      ? { kind: 'tcp', timing: CONNECT_TIMING, target: THROUGH_VIP }
+      : { ...keepRequest(own, destination, realserverPort, self), target: THROUGH_VIP };
+  const timeoutMs = mayStaySilent ? SILENCE_MS : Math.max(check.timing.timeoutMs, MIN_TIMEOUT_MS);
+  const { address, port, protocol } = listener;
+  const path = buildProbePath(service.mode, service.tunnel, destination, address);
+  const key = JSON.stringify(['once', protocol, address, port, path]);
+  return { ...planned, spec: { key, check, address, port, timing: { ...check.timing, timeoutMs }, path } };
+}
+
+/**
+ * Finds a check that tests the port to which the listener's traffic goes. A check with its own destination, source or
+ * mark is not used, because it might pass only with those settings.
+ */
+function findOwnCheck(
+  { checks, port: destinationPort }: DestinationConfig,
+  { protocol, port }: Listener,
+  translatedPort: number | null,
+): CheckConfig | undefined {
+  const usable = checks.filter(({ kind, target }) => {
+    const isPlain = target.address === null && target.from === null && target.mark === null;
+    const testedPort = target.via === 'vip' ? target.port : (target.port ?? (destinationPort || null));
+    const wantedPort = target.via === 'vip' ? port : (translatedPort ?? port);
+    const testsPort = wantedPort === 0 ? testedPort !== null : testedPort === null || testedPort === wantedPort;
+    return CHECK_KINDS[kind].protocol === protocol && isPlain && testsPort;
+  });
+  const examinesAnswer = (check: CheckConfig): boolean =>
+    check.kind === 'udp' ? check.expectHex !== null : check.kind !== 'tcp';
+  return usable.find(examinesAnswer) ?? usable[0];
+}
+
+/** Fills in the defaults of a check, so that the realserver gets the same request as from the ordinary check. */
+function keepRequest(check: CheckConfig, { address }: DestinationConfig, port: number, self: string): CheckConfig {
+  if (check.kind === 'smtp') return { ...check, helo: check.helo ?? self };
+  // Every answer starts with the empty string. Silence is then a timeout, and not a pass.
+  if (check.kind === 'udp') return { ...check, expectHex: check.expectHex ?? '' };
+  if ((check.kind !== 'http' && check.kind !== 'https') || check.target.via === 'vip') return check;
+  const defaultPort = check.kind === 'https' ? 443 : 80;
+  const endpoint = formatEndpoint(address, port);
+  return { ...check, host: check.host ?? (port === defaultPort ? endpoint.replace(/:\d+$/, '') : endpoint) };
+}
+
+/** Lists the ordinary network probes of the realserver. They tell a broken path from a broken application. */
+export function listDirectProbes(config: Config, self: string, planned: PlannedPathProbe): ProbeSpec[] {
+  const services = [{ ...planned.service, realservers: [planned.destination], sorry: null }];
+  return [...buildProbePlan({ ...config, services }, self).probes.values()].filter(
+    ({ path, check }) => path === undefined && check.kind !== 'script' && check.kind !== 'file',
+  );
+}
