@@ -106,10 +106,11 @@ function getInstanceAlarms(instance: InstanceState): string[] {
 
 function buildInstanceState(report: InstanceReport, { getTrackerProblem, config }: StateInputs): InstanceState {
   const configured = config?.instances.find(({ name }) => name === report.name);
-  const { vips, transitions = 0, trackers = [], owners = [], strangers = [] } = report;
+  const { vips, probingVips, transitions = 0, trackers = [], owners = [], strangers = [], ...rest } = report;
   return {
-    ...report,
+    ...rest,
     vips: [...vips],
+    ...(probingVips === undefined ? {} : { probingVips: [...probingVips] }),
     owners: [...owners],
     strangers: strangers.map((router) => ({ ...router, addresses: [...router.addresses] })),
     transitions,

@@ -22,6 +22,8 @@ const RECEIVE_BYTES = 8192;
  * advertisement timers.
  */
 const MAX_READS_PER_WAKEUP = 64;
+/** How long to wait before a socket that could not be opened is tried again. */
+const RETRY_INTERVAL_MS = 1_000;
 
 interface Dependencies {
   readonly rawio: Rawio;
@@ -47,6 +49,7 @@ class RawVrrpSocket implements VrrpSocket {
   readonly #stopWatching: () => void;
   #open: { readonly fd: number; readonly ifindex: number; readonly poll: PollHandle } | undefined;
   #closed = false;
+  #cancelRetry: () => void = () => undefined;
 
   constructor(dependencies: Dependencies, options: VrrpSocketOptions, handlers: VrrpHandlers) {
     this.#dependencies = dependencies;
@@ -60,8 +63,9 @@ class RawVrrpSocket implements VrrpSocket {
       onLost: () => this.#reopenIfReplaced(),
     });
     // Report the error asynchronously, because the caller does not have the socket until the constructor returns.
-    const problem = this.#reopen(dependencies.rawio.ifIndex(options.interface));
-    if (problem !== undefined) queueMicrotask(() => this.#handlers.onError(problem));
+    const ifindex = dependencies.rawio.ifIndex(options.interface);
+    const problem = this.#reopen(ifindex);
+    if (problem !== undefined) queueMicrotask(() => this.#reportOpenResult(ifindex, problem));
   }
 
   send(payload: Uint8Array, destination: Address): KernelError | undefined {
@@ -79,6 +83,7 @@ class RawVrrpSocket implements VrrpSocket {
     if (this.#closed) return;
     this.#closed = true;
     this.#stopWatching();
+    this.#cancelRetry();
     this.#release();
   }
 
@@ -89,20 +94,37 @@ class RawVrrpSocket implements VrrpSocket {
   #reopenIfReplaced(): void {
     const ifindex = this.#dependencies.rawio.ifIndex(this.#options.interface);
     if (this.#closed || ifindex === this.#open?.ifindex) return;
-    const problem = this.#reopen(ifindex);
+    this.#reportOpenResult(ifindex, this.#reopen(ifindex));
+  }
+
+  /** Reports the result of an attempt to open the socket, and schedules the next attempt if it has failed. */
+  #reportOpenResult(ifindex: number, problem: KernelError | undefined): void {
+    if (this.#closed) return;
+    const { clock } = this.#dependencies;
+    // A missing interface is a fault of its own, and the kernel reports when the interface appears.
+    const openProblem = ifindex === -ENODEV ? undefined : problem;
+    this.#cancelRetry();
+    if (openProblem !== undefined)
+      this.#cancelRetry = clock.setTimer(clock.now() + RETRY_INTERVAL_MS, () => this.#reopenIfReplaced());
     if (problem !== undefined) this.#handlers.onError(problem);
+    this.#handlers.onOpenProblem?.(openProblem);
   }
 
   #reopen(ifindex: number): KernelError | undefined {
     this.#release();
     const { rawio } = this.#dependencies;
     const context = { operation: 'open VRRP socket', target: `dev ${this.#options.interface}` };
-    if (ifindex < 0) return new KernelError({ ...context, errno: -ifindex, detail: 'no such interface' });
+    if (ifindex < 0)
+      return new KernelError({
+        ...context,
+        errno: -ifindex,
+        ...(ifindex === -ENODEV ? { detail: 'no such interface' } : {}),
+      });
     const fd = rawio.socket(this.#options.family === 4 ? AF_INET : AF_INET6, SOCK_RAW, IPPROTO_VRRP);
     if (fd < 0) return new KernelError({ ...context, errno: -fd });
-    for (const { level, name, value } of listVrrpSocketOptions(this.#options, ifindex)) {
+    for (const { level, name, value, isOptional } of listVrrpSocketOptions(this.#options, ifindex)) {
       const result = rawio.setsockopt(fd, level, name, value);
-      if (result < 0) {
+      if (result < 0 && !isOptional) {
         rawio.close(fd);
         return new KernelError({
           ...context,

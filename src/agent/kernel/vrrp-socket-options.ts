@@ -33,6 +33,8 @@ interface SocketOption {
   readonly level: number;
   readonly name: number;
   readonly value: Uint8Array;
+  /** If true, the socket also works on a kernel that rejects this option. */
+  readonly isOptional?: true;
 }
 
 /** RFC 9568 section 5.1.1.3: a TTL of 255 proves to the receiver that no router forwarded the packet. */
@@ -84,13 +86,15 @@ function listIpv6Options({ group, transport, sendsOnly }: VrrpSocketOptions, ifi
     set(IPV6_CHECKSUM, CHECKSUM_OFFSET),
     set(IPV6_RECVPKTINFO, 1),
     set(IPV6_RECVHOPLIMIT, 1),
+    // Linux has this option since 4.20. Without it, the socket also gets the packets of groups that other sockets have
+    // joined, and raw-vrrp-socket.ts discards them.
+    { ...set(IPV6_MULTICAST_ALL, 0), isOptional: true } as const,
   ];
-  if (transport === 'unicast') return [...common, set(IPV6_MULTICAST_ALL, 0)];
+  if (transport === 'unicast') return common;
   return [
     ...common,
     set(IPV6_MULTICAST_HOPS, VRRP_TTL),
     set(IPV6_MULTICAST_LOOP, 0),
-    set(IPV6_MULTICAST_ALL, 0),
     set(IPV6_MULTICAST_IF, ifindex),
     // IPV6_FREEBIND lets a send-only socket use a link-local source address that belongs to another interface.
     sendsOnly ? set(IPV6_FREEBIND, 1) : set(IPV6_ADD_MEMBERSHIP, encodeMembership(group, ifindex)),

@@ -31,8 +31,13 @@ export interface VrrpSocketOptions {
 export interface VrrpHandlers {
   /** Called for each received VRRP packet. It is never called for packets that this host sent on the same interface. */
   onPacket(packet: VrrpPacket): void;
-  /** Called when the socket cannot be opened, reopened or read. Opening is retried when the interface changes. */
+  /** Called when the socket cannot be opened, reopened or read. */
   onError(error: KernelError): void;
+  /**
+   * Called with the error when the socket cannot be opened although its interface exists, and with undefined when that
+   * problem has ended. Opening is retried every second.
+   */
+  onOpenProblem?(problem: KernelError | undefined): void;
 }
 
 export interface VrrpSocket {

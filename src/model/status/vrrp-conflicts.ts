@@ -23,6 +23,8 @@ export function formatVridConflictAlarm(
   const shown = addresses.slice(0, MAX_LISTED_ADDRESSES).join(' ');
   const more = addresses.length > MAX_LISTED_ADDRESSES ? ` and ${addresses.length - MAX_LISTED_ADDRESSES} more` : '';
   const what = `${source} advertises ${shown}${more} (version ${router.version}, priority ${priority})`;
+  if (!isKnown && addresses.some((address) => vips.includes(address)))
+    return `a router that is not in the topology is MASTER for VIPs of ${name} (VRID ${vrid} on ${on}): ${what}; if it is a director that was removed, run \`systemctl disable --now lvs-agent\` on it`;
   if (!isKnown) return `an unknown router uses VRID ${vrid} on ${on}, which belongs to ${name}: ${what}`;
   const ours = `this director runs ${name} as version ${version} with ${vips.slice(0, MAX_LISTED_ADDRESSES).join(' ')}`;
   return `the settings of VRID ${vrid} on ${on} differ between routers: ${what}; ${ours}`;
@@ -30,11 +32,11 @@ export function formatVridConflictAlarm(
 
 /** Formats the alarm for another host that answers for a VIP. */
 function formatAddressConflictAlarm(
-  { name, vips }: InstanceIdentity,
+  { name, vips, probingVips = [] }: InstanceState,
   owner: NonNullable<InstanceState['owners']>[number],
 ): string {
   const { address, interface: on, mac } = owner;
-  const others = vips.length > 1 ? ' or its other VIPs' : '';
+  const others = vips.length > 1 && !probingVips.includes(address) ? ' or its other VIPs' : '';
   const who = mac ?? 'a host with an unknown MAC address';
   return `${address} on ${on} is in use by ${who}: ${name} will not take this VIP${others} until that host releases it`;
 }

@@ -106,10 +106,15 @@ export const instanceState = z.object({
   lastDropped: z.record(z.string(), z.object({ source: z.string(), at: z.number() })).optional(),
   /**
    * Other hosts that already use the instance's VIPs. As an extension to VRRP, a director runs a duplicate address
-   * check before it first becomes MASTER, and a conflict puts the instance into FAULT. Absent if the VRRP process is
-   * from an older release.
+   * check before it first becomes MASTER, and a conflict puts the instance into FAULT. A conflict for one of the
+   * `probingVips` does not change the state. Absent if the VRRP process is from an older release.
    */
   owners: z.array(z.object({ address: z.string(), interface: z.string(), mac: z.string().nullable() })).optional(),
+  /**
+   * The VIPs that were added to the running instance and that it does not use yet. Their duplicate address check is
+   * still running, or has found one of the `owners`. Absent if there are none.
+   */
+  probingVips: z.array(z.string()).optional(),
   /**
    * The conflicting VRRP routers that advertised this VRID in the last minute. A router conflicts if it is unknown or
    * has different settings.

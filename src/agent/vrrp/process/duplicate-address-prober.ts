@@ -43,14 +43,12 @@ export class AddressProber {
   /**
    * Asks the network whether another host already uses these addresses, with one ARP or neighbour discovery probe each.
    * Does nothing on an interface without a MAC, such as the loopback or a tunnel.
-   * @param addresses - the addresses to probe, which must all have the same address family
    */
   probe(interfaceName: string, addresses: readonly Address[]): void {
     const { frames } = this.#options;
     const mac = frames.getMac(interfaceName);
-    const [first] = addresses;
-    if (mac === undefined || first === undefined) return;
-    this.#listen({ interface: interfaceName, family: getFamily(first) });
+    if (mac === undefined) return;
+    for (const family of new Set(addresses.map(getFamily))) this.#listen({ interface: interfaceName, family });
     for (const address of addresses) {
       const frame = getFamily(address) === 4 ? encodeArpProbe(mac, address) : encodeDadSolicitation(mac, address);
       this.#logChange(

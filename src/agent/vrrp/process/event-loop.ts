@@ -4,6 +4,7 @@
  * timer is set to the next deadline.
  */
 import type { Config } from '../../../model/config/config.ts';
+import { findRenamedInstances } from '../../../model/config/renamed-instances.ts';
 import type { Addresses } from '../../kernel/addresses.ts';
 import type { AddressClaim, ClaimListener } from '../../kernel/arp-ndp-listener.ts';
 import type { Clock } from '../../kernel/clock.ts';
@@ -25,7 +26,7 @@ import { EffectExecutor, type SupervisorNotification } from './execute-state-mac
 import { Announcer } from './garp-announcer.ts';
 import { HmacAuthenticator } from './hmac-authenticator.ts';
 import type { ClockOffsetStore } from './hmac-clock-offset-store.ts';
-import { createPresenceCheck, hasLostLinkLocal, listOwnAddresses } from './host-addresses.ts';
+import { createPresenceCheck, hasLostLinkLocal, listOwnAddresses, listPresentVips } from './host-addresses.ts';
 import { buildInstanceReports } from './instance-report.ts';
 import { InterfaceWatcher } from './interface-watcher.ts';
 import type { Log } from './journal-log.ts';
@@ -109,7 +110,7 @@ export class VrrpLoop {
       intervalMs: () => Math.min(...this.#setups().map(({ advertIntervalMs }) => advertIntervalMs)),
     });
     const onPacket: OnPacket = (packet, setups) => this.#onPacket(packet, setups);
-    const sockets = new VrrpSockets(network, onPacket, this.#authenticator.sign, log);
+    const sockets = new VrrpSockets(network, onPacket, this.#authenticator.sign, log, () => this.#reportSockets());
     this.#sockets = sockets;
     this.#multicastMonitor = new MulticastMonitor(network, onPacket, log);
     // Run the VRRP timers before sending queued gratuitous ARPs. If the process was paused so long that a peer has
@@ -156,6 +157,8 @@ export class VrrpLoop {
     const named = listUsableAddresses(host);
     const nowMs = this.#dependencies.clock.now();
     const isFirst = this.#config === undefined;
+    const renames = findRenamedInstances(this.#config?.config, config);
+    for (const part of [this.#authenticator, this.#receiver, this.#sockets]) part.rename(renames);
     this.#config = { config, self };
     this.#vips = listAllVips(config);
     this.#ownAddresses = listOwnAddresses(host, this.#vips);
@@ -163,6 +166,7 @@ export class VrrpLoop {
     this.#dispatch({ type: 'interfaces', interfaces: this.#getInterfaceStates(host) });
     // The old instances still need a socket to send priority 0.
     this.#sockets.update([...this.#setups(), ...instances]);
+    this.#reportSockets();
     this.#dispatch({
       type: 'config',
       setups: instances,
@@ -170,8 +174,11 @@ export class VrrpLoop {
       // changes, all VIPs in the kernel belong to this process.
       ...(isFirst ? findInheritedAddresses(instances, named, nowMs) : { found: {} }),
       probes: true,
+      present: listPresentVips(host, this.#vips),
+      ...(renames.size === 0 ? {} : { renames: [...renames] }),
     });
     this.#sockets.update(this.#setups());
+    this.#reportSockets();
     this.#updateVirtualInterfaces(this.#setups(), host);
     this.#multicastMonitor.update(this.#setups());
     this.#authenticator.retainOnly(new Set(instances.map(({ name }) => name)));
@@ -191,7 +198,7 @@ export class VrrpLoop {
 
   report(): Extract<FromVrrp, { type: 'report' }> {
     const { clock, release } = this.#dependencies;
-    const instances = buildInstanceReports(this.#router, this.#receiver, this.#authenticator, clock);
+    const instances = buildInstanceReports(this.#router, this.#receiver, this.#authenticator, this.#sockets, clock);
     return { type: 'report', release, latenessMs: this.#deadline.latenessMs, instances };
   }
 
@@ -244,6 +251,12 @@ export class VrrpLoop {
     return Object.values(this.#router.instances).map(({ setup }) => setup);
   }
 
+  #reportSockets(): void {
+    const { problems } = this.#sockets;
+    if (JSON.stringify(problems) !== JSON.stringify(this.#router.around.socketProblems ?? {}))
+      this.#dispatch({ type: 'sockets', problems });
+  }
+
   #onPacket(packet: VrrpPacket, setups: readonly InstanceSetup[]): void {
     const event = this.#receiver.receive(packet, setups);
     if (event !== undefined) this.#dispatch(event);
@@ -277,7 +290,8 @@ export class VrrpLoop {
     this.#interfaces.bringUpActive(router);
     for (const effect of effects) this.#executor.execute(effect, before, router);
     this.#interfaces.bringDownInactive(router);
-    if (before.probing !== router.probing) this.#prober.retainListeners(listProbedLinks(router));
+    if (before.probing !== router.probing || before.addedVips !== router.addedVips)
+      this.#prober.retainListeners(listProbedLinks(router));
     this.#observer?.step(event, effects, nowMs, router);
   }
 

@@ -8,6 +8,7 @@ import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { HmacKey } from '../../../model/config/hmac-key.ts';
 import { getHmacWindowMs } from '../../../model/config/hmac-time-window.ts';
+import { type Renames, renameKeys } from '../../../model/config/renamed-instances.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { buildTrailer, type HmacSha256 } from '../../wire/vrrp-hmac.ts';
 import { nextSequence, type SigningClock } from '../protocol/hmac-signing-clock.ts';
@@ -106,6 +107,11 @@ export class HmacAuthenticator {
       const stored = rotations[name];
       if (stored !== undefined) this.#applyRotation(name, state, startRotation(stored, state.rotation.wanted));
     }
+  }
+
+  /** Keeps the keys, the signing clock and the replay protection of renamed instances. */
+  rename(renames: Renames): void {
+    renameKeys(this.#instances, renames);
   }
 
   /** Removes the state of every instance that is not in `instances`. */

@@ -1,8 +1,9 @@
 /** Queries on the host's addresses that the event loop uses to react to network changes. Does no I/O. */
 
-import { isLinkLocal } from '../../../model/address.ts';
+import { type Address, isLinkLocal } from '../../../model/address.ts';
 import type { InstanceSetup, VirtualAddress } from '../protocol/instance-setup.ts';
 import type { InterfaceState } from '../protocol/tracked-state.ts';
+import { LOOPBACK } from './move-vips-to-loopback.ts';
 import { excludeVirtualMacLinks, listUsableAddresses, type NetworkSnapshot } from './network-snapshot.ts';
 
 /**
@@ -12,6 +13,16 @@ import { excludeVirtualMacLinks, listUsableAddresses, type NetworkSnapshot } fro
 export function listOwnAddresses(host: NetworkSnapshot, vips: ReadonlySet<string>): Set<string> {
   const own = listUsableAddresses(excludeVirtualMacLinks(host)).filter(({ address }) => !vips.has(address));
   return new Set(own.map((entry) => `${entry.interface} ${entry.address}/${entry.prefixLength}`));
+}
+
+/**
+ * Returns the VIPs that this director has or has just handed over. A permanent address on the loopback does not count,
+ * because a director that is also a realserver has it all the time.
+ */
+export function listPresentVips(host: NetworkSnapshot, vips: ReadonlySet<string>): Address[] {
+  return listUsableAddresses(host)
+    .filter((entry) => vips.has(entry.address) && (entry.interface !== LOOPBACK || entry.validSeconds !== null))
+    .map(({ address }) => address);
 }
 
 /** Returns a function that tests whether a VIP is present on its interface. */

@@ -7,6 +7,7 @@ import type { InstanceReport, TrackerReport, UnknownRouterReport } from '../prot
 import type { HmacAuthenticator } from './hmac-authenticator.ts';
 import type { InstanceLastPackets } from './last-packets.ts';
 import type { PacketReceiver } from './packet-receiver.ts';
+import type { VrrpSockets } from './raw-sockets.ts';
 import type { UnknownRouterEntry } from './unexpected-vrrp-senders.ts';
 
 /**
@@ -17,6 +18,7 @@ export function buildInstanceReports(
   router: Router,
   { lastPackets, unknownRouters }: Pick<PacketReceiver, 'lastPackets' | 'unknownRouters'>,
   authenticator: Pick<HmacAuthenticator, 'report'>,
+  sockets: Pick<VrrpSockets, 'countSent'>,
   clock: Pick<Clock, 'now' | 'wall'>,
 ): InstanceReport[] {
   const offsetMs = clock.wall() - clock.now();
@@ -25,12 +27,15 @@ export function buildInstanceReports(
       ({ kind, name, weight, state, isDown }): TrackerReport => ({ kind, name, weight, state, isDown }),
     );
     const { name } = instance.setup;
+    const added = router.addedVips?.[name];
     return {
-      ...buildInstanceReport(instance, offsetMs),
+      ...buildInstanceReport({ ...instance, setup: added?.setup ?? instance.setup }, offsetMs),
+      advertsSent: sockets.countSent(name),
       ...buildLastPacketsReport(lastPackets.get(name), offsetMs),
       trackers,
       hmac: authenticator.report(name, offsetMs),
-      owners: router.probing?.[name]?.owners ?? [],
+      owners: [router.probing?.[name], added?.probing].flatMap((probing) => probing?.owners ?? []),
+      ...(added === undefined ? {} : { probingVips: added.probing.addresses }),
       strangers: unknownRouters.list(name, clock.now()).map((entry) => buildUnknownRouterReport(entry, offsetMs)),
     };
   });
@@ -56,9 +61,9 @@ function buildLastPacketsReport(
   };
 }
 
-function buildInstanceReport(instance: Instance, offsetMs: number): InstanceReport {
+function buildInstanceReport(instance: Instance, offsetMs: number): Omit<InstanceReport, 'advertsSent'> {
   const { virtualMac } = instance.setup;
-  const { setup, state, cause, priority, master, advertsSent, advertsReceived, dropped, waitingFor } = instance;
+  const { setup, state, cause, priority, master, advertsReceived, dropped, waitingFor } = instance;
   const { handingOver, lameDuck } = instance;
   const toEpochMs = (ms: number): number => Math.round(ms + offsetMs);
   return {
@@ -74,7 +79,6 @@ function buildInstanceReport(instance: Instance, offsetMs: number): InstanceRepo
     vips: setup.addresses.map(({ address }) => address),
     master,
     advertIntervalMs: setup.advertIntervalMs,
-    advertsSent,
     advertsReceived,
     dropped,
     waitingFor,

@@ -4,6 +4,7 @@
  */
 
 import type { Address } from '../../../model/address.ts';
+import { type Renames, renameKeys } from '../../../model/config/renamed-instances.ts';
 import type { DropReason } from '../protocol/packet-validation.ts';
 
 interface PacketInfo {
@@ -35,6 +36,10 @@ export class LastPackets {
   dropped(instance: string, reason: DropReason, source: Address, atMs: number): void {
     const before = this.get(instance);
     this.#byInstance.set(instance, { ...before, dropped: { ...before.dropped, [reason]: { source, atMs } } });
+  }
+
+  rename(renames: Renames): void {
+    renameKeys(this.#byInstance, renames);
   }
 
   /** Removes the entries of every instance that is not in `instances`. */

@@ -4,10 +4,12 @@
  */
 
 import type { Address } from '../../../model/address.ts';
+import type { Renames } from '../../../model/config/renamed-instances.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import type { VrrpPacket } from '../../kernel/vrrp-socket.ts';
 import type { InstanceSetup } from '../protocol/instance-setup.ts';
 import { type Acceptance, acceptPacket } from '../protocol/packet-validation.ts';
+import { advertisesOwnVip } from '../protocol/peers.ts';
 import type { RouterEvent } from '../protocol/router-state.ts';
 import { detectUnknownRouter } from '../protocol/unknown-router.ts';
 import type { HmacAuthenticator } from './hmac-authenticator.ts';
@@ -31,6 +33,11 @@ export class PacketReceiver {
     this.#logChange = createChangeLogger(log);
   }
 
+  rename(renames: Renames): void {
+    this.lastPackets.rename(renames);
+    this.unknownRouters.rename(renames);
+  }
+
   /** Removes the entries of every instance that is not in `instances`. */
   retainOnly(instances: ReadonlySet<string>): void {
     this.lastPackets.retainOnly(instances);
@@ -42,7 +49,8 @@ export class PacketReceiver {
    * not for a local instance.
    */
   receive(packet: VrrpPacket, setups: readonly InstanceSetup[]): RouterEvent | undefined {
-    const accepted = acceptPacket(packet, setups, this.#authenticator.authenticate);
+    const isFormerSender = (name: string): boolean => this.lastPackets.get(name).accepted?.source === packet.source;
+    const accepted = acceptPacket(packet, setups, this.#authenticator.authenticate, isFormerSender);
     if (accepted.verdict === 'foreign') return undefined;
     this.#authenticator.recordPacket(packet.source, accepted);
     const { instance } = accepted;
@@ -54,7 +62,13 @@ export class PacketReceiver {
       this.lastPackets.dropped(instance, reason, source, nowMs);
       const text = `dropping VRRP packets: ${reason}`;
       this.#logChange(`dropped packets for ${instance} (${reason})`, 'warning', text, { instance, source });
-      return { type: 'dropped', instance, reason, ...(accepted.isAlive ? { isAlive: true, source } : {}) };
+      return {
+        type: 'dropped',
+        instance,
+        reason,
+        ...(accepted.isAlive ? { isAlive: true, source } : {}),
+        ...(isFromSecondMaster(accepted, setups) ? { hasOwnVip: true } : {}),
+      };
     }
     const notes = accepted.notes.length > 0 ? accepted.notes.join('; ') : undefined;
     this.#logChange(`mismatch between ${instance} and peer ${source}`, 'warning', notes, { instance, source });
@@ -76,4 +90,13 @@ export class PacketReceiver {
     const unknownRouter = detectUnknownRouter(source, advertisement, reason, setup);
     if (unknownRouter !== undefined) this.unknownRouters.record(instance, unknownRouter, nowMs);
   }
+}
+
+/** Whether a router that is not a unicast peer, such as a director that was removed, advertises one of our VIPs. */
+function isFromSecondMaster(
+  { instance, reason, advertisement }: Extract<Acceptance, { verdict: 'dropped' }>,
+  setups: readonly InstanceSetup[],
+): boolean {
+  if (reason !== 'unknown-source' || advertisement === undefined) return false;
+  return setups.some((setup) => setup.name === instance && advertisesOwnVip(setup, advertisement));
 }

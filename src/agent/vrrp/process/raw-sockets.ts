@@ -4,6 +4,7 @@
  */
 
 import type { Address } from '../../../model/address.ts';
+import { type Renames, renameKeys } from '../../../model/config/renamed-instances.ts';
 import type { VrrpNetwork, VrrpPacket, VrrpSocket, VrrpSocketOptions } from '../../kernel/vrrp-socket.ts';
 import { type Advertisement, encodeAdvertisement } from '../../wire/vrrp.ts';
 import type { InstanceSetup } from '../protocol/instance-setup.ts';
@@ -12,6 +13,8 @@ import { createChangeLogger, type Log } from './journal-log.ts';
 interface OpenSocket {
   readonly socket: VrrpSocket;
   setups: readonly InstanceSetup[];
+  /** Why the socket cannot be opened. */
+  problem?: string | undefined;
 }
 
 export type OnPacket = (packet: VrrpPacket, setups: readonly InstanceSetup[]) => void;
@@ -25,12 +28,34 @@ export class VrrpSockets {
   readonly #sign: Sign;
   readonly #logChange: ReturnType<typeof createChangeLogger>;
   readonly #open = new Map<string, OpenSocket>();
+  readonly #onProblemChange: () => void;
+  /** The number of advertisements that the kernel has accepted for sending, by instance name. */
+  readonly #sentCounts = new Map<string, number>();
 
-  constructor(network: VrrpNetwork, onPacket: OnPacket, sign: Sign, log: Log) {
+  /** @param onProblemChange - called when a socket has failed to open, or has been opened after such a failure */
+  constructor(network: VrrpNetwork, onPacket: OnPacket, sign: Sign, log: Log, onProblemChange: () => void) {
+    this.#onProblemChange = onProblemChange;
     this.#network = network;
     this.#onPacket = onPacket;
     this.#sign = sign;
     this.#logChange = createChangeLogger(log);
+  }
+
+  /** Why the socket cannot be opened, keyed by the name of each instance that has no socket. */
+  get problems(): Record<string, string> {
+    return Object.fromEntries(
+      [...this.#open.values()].flatMap(({ setups, problem }) =>
+        problem === undefined ? [] : setups.map(({ name }) => [name, problem]),
+      ),
+    );
+  }
+
+  countSent(instance: string): number {
+    return this.#sentCounts.get(instance) ?? 0;
+  }
+
+  rename(renames: Renames): void {
+    renameKeys(this.#sentCounts, renames);
   }
 
   /** Opens the missing sockets and closes the unused ones. */
@@ -47,6 +72,8 @@ export class VrrpSockets {
       socket.close();
       this.#open.delete(key);
     }
+    for (const instance of this.#sentCounts.keys())
+      if (!setups.some(({ name }) => name === instance)) this.#sentCounts.delete(instance);
     for (const [key, group] of setupsBySocket) this.#updateSocket(key, group);
     for (const [key, options] of virtual) if (!this.#open.has(key)) this.#openSocket(key, options, []);
   }
@@ -64,12 +91,15 @@ export class VrrpSockets {
       : [];
     if (base === undefined) return;
     const sign = memoizeTrailer(this.#sign(setup.name, setup.source));
+    const countBefore = this.countSent(setup.name);
     for (const destination of setup.transport === 'multicast' ? [setup.group] : setup.peers) {
       const endpoints = { source: setup.source, destination };
       const bytes = encodeAdvertisement(advertisement, setup.checksum, endpoints, sign);
       const failed = virtual?.socket.send(bytes, destination);
       const isSent = virtual !== undefined && failed === undefined;
-      const error = isSent ? undefined : (base.socket.send(bytes, destination) ?? failed);
+      const baseError = isSent ? undefined : base.socket.send(bytes, destination);
+      if (baseError === undefined) this.#sentCounts.set(setup.name, countBefore + 1);
+      const error = baseError ?? failed;
       this.#logChange(`sending advertisements for ${setup.name} to ${destination}`, 'warning', error?.message, {
         instance: setup.name,
       });
@@ -96,8 +126,16 @@ export class VrrpSockets {
       },
       onError: ({ message }) =>
         this.#logChange(`VRRP socket on ${interfaceName}`, 'warning', message, { interface: interfaceName }),
+      onOpenProblem: (problem) => this.#setProblem(key, problem?.message),
     });
     this.#open.set(key, { socket, setups });
+  }
+
+  #setProblem(key: string, problem: string | undefined): void {
+    const open = this.#open.get(key);
+    if (open === undefined || open.problem === problem) return;
+    open.problem = problem;
+    this.#onProblemChange();
   }
 }
 

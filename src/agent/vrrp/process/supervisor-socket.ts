@@ -114,8 +114,11 @@ const holdsSchema: z.ZodMiniType<readonly Hold[]> = z.array(
     reason: z.string(),
     untilMs: z.nullable(timeSchema),
     endsAlone: z.boolean(),
+    isFault: z.exactOptional(z.literal(true)),
   }),
 );
+
+const yieldSchema = z.object({ instance: z.string(), cause: z.optional(z.string()) });
 
 /**
  * Parses one line from the supervisor. Returns undefined if the line is malformed or has an unknown type (for example,
@@ -137,6 +140,7 @@ export function parseMessage(line: string): ToVrrp | undefined {
     case 'holds':
       return z.validate(holdsSchema, value['holds']) ? (value as unknown as ToVrrp) : undefined;
     case 'yield':
+      return z.validate(yieldSchema, value) ? (value as unknown as ToVrrp) : undefined;
     case 'relay-ready':
     case 'end-lame-duck':
       return typeof value['instance'] === 'string' ? { type: value['type'], instance: value['instance'] } : undefined;

@@ -1,4 +1,5 @@
 /** Recently seen unknown or mismatched VRRP routers, with a bounded number of entries per instance. */
+import { type Renames, renameKeys } from '../../../model/config/renamed-instances.ts';
 import type { UnknownRouter } from '../protocol/unknown-router.ts';
 
 /** An entry expires when its router has sent nothing for this long. */
@@ -34,6 +35,10 @@ export class UnknownRouterTable {
     const before = present.find(({ source }) => source === router.source);
     const others = present.filter((entry) => entry !== before).slice(1 - MAX_ROUTERS_PER_INSTANCE);
     this.#byInstance.set(instance, [...others, { ...router, sinceMs: before?.sinceMs ?? nowMs, atMs: nowMs }]);
+  }
+
+  rename(renames: Renames): void {
+    renameKeys(this.#byInstance, renames);
   }
 
   /** Removes the entries of every instance that is not in `instances`. */

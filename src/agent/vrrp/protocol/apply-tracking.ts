@@ -6,7 +6,8 @@
 import type { InstanceSetup } from './instance-setup.ts';
 import type { Instance } from './instance-state.ts';
 import type { RouterDraft } from './router-draft.ts';
-import type { Eligibility, TrackedState } from './tracked-state.ts';
+import { listHoldFaults } from './takeover-hold.ts';
+import type { Eligibility } from './tracked-state.ts';
 
 export function applyTracking(draft: RouterDraft): void {
   const eligibilities = new Map(
@@ -19,7 +20,7 @@ export function applyTracking(draft: RouterDraft): void {
     if (instance.priority !== priority) draft.dispatch(name, { type: 'priority', priority });
     if (instance.waitingFor !== waitingFor) draft.dispatch(name, { type: 'gate', waitingFor });
     if (instance.faults.join() !== faults.join())
-      draft.dispatch(name, { type: 'faults', faults, canServe: canServe(instance.setup, draft.around) });
+      draft.dispatch(name, { type: 'faults', faults, canServe: canServe(instance.setup, draft) });
   }
 }
 
@@ -42,9 +43,12 @@ function listFaults(
 
 /**
  * Whether a MASTER with a fault can keep serving until a peer takes over. For that, it must still be able to send and
- * receive advertisements, and clients must still be able to reach its VIPs.
+ * receive advertisements, and clients must still be able to reach its VIPs. A hold that is a fault means that
+ * another director already serves them.
  */
-function canServe(setup: InstanceSetup, { interfaces }: Pick<TrackedState, 'interfaces'>): boolean {
+function canServe(setup: InstanceSetup, { around, holds, nowMs }: RouterDraft): boolean {
+  const { interfaces, socketProblems = {} } = around;
+  if (Object.hasOwn(socketProblems, setup.name) || listHoldFaults(holds, setup.name, nowMs).length > 0) return false;
   const isUp = (name: string): boolean => (interfaces[name]?.upSinceMs ?? null) !== null;
   const hasSource = setup.source !== null && interfaces[setup.interface]?.addresses.includes(setup.source);
   return hasSource === true && [setup.interface, ...setup.addresses.map((address) => address.interface)].every(isUp);

@@ -5,7 +5,7 @@
  * - **When it runs.** Probing runs at start-up if none of the VIPs is in the kernel, and for an instance that is added
  * to a running process. It does not run for VIPs that a previous process left, or that this process already had. It
  * stops permanently when the first advertisement arrives. From then on the MASTER answers for the VIPs, and a failover
- * must not be delayed.
+ * must not be delayed. For the VIPs that are added to a running instance, see added-vips.ts.
  * - **Timing.** Three probes are sent 200 ms apart (RFC 5227 waits seconds: PROBE_MIN, ANNOUNCE_WAIT). This round of
  * probes ends together with the link-up delay, so it usually adds no start-up time.
  * - **A reply counts only if no advertisement arrives within the master_down interval.** A MASTER also answers for the
@@ -22,8 +22,9 @@
  *
  * A probe that is lost or cannot be sent finds no conflict, so it does not prevent the instance from serving.
  */
-import type { Address, Family } from '../../../model/address.ts';
+import { type Address, type Family, getFamily } from '../../../model/address.ts';
 import { type Claim, findConflictingHosts, listProbeTargets, type ProbeTargets } from './address-conflicts.ts';
+import type { InstanceSetup } from './instance-setup.ts';
 import type { Effect, Instance } from './instance-state.ts';
 import type { RouterDraft } from './router-draft.ts';
 import type { Probing, Router } from './router-state.ts';
@@ -66,21 +67,25 @@ export function stopProbing(draft: RouterDraft, name: string): boolean {
 /** Stores a neighbour's reply if its address is being probed. */
 export function recordClaim(draft: RouterDraft, claim: Claim): void {
   for (const [name, probing] of Object.entries(draft.probing)) {
-    const isKnown = probing.claims.some((candidate) => isSameClaim(candidate, claim));
-    if (probing.nextAtMs === null || isKnown || probing.claims.length >= MAX_CLAIMS) continue;
-    const isProbed = getProbeTargets(draft, name, probing).some(
-      ({ interface: interfaceName, wanted, identifying }) =>
-        interfaceName === claim.interface && [...wanted, ...identifying].includes(claim.address),
-    );
-    if (isProbed) setProbing(draft, name, { ...probing, claims: [...probing.claims, claim] });
+    const setup = draft.get(name)?.setup;
+    if (setup !== undefined) setProbing(draft, name, addClaim(probing, claim, getProbeTargets(draft, setup, probing)));
   }
 }
 
-function getProbeTargets(draft: RouterDraft, name: string, { addresses }: Probing): ProbeTargets[] {
-  const instance = draft.get(name);
-  if (instance === undefined) return [];
-  const vips = new Set(draft.instances.flatMap(({ setup }) => setup.addresses.map(({ address }) => address)));
-  return listProbeTargets(addresses, instance.setup, draft.around, vips);
+/** Adds a neighbour's reply to the running round of probes, if the round probes the reply's address. */
+export function addClaim(probing: Probing, claim: Claim, targets: readonly ProbeTargets[]): Probing {
+  const isKnown = probing.claims.some((candidate) => isSameClaim(candidate, claim));
+  if (probing.nextAtMs === null || isKnown || probing.claims.length >= MAX_CLAIMS) return probing;
+  const isProbed = targets.some(
+    ({ interface: interfaceName, wanted, identifying }) =>
+      interfaceName === claim.interface && [...wanted, ...identifying].includes(claim.address),
+  );
+  return isProbed ? { ...probing, claims: [...probing.claims, claim] } : probing;
+}
+
+export function getProbeTargets(draft: RouterDraft, setup: InstanceSetup, { addresses }: Probing): ProbeTargets[] {
+  const vips = new Set(draft.instances.flatMap((instance) => instance.setup.addresses.map(({ address }) => address)));
+  return listProbeTargets(addresses, setup, draft.around, vips);
 }
 
 /**
@@ -107,12 +112,15 @@ export function getProbingDeadlineMs(probing: Probing, instance: Instance, aroun
  */
 export function listProbedLinks({
   probing = {},
+  addedVips = {},
   instances,
-}: Pick<Router, 'probing' | 'instances'>): { readonly interface: string; readonly family: Family }[] {
-  const links = Object.entries(probing).flatMap(([name, { nextAtMs }]) => {
-    const setup = instances[name]?.setup;
+}: Pick<Router, 'probing' | 'addedVips' | 'instances'>): { readonly interface: string; readonly family: Family }[] {
+  const atStartUp = Object.entries(probing).map(([name, own]) => ({ setup: instances[name]?.setup, probing: own }));
+  const links = [...atStartUp, ...Object.values(addedVips)].flatMap(({ setup, probing: { nextAtMs } }) => {
     if (nextAtMs === null || setup === undefined) return [];
-    return setup.addresses.map((address) => ({ interface: getProbeInterface(setup, address), family: setup.family }));
+    return setup.addresses.flatMap((vip) =>
+      [setup.family, getFamily(vip.address)].map((family) => ({ interface: getProbeInterface(setup, vip), family })),
+    );
   });
   const byKey = new Map(links.map((link) => [`${link.interface} ${link.family}`, link]));
   return [...byKey.values()];
@@ -125,9 +133,24 @@ export function listProbedLinks({
  * instance
  */
 function advance(draft: RouterDraft, probing: Probing, instance: Instance): Probing | undefined {
-  const { nowMs, around } = draft;
-  const targets = getProbeTargets(draft, instance.setup.name, probing);
+  const targets = getProbeTargets(draft, instance.setup, probing);
   if (targets.length === 0) return undefined;
+  const next = advanceRound(draft, probing, instance, targets);
+  if (next !== 'finished') return next;
+  return finishRound(draft.nowMs, probing, instance, findConflictingHosts(probing.claims, targets, instance.setup));
+}
+
+/**
+ * Starts a round of probes or sends its next probe, if that is due.
+ * @returns the new state of the check, or `finished` if it is time to evaluate the replies
+ */
+export function advanceRound(
+  draft: RouterDraft,
+  probing: Probing,
+  instance: Instance,
+  targets: readonly ProbeTargets[],
+): Probing | 'finished' {
+  const { nowMs, around } = draft;
   const beginMs = getRoundStartMs(probing, instance, around);
   if (beginMs === null) return probing.nextAtMs === null ? probing : { ...probing, sinceMs: null, nextAtMs: null };
   if (probing.nextAtMs === null) {
@@ -141,7 +164,7 @@ function advance(draft: RouterDraft, probing: Probing, instance: Instance): Prob
     draft.effects.push(...targets.map((probeTargets) => createProbeEffect(instance, probeTargets)));
     return { ...probing, sent: probing.sent + 1, nextAtMs: nowMs + PROBE_INTERVAL_MS };
   }
-  return finishRound(nowMs, probing, instance, findConflictingHosts(probing.claims, targets, instance.setup));
+  return 'finished';
 }
 
 function finishRound(
@@ -153,6 +176,16 @@ function finishRound(
   if (owners.length === 0) return undefined;
   const silentAtMs = (probing.sinceMs ?? nowMs) + getMasterDownMs(instance); // A MASTER would have advertised by this time.
   if (nowMs < silentAtMs) return { ...probing, nextAtMs: silentAtMs };
+  return scheduleNextRound(probing, owners, instance, nowMs);
+}
+
+/** Ends a round of probes that has found other hosts, and sets the time of the next round. */
+export function scheduleNextRound(
+  probing: Probing,
+  owners: readonly Claim[],
+  instance: Instance,
+  nowMs: number,
+): Probing {
   const againAtMs = nowMs + Math.max(getMasterDownMs(instance), MIN_RETRY_INTERVAL_MS);
   return { ...probing, sent: 0, nextAtMs: null, againAtMs, claims: [], owners };
 }

@@ -5,6 +5,7 @@
 
 import { computeEffectivePriority } from '../../../model/config/vrrp-priority.ts';
 import type { InstanceSetup, Tracker } from './instance-setup.ts';
+import type { Instance } from './instance-state.ts';
 import type { TrackerKind } from './supervisor-messages.ts';
 import { FIRST_RESULTS_TIMEOUT_MS } from './timer-intervals.ts';
 import type { Eligibility, InterfaceFacts, InterfaceState, TrackedState, TrackerState } from './tracked-state.ts';
@@ -24,6 +25,7 @@ export function evaluateTrackers(setup: InstanceSetup, tracked: TrackedState, no
     priority: computeEffectivePriority(setup.basePriority, trackers),
     faults: [
       ...listInterfaceFaults(setup, tracked, nowMs),
+      ...listSocketFaults(setup, tracked),
       ...listVirtualMacFaults(setup, tracked),
       ...trackers.filter(isFault).map(formatTrackerFault),
     ],
@@ -71,6 +73,11 @@ function listInterfaceFaults(setup: InstanceSetup, tracked: TrackedState, nowMs:
   if (facts.addresses.includes(source) || getAddressLossDeadlineMs(setup, tracked, nowMs) !== null)
     return listVipInterfaceFaults(setup, tracked);
   return [`address ${source} is not on interface ${name}`];
+}
+
+/** An instance without a socket cannot hear the MASTER, so it would become a second one. */
+function listSocketFaults({ name }: InstanceSetup, { socketProblems = {} }: TrackedState): string[] {
+  return Object.entries(socketProblems).flatMap(([instance, problem]) => (instance === name ? [problem] : []));
 }
 
 /**
@@ -139,6 +146,23 @@ function evaluateStartGate(
     return { waitingFor: `the first result of ${pending.kind} ${pending.name}`, opensAtMs: timeoutAtMs };
   if (verdicts && !tracked.ready) return { waitingFor: 'the first health check results', opensAtMs: timeoutAtMs };
   return { waitingFor: null, opensAtMs: null };
+}
+
+/**
+ * Keeps a director whose IPVS table is not programmed from taking the role of a MASTER that still advertises. The wait
+ * ends three intervals after the last advertisement, which is before master_down. A takeover from a dead MASTER is
+ * therefore not delayed, and a lone director still gets the VIPs.
+ */
+export function waitForTable(
+  eligibility: Eligibility,
+  { setup, state, heardAtMs, masterAdvertMs }: Instance,
+  { ready }: TrackedState,
+  nowMs: number,
+): Eligibility {
+  if (ready || !setup.needsTable || state !== 'BACKUP' || heardAtMs === null) return eligibility;
+  const opensAtMs = heardAtMs + 3 * masterAdvertMs;
+  if (eligibility.waitingFor !== null || nowMs >= opensAtMs) return eligibility;
+  return { ...eligibility, waitingFor: 'lvs-agent to program the IPVS table', opensAtMs };
 }
 
 /** Merges the current interface states with their history: up time and recently lost addresses. */

@@ -107,6 +107,7 @@ export interface Instance {
    * takeover. null if this was not requested. Used only in the BACKUP state.
    */
   readonly relay: Relay | null;
+  /** The number of `send` effects. The status counts only the packets that the kernel accepted (raw-sockets.ts). */
   readonly advertsSent: number;
   readonly advertsReceived: number;
   /** Number of state transitions. */
@@ -143,8 +144,18 @@ export type InstanceEvent =
       readonly awaitSuccessor?: boolean;
     }
   | { readonly type: 'advertisement'; readonly advertisement: Advertisement; readonly source: Address }
-  /** A packet was dropped. `isAlive` means that the packet still proves that a peer with the HMAC key is alive. */
-  | { readonly type: 'dropped'; readonly reason: string; readonly isAlive?: true; readonly source?: Address }
+  /**
+   * A packet was dropped.
+   * - `isAlive`: the packet still proves that a peer with the HMAC key is alive.
+   * - `hasOwnVip`: the sender is not a peer, but advertises a VIP of this instance.
+   */
+  | {
+      readonly type: 'dropped';
+      readonly reason: string;
+      readonly isAlive?: true;
+      readonly hasOwnVip?: true;
+      readonly source?: Address;
+    }
   /** Runs the timers that are due. */
   | { readonly type: 'time' }
   | { readonly type: 'priority'; readonly priority: number }

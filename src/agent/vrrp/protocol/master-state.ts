@@ -61,7 +61,7 @@ function advertiseNow(instance: Instance, nowMs: number): Step {
  * (an extension, `garp.lower_priority`). The VIPs are announced now, and again when that router has sent nothing for a
  * while, to override its last announcement. The announcements are rate-limited in case that router keeps advertising.
  */
-function reclaim(instance: Instance, nowMs: number): Step {
+export function reclaim(instance: Instance, nowMs: number): Step {
   const { garp, advertIntervalMs } = instance.setup;
   const { count, afterMs } = garp.lowerPriority;
   if (count === 0) return noEffects(instance);

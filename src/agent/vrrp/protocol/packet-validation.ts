@@ -10,6 +10,7 @@ import { type Advertisement, type ParseProblem, parseAdvertisement } from '../..
 import { splitTrailer } from '../../wire/vrrp-hmac.ts';
 import type { Authenticity, HmacDropReason, SignedMessage } from './hmac-verification.ts';
 import type { InstanceSetup } from './instance-setup.ts';
+import { advertisesOwnVip, isConfiguredPeer } from './peers.ts';
 import type { SenderState } from './replay-protection.ts';
 
 export type DropReason =
@@ -19,6 +20,7 @@ export type DropReason =
   | 'transport'
   | 'own-source'
   | 'unknown-source'
+  | 'unrelated-router'
   | 'authentication-type'
   | 'password'
   | 'version-mismatch'
@@ -62,11 +64,13 @@ export type Authenticate = (instance: string, signed: SignedMessage) => Authenti
 /**
  * Validates a received packet and finds the instance that it is for. Never throws.
  * @param setups - the settings of the instances that use the socket that received the packet
+ * @param isFormerSender - whether the instance's last accepted advertisement came from the packet's source
  */
 export function acceptPacket(
   packet: ReceivedPacket,
   setups: readonly InstanceSetup[],
   authenticate: Authenticate = () => undefined,
+  isFormerSender: (instance: string) => boolean = () => false,
 ): Acceptance {
   const { message, trailer } = splitTrailer(packet.payload, getFamily(packet.source));
   const parsed = parseAdvertisement(message, packet, trailer ?? undefined);
@@ -82,7 +86,13 @@ export function acceptPacket(
     envelope === undefined
       ? validateAdvertisement(advertisement, signed, setup, authenticate)
       : ({ verdict: 'dropped', instance: setup.name, reason: envelope } as const);
-  return result.verdict === 'dropped' ? { ...result, advertisement } : result;
+  if (result.verdict === 'dropped') return { ...result, advertisement };
+  // A director that advertises from its link-local address is not in the configuration. When a change replaces all
+  // VIPs, only its earlier advertisements identify it.
+  const isPeer = isConfiguredPeer(setup, packet.source) || (setup.unnamed > 0 && isFormerSender(setup.name));
+  // Extension: an election that a router with other VIPs wins would leave no host with ours.
+  if (isPeer || advertisesOwnVip(setup, advertisement)) return result;
+  return { verdict: 'dropped', instance: setup.name, reason: 'unrelated-router', advertisement };
 }
 
 /** Checks the signature and content of a packet whose IP header is valid. */

@@ -3,6 +3,7 @@
  * (such as keepalived) do not.
  */
 import type { Address } from '../../../model/address.ts';
+import type { Advertisement } from '../../wire/vrrp.ts';
 import type { InstanceSetup } from './instance-setup.ts';
 
 /**
@@ -17,4 +18,15 @@ export function isManagedPeer({ managed, peers, unnamed }: InstanceSetup, source
 /** Whether no other router is known that could take over. */
 export function hasNoPeers({ peers, unnamed }: InstanceSetup): boolean {
   return peers.length + unnamed === 0;
+}
+
+/** Whether the topology lists the address for another director or for a peer that lvsctl does not manage. */
+export function isConfiguredPeer({ peers, neighbours }: InstanceSetup, source: Address): boolean {
+  return peers.includes(source) || neighbours.includes(source);
+}
+
+/** Whether an advertisement lists at least one VIP of the instance. */
+export function advertisesOwnVip({ advertised, addresses }: InstanceSetup, advertisement: Advertisement): boolean {
+  const own = new Set([...advertised, ...addresses.map(({ address }) => address)]);
+  return advertisement.addresses.some((address) => own.has(address));
 }

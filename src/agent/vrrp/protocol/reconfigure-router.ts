@@ -1,5 +1,6 @@
 /** Applies a new configuration to the router by stopping, updating and starting instances. */
 import type { Address } from '../../../model/address.ts';
+import { getUsableSetup, withholdAddedVips } from './added-vips.ts';
 import { applyTracking } from './apply-tracking.ts';
 import { newProbing } from './duplicate-address-detection.ts';
 import { assumeScriptsHealthy } from './evaluate-trackers.ts';
@@ -15,10 +16,9 @@ import { getFoundStateInGroup } from './sync-group.ts';
  * Stops, updates and starts instances to match a new configuration. `found`, `silentMs` and `probes` apply to new
  * instances only. See the `config` event in router-state.ts.
  */
-export function reconfigureRouter(
-  draft: RouterDraft,
-  { setups, found: inKernel, silentMs = {}, probes = false }: Extract<RouterEvent, { type: 'config' }>,
-): void {
+export function reconfigureRouter(draft: RouterDraft, event: Extract<RouterEvent, { type: 'config' }>): void {
+  const { setups, found: inKernel, silentMs = {}, probes = false, renames, present } = event;
+  if (renames !== undefined) draft.rename(new Map(renames));
   const known = new Set(draft.instances.flatMap(({ setup }) => setup.addresses.map(({ address }) => address)));
   const continuingMasters = removeObsoleteInstances(draft, setups);
   const kept = Object.fromEntries([...continuingMasters.keys()].map((name) => [name, 'fresh'] as const));
@@ -26,20 +26,15 @@ export function reconfigureRouter(
   const added = setups.filter(({ name }) => draft.get(name) === undefined);
   const adopted = added.filter((setup) => getFoundStateInGroup(draft, setup, setups, found) === 'fresh');
   draft.around = { ...draft.around, scripts: { ...assumeScriptsHealthy(adopted), ...draft.around.scripts } };
-  for (const setup of setups) {
-    const before = draft.get(setup.name);
-    if (before !== undefined && JSON.stringify(before.setup) !== JSON.stringify(setup))
-      draft.dispatch(setup.name, { type: 'setup', setup });
-  }
-  for (const setup of added) draft.put(newInstance(setup, draft.nowMs));
-  if (probes) {
-    // Skip the duplicate address check for VIPs on the loopback. They are there because this director was MASTER until
-    // recently, and still serves its existing connections.
-    const setupsToProbe = added.filter(
-      (setup) => silentMs[setup.name] === undefined && getFoundStateInGroup(draft, setup, setups, found) === 'absent',
-    );
-    draft.probing = { ...draft.probing, ...startProbing(setupsToProbe, known, draft.nowMs) };
-  }
+  // Skip the duplicate address check for VIPs on the loopback. They are there because this director was MASTER until
+  // recently, and still serves its existing connections.
+  const firstStarts = added.filter(
+    (setup) => silentMs[setup.name] === undefined && getFoundStateInGroup(draft, setup, setups, found) === 'absent',
+  );
+  if (probes) draft.probing = { ...draft.probing, ...startProbing(firstStarts, known, draft.nowMs) };
+  const running = setups.filter((setup) => !firstStarts.includes(setup));
+  if (present !== undefined) withholdAddedVips(draft, running, new Set([...known, ...present]));
+  for (const setup of setups) applySetup(draft, getUsableSetup(draft, setup));
   applyTracking(draft);
   for (const setup of added) {
     const loopbackLifetimeMs = silentMs[setup.name];
@@ -51,6 +46,13 @@ export function reconfigureRouter(
       loopbackLifetimeMs === undefined ? startup : { ...startup, silentMs: loopbackLifetimeMs },
     );
   }
+}
+
+/** Creates an instance, or updates it if its settings have changed. */
+function applySetup(draft: RouterDraft, setup: InstanceSetup): void {
+  const before = draft.get(setup.name);
+  if (before === undefined) draft.put(newInstance(setup, draft.nowMs));
+  else if (JSON.stringify(before.setup) !== JSON.stringify(setup)) draft.dispatch(setup.name, { type: 'setup', setup });
 }
 
 /** Starts duplicate address detection. Skips addresses that already belonged to any instance of this process. */
@@ -84,7 +86,8 @@ function removeObsoleteInstances(
   const continuingMasters = new Map<string, InstanceSetup>();
   for (const { setup, state } of ending) {
     const after = newSetupsByName.get(setup.name);
-    const staysMaster = state === 'MASTER' && after !== undefined && canKeepAddresses(setup, after);
+    const configured = draft.addedVips[setup.name]?.setup ?? setup;
+    const staysMaster = state === 'MASTER' && after !== undefined && canKeepAddresses(configured, after);
     if (state !== 'INIT') draft.dispatch(setup.name, { type: 'shutdown', release: !staysMaster, cause });
     draft.delete(setup.name);
     if (staysMaster) continuingMasters.set(setup.name, setup);

@@ -37,7 +37,7 @@ export function resolveSetups(config: Config, self: string, host: readonly HostA
         ? []
         : [resolveInstanceSetup(config, applySyncGroupSettings(config, instance), speaker, own)];
     }),
-    held: director === undefined ? [] : resolveStaticVips(director, own),
+    held: director === undefined ? [] : resolveStaticVips(config, director, own),
   };
 }
 
@@ -69,7 +69,7 @@ function resolveInstanceSetup(
     ...(virtualMac === null ? {} : { virtualMac }),
     basePriority: speaker.priority,
     advertised: instance.vips.map(({ address }) => address),
-    addresses: moveToVirtualMac(addresses, speaker.interface, virtualMac),
+    addresses: moveToVirtualMac(addresses, speaker.interface, virtualMac).map((vip) => limitPrefix(vip, own, config)),
     transport,
     group: instance.multicastGroup,
     peers: [...managed, ...instance.foreignPeers],
@@ -87,6 +87,7 @@ function resolveInstanceSetup(
       linkUpMs: instance.startAfter.linkUpMs,
       verdicts: instance.startAfter.verdicts && config.services.length > 0,
     },
+    ...(config.services.length > 0 ? { needsTable: true } : {}),
     syncGroup: config.syncGroups.find(({ members }) => members.includes(name))?.name ?? null,
   };
 }
@@ -129,9 +130,13 @@ function resolveTrackers(config: Config, { track }: InstanceConfig): InstanceSet
   };
 }
 
-function resolveStaticVips({ vips, dips }: DirectorConfig, own: readonly HostAddress[]): VirtualAddress[] {
+function resolveStaticVips(
+  config: Config,
+  { vips, dips }: DirectorConfig,
+  own: readonly HostAddress[],
+): VirtualAddress[] {
   const fallback = dips[0]?.interface ?? 'lo';
-  return vips.map((vip) => resolveVip(vip, own, fallback));
+  return vips.map((vip) => limitPrefix(resolveVip(vip, own, fallback), own, config));
 }
 
 /**
@@ -153,4 +158,26 @@ function resolveVip(vip: VipConfig, own: readonly HostAddress[], fallback: strin
     broadcast,
     interface: vip.interface ?? containing[0]?.interface ?? fallback,
   };
+}
+
+/**
+ * Gives an IPv4 VIP the prefix /32 if its configured prefix would make it the source address of health checks.
+ *
+ * The kernel adds a route for the VIP's network, with the VIP as the source, unless the interface already has an
+ * address in exactly that network (fib_add_ifaddr in net/ipv4/fib_frontend.c). A DR realserver has the VIP too, so it
+ * never answers a packet from that address. IPv6 VIPs are marked as deprecated and are not used as a source.
+ */
+function limitPrefix(vip: VirtualAddress, own: readonly HostAddress[], { realservers }: Config): VirtualAddress {
+  const { address, prefixLength } = vip;
+  const networks = own.filter(
+    (host) => host.prefixLength < 32 && isInNetwork(address, host.address, host.prefixLength),
+  );
+  const isSecondary = networks.some((host) => host.interface === vip.interface && host.prefixLength === prefixLength);
+  if (getFamily(address) === 6 || networks.length === 0 || isSecondary) return vip;
+  const isInOwnNetwork = (rip: Address): boolean =>
+    own.some((host) => isInNetwork(rip, host.address, host.prefixLength));
+  const replacesRoute =
+    networks.some((host) => host.prefixLength <= prefixLength) ||
+    realservers.some(({ rips }) => rips.some((rip) => isInNetwork(rip, address, prefixLength) && !isInOwnNetwork(rip)));
+  return replacesRoute ? { ...vip, prefixLength: 32 } : vip;
 }

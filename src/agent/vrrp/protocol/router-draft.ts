@@ -4,10 +4,11 @@
  * apply-tracking.ts and sync-group.ts.
  */
 
+import { type Renames, withRenamedKeys } from '../../../model/config/renamed-instances.ts';
 import { formatConflictFaults } from './address-conflicts.ts';
-import { evaluateTrackers } from './evaluate-trackers.ts';
+import { evaluateTrackers, waitForTable } from './evaluate-trackers.ts';
 import type { Effect, Instance, InstanceEvent } from './instance-state.ts';
-import type { Probing, Router, RouterStep } from './router-state.ts';
+import type { AddedVips, Probing, Router, RouterStep } from './router-state.ts';
 import { step } from './state-machine.ts';
 import { applyHolds, type Hold } from './takeover-hold.ts';
 import type { Eligibility, TrackedState } from './tracked-state.ts';
@@ -33,6 +34,7 @@ export class RouterDraft {
   holds: readonly Hold[];
   /** Duplicate address detection state, by instance name. */
   probing: Readonly<Record<string, Probing>>;
+  addedVips: Readonly<Record<string, AddedVips>>;
   readonly effects: Effect[] = [];
   readonly #instances: Map<string, Instance>;
 
@@ -41,6 +43,7 @@ export class RouterDraft {
     this.around = router.around;
     this.holds = router.holds;
     this.probing = router.probing ?? {};
+    this.addedVips = router.addedVips ?? {};
     this.#instances = new Map(Object.entries(router.instances));
   }
 
@@ -59,6 +62,18 @@ export class RouterDraft {
 
   delete(name: string): void {
     this.#instances.delete(name);
+  }
+
+  /** Gives instances new names. Their states, holds and probes stay as they are. */
+  rename(renames: Renames): void {
+    const toNewName = (name: string): string => renames.get(name) ?? name;
+    const { instances } = this;
+    this.#instances.clear();
+    for (const instance of instances)
+      this.put({ ...instance, setup: { ...instance.setup, name: toNewName(instance.setup.name) } });
+    this.holds = this.holds.map((hold) => ({ ...hold, instance: hold.instance && toNewName(hold.instance) }));
+    this.probing = withRenamedKeys(this.probing, renames);
+    this.addedVips = withRenamedKeys(this.addedVips, renames);
   }
 
   /** Sends an event to one instance. Does nothing if the instance does not exist. */
@@ -80,9 +95,10 @@ export class RouterDraft {
   }
 
   result(): RouterStep {
-    const { around, holds, probing, effects } = this;
+    const { around, holds, probing, addedVips, effects } = this;
     const instances = Object.fromEntries(this.#instances);
-    return { router: { instances, around, holds, probing }, effects };
+    const added = Object.keys(addedVips).length === 0 ? {} : { addedVips };
+    return { router: { instances, around, holds, probing, ...added }, effects };
   }
 }
 
@@ -93,7 +109,7 @@ export class RouterDraft {
 export function computeEligibility(router: Omit<Router, 'instances'>, instance: Instance, nowMs: number): Eligibility {
   const { around, holds, probing = {} } = router;
   const eligibility = applyProbeResults(
-    evaluateTrackers(instance.setup, around, nowMs),
+    waitForTable(evaluateTrackers(instance.setup, around, nowMs), instance, around, nowMs),
     probing[instance.setup.name],
     instance,
   );

@@ -23,6 +23,8 @@ export interface Router {
    * wrote.
    */
   readonly probing?: Readonly<Record<string, Probing>>;
+  /** The VIPs that running instances may not use yet, by instance name. Absent if there are none. */
+  readonly addedVips?: Readonly<Record<string, AddedVips>>;
 }
 
 export type RouterEvent =
@@ -32,6 +34,11 @@ export type RouterEvent =
    * - `silentMs`: the remaining lifetime of VIPs that a former MASTER keeps on the loopback to serve existing
    * connections.
    * - `probes`: whether to check that no other host uses the VIPs that are missing from the kernel.
+   *
+   * The other fields apply to all instances:
+   * - `renames`: the old and the new name of each renamed instance.
+   * - `present`: the VIPs that are in the kernel. If this field is set, the other new VIPs of a running instance are
+   * probed before they are used.
    */
   | {
       readonly type: 'config';
@@ -39,7 +46,11 @@ export type RouterEvent =
       readonly found: Readonly<Record<string, FoundAddressState>>;
       readonly probes?: boolean;
       readonly silentMs?: Readonly<Record<string, number>>;
+      readonly renames?: readonly (readonly [string, string])[];
+      readonly present?: readonly Address[];
     }
+  /** Gives the reason why the VRRP socket cannot be opened, for each instance that has no socket. */
+  | { readonly type: 'sockets'; readonly problems: Readonly<Record<string, string>> }
   | { readonly type: 'interfaces'; readonly interfaces: Readonly<Record<string, InterfaceState>> }
   | {
       readonly type: 'tracking';
@@ -62,11 +73,12 @@ export type RouterEvent =
       readonly instance: string;
       readonly reason: string;
       readonly isAlive?: true;
+      readonly hasOwnVip?: true;
       readonly source?: Address;
     }
   /** Reports that a neighbour has claimed an address in an ARP or neighbour discovery message. */
   | ({ readonly type: 'claim' } & Claim)
-  | { readonly type: 'yield'; readonly instance: string }
+  | { readonly type: 'yield'; readonly instance: string; readonly cause?: string }
   | { readonly type: 'relay-ready'; readonly instance: string }
   | { readonly type: 'end-lame-duck'; readonly instance: string }
   | { readonly type: 'addresses-removed'; readonly interface: string; readonly addresses: readonly Address[] }
@@ -105,4 +117,11 @@ export interface Probing {
   readonly claims: readonly Claim[];
   /** The other hosts that use one of the VIPs, as found by the last completed round of probes. */
   readonly owners: readonly Claim[];
+}
+
+/** The VIPs that were added to a running instance, until it is confirmed that no other host uses them. */
+export interface AddedVips {
+  /** The configured settings. The instance runs with a copy that lacks the addresses in `probing`. */
+  readonly setup: InstanceSetup;
+  readonly probing: Probing;
 }

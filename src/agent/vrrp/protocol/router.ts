@@ -7,6 +7,7 @@
  * perform (effects) as JSON values.
  */
 import type { Address } from '../../../model/address.ts';
+import { advanceAddedVips, recordAddedVipClaim } from './added-vips.ts';
 import { applyTracking } from './apply-tracking.ts';
 import { advanceProbes, getProbingDeadlineMs, recordClaim, stopProbing } from './duplicate-address-detection.ts';
 import { getAddressLossDeadlineMs, mergeTrackerStates, updateInterfaceFacts } from './evaluate-trackers.ts';
@@ -34,7 +35,7 @@ export function stepRouter(router: Router, event: RouterEvent, nowMs: number): R
 export function nextDeadlineMs(router: Router, nowMs: number): number | null {
   const deadlines = Object.values(router.instances).flatMap((instance) => [
     instanceDeadlineMs(instance),
-    getProbeDeadlineMs(router, instance),
+    ...listProbeDeadlinesMs(router, instance),
     instance.waitingFor === null ? null : computeEligibility(router, instance, nowMs).opensAtMs,
     getAddressLossDeadlineMs(instance.setup, router.around, nowMs),
   ]);
@@ -42,9 +43,10 @@ export function nextDeadlineMs(router: Router, nowMs: number): number | null {
   return known.length === 0 ? null : Math.min(...known);
 }
 
-function getProbeDeadlineMs({ probing = {}, around }: Router, instance: Instance): number | null {
-  const own = probing[instance.setup.name];
-  return own === undefined ? null : getProbingDeadlineMs(own, instance, around);
+function listProbeDeadlinesMs({ probing = {}, addedVips = {}, around }: Router, instance: Instance): (number | null)[] {
+  const { name } = instance.setup;
+  const running = [probing[name], addedVips[name]?.probing].filter((own) => own !== undefined);
+  return running.map((own) => getProbingDeadlineMs(own, instance, around));
 }
 
 /**
@@ -74,6 +76,9 @@ function handleEvent(draft: RouterDraft, event: RouterEvent): void {
         files: mergeTrackerStates(draft.around.files, event.files ?? {}),
       };
       break;
+    case 'sockets':
+      draft.around = { ...draft.around, socketProblems: event.problems };
+      break;
     case 'ready':
       draft.around = { ...draft.around, ready: true };
       break;
@@ -88,14 +93,14 @@ function handleEvent(draft: RouterDraft, event: RouterEvent): void {
       draft.dispatch(event.instance, event);
       break;
     case 'claim':
-      recordClaim(draft, { interface: event.interface, address: event.address, mac: event.mac });
+      onClaim(draft, event);
       break;
     case 'dropped':
       if (event.isAlive) stopProbing(draft, event.instance);
       draft.dispatch(event.instance, event);
       break;
     case 'yield':
-      handOverGroup(draft, event.instance);
+      handOverGroup(draft, event.instance, event.cause);
       break;
     case 'relay-ready':
     case 'end-lame-duck':
@@ -116,9 +121,15 @@ function handleEvent(draft: RouterDraft, event: RouterEvent): void {
  */
 function reconcile(draft: RouterDraft): void {
   advanceProbes(draft);
+  advanceAddedVips(draft);
   applyTracking(draft);
   alignSyncGroups(draft);
   applyTracking(draft); // Again, because holds now apply to an instance that has just left MASTER.
+}
+
+function onClaim(draft: RouterDraft, { type: _type, ...claim }: Extract<RouterEvent, { type: 'claim' }>): void {
+  recordClaim(draft, claim);
+  recordAddedVipClaim(draft, claim);
 }
 
 function onAddressesRemoved(draft: RouterDraft, interfaceName: string, addresses: readonly Address[]): void {

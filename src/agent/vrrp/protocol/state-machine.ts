@@ -35,7 +35,13 @@ import {
 } from './hand-over.ts';
 import { onRelayReady } from './hand-over-connection-forwarding.ts';
 import type { EventOf, Instance, InstanceEvent, InstanceStateName, Step } from './instance-state.ts';
-import { demoteMaster, onMasterAdvertisement, onMasterTimer, restoreRemovedAddresses } from './master-state.ts';
+import {
+  demoteMaster,
+  onMasterAdvertisement,
+  onMasterTimer,
+  reclaim,
+  restoreRemovedAddresses,
+} from './master-state.ts';
 import { hasNoPeers } from './peers.ts';
 import { reconfigureInstance } from './reconfigure-instance.ts';
 import {
@@ -230,10 +236,13 @@ function countDrop(instance: Instance, { reason }: EventOf<'dropped'>): Step {
  * Extension to the RFC: a MASTER that hands over its role keeps serving until a peer advertises. An advertisement with
  * a valid HMAC signature counts for this even if it was dropped for a wrong timestamp. Otherwise the hand-over would
  * time out, and there would be two MASTERs.
+ *
+ * A router that is not a peer but advertises our VIPs has also announced them, so the MASTER announces them again.
  */
 function onMasterPacketDropped(instance: Instance, event: EventOf<'dropped'>, nowMs: number): Step {
   const { instance: counted } = countDrop(instance, event);
-  const { isAlive, source, reason } = event;
+  const { isAlive, hasOwnVip, source, reason } = event;
+  if (hasOwnVip && counted.handingOver === null) return reclaim(counted, nowMs);
   if (counted.handingOver === null || !isAlive || source === undefined) return noEffects(counted);
   return stepDownFor({ ...counted, master: source }, source, `${source} advertises (packet dropped: ${reason})`, nowMs);
 }

@@ -27,15 +27,17 @@ export type ToVrrp =
       readonly services: Readonly<Record<string, TrackerState>>;
       readonly files?: Readonly<Record<string, TrackerState>>;
     }
-  /** Allows instances to become MASTER: IPVS is programmed and the first health check results are available. */
+  /**
+   * Allows instances to become MASTER: IPVS is programmed, and the first health check results are available or overdue.
+   */
   | { readonly type: 'ready' }
   /** The complete list of holds, which replaces the previous list. A hold prevents an instance from becoming MASTER. */
   | { readonly type: 'holds'; readonly holds: readonly Hold[] }
   /**
    * Tells this instance and the other members of its sync group to hand over the MASTER role. They stay MASTER if no
-   * peer takes over.
+   * peer takes over. `cause` appears in the logs and events of the hand-over. Older supervisors omit it.
    */
-  | { readonly type: 'yield'; readonly instance: string }
+  | { readonly type: 'yield'; readonly instance: string; readonly cause?: string }
   /**
    * Reports that the state of HMAC key rotation (key-rotation.ts) has changed. The supervisor has already written the
    * new state to its file.

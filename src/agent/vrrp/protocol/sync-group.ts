@@ -23,15 +23,15 @@ export function alignSyncGroups(draft: RouterDraft): void {
 /**
  * Starts handing over the MASTER role of an instance and of all other members of its sync group. All members share one
  * deadline, so that no member resumes its role while another is still waiting for a successor.
+ * @param cause - why the role is handed over. A supervisor of release 0.1.0 does not give a cause.
  */
-export function handOverGroup(draft: RouterDraft, name: string): void {
+export function handOverGroup(draft: RouterDraft, name: string, cause = 'manual or automatic failover'): void {
   const instance = draft.get(name);
   if (instance === undefined) return;
   const { syncGroup } = instance.setup;
   const members = syncGroup === null ? [instance] : (listSyncGroups(draft).get(syncGroup) ?? []);
   const deadlineMs = Math.max(...members.map((member) => getHandOverDeadlineMs(member, draft.nowMs)));
-  for (const { setup } of members)
-    draft.dispatch(setup.name, { type: 'hand-over', cause: 'manual or automatic failover', deadlineMs });
+  for (const { setup } of members) draft.dispatch(setup.name, { type: 'hand-over', cause, deadlineMs });
 }
 
 /**

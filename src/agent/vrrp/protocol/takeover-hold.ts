@@ -1,6 +1,6 @@
 /**
- * Implements holds (an extension to the RFC). A hold prevents an instance from becoming MASTER, but does not affect an
- * instance that is already MASTER. The supervisor always sends the complete list of holds, so a hold that is missing
+ * Implements holds (an extension to the RFC). A hold prevents an instance from becoming MASTER, but normally does not
+ * affect an instance that is already MASTER. The supervisor always sends the complete list of holds, so a hold that is missing
  * from the list has ended. Holds can also expire, so that a dead supervisor does not block an instance permanently.
  * Does no I/O.
  */
@@ -24,6 +24,11 @@ export interface Hold {
    * during a configuration change that makes the instance reject the advertisements of a live MASTER.
    */
   readonly endsAlone: boolean;
+  /**
+   * If true, the instance goes to FAULT with `reason` as the cause, and a MASTER releases its VIPs at once. Release
+   * 0.1.0 treats such a hold as an ordinary one.
+   */
+  readonly isFault?: true;
 }
 
 /**
@@ -34,8 +39,8 @@ const ALONE_AFTER_MASTER_DOWNS = 3;
 
 /**
  * Returns `eligibility` with the active holds applied. A hold prevents an instance from becoming MASTER. While a hold
- * is active, its reason replaces any other reason for waiting. Holds do not apply to an instance that is already
- * MASTER.
+ * is active, its reason replaces any other reason for waiting. Only a hold with `isFault` applies to an instance
+ * that is already MASTER.
  */
 export function applyHolds(
   eligibility: Eligibility,
@@ -43,7 +48,8 @@ export function applyHolds(
   instance: Instance,
   nowMs: number,
 ): Eligibility {
-  if (instance.state === 'MASTER') return eligibility;
+  const faults = [...eligibility.faults, ...listHoldFaults(holds, instance.setup.name, nowMs)];
+  if (instance.state === 'MASTER') return { ...eligibility, faults };
   const active = holds
     .filter((hold) => hold.instance === null || hold.instance === instance.setup.name)
     .map((hold) => ({ reason: hold.reason, endsAtMs: getHoldEndMs(hold, instance) }))
@@ -52,9 +58,17 @@ export function applyHolds(
   const times = active.flatMap(({ endsAtMs }) => endsAtMs ?? []);
   return {
     ...eligibility,
+    faults,
     waitingFor: [...new Set(active.map(({ reason }) => reason))].join('; '),
     opensAtMs: times.length === 0 ? null : Math.min(...times),
   };
+}
+
+/** Returns the reasons of the holds that put an instance into FAULT. */
+export function listHoldFaults(holds: readonly Hold[], name: string, nowMs: number): string[] {
+  return holds
+    .filter(({ isFault, instance }) => isFault && (instance === null || instance === name))
+    .flatMap(({ reason, untilMs }) => (untilMs === null || nowMs < untilMs ? [reason] : []));
 }
 
 function getHoldEndMs({ untilMs, endsAlone }: Hold, { setup, priority, masterAdvertMs, heardAtMs, sinceMs }: Instance) {

@@ -36,6 +36,8 @@ export interface TrackedState {
    */
   readonly ready: boolean;
   readonly startedAtMs: number;
+  /** Why the VRRP socket cannot be opened, keyed by the name of each instance that has no socket. */
+  readonly socketProblems?: Readonly<Record<string, string>>;
 }
 
 export interface Eligibility {

@@ -1,7 +1,7 @@
 /**
  * Detects unexpected routers that advertise the VRID of a local instance. These are unknown routers, and known peers
- * with a different VRRP version or VIP list. Such routers are only reported. No action is taken, because any host on
- * the link can send such a packet (RFC 9568 section 9). Does no I/O.
+ * with a different VRRP version or VIP list. This module only describes such routers. packet-validation.ts decides
+ * whether they take part in the election. Does no I/O.
  */
 import { type Address, isLinkLocal } from '../../../model/address.ts';
 import type { Advertisement } from '../../wire/vrrp.ts';
@@ -39,7 +39,7 @@ export function detectUnknownRouter(
 ): UnknownRouter | undefined {
   if (reason !== null && IGNORED_DROP_REASONS.includes(reason)) return undefined;
   const { version, priority, addresses } = advertisement;
-  const isKnown = isKnownSource(setup, source);
+  const isKnown = reason !== 'unrelated-router' && isKnownSource(setup, source);
   const isMatching = version === setup.version && toSortedKey(addresses) === toSortedKey(setup.advertised);
   return isKnown && isMatching ? undefined : { source, isKnown, version, priority, addresses };
 }

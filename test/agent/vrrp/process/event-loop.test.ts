@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { masterDownMs } from '../../../../src/agent/vrrp/protocol/timer-intervals.ts';
+import { masterDownMs, PROBE_ROUND_MS } from '../../../../src/agent/vrrp/protocol/timer-intervals.ts';
 import { encodeAdvertisement } from '../../../../src/agent/wire/vrrp.ts';
 import type { InstanceConfig } from '../../../../src/model/config/vrrp-instance.ts';
 import { address, configuration, instance, vip } from '../protocol/config-fixtures.ts';
@@ -552,6 +552,7 @@ describe('a sync group', () => {
     a.kernel.remove({ interface: 'eth2', address: address('10.9.1.100'), prefixLength: 32 });
     const again = segment.host('a', '10.9.0.1', both, a.kernel);
     expect(states(again)).toEqual(['MASTER', 'MASTER']);
+    segment.clock.advance(PROBE_ROUND_MS);
     expect(again.has('10.9.1.100')).toBe(true);
   });
 });
@@ -561,6 +562,7 @@ describe('a new configuration', () => {
     const { segment, a, b } = electMaster();
     const after = configuration([instance({ vips: [vip('10.9.0.101')] })]);
     a.loop.configure(after, 'a');
+    segment.clock.advance(PROBE_ROUND_MS);
     expect([a.has(VIP), a.has('10.9.0.101'), a.getReport().state]).toEqual([false, true, 'MASTER']);
     segment.clock.advance(10_000);
     expect(a.transitions.length).toBe(2);

@@ -35,6 +35,7 @@ const VERDICTS = [
   'transport',
   'own-source',
   'unknown-source',
+  'unrelated-router',
   'authentication-type',
   'password',
   'version-mismatch',

@@ -75,8 +75,18 @@ function isAdvertisement(setup: InstanceSetup, received: ReceivedPacket, length:
     // 5.2.7 with erratum 8301: a non-zero interval. RFC 3768: exactly the configured interval.
     version === 2 ? byte(5) * 1000 === setup.advertIntervalMs : (byte(4) % 16) * 256 + byte(5) > 0,
     version === 3 || isAuthentic(setup.password, byte(4), payload.subarray(-8)),
+    // Not in the RFC: a sender that the topology does not list must advertise one of our addresses.
+    [...setup.peers, ...setup.neighbours].includes(source) || listsOwnAddress(setup, payload),
   ];
   return rules.every((holds) => holds);
+}
+
+function listsOwnAddress({ family, advertised }: InstanceSetup, payload: Uint8Array): boolean {
+  const size = family === 4 ? 4 : 16;
+  const listed = Array.from({ length: payload[3] ?? 0 }, (_, index) =>
+    payload.subarray(8 + index * size, 8 + (index + 1) * size).join(),
+  );
+  return advertised.some((address) => listed.includes(addressToBytes(address).join()));
 }
 
 /** RFC 2338 section 5.3.6: type 0, or type 1 with the zero-padded password. */
