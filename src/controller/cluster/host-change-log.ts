@@ -29,3 +29,23 @@ function buildLogScript(lines: readonly string[]): string {
 { printf '%s\\n' ${lines.map(quote).join(' ')} >>${HOST_LOG}; } 2>/dev/null
 :`;
 }
+
+/** The shell code that prints the last log lines about changes of the agent's configuration. */
+export const CONFIG_LOG_SCRIPT = `grep -hF ': ~ configuration, generation ' ${HOST_LOG}.1 ${HOST_LOG} 2>/dev/null | tail -n 20
+:`;
+
+export interface LoggedRun {
+  /** The operator, as `user@host`. */
+  readonly who: string;
+  readonly at: string;
+}
+
+/**
+ * Finds the last run that sent a generation of the configuration to the agent. The log is the only record of this for a
+ * configuration that lvsctl 0.1.0 applied.
+ */
+export function findConfigAuthor(log: string, generation: number): LoggedRun | null {
+  const lines = log.matchAll(/^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ) (.+?): .*: ~ configuration, generation (\d+) /gm);
+  const [, at, who] = [...lines].findLast((line) => Number(line[3]) === generation) ?? [];
+  return at === undefined || who === undefined ? null : { who, at };
+}

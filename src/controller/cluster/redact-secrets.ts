@@ -24,16 +24,17 @@ export function findSecrets(value: unknown): string[] {
 /**
  * Returns a function that redacts the secrets in a text, including their JSON-escaped forms.
  * @param value - the object that contains the secrets, such as a Config
+ * @param minLength - shorter secrets are not redacted
  */
-export function createRedactor(value: unknown): (text: string) => string {
-  const found = findSecrets(value).filter((secret) => secret.length >= MIN_SECRET_LENGTH);
+export function createRedactor(value: unknown, minLength = MIN_SECRET_LENGTH): (text: string) => string {
+  const found = findSecrets(value).filter((secret) => secret.length >= minLength);
   const variants = found.flatMap((secret) => [
     secret,
     JSON.stringify(secret).slice(1, -1),
     ...secret.trim().split('\n'),
   ]);
   const secrets = [...new Set(variants)]
-    .filter((secret) => secret.length >= MIN_SECRET_LENGTH)
+    .filter((secret) => secret.length >= minLength)
     .sort((a, b) => b.length - a.length);
   return (text) => secrets.reduce((masked, secret) => masked.replaceAll(secret, MASK), text);
 }

@@ -1,11 +1,12 @@
 /** The root command of lvsctl, with the global options. It imports no other command, so that `--help` stays fast. */
 import { Command, Option } from 'commander';
+import { getVersion } from './version.ts';
 
 const EXAMPLES = `
 Examples:
   lvsctl init my-cluster                 create an example topology
   lvsctl validate topology.yaml          report all errors, with file:line:column
-  lvsctl plan topology.yaml              show the changes for each host (exit code 2 if there are any)
+  lvsctl plan topology.yaml              show what would change (exit code 2 if there are any)
   lvsctl apply topology.yaml --yes       apply the changes
   lvsctl status topology.yaml            show the VRRP states and IPVS tables of all directors
   lvsctl COMMAND --help                  show the options and examples of a command
@@ -24,7 +25,7 @@ Exit codes:
 export function rootCommand(): Command {
   return new Command('lvsctl')
     .description('Deploys and operates a Linux Virtual Server cluster over SSH, from one YAML topology file.')
-    .version(process.env['LVSCTL_VERSION'] ?? 'development', '--version')
+    .version(getVersion(), '--version')
     .option('-t, --topology <file>', 'topology file (default: $LVSCTL_TOPOLOGY, then ./topology.yaml)')
     .option('-i, --inventory <file>', 'Ansible inventory with the SSH settings of the hosts')
     .option('--json', 'print JSON on stdout (commands with continuous output print one JSON object per line)')

@@ -36,6 +36,8 @@ export interface HostPlan {
   readonly warnings: readonly string[];
   /** Whether this director still runs keepalived. lvsctl does not change it until it is migrated. */
   readonly unmanaged: boolean;
+  /** Whether the host has no file of lvsctl yet. */
+  readonly isNew?: boolean;
   /** The reason why the host's state could not be read, or null if it was read. */
   readonly failure: HostFailure | null;
 }
@@ -128,6 +130,7 @@ function planHost(
     problems,
     warnings,
     unmanaged,
+    isNew: !Object.values(snapshot.facts.files).some(({ managed }) => managed !== null),
     failure: null,
   };
 }
@@ -182,7 +185,7 @@ export function chooseGeneration(
  * Whether the generation number of a director's configuration is known. It is known if the director's agent responds or
  * was never installed.
  */
-function hasKnownGeneration(snapshot: HostSnapshot): boolean {
+export function hasKnownGeneration(snapshot: HostSnapshot): boolean {
   if (!('facts' in snapshot) || snapshot.target.wanted.director === null) return false;
   const { agent } = snapshot.facts;
   return agent === null || agent.state !== null || agent.current === null;

@@ -4,6 +4,7 @@ import { Command } from 'commander';
 import { applyHosts } from '../../cluster/apply/apply.ts';
 import type { HostRun, Run } from '../../cluster/apply/execute-host-commands.ts';
 import { findAbsentDirectors, isApplyBlocked, needsPartialFlag } from '../../cluster/apply/unavailable-directors.ts';
+import { type HistoryRequest, withHistory } from '../../cluster/history/record-history.ts';
 import { removeStaleLocks } from '../../cluster/lock.ts';
 import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
@@ -14,7 +15,8 @@ import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { formatRecap } from '../../output/play-recap.ts';
 import { createHostsProgress } from '../../tui/host-progress-table.ts';
-import { openCluster, type RefreshableSnapshot, readCluster } from '../context/load-cluster.ts';
+import { createHistoryRequest } from '../context/history-request.ts';
+import { type LoadedCluster, openCluster, type RefreshableSnapshot, readCluster } from '../context/load-cluster.ts';
 import { requireConfirmation } from '../context/operator-identity-and-prompt.ts';
 import { requireRemovalsAllowed } from '../context/removal-guards.ts';
 import { type LockedRunOptions, runUnderLock } from '../context/run-under-lock.ts';
@@ -26,12 +28,12 @@ import {
   type SelectionOptions,
 } from '../context/shared-options.ts';
 import { getPlanOutcome, printPlanProblems } from '../plan/command.ts';
-import { collectFileChanges, type FileChangesByHost } from '../plan/diff.ts';
+import { describePlan, type PlanDetails } from '../plan/describe-plan.ts';
 import { readSavedPlan, requireCurrentPlan, requireUnchangedPlan } from '../plan/plan-file.ts';
 import { buildPlanDocument, formatPlan } from '../plan/render.ts';
 import { buildHostRecap, formatFinalNotes, formatPartialHint, formatRemainingHosts } from './render.ts';
 
-interface ApplyOptions extends SelectionOptions {
+export interface ApplyOptions extends SelectionOptions {
   readonly yes?: boolean;
   readonly check?: boolean;
   readonly diff?: boolean;
@@ -59,16 +61,8 @@ export function applyCommand(): Command {
       'Applies the topology to the realservers, then to one director at a time. Verifies each host after changing it.',
     )
     .argument('[topology]', 'topology file (same as -t), or a plan saved with `plan -o`')
-    .option('--yes', 'do not ask for confirmation (this option is required if there is no terminal)')
-    .option('--check', 'only show what would change; change nothing')
-    .option('--diff', 'also show the changed lines of each file (-v does this too)')
-    .option('--service <name>', 'apply only the changes to this service')
-    .option(
-      '--partial',
-      'skip unreachable directors; a skipped director that comes back stays BACKUP until you run `lvsctl apply` again',
-    )
-    .option('--allow-removals <count>', 'how many services this run may remove or leave without a realserver');
-  return addLockWaitOption(addLimitOptions(command))
+    .option('--service <name>', 'apply only the changes to this service');
+  return addApplyOptions(command)
     .addHelpText('after', EXAMPLES)
     .action(async (topology: string | undefined, _options, actionCommand: Command) => {
       const globals = actionCommand.optsWithGlobals<ApplyOptions>();
@@ -76,25 +70,54 @@ export function applyCommand(): Command {
     });
 }
 
+/** Adds the options that `apply` and `rollback` share. */
+export function addApplyOptions(command: Command): Command {
+  command
+    .option('--yes', 'do not ask for confirmation (this option is required if there is no terminal)')
+    .option('--check', 'only show what would change; change nothing')
+    .option('--diff', 'also show the changed lines of each file (-v does this too)')
+    .option(
+      '--partial',
+      'skip unreachable directors; a skipped director that comes back stays BACKUP until you run `lvsctl apply` again',
+    )
+    .option('--allow-removals <count>', 'how many services this run may remove or leave without a realserver');
+  return addLockWaitOption(addLimitOptions(command));
+}
+
 async function apply(cliOptions: ApplyOptions): Promise<number> {
   const output = createOutput(cliOptions);
   const saved = await readSavedPlan(cliOptions.topology);
   const options = saved === null ? cliOptions : mergeSavedPlanOptions(saved, cliOptions);
+  return applyCluster(await openCluster(options), options, output, { saved, command: 'apply' });
+}
+
+interface ApplyOrigin {
+  readonly saved: SavedPlan | null;
+  /** The name of the run in the history. */
+  readonly command: string;
+}
+
+/** Plans, asks for confirmation and applies. Returns the exit code. */
+export async function applyCluster(
+  cluster: LoadedCluster,
+  options: ApplyOptions,
+  output: Output,
+  { saved, command }: ApplyOrigin,
+): Promise<number> {
   const lockWaitMs = parseLockWait(options);
-  const cluster = await openCluster(options);
   if (options.listHosts) return listHosts(cluster, output);
   const snapshot = await readCluster(cluster, { service: options.service, nowSeconds: saved?.nowSeconds });
   try {
     const plans = planHosts(snapshot.hostSnapshots, snapshot.shared);
     if (saved !== null) requireCurrentPlan(saved, plans, snapshot.shared.configHash);
-    const contents = await collectFileChanges(snapshot.hostSnapshots, plans, options);
+    const details = await describePlan(snapshot, plans, options);
     const isDone = plans.every(({ changes }) => changes.length === 0);
     // Remove a stale cluster lock that a crashed lvsctl process may have left. Normally that happens when the lock is
     // acquired, but an apply without changes does not acquire the lock.
     if (isDone && !options.check) await removeStaleLocks(snapshot.hostSnapshots);
     if (options.check || isDone || isApplyBlocked(plans, options.partial === true))
-      return printPlanOnly(cluster.config.cluster, plans, contents, output, options);
-    output.styledNote(formatPlan(plans, output.messageStyle, output.verbosity > 0, contents));
+      return printPlanOnly(plans, details, output, options);
+    output.styledNote(formatPlan(plans, output.messageStyle, output.verbosity > 0, details));
     const recheck = (view: ClusterSnapshot) => requireRemovalsAllowed(view, options.allowRemovals);
     recheck(snapshot);
     if (saved === null && !options.yes) await requireConfirmation(output, 'apply', 'Apply these changes?');
@@ -105,6 +128,7 @@ async function apply(cliOptions: ApplyOptions): Promise<number> {
       { ...snapshot, connect, excludedDirectors, recheck, lockWaitMs },
       plans,
       approvedPlans,
+      createHistoryRequest(cluster, command, options, output),
       output,
     );
   } finally {
@@ -139,6 +163,7 @@ async function applyPlans(
   snapshot: RefreshableSnapshot & Pick<LockedRunOptions, 'connect' | 'excludedDirectors' | 'recheck' | 'lockWaitMs'>,
   plans: readonly HostPlan[],
   approvedPlans: readonly HostPlan[] | null,
+  history: HistoryRequest,
   output: Output,
 ): Promise<number> {
   const skippedDirectors = findAbsentDirectors(plans);
@@ -150,7 +175,7 @@ async function applyPlans(
     output,
     async (lockedRun) => {
       if (approvedPlans !== null) requireUnchangedPlan(approvedPlans, planRemainingChanges(lockedRun));
-      return { run: lockedRun, ended: await applyHosts(lockedRun) };
+      return { run: lockedRun, ended: await withHistory(lockedRun, history, () => applyHosts(lockedRun)) };
     },
   );
   const { hosts, shared } = run;
@@ -177,14 +202,13 @@ function planRemainingChanges({ hosts, shared }: Run): HostPlan[] {
  * blocks the apply.
  */
 function printPlanOnly(
-  cluster: string,
   plans: readonly HostPlan[],
-  contents: FileChangesByHost,
+  details: PlanDetails,
   output: Output,
   { check = false, partial = false }: ApplyOptions,
 ): number {
-  output.document({ ...buildPlanDocument(cluster, plans, contents), ended: 'nothing done' });
-  output.text(formatPlan(plans, output.style, output.verbosity > 0, contents));
+  output.document({ ...buildPlanDocument(details.cluster.cluster, plans, details), ended: 'nothing done' });
+  output.text(formatPlan(plans, output.style, output.verbosity > 0, details));
   if (!check) output.text(formatRecap(buildRecaps(plans, []), output.style));
   printPlanProblems(plans, output);
   if (!partial && needsPartialFlag(plans)) output.note(formatPartialHint(plans));

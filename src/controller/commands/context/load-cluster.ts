@@ -24,7 +24,7 @@ import { canPrompt, promptSecret } from '../../output/prompt.ts';
 import type { Connect, HostConnection } from '../../transport/ssh/connection.ts';
 import { createConnectionResolver, loadClusterHosts } from './host-connections.ts';
 import { readForService } from './load-single-service.ts';
-import { readTopology, type TopologyOptions } from './load-topology.ts';
+import { readTopologySource, type TopologyOptions, type TopologySource } from './load-topology.ts';
 import { resolveSecrets } from './resolve-secrets.ts';
 
 export interface ClusterOptions extends TopologyOptions {
@@ -34,6 +34,8 @@ export interface ClusterOptions extends TopologyOptions {
 
 export interface LoadedCluster {
   readonly config: Config;
+  /** The text of the topology. */
+  readonly topologyText: string;
   /** The hosts selected by --limit. */
   readonly targets: readonly Target[];
   /** The directors excluded by --limit. */
@@ -48,13 +50,23 @@ export interface RefreshableSnapshot extends ClusterSnapshot {
   readonly rebuild: (readings: readonly HostSnapshot[]) => ClusterSnapshot;
 }
 
+interface OpenOptions {
+  /** Whether `targets` includes all hosts, regardless of --limit. */
+  readonly ignoresLimit?: boolean;
+  /** The topology to use instead of the file that the options name. */
+  readonly topology?: TopologySource;
+}
+
 /**
  * Loads the topology, its secrets and the inventory. Does not connect to any host.
- * @param ignoresLimit - include all hosts in `targets`, ignoring --limit
  * @throws Failure (bad input) if the topology, inventory, secrets or --limit are invalid
  */
-export async function openCluster(options: ClusterOptions, { ignoresLimit = false } = {}): Promise<LoadedCluster> {
-  const config = await resolveSecrets(await readTopology(options));
+export async function openCluster(
+  options: ClusterOptions,
+  { ignoresLimit = false, topology }: OpenOptions = {},
+): Promise<LoadedCluster> {
+  const source = topology ?? (await readTopologySource(options));
+  const config = await resolveSecrets(source.config);
   const hosts = await loadClusterHosts(config, options);
   const isSelected = await parseLimit(config.cluster, hosts, options.limit);
   const connectionTo = createConnectionResolver(config);
@@ -72,7 +84,7 @@ export async function openCluster(options: ClusterOptions, { ignoresLimit = fals
   const connect = createConnect(
     isInteractive ? { askPassphrase: (file) => promptSecret(`Passphrase for ${file}: `) } : {},
   );
-  return { config, targets, excludedDirectors, isSelected, connect };
+  return { config, topologyText: source.text, targets, excludedDirectors, isSelected, connect };
 }
 
 export interface ReadClusterOptions {

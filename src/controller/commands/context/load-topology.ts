@@ -29,7 +29,9 @@ export function getTopologyPath(options: TopologyOptions, environment: NodeJS.Pr
  */
 export async function loadTopologyFile(
   options: TopologyOptions,
-): Promise<{ readonly file: string } & (LoadedTopology | { readonly problems: readonly Problem[] })> {
+): Promise<
+  { readonly file: string; readonly text: string } & (LoadedTopology | { readonly problems: readonly Problem[] })
+> {
   const file = getTopologyPath(options);
   const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
     const hint =
@@ -40,7 +42,7 @@ export async function loadTopologyFile(
       cause: error,
     });
   });
-  return { file, ...loadTopology(text, file, dirname(resolve(file))) };
+  return { file, text, ...loadTopology(text, file, dirname(resolve(file))) };
 }
 
 export function describeFileError(error: NodeJS.ErrnoException): string {
@@ -55,12 +57,24 @@ export function describeFileError(error: NodeJS.ErrnoException): string {
  * @throws Failure (bad input) if the topology is invalid or uses keys that this version does not support
  */
 export async function readTopology(options: TopologyOptions): Promise<Config> {
+  return (await readTopologySource(options)).config;
+}
+
+/** A valid topology, as text and as the configuration that the text describes. */
+export interface TopologySource {
+  readonly text: string;
+  readonly config: Config;
+}
+
+/** Like {@link readTopology}, but also returns the text of the file. */
+export async function readTopologySource(options: TopologyOptions): Promise<TopologySource> {
   const output = createOutput(options);
   const loaded = await loadTopologyFile(options);
   if ('problems' in loaded) throw reportInvalidFile(loaded.file, loaded.problems, output);
   if (output.verbosity >= 0) printProblems(loaded.warnings, output);
   const { inventory } = loaded.config;
-  return { ...loaded.config, inventory: inventory?.replace(/^~(?=\/|$)/, homedir()) ?? null };
+  const config = { ...loaded.config, inventory: inventory?.replace(/^~(?=\/|$)/, homedir()) ?? null };
+  return { text: loaded.text, config };
 }
 
 /** Prints problems on stderr, one per line, in the `file:line:column` format of compilers. */

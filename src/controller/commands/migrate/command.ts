@@ -5,6 +5,7 @@
 import { posix } from 'node:path';
 import { Command } from 'commander';
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
+import { withHistory } from '../../cluster/history/record-history.ts';
 import { type DirectorMigrationState, getMigrationState } from '../../cluster/migration/director-state.ts';
 import { migrate as runMigration } from '../../cluster/migration/migrate.ts';
 import { type MigrationPlan, planMigration } from '../../cluster/migration/plan.ts';
@@ -25,6 +26,7 @@ import { isKeepalivedRunning, KEEPALIVED_UNIT } from '../../host/operations/keep
 import { EXIT, getRunOutcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
+import { createHistoryRequest } from '../context/history-request.ts';
 import {
   type ClusterOptions,
   type LoadedCluster,
@@ -239,23 +241,21 @@ async function confirmMigration(output: Output, { director, back }: MigrationPla
 }
 
 async function migrateUnderLock(
-  { config }: LoadedCluster,
+  cluster: LoadedCluster,
   snapshot: ClusterSnapshot,
   plan: CheckedMigration & { readonly keepalived: readonly string[] },
   output: Output,
 ): Promise<RunOutcome> {
+  const { config } = cluster;
   const { migration, unread, keepalived } = plan;
   const why = `migration of ${migration.director}${migration.back ? ' back' : ''} in ${config.cluster}`;
   return runUnderLock({ ...snapshot, why, absent: unread }, output, async (run) => {
     const host = run.hosts.find(({ target }) => target.wanted.host === migration.director);
     if (host === undefined) return 'failed';
-    return runMigration({
-      config,
-      keepalived,
-      migration,
-      run,
-      host,
-      others: run.hosts.filter((hostRun) => hostRun !== host),
-    });
+    const others = run.hosts.filter((hostRun) => hostRun !== host);
+    const command = `migrate ${migration.director}${migration.back ? ' --back' : ''}`;
+    return withHistory(run, createHistoryRequest(cluster, command, null, output), () =>
+      runMigration({ config, keepalived, migration, run, host, others }),
+    );
   });
 }

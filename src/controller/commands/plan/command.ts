@@ -1,4 +1,4 @@
-/** `lvsctl plan`: shows what `lvsctl apply` would change on each host. Never changes or locks a host. */
+/** `lvsctl plan`: shows what `lvsctl apply` would change. Never changes or locks a host. */
 import { Command } from 'commander';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
 import { closeHostConnections } from '../../cluster/read-hosts.ts';
@@ -7,7 +7,7 @@ import { createOutput, type Output } from '../../output/output.ts';
 import { openCluster, readCluster } from '../context/load-cluster.ts';
 import { findLargeRemovals } from '../context/removal-guards.ts';
 import { addLimitOptions, listHosts, type SelectionOptions } from '../context/shared-options.ts';
-import { collectFileChanges } from './diff.ts';
+import { describePlan } from './describe-plan.ts';
 import { savePlan } from './plan-file.ts';
 import { buildPlanDocument, formatPlan } from './render.ts';
 
@@ -19,8 +19,9 @@ interface PlanOptions extends SelectionOptions {
 const LEGEND = `
 Symbols:
   +  added   ~  changed   -  removed
-  !  incompatible VRRP change: the directors cannot communicate until all are updated. The BACKUP is pinned (forced to
-     stay BACKUP) during the change. The MASTER keeps serving and is updated last, so there are never two MASTERs.
+  !  in the cluster's part: the change cuts connections or moves traffic
+  !  VRRP on a host: incompatible change; the directors cannot communicate until all are updated. The BACKUP is pinned
+     (forced to stay BACKUP). The MASTER keeps serving and is updated last, so there are never two MASTERs.
 `;
 
 const EXAMPLES = `
@@ -38,7 +39,7 @@ Exit codes: 0 no changes; 2 changes found; 4 hosts unreachable; 7 host key or au
 
 export function planCommand(): Command {
   const command = new Command('plan')
-    .description('Shows what `lvsctl apply` would change on each host.')
+    .description('Shows what `lvsctl apply` would change in the cluster and on each host.')
     .argument('[topology]', 'topology file (same as -t)')
     .option(
       '-o, --out <file>',
@@ -63,9 +64,9 @@ async function plan(options: PlanOptions): Promise<number> {
   const { hostSnapshots, shared } = snapshot;
   try {
     const plans = planHosts(hostSnapshots, shared);
-    const contents = await collectFileChanges(hostSnapshots, plans, options);
-    output.document(buildPlanDocument(cluster.config.cluster, plans, contents));
-    output.text(formatPlan(plans, output.style, output.verbosity > 0, contents));
+    const details = await describePlan(snapshot, plans, options);
+    output.document(buildPlanDocument(cluster.config.cluster, plans, details));
+    output.text(formatPlan(plans, output.style, output.verbosity > 0, details));
     printPlanProblems(plans, output);
     const removals = findLargeRemovals(snapshot);
     if (removals.length > 0)

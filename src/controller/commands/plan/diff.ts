@@ -12,6 +12,11 @@ import { quote } from '../../transport/shell/quote.ts';
 /** File changes by host name. */
 export type FileChangesByHost = ReadonlyMap<string, readonly FileChange[]>;
 
+export interface DiffOptions {
+  readonly diff?: boolean | undefined;
+  readonly verbose?: number | undefined;
+}
+
 /**
  * Returns the file changes to show for each host. If a host's agent already has a configuration, the changes to that
  * configuration are included. Returns an empty map if neither --diff nor -v was given.
@@ -19,7 +24,7 @@ export type FileChangesByHost = ReadonlyMap<string, readonly FileChange[]>;
 export async function collectFileChanges(
   readings: readonly HostSnapshot[],
   plans: readonly HostPlan[],
-  { diff = false, verbose = 0 }: { readonly diff?: boolean | undefined; readonly verbose?: number | undefined },
+  { diff = false, verbose = 0 }: DiffOptions,
 ): Promise<FileChangesByHost> {
   if (!diff && verbose === 0) return new Map();
   const changes = plans.map(async (plan) => {

@@ -1,24 +1,20 @@
 /** Text and JSON output of a plan. */
 
+import type { ClusterPlan } from '../../cluster/plan/cluster-plan.ts';
 import type { HostPlan } from '../../cluster/plan/plan.ts';
-import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import type { Style } from '../../output/style.ts';
-import { type FileChangesByHost, formatDiff } from './diff.ts';
+import type { PlanDetails } from './describe-plan.ts';
+import { formatClusterPlan } from './render-cluster.ts';
+import { formatHostPlans } from './render-hosts.ts';
 
-export function formatPlan(
-  plans: readonly HostPlan[],
-  style: Style,
-  verbose: boolean,
-  contents: FileChangesByHost = new Map(),
-): string {
+/** @param details - absent for `destroy`, whose plan has only changes on hosts */
+export function formatPlan(plans: readonly HostPlan[], style: Style, verbose: boolean, details?: PlanDetails): string {
   const isPinned = plans.some(({ changes }) => changes.some(({ sign }) => sign === '!'));
   return [
-    ...plans.flatMap((plan) => [
-      ...formatHostPlan(plan, style, verbose),
-      ...formatDiff(contents.get(plan.host) ?? [], style),
-    ]),
+    ...(details ? formatClusterPlan(details.cluster, style) : []),
+    ...formatHostPlans(plans, style, verbose, details?.contents ?? new Map()),
     ...(isPinned ? [style.dim(PINNED_LEGEND)] : []),
-    formatSummary(plans),
+    formatSummary(plans, details?.cluster.running ?? []),
   ].join('\n');
 }
 
@@ -26,43 +22,17 @@ export function formatPlan(
 const PINNED_LEGEND =
   'pinned: forced to stay BACKUP while the directors have incompatible VRRP settings; the MASTER keeps serving and is updated last';
 
-function formatHostPlan(plan: HostPlan, style: Style, verbose: boolean): string[] {
-  const title = `${style.bold(plan.host)} (${plan.role}${plan.unmanaged ? ', still runs keepalived' : ''})`;
-  const problems = plan.problems.map((problem) => `  ${style.bad('!')} ${getFirstLine(problem)}`);
-  if (plan.failure)
-    return [
-      `${title}: ${style.bad('could not be read')}`,
-      `  ${escapeControlChars(plan.failure.message)}`,
-      ...problems,
-    ];
-  const reasons = verbose ? Object.entries(plan.reasons).map(([name, why]) => style.dim(`    ${name}: ${why}`)) : [];
-  if (plan.changes.length === 0 && problems.length === 0) return [`${title}: nothing to change`, ...reasons];
-  const paint = { '+': style.added, '~': style.changed, '-': style.removed, '!': style.bad };
-  const lines = plan.changes.map(
-    ({ sign, what, why }) =>
-      `  ${paint[sign](`${sign} ${escapeControlChars(what)}`)}  ${style.dim(`(${escapeControlChars(why)})`)}`,
-  );
-  return [title, ...problems, ...lines, ...reasons];
-}
-
-/**
- * Returns the first line of a problem. The other lines are commands for the operator to paste, which are printed once,
- * after the plan.
- */
-function getFirstLine(problem: string): string {
-  return escapeControlChars(problem.split('\n')[0] ?? '');
-}
-
-function formatSummary(plans: readonly HostPlan[]): string {
-  const count = (sign: string) =>
-    plans.flatMap(({ changes }) => changes).filter((change) => change.sign === sign).length;
+function formatSummary(plans: readonly HostPlan[], running: ClusterPlan['running']): string {
   const changed = plans.filter(({ changes }) => changes.length > 0).length;
   const unreadable = plans.filter(({ failure }) => failure !== null).length;
   const blocked = plans.filter(({ problems }) => problems.length > 0).length;
+  // Directors that run different configurations can need the same change. It counts once.
+  const inCluster = new Map(running.flatMap(({ changes }) => changes.map((one) => [one.sign + one.what, one])));
+  const onHosts = `${formatCounts(plans.flatMap(({ changes }) => changes))} on ${formatHostCount(changed)}`;
   const what =
     changed === 0
       ? `Nothing to change${unreadable > 0 ? ' on the other hosts' : ''}`
-      : `${count('+')} to add, ${count('~')} to change, ${count('-')} to remove on ${formatHostCount(changed)}`;
+      : `${inCluster.size === 0 ? '' : `${formatCounts([...inCluster.values()])} in the cluster; `}${onHosts}`;
   return [
     what,
     unreadable > 0 ? `${formatHostCount(unreadable)} could not be read` : '',
@@ -72,24 +42,31 @@ function formatSummary(plans: readonly HostPlan[]): string {
     .join('; ');
 }
 
+const VERBS = { '+': 'add', '~': 'change', '-': 'remove' };
+
+function formatCounts(changes: readonly { readonly sign: string }[]): string {
+  const counts = Object.entries(VERBS).flatMap(([sign, verb]) => {
+    const { length } = changes.filter((change) => change.sign === sign);
+    return length === 0 ? [] : [`${length} to ${verb}`];
+  });
+  return counts.join(', ') || 'changes';
+}
+
 function formatHostCount(count: number): string {
   return `${count} host${count === 1 ? '' : 's'}`;
 }
 
-export function buildPlanDocument(
-  cluster: string,
-  plans: readonly HostPlan[],
-  contents: FileChangesByHost = new Map(),
-) {
+export function buildPlanDocument(cluster: string, plans: readonly HostPlan[], details?: PlanDetails) {
   return {
     schema: 1,
     cluster,
+    ...details?.cluster,
     changes: plans.reduce((sum, { changes }) => sum + changes.length, 0),
     hosts: plans.map(({ host, role, changes, problems, warnings, unmanaged, failure }) => ({
       host,
       role,
       changes,
-      ...(contents.has(host) ? { files: contents.get(host) } : {}),
+      ...(details?.contents.has(host) ? { files: details.contents.get(host) } : {}),
       problems,
       warnings,
       unmanaged,

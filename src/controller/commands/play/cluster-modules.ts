@@ -10,6 +10,7 @@ import { applyPhase, findPhaseBlocker, listPhaseChanges } from '../../cluster/ap
 import { findAbsentDirectors, isApplyBlocked } from '../../cluster/apply/unavailable-directors.ts';
 import { destroyHosts, planDestroy } from '../../cluster/destroy/destroy.ts';
 import { findInUseReasons } from '../../cluster/destroy/hosts-in-use.ts';
+import { withHistory } from '../../cluster/history/record-history.ts';
 import { type ClusterSnapshot, collectAgentStates } from '../../cluster/plan/cluster-snapshot.ts';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
 import { closeHostConnections, type HostSnapshot } from '../../cluster/read-hosts.ts';
@@ -20,6 +21,7 @@ import type {
   ResultsByHost,
 } from '../../playbook/definition/cluster-operations.ts';
 import type { ModuleResult } from '../../playbook/definition/module-result.ts';
+import { createHistoryRequest } from '../context/history-request.ts';
 import type { Interrupt } from '../context/interrupt-handler.ts';
 import { type ClusterOptions, openCluster, type RefreshableSnapshot, readCluster } from '../context/load-cluster.ts';
 import { requireHostsUnused, requireRemovalsAllowed } from '../context/removal-guards.ts';
@@ -97,7 +99,11 @@ async function runApplyTask(
       interrupt,
       connect: cluster.connect,
     };
-    return await runLockedTask(lockRequest, output, predicted, (run) => applyPhase(run, part, hosts));
+    const history = createHistoryRequest(cluster, 'play', null, output);
+    return await runLockedTask(lockRequest, output, predicted, (run) => {
+      const work = () => applyPhase(run, part, hosts);
+      return part === 'directors' ? withHistory(run, history, work) : work();
+    });
   } finally {
     await closeHostConnections(snapshot.hostSnapshots);
   }

@@ -19,11 +19,13 @@ export interface Change {
   readonly what: string;
   /** The reason for the change, as a short clause. */
   readonly why: string;
+  /** A shorter form of `why`, which a plan shows unless -v is given. */
+  readonly shortWhy?: string;
   /**
    * A fixed identifier for the kinds of change that callers need to recognize, so that they do not have to match the
    * display text.
    */
-  readonly code?: 'release-upload' | 'agent-config' | 'agent-unit' | 'default-route';
+  readonly code?: 'release-upload' | 'agent-config' | 'agent-unit' | 'default-route' | 'sysctl';
 }
 
 export type OperationResult =

@@ -2,7 +2,7 @@
 import type { DesiredHost } from '../desired/desired-host.ts';
 import { GRE_DEVICE } from '../desired/tunnels.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
-import { type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
+import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
 import { explainSysctl } from './sysctl-explanations.ts';
 import { needsGreCreation, needsGreRebuild } from './tunnels.ts';
 
@@ -26,11 +26,7 @@ export const setSysctls: Operation = {
         !isTemporarilySet(agent?.state?.lent?.[key], value, live[key]),
     );
     return toOperationResult(
-      differs.map(([key, value]) => ({
-        sign: '~',
-        what: `sysctl ${key} = ${value}`,
-        why: `${live[key] === undefined ? 'not available until its kernel module or interface is added' : `currently ${live[key]}`}${explainSysctl(key, value)}`,
-      })),
+      differs.map(([key, value]) => describeSysctlChange(key, value, live[key])),
       differs.length === 0
         ? []
         : [runCommand('sysctl', '-q', '-w', ...differs.map(([key, value]) => `${key}=${value}`))],
@@ -38,6 +34,13 @@ export const setSysctls: Operation = {
     );
   },
 };
+
+function describeSysctlChange(key: string, value: string, live: string | undefined): Change {
+  const shortWhy =
+    live === undefined ? 'not available until its kernel module or interface is added' : `currently ${live}`;
+  const why = `${shortWhy}${explainSysctl(key, value)}`;
+  return { sign: '~', what: `sysctl ${key} = ${value}`, why, shortWhy, code: 'sysctl' };
+}
 
 /**
  * Returns the current sysctl values. If the GRE device is about to be recreated, its values are omitted, because the

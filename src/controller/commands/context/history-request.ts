@@ -1,0 +1,29 @@
+/** Describes a run for the history on the directors. */
+import type { HistoryRequest } from '../../cluster/history/record-history.ts';
+import type { Output } from '../../output/output.ts';
+import { getVersion } from '../version.ts';
+import type { LoadedCluster } from './load-cluster.ts';
+import { getOperatorId } from './operator-identity-and-prompt.ts';
+import type { SelectionOptions } from './shared-options.ts';
+
+/**
+ * @param command - the name of the run in the history, such as `apply`
+ * @param selection - the options of a run that applies whole hosts; null for a run that applies only some stages
+ */
+export function createHistoryRequest(
+  { config, topologyText }: LoadedCluster,
+  command: string,
+  selection: SelectionOptions | null,
+  output: Output,
+): HistoryRequest {
+  const { service, limit } = selection ?? {};
+  return {
+    config,
+    topologyText: service === undefined ? topologyText : null,
+    who: getOperatorId(),
+    command: `${command}${service === undefined ? '' : ` --service ${service}`}${limit === undefined ? '' : ` --limit ${limit}`}`,
+    version: getVersion(),
+    coversAllHosts: selection !== null && limit === undefined,
+    warn: (message) => output.warn(message),
+  };
+}

@@ -1,0 +1,89 @@
+/**
+ * Converts a Config back to the keys of the topology file, with all defaults filled in. It is the inverse of
+ * resolve/. Plans compare two results, and the history uses the result if it has no topology file for a configuration.
+ * The result has no SSH settings and no inventory, because these belong to an operator and not to the cluster.
+ */
+import { formatEndpoint } from '../../address.ts';
+import type { AlertsConfig, Config, DirectorConfig, IpvsConfig, RealserverConfig } from '../config.ts';
+import { describeInstance, describeVip } from './describe-instance.ts';
+import { describeService } from './describe-service.ts';
+import { formatDuration, type Settings, toNamedSettings, toSettings } from './setting.ts';
+
+export function describeConfig(config: Config): Settings {
+  const { cluster, directors, realservers, scripts, instances, syncGroups, ipvs, alerts, dns, services, ...rest } =
+    config;
+  return toSettings({
+    cluster,
+    directors: describeByName(directors, describeDirector),
+    realservers: describeByName(realservers, describeRealserver),
+    groups: describeGroups(realservers),
+    scripts: describeByName(scripts, (script) => ({ ...script, name: null })),
+    vrrp: describeByName(instances, (instance) => describeInstance(instance, directors)),
+    syncGroups: describeByName(syncGroups, (group) => ({ ...group, name: null })),
+    services: describeByName(services, describeService),
+    ...rest,
+    ipvs: describeIpvs(ipvs),
+    alerts: describeAlerts(alerts),
+    dns: toNamedSettings(Object.entries(dns)),
+    ssh: null,
+    inventory: null,
+  });
+}
+
+function describeByName<Item extends { readonly name: string }>(
+  items: readonly Item[],
+  describe: (item: Item) => object,
+): Settings {
+  return toNamedSettings(items.map((item) => [item.name, describe(item)]));
+}
+
+function describeDirector({ dips, vips, sysctl, ...rest }: DirectorConfig): object {
+  const byInterface = [...Map.groupBy(dips, (dip) => dip.interface)];
+  return {
+    dip: toNamedSettings(byInterface.map(([name, own]) => [name, unwrapSingle(own.map(({ address }) => address))])),
+    vips: vips.map(describeVip),
+    sysctl: toNamedSettings(Object.entries(sysctl)),
+    ...rest,
+    name: null,
+    ssh: null,
+  };
+}
+
+function describeRealserver({ rips, sysctl, ...rest }: RealserverConfig): object {
+  return {
+    rip: unwrapSingle(rips),
+    ...rest,
+    sysctl: toNamedSettings(Object.entries(sysctl)),
+    name: null,
+    groups: null,
+    ssh: null,
+  };
+}
+
+function unwrapSingle(items: readonly string[]): string | readonly string[] {
+  return items.length === 1 ? (items[0] ?? items) : items;
+}
+
+function describeGroups(realservers: readonly RealserverConfig[]): Settings {
+  const memberships = realservers.flatMap(({ name, groups }) => groups.map((group) => ({ group, name })));
+  const byGroup = [...Map.groupBy(memberships, ({ group }) => group)];
+  return toNamedSettings(byGroup.map(([group, members]) => [group, members.map(({ name }) => name)]));
+}
+
+function describeIpvs({ timeoutsMs, probeMarks, sysctl, ...rest }: IpvsConfig): object {
+  const timeouts = Object.entries(timeoutsMs).map(([name, ms]) => [name, ms === null ? null : formatDuration(ms)]);
+  return {
+    timeouts: Object.fromEntries(timeouts),
+    ...rest,
+    probeMarks: `0x${probeMarks.base.toString(16)}/${probeMarks.prefixLength}`,
+    sysctl: toNamedSettings(Object.entries(sysctl)),
+  };
+}
+
+function describeAlerts({ smtp, webhook, ...rest }: AlertsConfig): object {
+  return {
+    smtp: smtp && { ...smtp, server: formatEndpoint(smtp.server, smtp.port), port: null },
+    webhook: webhook && { ...webhook, headers: toNamedSettings(Object.entries(webhook.headers)) },
+    ...rest,
+  };
+}

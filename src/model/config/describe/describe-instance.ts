@@ -1,0 +1,45 @@
+/** Converts a VRRP instance of a Config back to the keys of the topology file. */
+import { type Address, getFamily, getHostPrefix } from '../../address.ts';
+import type { DirectorConfig } from '../config.ts';
+import type { InstanceConfig, VipConfig } from '../vrrp-instance.ts';
+import { toNamedSettings } from './setting.ts';
+
+export function describeInstance(instance: InstanceConfig, directors: readonly DirectorConfig[]): object {
+  const { vrid, vips, extraVips, speakers, foreignPeers, multicastGroup, virtualMac, ...rest } = instance;
+  const [first, ...others] = new Set(speakers.map((speaker) => speaker.interface));
+  return {
+    vrid,
+    vips: vips.map(describeVip),
+    extraVips: extraVips.map(describeVip),
+    priority: toNamedSettings(speakers.map(({ director, priority }) => [director, priority])),
+    // The interfaces can differ only if the topology names none, so that each director uses its first one.
+    interface: others.length === 0 ? first : null,
+    source: findChosenSource(instance, directors),
+    peers: foreignPeers,
+    ...rest,
+    multicastGroup: instance.transport === 'multicast' ? multicastGroup : null,
+    virtualMac: { ...virtualMac, transmitFrom: virtualMac.enabled ? virtualMac.transmitFrom : null },
+    name: null,
+    family: null,
+  };
+}
+
+/** Returns the source address that a director would not use by default, if the instance has one. */
+function findChosenSource(
+  { speakers, family, transport }: InstanceConfig,
+  directors: readonly DirectorConfig[],
+): Address | null {
+  const usesLinkLocal = family === 6 && transport === 'multicast';
+  const chosen = speakers.find((speaker) => {
+    const dips = directors.find(({ name }) => name === speaker.director)?.dips ?? [];
+    const first = dips.find((dip) => dip.interface === speaker.interface && getFamily(dip.address) === family);
+    return speaker.source !== (usesLinkLocal ? null : first?.address);
+  });
+  return chosen?.source ?? null;
+}
+
+export function describeVip({ address, prefixLength, scope, ...rest }: VipConfig): string | object {
+  const prefixed = prefixLength === getHostPrefix(address) ? address : `${address}/${prefixLength}`;
+  const isPlain = scope === 'global' && Object.values(rest).every((value) => value === null);
+  return isPlain ? prefixed : { address: prefixed, scope, ...rest };
+}

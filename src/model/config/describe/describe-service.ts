@@ -1,0 +1,102 @@
+/** Converts a virtual service of a Config, with its health checks, back to the keys of the topology file. */
+import { formatEndpoint } from '../../address.ts';
+import { toCanonicalJson } from '../canonical-json.ts';
+import type { CheckConfig } from '../health-check.ts';
+import type { Listener } from '../listen-address-schema.ts';
+import { hasFallbackFlag } from '../resolve/virtual-service.ts';
+import type { DestinationConfig, ServiceConfig, SorryConfig } from '../virtual-service.ts';
+import { toNamedSettings } from './setting.ts';
+
+export function describeService(service: ServiceConfig): object {
+  const { listen, mark, mode, tunnel, scheduler, schedulerPort, schedulerFallback, realservers, ...others } = service;
+  const { failOpenShare, sorry, ...rest } = others;
+  const common = findCommonChecks(realservers);
+  return {
+    listen: listen.map(describeListener),
+    fwmark: mark,
+    mode,
+    tunnel: mode === 'tun' || (sorry?.kind === 'host' && sorry.mode === 'tun') ? tunnel : null,
+    scheduler:
+      schedulerPort || schedulerFallback !== hasFallbackFlag(scheduler)
+        ? { name: scheduler, flags: schedulerPort ? ['port'] : [], fallback: schedulerFallback }
+        : scheduler,
+    realservers: realservers.map((destination) => describeDestination(destination, common.length)),
+    checks: common.map(describeCheckKeys),
+    ...rest,
+    failOpen: { share: `${Math.round(failOpenShare * 100)}%` },
+    sorry: sorry && describeSorry(sorry),
+    name: null,
+  };
+}
+
+export function describeListener({ address, port, protocol }: Listener): string {
+  return `${formatEndpoint(address, port)}${protocol === 'tcp' ? '' : `/${protocol}`}`;
+}
+
+/** Returns the checks with which the list of every realserver starts. They are the checks of the service. */
+function findCommonChecks([first, ...others]: readonly DestinationConfig[]): readonly CheckConfig[] {
+  const checks = first?.checks ?? [];
+  const end = checks.findIndex((check, index) => {
+    const text = toCanonicalJson(check);
+    return others.some((other) => toCanonicalJson(other.checks[index]) !== text);
+  });
+  return end < 0 ? checks : checks.slice(0, end);
+}
+
+function describeDestination(destination: DestinationConfig, commonChecks: number): object {
+  const { name, port, upperThreshold, lowerThreshold, checks, ...rest } = destination;
+  // The topology expresses the value 0 of the port and of the thresholds by omitting the key.
+  return {
+    name,
+    port: port || null,
+    ...rest,
+    upperThreshold: upperThreshold || null,
+    lowerThreshold: lowerThreshold || null,
+    checks: checks.slice(commonChecks).map(describeCheckKeys),
+    address: null,
+  };
+}
+
+function describeSorry(sorry: SorryConfig): string | object {
+  return sorry.kind === 'local' ? 'local' : { ...sorry, kind: null, checks: sorry.checks.map(describeCheckKeys) };
+}
+
+/** Returns the keys of a check. The first key is the kind of the check. */
+function describeCheckKeys(check: CheckConfig): object {
+  const { address, ...target } = check.target;
+  return {
+    ...describeCheckKind(check),
+    ...target,
+    connect: address && { address },
+    ...check.timing,
+    kind: null,
+    timing: null,
+    target: null,
+  };
+}
+
+function describeCheckKind(check: CheckConfig): object {
+  switch (check.kind) {
+    case 'http':
+    case 'https':
+      return {
+        [check.kind]: check.path,
+        ...check,
+        path: null,
+        headers: toNamedSettings(Object.entries(check.headers)),
+        status: check.status.map(([low, high]) => (low === high ? low : `${low}-${high}`)),
+      };
+    case 'dns':
+      return { dns: check.name, ...check, name: null };
+    case 'udp':
+      return { udp: { hex: check.sendHex }, expect: check.expectHex, ...check, sendHex: null, expectHex: null };
+    case 'script':
+      return { script: check.run, ...check, run: null };
+    case 'file':
+      return { file: check.path, ...check, path: null };
+    case 'tcp':
+    case 'ping':
+    case 'smtp':
+      return { [check.kind]: true, ...check };
+  }
+}
