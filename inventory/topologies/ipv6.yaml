@@ -1,5 +1,5 @@
 # IPv6: direct routing for one service, NAT for another. The directors do not need IPv4 addresses.
-cluster: six
+cluster: shop
 
 directors:
   lb1: { dip: { eth1: "fd77:1::11", eth2: "fd77:2::11" } }

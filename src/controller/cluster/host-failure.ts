@@ -7,9 +7,10 @@ export interface HostFailure {
    * - unreachable: no connection could be made.
    * - refused: the host key or the authentication was rejected.
    * - failed: an operation on the host failed.
+   * - policy: the host is a director of another cluster.
    * - interrupted: the run was interrupted.
    */
-  readonly kind: 'unreachable' | 'refused' | 'failed' | 'interrupted';
+  readonly kind: 'unreachable' | 'refused' | 'failed' | 'policy' | 'interrupted';
   /** One sentence that names the host and the cause. */
   readonly message: string;
   readonly hints: readonly string[];
@@ -27,11 +28,11 @@ export class HostError extends Error {
   }
 }
 
-const EXIT_CODES = { unreachable: 4, refused: 7, failed: 2, interrupted: 130 } as const;
+const EXIT_CODES = { unreachable: 4, refused: 7, failed: 2, policy: 3, interrupted: 130 } as const;
 
 /** A host failure that ends the whole run. */
 export class FatalHostError extends Error {
-  readonly code: 2 | 4 | 7 | 130;
+  readonly code: 2 | 3 | 4 | 7 | 130;
   readonly hints: readonly string[];
 
   constructor({ kind, message, hints }: HostFailure) {
@@ -43,13 +44,13 @@ export class FatalHostError extends Error {
 }
 
 /**
- * Converts an error to a HostFailure. The exit code in the error's `code` property determines the kind of failure: 4 is
- * `unreachable`, 7 is `refused` and 130 is `interrupted`. Any other error gets the kind `failed`.
+ * Converts an error to a HostFailure. The exit code in the error's `code` property determines the kind of failure: see
+ * EXIT_CODES. Any other error gets the kind `failed`.
  */
 export function toHostFailure(host: string, error: unknown): HostFailure {
   const { code, hints } = error as { readonly code?: unknown; readonly hints?: unknown };
   const message = error instanceof Error ? error.message : String(error);
-  const kind = code === 4 ? 'unreachable' : code === 7 ? 'refused' : code === 130 ? 'interrupted' : 'failed';
+  const kind = (Object.keys(EXIT_CODES) as HostFailure['kind'][]).find((name) => EXIT_CODES[name] === code) ?? 'failed';
   return { host, kind, message, hints: Array.isArray(hints) ? hints.map(String) : [] };
 }
 

@@ -55,6 +55,8 @@ export interface Lock {
 }
 
 export interface LockOptions {
+  /** The folder that represents the lock. @default the folder of the cluster lock */
+  readonly folder?: string;
   /** How long to wait for another run to release the lock. @default 20000 */
   readonly waitMs?: number;
   readonly signal?: AbortSignal;
@@ -73,8 +75,9 @@ export async function acquireLock(
 ): Promise<Lock> {
   const ordered = [...directors].sort((a, b) => (a.host.name < b.host.name ? -1 : 1));
   const acquired: Connection[] = [];
+  const { folder = FOLDER } = options;
   const release = async () => {
-    await Promise.all(acquired.map((connection) => unlock(connection, buildReleaseScript(FOLDER, holder.token))));
+    await Promise.all(acquired.map((connection) => unlock(connection, buildReleaseScript(folder, holder.token))));
   };
   try {
     for (const connection of ordered) {
@@ -93,7 +96,7 @@ async function acquireOnHost(connection: Connection, holder: LockHolder, options
   const host = connection.host.name;
   const deadline = Date.now() + waitMs;
   for (let first = true; ; first = false) {
-    const other = await tryAcquire(connection, holder, signal);
+    const other = await tryAcquire(connection, holder, options);
     if (other === null) return;
     if (Date.now() > deadline || signal?.aborted) throw new LockHeldError(host, other);
     if (first)
@@ -109,14 +112,14 @@ async function acquireOnHost(connection: Connection, holder: LockHolder, options
 async function tryAcquire(
   connection: Connection,
   holder: LockHolder,
-  signal: AbortSignal | undefined,
+  { signal, folder = FOLDER }: LockOptions,
 ): Promise<Partial<LockHolder> | null> {
   const line = JSON.stringify(holder).replaceAll("'", '’');
-  const steps = [{ name: 'lock', text: buildAcquireScript(FOLDER, line) }];
+  const steps = [{ name: 'lock', text: buildAcquireScript(folder, line) }];
   const result = await connection.runScript(steps, signal ? { signal } : {});
   if (result.failed) {
     const cause = extractErrorCause(result.failed.stderr);
-    throw new HostError(connection.host.name, `cannot create the lock ${FOLDER}: ${cause}`, [
+    throw new HostError(connection.host.name, `cannot create the lock ${folder}: ${cause}`, [
       suggestRemedy(cause) ?? 'Fix this on the host, then try again.',
     ]);
   }

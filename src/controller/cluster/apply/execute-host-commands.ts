@@ -5,6 +5,8 @@ import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { AGENT_STEP } from '../../host/operations/agent-service.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
 import type { Change } from '../../host/operations/host-operation-interface.ts';
+import { managedFilesOperation } from '../../host/operations/managed-files.ts';
+import { findShareConflicts } from '../../host/operations/share-conflicts.ts';
 import { setSysctls } from '../../host/operations/sysctls.ts';
 import { extractErrorCause, suggestRemedy } from '../../transport/shell/error-cause.ts';
 import { renderForDisplay } from '../../transport/shell/render-command.ts';
@@ -13,10 +15,12 @@ import type { Connect, Connection } from '../../transport/ssh/connection.ts';
 import { parseAgentError } from '../agent-error.ts';
 import { buildLogSteps } from '../host-change-log.ts';
 import { createHostFailure, type HostFailure, toHostFailure } from '../host-failure.ts';
+import type { Lock } from '../lock.ts';
 import { buildHostContext, type ClusterContext } from '../plan/plan.ts';
 import type { RunEvent } from '../progress-event.ts';
 import { buildReadSteps, parseHostFacts, type Target } from '../read-hosts.ts';
 import type { ReleaseBuilder } from '../release/build-agent-release.ts';
+import { lockHost } from './host-lock.ts';
 
 /** The mutable state of one host during a run. */
 export interface HostRun {
@@ -77,6 +81,26 @@ function findAgentError({ name, stdout }: StepResult): string | null {
  * failure in `host.failure`.
  */
 export async function convergeHost(run: Run, host: HostRun, wanted: DesiredHost, what: string): Promise<boolean> {
+  const { steps } = planHostChanges(wanted, host.facts, buildHostContext(host.facts, run.shared));
+  if (!steps.some(({ name }) => name === managedFilesOperation.name)) return applyChanges(run, host, wanted, what);
+  // Another cluster may have changed the files since they were read. Lock the host, and plan from its current state.
+  let lock: Lock;
+  try {
+    lock = await lockHost(host.connection, run.signature ?? wanted.cluster, run.signal);
+  } catch (error) {
+    return failHost(run, host, toHostFailure(wanted.host, error));
+  }
+  try {
+    if (!(await runSteps(run, host, []))) return false;
+    const [conflict] = findShareConflicts(wanted, host.facts);
+    if (conflict !== undefined) return failHost(run, host, createHostFailure(wanted.host, conflict));
+    return await applyChanges(run, host, wanted, what);
+  } finally {
+    await lock.release();
+  }
+}
+
+async function applyChanges(run: Run, host: HostRun, wanted: DesiredHost, what: string): Promise<boolean> {
   const { changes, steps } = planHostChanges(wanted, host.facts, buildHostContext(host.facts, run.shared));
   if (steps.length === 0) return true;
   reportActivity(run, host, what);

@@ -7,6 +7,7 @@ import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import { type Digest, MANAGED_PATHS } from '../../host/desired/managed-file.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
+import { omitOtherShares } from '../../host/operations/cluster-shares.ts';
 
 /** The reason why a service cannot be applied on its own. */
 export interface SingleServiceProblem {
@@ -70,10 +71,8 @@ function isSameListener(listener: Listener): (other: Listener) => boolean {
  * adds those that the service needs. The existing sysctls are taken from the host, because the running agent
  * configuration contains no per-host sysctls.
  */
-export function preserveSysctls(
-  wanted: DesiredHost,
-  { files, originals }: Pick<HostFacts, 'files' | 'originals'>,
-): DesiredHost {
+export function preserveSysctls(wanted: DesiredHost, facts: HostFacts): DesiredHost {
+  const { files, originals } = omitOtherShares(wanted, facts);
   const lines = (files[MANAGED_PATHS.sysctl]?.content ?? '').split('\n');
   const set = lines.flatMap((line) => {
     const [, key = '', value = ''] = /^-(\S+) = (.*)$/.exec(line) ?? [];

@@ -1,6 +1,13 @@
 /** Builds the complete set of files that lvsctl manages on a host. */
+
 import { renderAgentUnit, renderVrrpUnit } from './agent-units.ts';
-import type { DesiredHost, FirewallAcceptRule } from './desired-host.ts';
+import { renderSharesFile } from './cluster-shares-file.ts';
+import {
+  type DesiredHost,
+  EMPTY_REALSERVER_NETWORK,
+  type FirewallAcceptRule,
+  type RealserverNetwork,
+} from './desired-host.ts';
 import { renderDirectorScript } from './director-boot-script.ts';
 import { renderFirewallScript } from './firewall-script.ts';
 import { renderFirewallUnit } from './firewall-unit.ts';
@@ -26,21 +33,20 @@ export function buildManagedFiles(
   managers: NetworkManagers,
   digest: Digest,
   acceptRules: readonly FirewallAcceptRule[] = [],
+  preexisting: RealserverNetwork = EMPTY_REALSERVER_NETWORK,
 ): ManagedFile[] {
   const file = (path: string, mode: number, body: string) => createManagedFile(path, mode, body, digest);
   const modules = renderModulesFile(desired.modules);
   const bits = desired.director?.connectionTableBits ?? null;
   const needsRealserverScript = needsRealserverUnit(desired.placed);
+  const shares = renderSharesFile(desired.shares ?? []);
+  const virtualSysctls = (desired.director ?? desired.shares?.find(({ isDirector }) => isDirector))?.virtualSysctls;
   const managesNetwork = needsRealserverScript || desired.director !== null;
   return [
+    // This file is written first, so that an interrupted run leaves no setting without an owner.
+    ...(shares === '' ? [] : [file(MANAGED_PATHS.shares, 0o644, shares)]),
     ...(Object.keys(desired.sysctls).length > 0
-      ? [
-          file(
-            MANAGED_PATHS.sysctl,
-            0o644,
-            renderSysctlFile(desired.sysctls, originals, desired.director?.virtualSysctls),
-          ),
-        ]
+      ? [file(MANAGED_PATHS.sysctl, 0o644, renderSysctlFile(desired.sysctls, originals, virtualSysctls))]
       : []),
     ...(modules === '' ? [] : [file(MANAGED_PATHS.modules, 0o644, modules)]),
     ...(bits === null ? [] : [file(MANAGED_PATHS.moduleOptions, 0o644, `options ip_vs conn_tab_bits=${bits}\n`)]),
@@ -56,7 +62,11 @@ export function buildManagedFiles(
       : []),
     ...(needsRealserverScript
       ? [
-          file(MANAGED_PATHS.realserverScript, 0o755, renderRealserverScript(desired.placed, desired.sysctls)),
+          file(
+            MANAGED_PATHS.realserverScript,
+            0o755,
+            renderRealserverScript(desired.placed, desired.sysctls, preexisting),
+          ),
           file(MANAGED_PATHS.realserverUnit, 0o644, renderRealserverUnit()),
         ]
       : []),

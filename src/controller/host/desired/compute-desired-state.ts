@@ -2,18 +2,30 @@
  * Computes the desired state of every host from the topology. A director and a realserver with the same name are one
  * host.
  */
+import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
-import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from './desired-host.ts';
+import { type ClusterIdentity, type DesiredHost, EMPTY_REALSERVER_NETWORK } from './desired-host.ts';
 import { buildDirectorRequirements } from './director-state.ts';
 import { buildRealserverRequirements } from './realserver-state.ts';
 
 /** Returns the desired state of every host: first the directors, then the realservers, each in topology order. */
 export function buildDesiredHosts(config: Config): DesiredHost[] {
   const names = new Set([...config.directors, ...config.realservers].map(({ name }) => name));
-  return [...names].map((name) => buildDesiredHost(config, name));
+  const identity = { formerName: null, addresses: listClusterAddresses(config) };
+  return [...names].map((name) => buildDesiredHost(config, identity, name));
 }
 
-function buildDesiredHost(config: Config, name: string): DesiredHost {
+/** Lists the addresses of a cluster that lvsctl configures on realservers, as VIPs or as gateways. */
+export function listClusterAddresses({ services, realservers }: Config): Address[] {
+  return [
+    ...new Set([
+      ...services.flatMap(({ listen }) => listen.map(({ address }) => address)),
+      ...realservers.flatMap(({ gateway }) => gateway?.via ?? []),
+    ]),
+  ];
+}
+
+function buildDesiredHost(config: Config, identity: ClusterIdentity, name: string): DesiredHost {
   const director = config.directors.find((candidate) => candidate.name === name);
   const realserver = config.realservers.find((candidate) => candidate.name === name);
   const asDirector = director && buildDirectorRequirements(config, director);
@@ -21,6 +33,7 @@ function buildDesiredHost(config: Config, name: string): DesiredHost {
   return {
     host: name,
     cluster: config.cluster,
+    identity,
     director: asDirector?.director ?? null,
     modules: [...(asDirector?.modules ?? []), ...(asRealserver?.modules ?? [])],
     sysctls: { ...asRealserver?.sysctls, ...asDirector?.sysctls },

@@ -10,7 +10,12 @@ import type { KernelRequirement } from './kernel-requirements.ts';
 export interface DesiredHost {
   readonly host: string;
   readonly cluster: string;
+  readonly identity: ClusterIdentity;
   readonly director: DesiredDirector | null;
+  /** Set if the host was a director of this cluster, so that its agent must be found and removed. */
+  readonly wasDirector?: true;
+  /** What each cluster needs on the host. It is set once the host's state is known (see cluster-shares.ts). */
+  readonly shares?: readonly ClusterShare[];
   /** Kernel modules, in load order. */
   readonly modules: readonly DesiredModule[];
   /**
@@ -38,6 +43,21 @@ export interface DesiredHost {
    * directors.
    */
   readonly onLink: readonly Address[];
+}
+
+/** What identifies the settings of a cluster on a host, if they are not recorded under the cluster's name. */
+export interface ClusterIdentity {
+  /** The name that the cluster had before it was renamed. */
+  readonly formerName: string | null;
+  /** The cluster's VIPs and gateway addresses. */
+  readonly addresses: readonly Address[];
+}
+
+/** The settings that one cluster needs on a host. */
+export interface ClusterShare extends Pick<DesiredHost, 'cluster' | 'placed' | 'sysctls' | 'modules'> {
+  readonly isDirector: boolean;
+  readonly virtualSysctls: DesiredDirector['virtualSysctls'];
+  readonly opened: readonly FirewallAcceptRule[];
 }
 
 /** One address on which a service listens, and how the directors forward its traffic to one realserver. */

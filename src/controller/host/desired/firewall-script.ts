@@ -17,7 +17,7 @@ export function renderFirewallScript(acceptRules: readonly FirewallAcceptRule[])
   const filters = [...Map.groupBy(acceptRules, ({ program, table, base }) => `${program}|${table}|${base}`).values()];
   return `#!/bin/sh
 # Opens the firewall for cluster traffic. \`start\` adds the rules, at boot and after a firewall reload. \`stop\` removes them.
-${acceptRules.map(formatRuleRecord).join('\n')}
+${acceptRules.map((acceptRule) => `${RECORD_MARK} ${formatRuleRecord(acceptRule)}`).join('\n')}
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
 
 ${SHELL_FUNCTIONS}
@@ -41,8 +41,8 @@ esac
 `;
 }
 
-function formatRuleRecord({ program, table, base, rule }: FirewallAcceptRule): string {
-  return `${RECORD_MARK} opened ${program}|${table}|${base}|${rule}`;
+export function formatRuleRecord({ program, table, base, rule }: FirewallAcceptRule): string {
+  return `opened ${program}|${table}|${base}|${rule}`;
 }
 
 /**

@@ -46,6 +46,13 @@ export const MANAGED_PATHS = {
   keepalived: '/usr/local/lib/lvsctl/keepalived',
   networkd: '/etc/systemd/networkd.conf.d/lvsctl.conf',
   networkManager: '/etc/NetworkManager/conf.d/lvsctl.conf',
+  /** The list of hosts that left the topology and still need a clean-up. It has no lvsctl header. */
+  removedHosts: '/var/lib/lvs-agent/removed-hosts',
+  /**
+   * The record of what each cluster needs on the host. It is listed last so that it is removed last, because without it
+   * the other files would seem to come from release 0.1.0.
+   */
+  shares: '/usr/local/lib/lvsctl/clusters',
 } as const;
 
 /** The start of the header line that identifies a managed file. */

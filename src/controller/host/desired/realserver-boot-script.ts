@@ -3,9 +3,12 @@
  * the sysctls itself before it adds a VIP, because a later file in sysctl.d could override ours. Comment lines that
  * start with `#:` tell later runs what was configured.
  */
+
 import { type Address, getFamily } from '../../../model/address.ts';
+import { subtractNetwork } from './combine-networks.ts';
 import { renderHostRouteFunctions, renderHostRouteStart } from './default-route-script.ts';
 import {
+  EMPTY_REALSERVER_NETWORK,
   RETURN_TABLE,
   type RealserverNetwork,
   type RealserverVip,
@@ -13,6 +16,7 @@ import {
   type Tunnels,
 } from './desired-host.ts';
 import { MANAGED_PATHS, RECORD_MARK } from './managed-file.ts';
+import { listNetworkRecords } from './network-records.ts';
 import { buildGreArguments, GRE_DEVICE, getTunnelOverhead, IPV6_DEVICE } from './tunnels.ts';
 import { getVipAddressOptions } from './vip-address-options.ts';
 
@@ -20,11 +24,16 @@ export function needsRealserverUnit({ vips, tunnel, tunnel6, returnRoute }: Real
   return vips.length > 0 || tunnel || tunnel6 || returnRoute !== null;
 }
 
-export function renderRealserverScript(placed: RealserverNetwork, sysctls: Readonly<Record<string, string>>): string {
+/** @param preexisting - the part of `placed` that the host had before; `stop` keeps it */
+export function renderRealserverScript(
+  placed: RealserverNetwork,
+  sysctls: Readonly<Record<string, string>>,
+  preexisting: RealserverNetwork = EMPTY_REALSERVER_NETWORK,
+): string {
   const hostWide = placed.returnRoute?.hostWide ? placed.returnRoute : null;
   return `#!/bin/sh
 # Configures this host as a realserver. \`start\` runs at boot. \`stop\` undoes everything except the sysctls.
-${renderRecords(placed)}
+${renderRecords(placed, preexisting)}
 set -u
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
 
@@ -47,7 +56,7 @@ ${indent(renderStartLines(placed, sysctls))}
 }
 
 stop() {
-${indent(renderStopLines(placed))}
+${indent(renderStopLines(subtractNetwork(placed, preexisting)))}
 }
 
 case \${1:-} in
@@ -88,23 +97,11 @@ segments() { # OVERHEAD: lowers the MSS so that client packets fit through the t
 }
 `;
 
-function renderRecords({ vips, tunnel, tunnel6, guePorts, gre, returnRoute }: RealserverNetwork): string {
-  return [
-    `${RECORD_MARK} placed by lvsctl`,
-    ...(tunnel ? [`${RECORD_MARK} tunnel tunl0`] : []),
-    ...(tunnel6 ? [`${RECORD_MARK} tunnel ${IPV6_DEVICE}`] : []),
-    ...guePorts.map((port) => `${RECORD_MARK} tunnel gue ${port}`),
-    ...(gre ? [`${RECORD_MARK} tunnel gre ${gre.local}${gre.checksum ? ' checksum' : ''}`] : []),
-    ...vips.map((vip) => `${RECORD_MARK} vip ${vip.device} ${vip.address}/${vip.prefixLength}`),
-    ...(returnRoute
-      ? [`${RECORD_MARK} return ${returnRoute.rip} via ${returnRoute.via}${formatDirectAddresses(returnRoute)}`]
-      : []),
-    ...(returnRoute?.hostWide ? [`${RECORD_MARK} return of the whole host`] : []),
-  ].join('\n');
-}
-
-function formatDirectAddresses({ direct }: ReturnRoute): string {
-  return direct.length === 0 ? '' : ` direct ${direct.join(' ')}`;
+function renderRecords(placed: RealserverNetwork, preexisting: RealserverNetwork): string {
+  const found = listNetworkRecords(preexisting).map((record) => `found ${record}`);
+  return ['placed by lvsctl', ...listNetworkRecords(placed), ...found]
+    .map((record) => `${RECORD_MARK} ${record}`)
+    .join('\n');
 }
 
 function renderStartLines(

@@ -4,7 +4,9 @@ import type { Address } from '../../../model/address.ts';
 import type { Step, StepResult } from '../../transport/shell/script-step-types.ts';
 import { type AgentFacts, agentFact } from './agent-status.ts';
 import { type ClockFact, clockFact } from './clock.ts';
+import { parseShareRecords, type RecordedShare, recordedSysctlsFact } from './cluster-shares.ts';
 import { type ConflictFacts, conflictsFact } from './conflicting-services.ts';
+import { directorOwnerFact } from './director-owner.ts';
 import { fileContentsFact } from './file-contents.ts';
 import { type FirewallFacts, firewallFact } from './firewall.ts';
 import type { Fact } from './host-fact-interface.ts';
@@ -24,6 +26,7 @@ import {
   parseOriginalSysctls,
   type RecordedAcceptRule,
   type RecordedNetwork,
+  selectRecords,
 } from './parse-applied-settings.ts';
 import { rootProgramsFact, type UnsafePathComponents } from './root-program-permissions.ts';
 import { type RouteFact, routesFact } from './routes.ts';
@@ -36,7 +39,14 @@ export interface HostFacts {
   readonly modules: Readonly<Record<string, ModuleState>>;
   readonly sysctls: Readonly<Record<string, string>>;
   readonly files: Readonly<Record<string, FileFacts>>;
+  /** The VIPs, tunnels and routes that lvsctl maintains on the host, for all clusters. */
   readonly placed: RecordedNetwork;
+  /** The part of `placed` that the host had before lvsctl needed it. */
+  readonly preexisting: RecordedNetwork;
+  /** What each cluster needs on the host. Release 0.1.0 did not record this. */
+  readonly shares: readonly RecordedShare[];
+  /** The cluster that the host serves as a director, or null. */
+  readonly directorOf: string | null;
   readonly originals: Readonly<Record<string, string | null>>;
   readonly network: NetworkFacts;
   readonly tunnels: TunnelFacts;
@@ -63,6 +73,9 @@ export interface HostQuery {
   readonly sysctls: readonly string[];
   readonly paths: readonly string[];
   readonly marks: FileMarkers;
+  /** The managed file that records the original sysctl values. */
+  readonly sysctlFile: string;
+  readonly agentConfigFiles: readonly string[];
   readonly units: readonly UnitQuery[];
   readonly table: number;
   readonly destinations: readonly Address[];
@@ -99,6 +112,8 @@ export function buildFactSteps(query: HostQuery): Step[] {
       PASSWD,
       LOCK_SHELL_FILE,
     ]),
+    step(recordedSysctlsFact, query.sysctlFile),
+    step(directorOwnerFact, query.agentConfigFiles),
     step(networkFact, query),
     step(tunnelsFact, query),
     step(routesFact, query),
@@ -131,9 +146,12 @@ export function parseFacts(results: readonly StepResult[], { paths, marks, scrip
   return {
     system: { ...read(systemFact), scriptUser: `\n${texts[PASSWD] ?? ''}`.includes(`\n${scriptUser}:`) },
     modules: read(modulesFact),
-    sysctls: parseSysctls(texts),
+    sysctls: { ...read(recordedSysctlsFact), ...parseSysctls(texts) },
     files,
     placed: parseNetworkRecords(records),
+    preexisting: parseNetworkRecords(selectRecords(records, 'found')),
+    shares: parseShareRecords(records),
+    directorOf: read(directorOwnerFact),
     originals: parseOriginalSysctls(records),
     network: read(networkFact),
     tunnels: read(tunnelsFact),

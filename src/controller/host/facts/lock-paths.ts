@@ -6,3 +6,6 @@ export const LOCK_FOLDER = '/run/lvsctl.lock';
  * host's other small files, so detecting a lock needs no extra round trip.
  */
 export const LOCK_SHELL_FILE = `${LOCK_FOLDER}/shell`;
+
+/** The lock for the managed files of one host, which several clusters can share. */
+export const HOST_LOCK_FOLDER = '/run/lvsctl-host.lock';

@@ -35,6 +35,11 @@ export function parseNetworkRecords(records: readonly string[]): RecordedNetwork
   };
 }
 
+/** Returns the records that start with the given words, without these words. */
+export function selectRecords(records: readonly string[], words: string): string[] {
+  return records.filter((record) => record.startsWith(`${words} `)).map((record) => record.slice(words.length + 1));
+}
+
 export interface RecordedAcceptRule {
   readonly program: string;
   readonly table: string;

@@ -6,10 +6,14 @@ import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../desired/desired-h
 import type { HostFacts } from '../facts/host-facts.ts';
 import { type Change, type OperationResult, runCommand, toOperationResult } from './host-operation-interface.ts';
 
-/** Returns a desired state in which lvsctl manages nothing on the host. */
-export function buildEmptyDesiredHost({ host, cluster }: DesiredHost): DesiredHost {
+type EmptyHostSource = Pick<DesiredHost, 'host' | 'cluster' | 'identity' | 'director' | 'wasDirector'>;
+
+/** Returns a desired state in which the cluster needs nothing on the host. */
+export function buildEmptyDesiredHost(desired: EmptyHostSource): DesiredHost {
+  const { host, cluster, identity, director, wasDirector } = desired;
+  const role = { director: null, ...(director !== null || wasDirector ? { wasDirector: true as const } : {}) };
   const lists = { modules: [], serves: [], inbound: [], stillOpen: [], onLink: [] };
-  return { host, cluster, director: null, sysctls: {}, placed: EMPTY_REALSERVER_NETWORK, opens: false, ...lists };
+  return { host, cluster, identity, ...role, sysctls: {}, placed: EMPTY_REALSERVER_NETWORK, opens: false, ...lists };
 }
 
 /** The exit code of systemctl(1) for a unit that does not exist. */

@@ -20,7 +20,10 @@ export function listAcceptRules(
         return rules.map((rule): FirewallAcceptRule => ({ program, table, base, rule }));
       })
     : [];
-  return [...needed, ...stillOpen.filter((acceptRule) => !needed.some((other) => isSameAcceptRule(acceptRule, other)))];
+  // `stillOpen` comes first, because on a shared host it has the rules of all clusters in a fixed order.
+  return [...stillOpen, ...needed].filter(
+    (acceptRule, index, all) => all.findIndex((other) => isSameAcceptRule(acceptRule, other)) === index,
+  );
 }
 
 export function isSameAcceptRule(acceptRule: FirewallAcceptRule, other: FirewallAcceptRule): boolean {

@@ -12,10 +12,11 @@ import type { DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import { agentReleaseOperation } from './agent-release.ts';
 import { agentOperation } from './agent-service.ts';
+import { addOtherShares } from './cluster-shares.ts';
 import { scriptUserOperation } from './create-script-user.ts';
 import { hostRouteOperation } from './default-route.ts';
 import { firewallOperation } from './firewall.ts';
-import type { Change, Operation, OperationContext } from './host-operation-interface.ts';
+import type { Change, Operation, OperationContext, OperationResult } from './host-operation-interface.ts';
 import { kernelModulesOperation } from './kernel-modules.ts';
 import { managedFilesOperation } from './managed-files.ts';
 import { addReturnRoute, removeReturnRoute } from './nat-return-route.ts';
@@ -49,6 +50,12 @@ const OPERATIONS: readonly Operation[] = [
   staleHoldsOperation,
 ];
 
+/**
+ * The operations that see only the needs of this cluster, so that a run never adds or repairs a setting of another
+ * cluster on the host. The other operations see the needs of all clusters, so that they keep those settings.
+ */
+const OWN_OPERATIONS: readonly Operation[] = [kernelModulesOperation, addTunnels, setSysctls, addVips, addReturnRoute];
+
 export interface HostChanges {
   readonly changes: readonly Change[];
   /**
@@ -72,14 +79,25 @@ export interface OperationDiff {
  * from the desired state.
  */
 export function listOperationDiffs(desired: DesiredHost, facts: HostFacts, context: OperationContext): OperationDiff[] {
-  return OPERATIONS.flatMap(({ name, decide: decideOperation }) => {
-    const outcome = decideOperation(desired, facts, context);
-    return 'changes' in outcome && outcome.changes.length > 0 ? [{ name, ...outcome }] : [];
-  });
+  return decideOperations(desired, facts, context).flatMap(([name, outcome]) =>
+    'changes' in outcome && outcome.changes.length > 0 ? [{ name, ...outcome }] : [],
+  );
+}
+
+function decideOperations(
+  desired: DesiredHost,
+  facts: HostFacts,
+  context: OperationContext,
+): (readonly [name: string, OperationResult])[] {
+  const shared = addOtherShares(desired, facts);
+  return OPERATIONS.map((operation) => [
+    operation.name,
+    operation.decide(OWN_OPERATIONS.includes(operation) ? desired : shared, facts, context),
+  ]);
 }
 
 export function planHostChanges(desired: DesiredHost, facts: HostFacts, context: OperationContext): HostChanges {
-  const outcomes = OPERATIONS.map((operation) => [operation.name, operation.decide(desired, facts, context)] as const);
+  const outcomes = decideOperations(desired, facts, context);
   return {
     changes: outcomes.flatMap(([, outcome]) => ('changes' in outcome ? outcome.changes : [])),
     steps: outcomes.flatMap(([name, outcome]) =>

@@ -1,9 +1,11 @@
 /** Compares the files that lvsctl manages with their desired content, and writes or removes them. */
+
 import type { Command } from '../../transport/shell/command.ts';
 import { buildManagedFiles } from '../desired/build-managed-files.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';
 import { MANAGED_PATHS, type ManagedFile } from '../desired/managed-file.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
+import { addOtherShares } from './cluster-shares.ts';
 import { listAcceptRules } from './firewall-accept-rules.ts';
 import {
   type Change,
@@ -12,6 +14,7 @@ import {
   runCommand,
   toOperationResult,
 } from './host-operation-interface.ts';
+import { findPreexistingNetwork } from './preexisting-network.ts';
 
 /** A managed file that will change. `before` is null for a new file, and `after` is null for a removed one. */
 export interface FileChange {
@@ -40,25 +43,37 @@ export const managedFilesOperation: Operation = {
   },
 };
 
+/** The files that belong to the cluster whose director the host is, even if another cluster uses the host too. */
+const DIRECTOR_PATHS = [
+  MANAGED_PATHS.agentUnit,
+  MANAGED_PATHS.vrrpUnit,
+  MANAGED_PATHS.directorScript,
+  MANAGED_PATHS.moduleOptions,
+  MANAGED_PATHS.networkd,
+  MANAGED_PATHS.networkManager,
+];
+
 function diffFiles(
   desired: DesiredHost,
   facts: HostFacts,
   context: OperationContext,
 ): { differing: ManagedFile[]; gone: string[] } {
   const desiredFiles = buildDesiredFiles(desired, facts, context);
+  const isOtherDirector = desired.director === null && desired.shares?.some(({ isDirector }) => isDirector);
+  const untouched: readonly string[] = [MANAGED_PATHS.keepalived, ...(isOtherDirector ? DIRECTOR_PATHS : [])];
   return {
-    differing: desiredFiles.filter(({ path, content }) => facts.files[path]?.content !== content),
+    differing: desiredFiles.filter(
+      ({ path, content }) => !untouched.includes(path) && facts.files[path]?.content !== content,
+    ),
     gone: Object.values(MANAGED_PATHS).filter(
       (path) =>
-        path !== MANAGED_PATHS.keepalived &&
-        facts.files[path]?.managed &&
-        !desiredFiles.some((file) => file.path === path),
+        !untouched.includes(path) && facts.files[path]?.managed && !desiredFiles.some((file) => file.path === path),
     ),
   };
 }
 
 export function listFileChanges(desired: DesiredHost, facts: HostFacts, context: OperationContext): FileChange[] {
-  const { differing, gone: obsolete } = diffFiles(desired, facts, context);
+  const { differing, gone: obsolete } = diffFiles(addOtherShares(desired, facts), facts, context);
   const before = (path: string): string | null => facts.files[path]?.content ?? null;
   return [
     ...differing.map(({ path, content }) => ({ path, before: before(path), after: content })),
@@ -82,7 +97,8 @@ export function buildDesiredFiles(desired: DesiredHost, facts: HostFacts, { dige
     networkd: active('systemd-networkd.service'),
     networkManager: active('NetworkManager.service'),
   };
-  return buildManagedFiles(desired, originals, managers, digest, listAcceptRules(desired, facts));
+  const preexisting = findPreexistingNetwork(desired.placed, facts);
+  return buildManagedFiles(desired, originals, managers, digest, listAcceptRules(desired, facts), preexisting);
 }
 
 function buildRemoveCommands(path: string): Command[] {

@@ -11,6 +11,7 @@ import { buildAcceptCommands, describeBlockedTraffic, findBlockedTraffic } from 
 import { findIpv6Problems } from './ipv6-preconditions.ts';
 import { KEEPALIVED_UNIT } from './keepalived-service.ts';
 import { suggestModulePackage } from './kernel-module-packages.ts';
+import { findShareConflicts } from './share-conflicts.ts';
 
 /**
  * Checks whether the host can be changed, and returns one message per problem, without the host name. A message may be
@@ -31,6 +32,7 @@ export function checkPreconditions(
     ...desired.modules
       .filter(({ name, required }) => required && facts.modules[name] === 'absent')
       .map(({ name }) => describeMissingModule(name, facts)),
+    ...findShareConflicts(desired, facts),
     ...findIpv6Problems(desired, facts),
     ...desired.onLink.flatMap((address) => checkOnLink(address, facts)),
     ...(firewall === 'check' ? checkFirewall(desired.inbound, facts) : []),

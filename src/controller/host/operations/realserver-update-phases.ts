@@ -5,19 +5,21 @@
  * 3. Obsolete settings are removed, when no director sends traffic that needs them.
  */
 
-import type { DesiredHost, RealserverNetwork } from '../desired/desired-host.ts';
+import { mergeNetworks } from '../desired/combine-networks.ts';
+import type { DesiredHost } from '../desired/desired-host.ts';
 import { FORWARDING_SYSCTLS } from '../desired/director-state.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
+import { omitOtherShares } from './cluster-shares.ts';
 
 /**
  * Returns a realserver's target state for the first phase of `lvsctl apply`, before the directors are updated. New
  * settings are added, but nothing is removed. The route for NAT replies stays as it is.
  */
 export function buildAddOnlyState(desired: DesiredHost, facts: HostFacts): DesiredHost {
-  const { placed } = facts;
+  const { placed, opened } = omitOtherShares(desired, facts);
   return {
     ...desired,
-    stillOpen: facts.opened,
+    stillOpen: opened,
     sysctls: { ...getObsoleteSysctls(desired, facts), ...desired.sysctls },
     placed: { ...mergeNetworks(desired.placed, placed), returnRoute: placed.returnRoute },
   };
@@ -31,10 +33,7 @@ export function buildAddOnlyState(desired: DesiredHost, facts: HostFacts): Desir
 export function buildReturnRouteState(desired: DesiredHost, facts: HostFacts): DesiredHost {
   return {
     ...buildAddOnlyState(desired, facts),
-    placed: {
-      ...mergeNetworks(desired.placed, facts.placed),
-      returnRoute: desired.placed.returnRoute ?? facts.placed.returnRoute,
-    },
+    placed: mergeNetworks(desired.placed, omitOtherShares(desired, facts).placed),
   };
 }
 
@@ -48,24 +47,12 @@ export function keepForwardingEnabled(desired: DesiredHost, facts: HostFacts): D
   return former.length === 0 ? desired : { ...desired, sysctls: { ...Object.fromEntries(former), ...desired.sysctls } };
 }
 
-function mergeNetworks(desired: RealserverNetwork, placed: HostFacts['placed']): RealserverNetwork {
-  const key = (vip: RealserverNetwork['vips'][number]) => `${vip.device} ${vip.address}`;
-  const kept = placed.vips.filter((vip) => !desired.vips.some((other) => key(other) === key(vip)));
-  return {
-    vips: [...desired.vips, ...kept].sort((a, b) => (key(a) < key(b) ? -1 : 1)),
-    tunnel: desired.tunnel || placed.tunnel,
-    tunnel6: desired.tunnel6 || placed.tunnel6,
-    guePorts: [...new Set([...desired.guePorts, ...placed.guePorts])].sort((a, b) => a - b),
-    gre: desired.gre ?? placed.gre,
-    returnRoute: null,
-  };
-}
-
 /**
  * Returns the current values of the sysctls that lvsctl once set but no longer needs. They are kept until the final
  * clean-up of `lvsctl apply`, because a realserver must not answer ARP for an old VIP that it still has.
  */
-function getObsoleteSysctls(desired: DesiredHost, { originals, sysctls }: HostFacts): Record<string, string> {
+function getObsoleteSysctls(desired: DesiredHost, facts: HostFacts): Record<string, string> {
+  const { originals, sysctls } = omitOtherShares(desired, facts);
   const former = Object.keys(originals).filter((key) => !Object.hasOwn(desired.sysctls, key));
   return Object.fromEntries(former.flatMap((key) => (sysctls[key] === undefined ? [] : [[key, sysctls[key]]])));
 }

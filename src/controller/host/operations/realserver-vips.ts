@@ -1,9 +1,11 @@
 /** Adds and removes the VIPs of DR and TUN realservers. */
+
 import type { DesiredHost } from '../desired/desired-host.ts';
 import { GRE_DEVICE } from '../desired/tunnels.ts';
 import { getVipAddressOptions } from '../desired/vip-address-options.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
+import { getAddedNetwork } from './preexisting-network.ts';
 import { needsGreRebuild } from './tunnels.ts';
 
 type PlacedVip = DesiredHost['placed']['vips'][number];
@@ -29,7 +31,7 @@ export const addVips: Operation = {
 export const removeVips: Operation = {
   name: 'former VIPs',
   decide({ placed }, facts) {
-    const obsolete = facts.placed.vips.filter(
+    const obsolete = getAddedNetwork(facts).vips.filter(
       (vip) => isAssigned(vip, facts) && !placed.vips.some((desired) => formatVip(desired) === formatVip(vip)),
     );
     return toOperationResult(

@@ -12,11 +12,8 @@ import type { HostQuery } from '../facts/host-facts.ts';
 import { CLOUD_AGENT_UNITS } from './conflict-warnings.ts';
 import { listIpv6Destinations, listIpv6SysctlKeys } from './ipv6-preconditions.ts';
 
-/**
- * Sysctls that lvsctl may have set for an earlier configuration. They are always read, so that their original values
- * can be restored when they are no longer needed.
- */
-const RESTORABLE_SYSCTLS = [...['all', 'lo'].flatMap(listArpSysctls), 'net.ipv4.conf.all.arp_filter'];
+/** The sysctls that decide whether a host answers ARP for a VIP. They are read on every host. */
+const ARP_SYSCTLS = [...['all', 'lo'].flatMap(listArpSysctls), 'net.ipv4.conf.all.arp_filter'];
 
 /** The systemd units of other programs that manage IPVS or move addresses. */
 const CONFLICTING_UNITS = ['keepalived.service', 'ldirectord.service', ...CLOUD_AGENT_UNITS];
@@ -29,17 +26,21 @@ export const AGENT_QUERY = {
   exchangeKey: AGENT_PATHS.exchangeKey,
 } as const;
 
+/** The agent's configuration, and the copy that the agent falls back to. */
+export const AGENT_CONFIG_FILES = [AGENT_PATHS.config, '/var/lib/lvs-agent/last-good.json'];
+
 function listArpSysctls(name: string): string[] {
   return [`net.ipv4.conf.${name}.arp_ignore`, `net.ipv4.conf.${name}.arp_announce`];
 }
 
 export function buildHostQuery(desired: DesiredHost, release: string | null): HostQuery {
+  const hasAgent = desired.director !== null || desired.wasDirector === true;
   return {
     modules: desired.modules.map(({ name }) => name),
     sysctls: [
       ...new Set([
         ...Object.keys({ ...desired.sysctls, ...desired.director?.virtualSysctls }),
-        ...RESTORABLE_SYSCTLS,
+        ...ARP_SYSCTLS,
         ...(desired.director ? Object.values(FORWARDING_SYSCTLS) : []),
         ...listIpv6SysctlKeys(desired),
         ...(desired.director?.interfaces ?? []).flatMap(({ name }) => listArpSysctls(name.replaceAll('.', '/'))),
@@ -47,6 +48,8 @@ export function buildHostQuery(desired: DesiredHost, release: string | null): Ho
     ],
     paths: Object.values(MANAGED_PATHS),
     marks: { header: HEADER_MARK, record: RECORD_MARK },
+    sysctlFile: MANAGED_PATHS.sysctl,
+    agentConfigFiles: AGENT_CONFIG_FILES,
     units: [
       ...[
         REALSERVER_UNIT,
@@ -60,7 +63,7 @@ export function buildHostQuery(desired: DesiredHost, release: string | null): Ho
       })),
       { name: AGENT_UNIT, socket: AGENT_PATHS.controlSocket },
       { name: VRRP_UNIT, socket: AGENT_PATHS.vrrpSocket },
-    ].slice(0, desired.director ? undefined : -2),
+    ].slice(0, hasAgent ? undefined : -2),
     table: RETURN_TABLE,
     destinations: [...desired.onLink, ...listIpv6Destinations(desired)],
     ipv6:
@@ -73,6 +76,6 @@ export function buildHostQuery(desired: DesiredHost, release: string | null): Ho
     tunnelDevices: ['tunl0', GRE_DEVICE],
     scriptUser: SCRIPT_USER,
     rootPrograms: [...new Set(desired.director?.rootScripts.flatMap(({ files }) => files))],
-    agent: desired.director ? { ...AGENT_QUERY, release: release ?? '' } : null,
+    agent: hasAgent ? { ...AGENT_QUERY, release: release ?? '' } : null,
   };
 }

@@ -5,6 +5,7 @@ import type { RealserverNetwork } from '../desired/desired-host.ts';
 import { buildGreArguments, GRE_DEVICE, IPV6_DEVICE } from '../desired/tunnels.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
+import { getAddedNetwork } from './preexisting-network.ts';
 
 type TunnelAction = readonly [Change, ...Command[]];
 
@@ -59,7 +60,9 @@ function planGreActions({ gre }: Pick<RealserverNetwork, 'gre'>, facts: HostFact
 /** Removes obsolete tunnels that lvsctl created. Other tunnels are not changed. */
 export const removeTunnels: Operation = {
   name: 'former tunnels',
-  decide({ placed: desired }, { placed, network, tunnels }) {
+  decide({ placed: desired }, facts) {
+    const { network, tunnels } = facts;
+    const placed = getAddedNetwork(facts);
     const ports = placed.guePorts.filter((port) => tunnels.guePorts.includes(port) && !desired.guePorts.includes(port));
     return toResult(
       [

@@ -117,7 +117,7 @@ describe('apply', { timeout: 60_000 }, () => {
     cluster.host('lb1').role = () => 'BACKUP';
     await cluster.apply(loadExampleTopology('tun'));
     cluster.log.length = 0;
-    await cluster.apply({ ...loadExampleTopology('tun'), cluster: 'renamed' });
+    await cluster.apply({ ...loadExampleTopology('tun'), dns: { 'changed.example': [] } });
     const order = cluster.log.filter((line) => line.endsWith(': agent'));
     expect(order).toEqual(['lb1: agent', 'lb2: agent']);
   });
@@ -136,7 +136,7 @@ describe('apply', { timeout: 60_000 }, () => {
     };
     expect((await cluster.apply(loadExampleTopology('dual-master'))).ended).toBe('done');
     expect(yielded).toEqual(['green']);
-    await cluster.apply({ ...loadExampleTopology('dual-master'), cluster: 'renamed' });
+    await cluster.apply({ ...loadExampleTopology('dual-master'), dns: { 'changed.example': [] } });
     expect(yielded).toEqual(['green']);
   });
 
@@ -155,7 +155,7 @@ describe('apply', { timeout: 60_000 }, () => {
     expect(yielded).toEqual([]);
     expect((await cluster.apply(loadExampleTopology('fwmark'))).ended).toBe('done');
     expect(yielded).toEqual(['public']);
-    await cluster.apply({ ...loadExampleTopology('fwmark'), cluster: 'renamed' });
+    await cluster.apply({ ...loadExampleTopology('fwmark'), dns: { 'changed.example': [] } });
     expect(yielded).toEqual(['public']);
   });
 

@@ -50,7 +50,7 @@ describe('apply', () => {
     const [one, other] = keys(cluster);
     expect(parseKeyFile(one!, digest)?.hex).toMatch(/^[0-9a-f]{64}$/);
     expect(other).toBe(one);
-    await cluster.apply({ ...loadExampleTopology('dr'), cluster: 'renamed' });
+    await cluster.apply({ ...loadExampleTopology('dr'), dns: { 'changed.example': [] } });
     expect(keys(cluster)).toEqual([one, one]);
     expect(keys(new SimulatedCluster())).not.toContain(one);
   });

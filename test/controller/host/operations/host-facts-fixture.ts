@@ -1,9 +1,11 @@
 /** Builds the facts of a freshly installed host. Tests override the fields that they need. */
+
 import { createHash } from 'node:crypto';
 import { buildManagedFiles } from '../../../../src/controller/host/desired/build-managed-files.ts';
 import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../../../src/controller/host/desired/desired-host.ts';
 import type { AgentFacts } from '../../../../src/controller/host/facts/agent-status.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
+import { addOtherShares } from '../../../../src/controller/host/operations/cluster-shares.ts';
 import type { OperationContext } from '../../../../src/controller/host/operations/host-operation-interface.ts';
 import { type Address, parseAddress } from '../../../../src/model/address.ts';
 import { agentState } from '../facts/agent-state-fixture.ts';
@@ -42,6 +44,9 @@ export function freshFacts(change: Partial<HostFacts> = {}): HostFacts {
     sysctls: {},
     files: {},
     placed: EMPTY_REALSERVER_NETWORK,
+    preexisting: EMPTY_REALSERVER_NETWORK,
+    shares: [],
+    directorOf: null,
     isLocked: false,
     originals: {},
     network: { addresses: [], rules: [], returnVias: [], halfVias: [], ways: {}, up: [] },
@@ -79,13 +84,15 @@ export function convergedFacts(desired: DesiredHost): HostFacts {
   const { placed } = desired;
   const route = placed.returnRoute;
   const unit = { active: true, enabled: true, stale: false };
-  const files = buildManagedFiles(desired, desired.sysctls, { networkd: false, networkManager: false }, digest);
+  const shared = addOtherShares(desired, freshFacts());
+  const files = buildManagedFiles(shared, desired.sysctls, { networkd: false, networkManager: false }, digest);
   return freshFacts({
     modules: Object.fromEntries(desired.modules.map(({ name }) => [name, 'loaded'])),
     sysctls: desired.sysctls,
     originals: desired.sysctls,
     files: Object.fromEntries(files.map(({ path, content }) => [path, { content, managed: digest(content) }])),
     placed,
+    shares: shared.shares,
     network: {
       addresses: placed.vips,
       rules: route

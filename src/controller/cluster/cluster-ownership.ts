@@ -1,0 +1,74 @@
+/** Keeps a command away from a director that serves another cluster than the one in the topology. */
+
+import { directorOwnerFact } from '../host/facts/director-owner.ts';
+import { AGENT_CONFIG_FILES } from '../host/operations/required-host-facts.ts';
+import type { Connect, Connection } from '../transport/ssh/connection.ts';
+import { FatalHostError, type HostFailure } from './host-failure.ts';
+
+export interface ExpectedOwner {
+  readonly cluster: string;
+  /** The name that `--rename-from` gives, which is accepted too. */
+  readonly formerName: string | null;
+  readonly directors: readonly string[];
+}
+
+const OWNER_TIMEOUT_MS = 15_000;
+
+/**
+ * Returns the refusal for a director of another cluster, or null if the topology may be used on the host.
+ * @param owner - the cluster that the host serves as a director
+ */
+export function findOwnerConflict(host: string, owner: string | null, expected: ExpectedOwner): HostFailure | null {
+  const { cluster, formerName, directors } = expected;
+  if (!directors.includes(host) || owner === null || owner === cluster || owner === formerName) return null;
+  return {
+    host,
+    kind: 'policy',
+    message: `${host} serves cluster ${owner}, this file is for ${cluster}`,
+    hints: [
+      'check the topology file and the inventory',
+      `to rename the cluster, run lvsctl apply --rename-from ${owner}; to use ${host} in another cluster, first run lvsctl destroy with the topology of ${owner}`,
+    ],
+  };
+}
+
+/** Stops a command that changes something. */
+export function refuseOtherCluster(conflict: HostFailure): never {
+  throw new FatalHostError(conflict);
+}
+
+/**
+ * Wraps `connect` so that it checks the owner of each director before the caller can use the connection.
+ * @param onConflict - called for a director of another cluster; if it throws, the connection attempt fails
+ */
+export function withOwnerCheck(
+  connect: Connect,
+  expected: ExpectedOwner,
+  onConflict: (conflict: HostFailure) => void = refuseOtherCluster,
+): Connect {
+  return async (host, options) => {
+    const connection = await connect(host, options);
+    if (!expected.directors.includes(host.name)) return connection;
+    try {
+      const conflict = findOwnerConflict(host.name, await readOwner(connection, options?.signal), expected);
+      if (conflict !== null) onConflict(conflict);
+      return connection;
+    } catch (error) {
+      await connection.close().catch(() => undefined);
+      throw error;
+    }
+  };
+}
+
+async function readOwner(connection: Connection, signal: AbortSignal | undefined): Promise<string | null> {
+  const { steps } = await connection.runScript(
+    [{ name: directorOwnerFact.name, text: directorOwnerFact.script(AGENT_CONFIG_FILES) }],
+    { timeoutMs: OWNER_TIMEOUT_MS, ...(signal ? { signal } : {}) },
+  );
+  return directorOwnerFact.parse(steps[0]?.stdout ?? '');
+}
+
+/** Returns the first refusal among the failures. It ends the whole command, whereas other failures concern one host. */
+export function findOwnerRefusal(failures: readonly (HostFailure | null)[]): HostFailure | undefined {
+  return failures.find((failure): failure is HostFailure => failure?.kind === 'policy');
+}

@@ -1,0 +1,24 @@
+/**
+ * Describes a realserver's VIPs, tunnels and routes as records, which later runs read (see parse-applied-settings.ts).
+ * The existing forms must not change, because other releases read them too.
+ */
+import type { RealserverNetwork, ReturnRoute } from './desired-host.ts';
+import { IPV6_DEVICE } from './tunnels.ts';
+
+export function listNetworkRecords({ vips, tunnel, tunnel6, guePorts, gre, returnRoute }: RealserverNetwork): string[] {
+  return [
+    ...(tunnel ? ['tunnel tunl0'] : []),
+    ...(tunnel6 ? [`tunnel ${IPV6_DEVICE}`] : []),
+    ...guePorts.map((port) => `tunnel gue ${port}`),
+    ...(gre ? [`tunnel gre ${gre.local}${gre.checksum ? ' checksum' : ''}`] : []),
+    ...vips.map((vip) => `vip ${vip.device} ${vip.address}/${vip.prefixLength}`),
+    ...(returnRoute ? listRouteRecords(returnRoute) : []),
+  ];
+}
+
+function listRouteRecords({ rip, via, direct, hostWide }: ReturnRoute): string[] {
+  return [
+    `return ${rip} via ${via}${direct.length === 0 ? '' : ` direct ${direct.join(' ')}`}`,
+    ...(hostWide ? ['return of the whole host'] : []),
+  ];
+}
