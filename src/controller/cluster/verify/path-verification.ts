@@ -1,6 +1,23 @@
-/** Verifies that a request for a VIP reaches each realserver, and that the answer can return to the client. */
+/**
+ * The path part of the cluster verification: a request for a VIP reaches each realserver, and the answer can return to
+ * the client. This file asks the agents. The rules are in the other `path-*` files.
+ */
+import type { Config } from '../../../model/config/config.ts';
+import { pathProbeReport } from '../../../model/status/path-probe-report.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
+import type { Fact } from '../../host/facts/host-fact-interface.ts';
+import {
+  type AgentClient,
+  createAgentClient,
+  createDialer,
+  parseErrorResponse,
+} from '../../transport/agent-client/client.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
+import { describeError, type PathContext, type PathProblem, toFinding } from './path-finding.ts';
+import { createHostReader, type HostReader } from './path-host-reader.ts';
+import type { ProbeOutcome } from './path-probe-rules.ts';
+import { judgePaths } from './path-rules.ts';
 
 export interface PathVerificationOptions {
   /** The open root connections to directors and realservers, by host name. */
@@ -14,16 +31,88 @@ export interface PathVerificationOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Tests the paths. A host that fails or has no connection gives a `not-verified` finding, and never an exception. */
-export async function verifyPaths({ directors }: PathVerificationOptions): Promise<VerificationFinding[]> {
-  return directors.map((director) => ({
-    code: 'path.not_tested',
-    severity: 'not-verified',
-    director,
-    instance: null,
-    service: null,
-    realserver: null,
-    message: `the paths through ${director} were not tested`,
-    hints: [],
-  }));
+/** The agent stops its probes after 20 s. */
+const PROBE_TIMEOUT_MS = 30_000;
+
+/**
+ * Tests the paths. A host that fails or has no connection gives a `not-verified` finding.
+ * @throws the reason of `signal`, and nothing else
+ */
+export async function verifyPaths(options: PathVerificationOptions): Promise<VerificationFinding[]> {
+  const hosts = createHostReader(options.connections, options.signal);
+  // All probes end before any route is looked up, because the agents loosen their source validation while they probe.
+  const probed = await Promise.all(
+    options.directors.map(async (director) => ({
+      director,
+      result: await probeThrough(director, hosts, options).catch(
+        (error: unknown): PathProblem => ({
+          code: 'path.not_tested',
+          severity: 'not-verified',
+          message: `the paths through ${director} were not verified: ${describeError(error)}`,
+        }),
+      ),
+    })),
+  );
+  const findings = await Promise.all(
+    probed.map(async ({ director, result }) => {
+      const problems = 'code' in result ? [result] : await judgePaths(result.context, result.probes);
+      return problems.map((problem) => toFinding(director, problem));
+    }),
+  );
+  options.signal?.throwIfAborted();
+  return findings.flat();
 }
+
+async function probeThrough(
+  director: string,
+  hosts: HostReader,
+  options: PathVerificationOptions,
+): Promise<{ readonly context: PathContext; readonly probes: ProbeOutcome }> {
+  const connection = options.connections.get(director);
+  if (connection === undefined) throw new Error('lvsctl is not connected to the host');
+  const config = await hosts.read(director, runningConfigFact, null);
+  if (config === null) throw new Error(`${AGENT_PATHS.config} is missing or cannot be read`);
+  const services = config.services
+    .filter(({ name }) => options.services?.includes(name) ?? true)
+    .map((service) => ({
+      ...service,
+      realservers: service.realservers.filter(({ name }) => options.realservers?.includes(name) ?? true),
+    }))
+    .filter(({ realservers }) => realservers.length > 0);
+  const client = createAgentClient(director, createDialer(connection));
+  const [state, probes] = await Promise.all([
+    client.state(options.signal ? { signal: options.signal } : {}),
+    services.length === 0 ? [] : requestProbes(client, options),
+  ]);
+  return { context: { director, config, state, services, areNamed: options.realservers !== undefined, hosts }, probes };
+}
+
+async function requestProbes(
+  client: AgentClient,
+  { services, realservers, signal }: PathVerificationOptions,
+): Promise<ProbeOutcome> {
+  try {
+    const limits = { timeoutMs: PROBE_TIMEOUT_MS, ...(signal ? { signal } : {}) };
+    const response = await client.request('POST', '/v1/probe', { services, realservers }, limits);
+    if (response.status === 404) return { reason: 'its agent is too old; lvsctl apply upgrades it' };
+    if (response.status !== 200) return { reason: `its agent refused: ${parseErrorResponse(response).why}` };
+    return (
+      pathProbeReport.safeParse(response.json).data?.probes ?? { reason: "its agent's response is not understood" }
+    );
+  } catch (error) {
+    return { reason: describeError(error) };
+  }
+}
+
+const runningConfigFact: Fact<null, Config | null> = {
+  name: 'running configuration',
+  script: () => `cat ${AGENT_PATHS.config} 2>/dev/null || :`,
+  parse(printed) {
+    try {
+      const { config } = JSON.parse(printed) as { config: Config };
+      return Array.isArray(config.services) ? config : null;
+    } catch {
+      return null;
+    }
+  },
+};

@@ -47,7 +47,7 @@ export function parseIptablesFilter(
 }
 
 /** Splits on whitespace, but keeps quoted comments and log prefixes together. */
-function splitWords(text: string): string[] {
+export function splitWords(text: string): string[] {
   return text.match(/"(?:\\.|[^"\\])*"|\S+/g) ?? [];
 }
 
@@ -77,14 +77,14 @@ function parseCondition(option: string, value: string): RuleConditions {
   return option === '--comment' || (option === '-m' && NEUTRAL_MATCHES.has(value)) ? {} : NARROW;
 }
 
-interface Option {
+export interface Option {
   readonly option: string;
   readonly values: string[];
   readonly isNegated: boolean;
 }
 
 /** Groups words such as `! -s 10.0.0.0/8 -p tcp …` into options. */
-function parseOptions(words: readonly string[]): Option[] {
+export function parseOptions(words: readonly string[]): Option[] {
   const options: Option[] = [];
   let isNegated = false;
   for (const word of words) {
@@ -105,7 +105,7 @@ function parseVerdict(option: string, target: string): FilterRule['verdict'] | n
 }
 
 /** Parses `80` or `22,80:90`. Returns null for any other form. */
-function parsePorts(text: string): readonly PortRange[] | null {
+export function parsePorts(text: string): readonly PortRange[] | null {
   const ranges = text.split(',').map((range): PortRange => {
     const [first = Number.NaN, last = first] = range.split(':').map(Number);
     return [first, last];

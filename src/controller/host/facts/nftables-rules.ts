@@ -2,7 +2,7 @@
 import type { Family } from '../../../model/address.ts';
 import { type FilterRule, MATCH_ALL, normalizeProtocol, type PacketFilter, type PortRange } from './packet-filter.ts';
 
-const FAMILIES: Readonly<Record<string, readonly Family[]>> = { ip: [4], ip6: [6], inet: [4, 6] };
+export const FAMILIES: Readonly<Record<string, readonly Family[]>> = { ip: [4], ip6: [6], inet: [4, 6] };
 const TRANSPORTS = new Set(['tcp', 'udp', 'udplite', 'sctp', 'dccp', 'icmp', 'icmpv6', 'igmp', 'esp']);
 
 /** nft's names for the neighbour discovery types (RFC 4861 section 4). */
@@ -11,7 +11,7 @@ const ICMPV6_TYPES: Readonly<Record<string, number>> = { 'nd-neighbor-solicit': 
 /** Statements that have neither a verdict nor a match condition. */
 const NEUTRAL_STATEMENTS = new Set(['counter', 'log', 'ct helper', 'meter', 'mangle', 'notrack']);
 
-type Json = Readonly<Record<string, unknown>>;
+export type Json = Readonly<Record<string, unknown>>;
 type RuleConditions = Partial<Omit<FilterRule, 'verdict'>>;
 
 /**
@@ -48,7 +48,7 @@ export function parseNftablesFilter(
   };
 }
 
-function parseItems(text: string): readonly Json[] {
+export function parseItems(text: string): readonly Json[] {
   try {
     return toObjectList((JSON.parse(text) as Json)['nftables']);
   } catch {
@@ -155,7 +155,7 @@ function parseHeaderMatch(protocol: string): RuleConditions | undefined {
  * @param names - the numbers of the symbolic values that matter to lvsctl, such as ICMPv6 type names. Symbolic values
  * that are not listed are skipped.
  */
-function parseRanges(right: unknown, names?: Readonly<Record<string, number>>): readonly PortRange[] | null {
+export function parseRanges(right: unknown, names?: Readonly<Record<string, number>>): readonly PortRange[] | null {
   const elements = getSetElements(right).filter(
     (candidate) => names === undefined || typeof candidate !== 'string' || isKnownName(candidate, names),
   );
@@ -183,7 +183,7 @@ function parseValues(right: unknown): readonly (string | number)[] | null {
   return elements.filter((element) => typeof element === 'string' || typeof element === 'number');
 }
 
-function getSetElements(right: unknown): readonly unknown[] {
+export function getSetElements(right: unknown): readonly unknown[] {
   const set = isObject(right) ? right['set'] : right;
   return Array.isArray(set) ? set : [set ?? right];
 }
@@ -193,15 +193,15 @@ function isReference(value: unknown): boolean {
   return typeof value === 'string' && value.startsWith('@');
 }
 
-function isObject(value: unknown): value is Json {
+export function isObject(value: unknown): value is Json {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-function getObject(value: unknown, name: string): Json | undefined {
+export function getObject(value: unknown, name: string): Json | undefined {
   const found = isObject(value) ? value[name] : undefined;
   return isObject(found) ? found : undefined;
 }
 
-function toObjectList(value: unknown): readonly Json[] {
+export function toObjectList(value: unknown): readonly Json[] {
   return Array.isArray(value) ? value.filter(isObject) : [];
 }

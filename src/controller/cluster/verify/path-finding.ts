@@ -1,0 +1,96 @@
+/** The codes of the path verification, and what its rules have in common. */
+import { type Address, getHostPrefix, isInNetwork } from '../../../model/address.ts';
+import type { Config } from '../../../model/config/config.ts';
+import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
+import type { AgentState } from '../../../model/status/agent-state.ts';
+import type { VerificationFinding } from '../../../model/status/verification.ts';
+import type { RealserverVip } from '../../host/desired/desired-host.ts';
+import type { HostAddress } from '../../host/facts/network.ts';
+import type { HostReader } from './path-host-reader.ts';
+
+export type PathCode =
+  | 'path.not_tested'
+  | 'path.probe_unsupported'
+  | 'path.probe_skipped'
+  | 'path.probe_failed'
+  | 'path.realserver_unhealthy'
+  | 'path.vip_missing'
+  | 'path.not_listening'
+  | 'path.routes_not_verified'
+  | 'path.no_off_segment_route'
+  | 'path.request_dropped'
+  | 'path.answer_dropped'
+  | 'path.answer_bypasses_director'
+  | 'path.traffic_captured'
+  | 'path.handshakes_stalled';
+
+const REALSERVER_VIP_DEVICES: readonly string[] = ['lo', 'tunl0', 'lvs-gre'] satisfies RealserverVip['device'][];
+
+/** One director under test, with the configuration that it runs. */
+export interface PathContext {
+  readonly director: string;
+  readonly config: Config;
+  readonly state: AgentState;
+  /** The services to test, each with only the realservers to test. */
+  readonly services: readonly ServiceConfig[];
+  /** Whether the caller has named the realservers. They must then work even if they are drained. */
+  readonly areNamed: boolean;
+  readonly hosts: HostReader;
+}
+
+/** A finding before it is assigned to a director. */
+export interface PathProblem {
+  readonly code: PathCode;
+  readonly severity: VerificationFinding['severity'];
+  readonly service?: string;
+  readonly realserver?: string;
+  readonly message: string;
+  readonly hints?: readonly string[];
+  /** Set on a warning that would be a failure if the service had clients on other networks. */
+  readonly failsOffSegmentClients?: boolean;
+}
+
+export function toFinding(director: string, problem: PathProblem): VerificationFinding {
+  const { code, severity, service = null, realserver = null, message, hints = [] } = problem;
+  return { code, severity, director, instance: null, service, realserver, message, hints: [...hints] };
+}
+
+/** Rates a fault of a realserver. No client notices the fault while the realserver is drained or marked as down. */
+export function rateFault(
+  { state, areNamed }: PathContext,
+  service: string,
+  { name, weight }: DestinationConfig,
+): 'failure' | 'warning' {
+  const overrides = state.overrides.filter((override) => override.realserver === name);
+  const override = overrides.find((own) => own.service === service) ?? overrides.find((own) => own.service === null);
+  const isDown = state.checks.some(
+    (check) => check.service === service && check.realserver === name && check.verdict === 'down',
+  );
+  return areNamed || ((override?.weight ?? weight) > 0 && !isDown) ? 'failure' : 'warning';
+}
+
+/** Finds the host's own address in the network of `address`. */
+export function findAddressOnLink(addresses: readonly HostAddress[], address: Address): HostAddress | undefined {
+  const hostPrefix = getHostPrefix(address);
+  return addresses.find(
+    (own) =>
+      own.device !== 'lo' && own.prefixLength < hostPrefix && isInNetwork(address, own.address, own.prefixLength),
+  );
+}
+
+/** Formats a list of names for a message: `web1, web2, web3 and 4 more`. */
+export function formatNames(names: readonly string[]): string {
+  const distinct = [...new Set(names)];
+  return distinct.length > 3
+    ? `${distinct.slice(0, 3).join(', ')} and ${distinct.length - 3} more`
+    : distinct.join(', ');
+}
+
+export function describeError(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** Finds a VIP that the host holds as a director. A realserver has it on `lo` or on a tunnel device. */
+export function findHeldVip(addresses: readonly HostAddress[], vip: Address): HostAddress | undefined {
+  return addresses.find(({ address, device }) => address === vip && !REALSERVER_VIP_DEVICES.includes(device));
+}

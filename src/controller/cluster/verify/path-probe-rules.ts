@@ -1,0 +1,153 @@
+/** Judges the probes that an agent has sent through IPVS, and asks the realserver why a probe did not pass. */
+import { type Address, formatEndpoint, getFamily } from '../../../model/address.ts';
+import { PROBE_PORTS } from '../../../model/config/via-vip-probes.ts';
+import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
+import type { PathProbeResult } from '../../../model/status/path-probe-report.ts';
+import { firewallFact } from '../../host/facts/firewall.ts';
+import type { FilterRule } from '../../host/facts/packet-filter.ts';
+import { routeLookupFact } from '../../host/facts/route-lookup.ts';
+import { formatNames, type PathContext, type PathProblem, rateFault } from './path-finding.ts';
+import { findRealserverFault, type RealserverFault } from './path-realserver-faults.ts';
+
+/** The results of a director's probes, or the reason why it sent none. */
+export type ProbeOutcome = readonly PathProbeResult[] | { readonly reason: string };
+
+interface JudgedProbe {
+  readonly result: PathProbeResult;
+  readonly service: ServiceConfig;
+  readonly destination: DestinationConfig;
+}
+
+export async function judgeProbes(context: PathContext, outcome: ProbeOutcome): Promise<PathProblem[]> {
+  const results = 'reason' in outcome ? listUnsentProbes(context.services) : outcome;
+  const services = new Map(context.services.map((service) => [service.name, service]));
+  const doubtful = results.flatMap((result): JudgedProbe[] => {
+    const service = services.get(result.service);
+    const destination = service?.realservers.find(({ name }) => name === result.realserver);
+    return result.outcome === 'passed' || !service || !destination ? [] : [{ result, service, destination }];
+  });
+  const problems = await Promise.all(doubtful.map((probe) => judgeProbe(context, probe, results)));
+  return [...problems.flat(), ...describeSkipped(context.director, outcome)];
+}
+
+/** Stands in for the results of an agent that cannot probe, so that the realservers are still examined. */
+function listUnsentProbes(services: readonly ServiceConfig[]): PathProbeResult[] {
+  return services.flatMap(({ name: service, mode, listen, realservers }) =>
+    realservers.flatMap(({ name: realserver, address: rip, port: ownPort }) =>
+      listen.map(({ protocol, address: vip, port }) => {
+        const realserverPort = (mode === 'nat' && ownPort) || port;
+        return {
+          service,
+          realserver,
+          rip,
+          protocol,
+          vip,
+          port,
+          realserverPort,
+          outcome: 'skipped' as const,
+          detail: null,
+        };
+      }),
+    ),
+  );
+}
+
+function describeSkipped(director: string, outcome: ProbeOutcome): PathProblem[] {
+  if ('reason' in outcome) {
+    const message = `no probe was sent through ${director}: ${outcome.reason}`;
+    return [{ code: 'path.probe_unsupported', severity: 'not-verified', message }];
+  }
+  const skipped = outcome.filter((result) => result.outcome === 'skipped');
+  return [...Map.groupBy(skipped, ({ service }) => service)].map(([service, results]) => ({
+    code: 'path.probe_skipped',
+    severity: 'not-verified',
+    service,
+    message: `service ${service} was not probed through ${director} to ${formatNames(results.map(({ realserver }) => realserver))}: ${results[0]?.detail}`,
+  }));
+}
+
+async function judgeProbe(
+  context: PathContext,
+  probe: JudgedProbe,
+  all: readonly PathProbeResult[],
+): Promise<PathProblem[]> {
+  const { result, service, destination } = probe;
+  const subject = { service: service.name, realserver: destination.name };
+  const severity = rateFault(context, service.name, destination);
+  // The reason is an addition. The result of the probe stands even if the realserver cannot be asked.
+  const fault = await findRealserverFault(context.hosts, service.mode, result).catch(() => undefined);
+  if (result.outcome === 'skipped') return describeProvenFault(fault, { ...subject, severity });
+  if (result.outcome === 'unhealthy') {
+    const message = `${destination.name} fails its ordinary check for service ${service.name}, so its path through ${context.director} cannot be tested: ${result.detail}`;
+    return [
+      {
+        ...subject,
+        code: 'path.realserver_unhealthy',
+        severity: context.areNamed ? 'failure' : 'not-verified',
+        message,
+      },
+      ...describeProvenFault(fault, { ...subject, severity: context.areNamed ? 'failure' : 'warning' }),
+    ];
+  }
+  const request = `a request for the VIP ${formatEndpoint(result.vip, result.port)} (service ${service.name}) through ${context.director} to ${destination.name}`;
+  const obstacle = fault === undefined ? await findProbeObstacle(context, probe, all) : undefined;
+  if (obstacle !== undefined) {
+    const message = `${request} got no answer, but ${obstacle.message}`;
+    return [{ ...subject, ...obstacle, code: 'path.probe_skipped', severity: 'not-verified', message }];
+  }
+  const message = `${request} fails: ${fault === undefined ? '' : `${fault.message}. The probe reports: `}${result.detail}`;
+  const hints = fault?.hints ?? [
+    `check the firewall of ${destination.name}, and how its application answers on the VIP`,
+  ];
+  return [{ ...subject, code: 'path.probe_failed', severity, message, hints }];
+}
+
+/** A missing RIP proves nothing without a failed probe, because the address may be forwarded to the host. */
+function describeProvenFault(
+  fault: RealserverFault | undefined,
+  subject: Pick<PathProblem, 'service' | 'realserver' | 'severity'>,
+): PathProblem[] {
+  return fault?.code ? [{ ...subject, ...fault, code: fault.code }] : [];
+}
+
+/**
+ * Looks for something that can drop the answer to a probe but not the answer to a client. It is ruled out as soon as
+ * the director has received an answer of the same kind.
+ */
+async function findProbeObstacle(
+  { director, hosts }: PathContext,
+  { result, service }: JudgedProbe,
+  all: readonly PathProbeResult[],
+): Promise<Pick<PathProblem, 'message' | 'hints'> | undefined> {
+  const family = getFamily(result.vip as Address);
+  const answered = all.filter(({ outcome }) => outcome === 'passed');
+  if (
+    result.outcome !== 'timeout' ||
+    answered.some(
+      (other) => other.service === service.name && other.protocol === result.protocol && other.vip === result.vip,
+    )
+  )
+    return undefined;
+  if (service.mode === 'tun' && (await hosts.read(director, routeLookupFact, { to: result.rip as Address }))?.via)
+    return { message: 'a router between them may drop packets from the VIP that are sent to the director' };
+  if (answered.some(({ protocol, vip }) => protocol === result.protocol && getFamily(vip as Address) === family))
+    return undefined;
+  const { filters } = await hosts.read(director, firewallFact, null);
+  const isFiltered = filters.some(
+    ({ hook, families, drops, chains }) =>
+      hook === 'input' &&
+      families.includes(family) &&
+      (drops || Object.values(chains).some((rules) => rules.some((rule) => canDropAnswer(rule, result.protocol)))),
+  );
+  if (!isFiltered) return undefined;
+  const ports = `${result.protocol} ports ${PROBE_PORTS.first} to ${PROBE_PORTS.last}`;
+  return {
+    message: `the firewall of ${director} may drop the answers to probes`,
+    hints: [`on ${director}, accept ${ports} before any rule that drops INVALID packets`],
+  };
+}
+
+function canDropAnswer({ verdict, protocols, ports }: FilterRule, protocol: string): boolean {
+  const coversPorts = ports?.some(([, last]) => last >= PROBE_PORTS.first) ?? true;
+  return verdict === 'drop' && (protocols?.includes(protocol) ?? true) && coversPorts;
+}

@@ -1,0 +1,230 @@
+/**
+ * Asks each realserver's kernel what it would do with an off-segment client's request and with its own answer. A probe
+ * cannot find these faults, because the director that sends it is on the realserver's own network.
+ */
+import { type Address, getFamily } from '../../../model/address.ts';
+import type { Listener } from '../../../model/config/listen-address-schema.ts';
+import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
+import type { RouteLookup } from '../../host/facts/network.ts';
+import { type RouteQuery, type RoutingFacts, routeLookupFact, routingFact } from '../../host/facts/route-lookup.ts';
+import {
+  chooseClient,
+  describeNoOffSegmentRoute,
+  describeStrictFilter,
+  hasSpecificRoutes,
+  isForwarding,
+} from './path-director-routes.ts';
+import {
+  describeError,
+  findHeldVip,
+  formatNames,
+  type PathContext,
+  type PathProblem,
+  rateFault,
+} from './path-finding.ts';
+
+/** One listener of a service on one realserver, with the kernel's routes for it. */
+interface RealserverPath {
+  readonly service: ServiceConfig;
+  readonly destination: DestinationConfig;
+  readonly client: Address;
+  /** The source address of the answer: the VIP, or with NAT the RIP. */
+  readonly source: Address;
+  /** The interface on which requests arrive, and the interface of the RIP. They differ with a tunnel. */
+  readonly arrival: string;
+  readonly ripDevice: string;
+  readonly routing: RoutingFacts;
+  readonly isAccepted: boolean;
+  readonly answer: RouteLookup | null;
+}
+
+interface UnverifiedPath {
+  readonly realserver: string;
+  readonly reason: string;
+}
+
+type Fault = Omit<PathProblem, 'severity'> & { readonly isDoubtful?: boolean };
+
+/** Any port in the range from which clients connect. */
+const CLIENT_PORT = 49_152;
+
+export async function judgeRealserverRoutes(context: PathContext): Promise<PathProblem[]> {
+  const unverified: UnverifiedPath[] = [];
+  const attempt = <T>({ name }: DestinationConfig, work: Promise<T[]>): Promise<T[]> =>
+    work.catch((error: unknown) => {
+      unverified.push({ realserver: name, reason: describeError(error) });
+      return [];
+    });
+  const judgeListener = async (service: ServiceConfig, listener: Listener): Promise<PathProblem[]> => {
+    const lookups = service.realservers.map((own) => attempt(own, lookUpPath(context, service, own, listener)));
+    const paths = (await Promise.all(lookups)).flat();
+    return (await Promise.all(paths.map((path) => attempt(path.destination, judgePath(context, path, paths))))).flat();
+  };
+  const problems = await Promise.all(
+    context.services.flatMap((service) => service.listen.map((listener) => judgeListener(service, listener))),
+  );
+  const notes = [...Map.groupBy(unverified, ({ reason }) => reason)].map(
+    ([reason, paths]): PathProblem => ({
+      code: 'path.routes_not_verified',
+      severity: 'not-verified',
+      message: `the routes of ${formatNames(paths.map(({ realserver }) => realserver))} were not verified: ${reason}`,
+    }),
+  );
+  return [...problems.flat(), ...notes];
+}
+
+async function lookUpPath(
+  { config, hosts }: PathContext,
+  service: ServiceConfig,
+  destination: DestinationConfig,
+  { protocol, address: vip, port }: Listener,
+): Promise<RealserverPath[]> {
+  const { name, address: rip } = destination;
+  const routing = await hosts.read(name, routingFact, null);
+  const source = service.mode === 'nat' ? rip : vip;
+  const listDevices = (wanted: Address): string[] =>
+    routing.addresses.filter(({ address }) => address === wanted).map(({ device }) => device);
+  const [ripDevice] = listDevices(rip);
+  if (ripDevice === undefined) throw new Error('the host does not have its `rip`');
+  if (listDevices(source).length === 0) throw new Error(`the host does not have the VIP ${vip}`);
+  const tunnelDevice = service.tunnel.type === 'gre' ? 'lvs-gre' : 'tunl0';
+  const arrival = service.mode === 'tun' && listDevices(vip).includes(tunnelDevice) ? tunnelDevice : ripDevice;
+  const client = chooseClient(config, vip);
+  // The policy rule for NAT answers selects them by port.
+  const ownPort = destination.port || port || 1;
+  const withPorts = (sourcePort: number, destinationPort: number): Pick<RouteQuery, 'transport'> =>
+    service.mode === 'nat' ? { transport: { protocol, sourcePort, destinationPort } } : {};
+  const request = { to: source, from: client, arrivesOn: arrival, ...withPorts(CLIENT_PORT, ownPort) };
+  const [answer, accepted] = await Promise.all([
+    hosts.read(name, routeLookupFact, { to: client, from: source, ...withPorts(ownPort, CLIENT_PORT) }),
+    getFamily(source) === 6 || arrival === 'lo' || hosts.read(name, routeLookupFact, request),
+  ]);
+  return [{ service, destination, client, source, arrival, ripDevice, routing, isAccepted: accepted !== null, answer }];
+}
+
+async function judgePath(
+  context: PathContext,
+  path: RealserverPath,
+  siblings: readonly RealserverPath[],
+): Promise<PathProblem[]> {
+  const { service, destination } = path;
+  const fault =
+    (service.mode === 'nat' ? findNatFault(context, path) : await findDirectFault(context, path, siblings)) ??
+    findRequestFault(path);
+  if (fault === undefined) return [];
+  if (fault.code === 'path.no_off_segment_route') return [describeNoOffSegmentRoute(path.client)];
+  const rated = rateFault(context, service.name, destination);
+  const { isDoubtful = false, ...problem } = fault;
+  return [
+    {
+      ...problem,
+      service: service.name,
+      realserver: destination.name,
+      severity: isDoubtful ? 'warning' : rated,
+      failsOffSegmentClients:
+        isDoubtful && rated === 'failure' && !hasSpecificRoutes(path.routing, path.client, path.ripDevice),
+    },
+  ];
+}
+
+function findRequestFault({
+  destination,
+  client,
+  arrival,
+  routing,
+  isAccepted,
+  answer,
+}: RealserverPath): Fault | undefined {
+  if (isAccepted || answer === null) return undefined;
+  const isDoubtful = hasSpecificRoutes(routing, client, arrival);
+  return {
+    code: 'path.request_dropped',
+    isDoubtful,
+    ...describeStrictFilter(destination.name, arrival, answer.device),
+  };
+}
+
+function findNatFault({ config }: PathContext, { destination: { name }, answer }: RealserverPath): Fault | undefined {
+  const gateway = config.realservers.find((realserver) => realserver.name === name)?.gateway?.via;
+  if (gateway === undefined || answer?.via === gateway) return undefined;
+  const actual = answer === null ? 'it has no route for them' : `it sends them ${describeRoute(answer)}`;
+  return {
+    code: 'path.answer_bypasses_director',
+    message: `the NAT answers of ${name} must return through the gateway ${gateway}, but ${actual}`,
+    hints: [
+      `lvsctl apply --limit ${name}`,
+      `ssh ${name} ip rule   # look for a rule that comes before the one of lvsctl`,
+    ],
+  };
+}
+
+function describeRoute({ via, device }: RouteLookup): string {
+  return via === null ? `directly on ${device}` : `via ${via} on ${device}`;
+}
+
+/** Judges the answer of a DR or TUN realserver, which must reach the client without a director. */
+async function findDirectFault(
+  context: PathContext,
+  path: RealserverPath,
+  siblings: readonly RealserverPath[],
+): Promise<Fault | undefined> {
+  const { destination, client, answer } = path;
+  if (answer !== null) return findDroppingDirector(context, path, answer);
+  // A cluster whose clients are all on its own networks needs no default route. The other hosts show what is intended.
+  const directorRoute = await context.hosts.read(context.director, routeLookupFact, { to: client });
+  const routed = await findRoutedSibling(context, siblings);
+  if (directorRoute === null && routed === undefined) return describeNoOffSegmentRoute(client);
+  return {
+    code: 'path.answer_dropped',
+    message: `${destination.name} cannot answer clients on other networks because it has no default route, unlike ${routed ?? context.director}`,
+    hints: [`add a default route on ${destination.name}, through a router that is not a director`],
+    isDoubtful: (routed === undefined && !context.areNamed) || hasSpecificRoutes(path.routing, client, path.ripDevice),
+  };
+}
+
+async function findRoutedSibling(
+  context: PathContext,
+  siblings: readonly RealserverPath[],
+): Promise<string | undefined> {
+  for (const sibling of siblings) {
+    const { answer, destination } = sibling;
+    if (answer !== null && (await findDroppingDirector(context, sibling, answer)) === undefined)
+      return destination.name;
+  }
+  return undefined;
+}
+
+/** Finds a director that is the realserver's gateway and drops the answers, now or when it becomes MASTER. */
+async function findDroppingDirector(
+  context: PathContext,
+  { destination, client, source }: RealserverPath,
+  answer: RouteLookup,
+): Promise<Fault | undefined> {
+  const { config, hosts } = context;
+  if (answer.via === null) return undefined;
+  const { via } = answer;
+  const gateways = await Promise.all(
+    config.directors.map(async ({ name, dips }) => {
+      const routing = await hosts.read(name, routingFact, null).catch(() => undefined);
+      if (routing === undefined && dips.some(({ address }) => address === via))
+        throw new Error(`its gateway is the director ${name}, which cannot be asked`);
+      const device = findHeldVip(routing?.addresses ?? [], via)?.device;
+      return routing === undefined || device === undefined ? [] : [{ name, routing, device }];
+    }),
+  );
+  const [gateway] = gateways.flat();
+  if (gateway === undefined) return undefined;
+  const { name, routing, device } = gateway;
+  // An IPv4 host drops packets from any of its own addresses alike, so the gateway address stands in for the VIP.
+  const isVipLocal = routing.addresses.some(({ address }) => address === source);
+  const from = isVipLocal || getFamily(source) === 6 ? source : via;
+  const forwarded = await hosts.read(name, routeLookupFact, { to: client, from, arrivesOn: device });
+  const isRouter = isForwarding(routing, client, device);
+  if (isRouter && forwarded !== null) return undefined;
+  const effect = isRouter && !isVipLocal ? 'which drops them whenever it holds the VIP' : 'which drops them';
+  return {
+    code: 'path.answer_dropped',
+    message: `${destination.name} routes its answers from ${source} to clients on other networks ${describeRoute(answer)}. That is the director ${name}, ${effect}`,
+    hints: [`ssh ${destination.name} ip route replace default via ROUTER   # a router that is not a director`],
+  };
+}

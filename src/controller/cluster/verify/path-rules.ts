@@ -1,0 +1,44 @@
+/** Runs all rules of the path verification for one director. */
+import { judgeDirectorRoutes } from './path-director-routes.ts';
+import { describeError, type PathContext, type PathProblem } from './path-finding.ts';
+import { judgeProbes, type ProbeOutcome } from './path-probe-rules.ts';
+import { judgeRealserverRoutes } from './path-realserver-routes.ts';
+import { findCapturedTraffic, findStalledHandshakes } from './path-traffic-rules.ts';
+
+export async function judgePaths(context: PathContext, probes: ProbeOutcome): Promise<PathProblem[]> {
+  if (context.services.length === 0) return [];
+  const guard = (subject: string, rule: Promise<PathProblem[]>): Promise<PathProblem[]> =>
+    rule.catch((error: unknown) => [
+      {
+        code: 'path.not_tested',
+        severity: 'not-verified',
+        message: `${subject} of ${context.director} could not be verified: ${describeError(error)}`,
+      },
+    ]);
+  const problems = (
+    await Promise.all([
+      guard('the NAT rules', findCapturedTraffic(context)),
+      guard('the routes', judgeDirectorRoutes(context)),
+      guard('the probes', judgeProbes(context, probes)),
+      guard('the realservers', judgeRealserverRoutes(context)),
+      guard('the live connections', findStalledHandshakes(context)),
+    ])
+  ).flat();
+  const distinct = new Map(problems.map((problem) => [`${problem.service} ${problem.message}`, problem]));
+  return [...distinct.values()].map((problem) => confirmByTraffic(problem, problems));
+}
+
+/**
+ * A route that fails only off-segment clients is harmless in a cluster that has none. Stalled handshakes alone may be a
+ * SYN flood. Together they show that such clients exist and fail.
+ */
+function confirmByTraffic(problem: PathProblem, all: readonly PathProblem[]): PathProblem {
+  if (!problem.failsOffSegmentClients) return problem;
+  const isConfirmed = all.some(
+    ({ code, service, realserver }) =>
+      code === 'path.handshakes_stalled' &&
+      service === problem.service &&
+      realserver === (problem.realserver ?? realserver),
+  );
+  return isConfirmed ? { ...problem, severity: 'failure' } : problem;
+}

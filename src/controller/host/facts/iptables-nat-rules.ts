@@ -1,0 +1,56 @@
+/** Parses the output of `iptables -t nat -S` (iptables(8), iptables-extensions(8)). */
+import { type Option, parseOptions, parsePorts, splitWords } from './iptables-rules.ts';
+import type { NatCondition, NatMatch, NatRule, NatTable } from './nat-tables.ts';
+import { normalizeProtocol } from './packet-filter.ts';
+
+const TRANSLATING_TARGETS = new Set(['DNAT', 'REDIRECT', 'NETMAP']);
+/** Match extensions that restrict nothing by themselves; only their options do. */
+const NEUTRAL_MATCHES = new Set([
+  'tcp',
+  'udp',
+  'sctp',
+  'multiport',
+  'addrtype',
+  'iprange',
+  'conntrack',
+  'state',
+  'comment',
+]);
+
+/** @param program - the command that printed the rules; `ip6tables` implies IPv6 */
+export function parseIptablesNat(program: string, lines: readonly string[]): NatTable[] {
+  const chains = new Map<string, NatRule[]>([['PREROUTING', []]]);
+  for (const line of lines) if (line.startsWith('-N ')) chains.set(line.slice('-N '.length), []);
+  for (const line of lines) {
+    const [command, chain = '', ...words] = splitWords(line);
+    if (command === '-A') chains.get(chain)?.push(...parseRule(line, parseOptions(words), chains));
+  }
+  const families = [program.startsWith('ip6') ? 6 : 4] as const;
+  return [{ program, table: 'nat', families, base: 'PREROUTING', chains: Object.fromEntries(chains) }];
+}
+
+/** Returns no rule for a target such as LOG or MARK, after which the evaluation continues. */
+function parseRule(text: string, options: readonly Option[], chains: ReadonlyMap<string, unknown>): NatRule[] {
+  const at = options.findIndex(({ option }) => option === '-j' || option === '-g');
+  const target = options[at]?.values[0] ?? '';
+  const conditions = options.slice(0, at).flatMap(({ option, values: [value = ''], isNegated }): NatCondition[] => {
+    const isNeutral = option === '--comment' || (option === '-m' && NEUTRAL_MATCHES.has(value));
+    return isNeutral ? [] : [{ ...parseMatch(option, value), isNegated }];
+  });
+  if (TRANSLATING_TARGETS.has(target)) return [{ text, conditions, verdict: 'translate' }];
+  if (target === 'ACCEPT') return [{ text, conditions, verdict: 'end' }];
+  if (target === 'RETURN') return [{ text, conditions, verdict: 'return' }];
+  return chains.has(target)
+    ? [{ text, conditions, verdict: { to: target, returns: options[at]?.option === '-j' } }]
+    : [];
+}
+
+function parseMatch(option: string, value: string): NatMatch {
+  if (option === '-d' || option === '--dst-range') return { field: 'destination', values: [value] };
+  if (option === '-p') return { field: 'protocol', values: [normalizeProtocol(value)] };
+  if (option === '-i') return { field: 'interface', values: [value] };
+  if (option === '--dst-type') return { field: 'destination-type', values: value.toLowerCase().split(',') };
+  if (/^--(ct)?state$/.test(option)) return { field: 'state', values: value.toLowerCase().split(',') };
+  const ranges = /^--dports?$/.test(option) ? parsePorts(value) : null;
+  return ranges === null ? { field: 'unknown' } : { field: 'port', ranges };
+}

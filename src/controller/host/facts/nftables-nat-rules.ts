@@ -1,0 +1,154 @@
+/** Parses the NAT rules in the output of `nft -j list table` (libnftables-json(5)). */
+import type { NatCondition, NatMatch, NatRule, NatTable } from './nat-tables.ts';
+import {
+  FAMILIES,
+  getObject,
+  getSetElements,
+  isObject,
+  type Json,
+  parseItems,
+  parseRanges,
+  toObjectList,
+} from './nftables-rules.ts';
+import { normalizeProtocol } from './packet-filter.ts';
+
+/** The elements of the table's named sets and maps, by reference such as `@ports`. */
+type NamedSets = ReadonlyMap<unknown, unknown>;
+
+const UNKNOWN: NatCondition = { field: 'unknown', isNegated: false };
+/** Statements that match only some packets, although they are no comparison. `xt` is a match of iptables-nft. */
+const LIMITING_STATEMENTS = ['limit', 'quota', 'meter', 'xt'];
+
+export function parseNftablesNat(text: string): NatTable[] {
+  const items = parseItems(text);
+  const list = (kind: string): Json[] => items.map((item) => getObject(item, kind)).filter(isObject);
+  const sets = new Map([...list('set'), ...list('map')].map((set) => [`@${set['name']}`, set['elem'] ?? []]));
+  const rules = Map.groupBy(list('rule'), (rule) => String(rule['chain']));
+  const chains = Object.fromEntries(
+    [...rules].map(([name, own]) => [name, own.flatMap((rule) => parseRule(rule, sets))]),
+  );
+  return list('chain')
+    .filter((chain) => chain['type'] === 'nat' && chain['hook'] === 'prerouting')
+    .map((chain) => ({
+      program: 'nft',
+      table: `${chain['family']} ${chain['table']}`,
+      families: FAMILIES[String(chain['family'])] ?? [],
+      base: String(chain['name']),
+      chains,
+    }));
+}
+
+/** A verdict map gives one result per entry, and a rule without a verdict gives none. */
+function parseRule(rule: Json, sets: NamedSets): NatRule[] {
+  const conditions: NatCondition[] = [];
+  const place = `table ${rule['family']} ${rule['table']}, chain ${rule['chain']}, handle ${rule['handle']}`;
+  for (const statement of toObjectList(rule['expr'])) {
+    const match = getObject(statement, 'match');
+    const verdictMap = getObject(statement, 'vmap');
+    const verdict = parseVerdict(statement);
+    if (verdict !== null) {
+      const addressMap = getObject(getObject(getObject(statement, 'dnat'), 'addr'), 'map');
+      const keys =
+        addressMap &&
+        parseComparison(
+          addressMap['key'],
+          '==',
+          listPairs(addressMap, sets).map(([key]) => key),
+        );
+      return [
+        { text: `${place}${describeTranslation(statement)}`, conditions: [...conditions, ...(keys ?? [])], verdict },
+      ];
+    }
+    if (verdictMap !== undefined)
+      return listPairs(verdictMap, sets).flatMap(([key, value]) => {
+        const chosen = isObject(value) ? parseVerdict(value) : null;
+        const all = [...conditions, ...parseComparison(verdictMap['key'], '==', [key])];
+        return chosen === null ? [] : [{ text: place, conditions: all, verdict: chosen }];
+      });
+    if (match !== undefined)
+      conditions.push(...parseComparison(match['left'], match['op'], listElements(match['right'], sets)));
+    else if (LIMITING_STATEMENTS.some((name) => name in statement)) conditions.push(UNKNOWN);
+  }
+  return [];
+}
+
+function parseVerdict(statement: Json): NatRule['verdict'] | null {
+  if ('dnat' in statement || 'redirect' in statement) return 'translate';
+  if ('return' in statement) return 'return';
+  if ('accept' in statement || 'drop' in statement) return 'end';
+  const to = (getObject(statement, 'jump') ?? getObject(statement, 'goto'))?.['target'];
+  return typeof to === 'string' ? { to, returns: 'jump' in statement } : null;
+}
+
+function describeTranslation(statement: Json): string {
+  if ('redirect' in statement) return ': redirect';
+  const address = getObject(statement, 'dnat')?.['addr'];
+  return typeof address === 'string' ? `: dnat to ${address}` : '';
+}
+
+function listElements(right: unknown, sets: NamedSets): readonly unknown[] {
+  return getSetElements(sets.get(right) ?? right);
+}
+
+function listPairs(map: Json, sets: NamedSets): unknown[][] {
+  return listElements(map['data'], sets).filter((pair) => Array.isArray(pair));
+}
+
+function parseComparison(left: unknown, operator: unknown, elements: readonly unknown[]): NatCondition[] {
+  if (operator !== '==' && operator !== 'in' && operator !== '!=') return [UNKNOWN];
+  const concatenated = isObject(left) ? left['concat'] : undefined;
+  if (Array.isArray(concatenated) && operator !== '!=') {
+    // Each field is compared by itself. With several elements, that also accepts combinations that the set lacks.
+    const column = (index: number) => elements.map((element) => (element as { concat?: unknown[] }).concat?.[index]);
+    const fields = concatenated.flatMap((field, index) => parseComparison(field, '==', column(index)));
+    return elements.length > 1 ? [...fields, UNKNOWN] : fields;
+  }
+  const header = getObject(left, 'payload')?.['protocol'];
+  return [...listImpliedConditions(header), { ...parseMatch(left, elements), isNegated: operator === '!=' }];
+}
+
+/** A comparison with a header field also requires that the packet has this header. */
+function listImpliedConditions(header: unknown): NatCondition[] {
+  if (typeof header !== 'string' || header === 'th' || header === 'ether') return [];
+  if (header === 'ip' || header === 'ip6')
+    return [{ field: 'family', values: [header === 'ip' ? 'ipv4' : 'ipv6'], isNegated: false }];
+  return [{ field: 'protocol', values: [header], isNegated: false }];
+}
+
+const FIELDS: Readonly<Record<string, Extract<NatMatch, { values: unknown }>['field']>> = {
+  'payload daddr': 'destination',
+  'payload protocol': 'protocol',
+  'payload nexthdr': 'protocol',
+  'meta l4proto': 'protocol',
+  'meta iif': 'interface',
+  'meta iifname': 'interface',
+  'meta nfproto': 'family',
+  'fib type daddr': 'destination-type',
+  'ct state': 'state',
+};
+
+function parseMatch(left: unknown, elements: readonly unknown[]): NatMatch {
+  const name = nameExpression(left);
+  const ranges = name === 'payload dport' ? parseRanges(elements) : null;
+  if (ranges !== null) return { field: 'port', ranges };
+  const field = FIELDS[name];
+  const values = elements.flatMap((element) => formatElement(element) ?? []);
+  if (field === undefined || values.length < elements.length) return { field: 'unknown' };
+  return { field, values: field === 'protocol' ? values.map(normalizeProtocol) : values };
+}
+
+function nameExpression(left: unknown): string {
+  const [payload, fib] = [getObject(left, 'payload'), getObject(left, 'fib')];
+  if (payload !== undefined) return payload['protocol'] === 'ether' ? '' : `payload ${payload['field']}`;
+  if (fib !== undefined) return `fib ${fib['result']} ${[fib['flags']].flat()[0]}`;
+  const kind = ['meta', 'ct'].find((candidate) => getObject(left, candidate) !== undefined) ?? '';
+  return `${kind} ${getObject(left, kind)?.['key']}`;
+}
+
+function formatElement(element: unknown): string | undefined {
+  if (typeof element === 'string' || typeof element === 'number') return String(element);
+  const prefix = getObject(element, 'prefix');
+  if (prefix !== undefined) return `${prefix['addr']}/${prefix['len']}`;
+  const range = isObject(element) ? element['range'] : undefined;
+  return Array.isArray(range) ? range.join('-') : undefined;
+}
