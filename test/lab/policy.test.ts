@@ -92,7 +92,7 @@ it('fail-open keeps both realservers in the table when their checks fail at the 
     await controlNginx('stop', 'web1', 'web2');
     await eventually(
       () => sh(lab(), 'lb1', 'lvs-agent ctl status'),
-      (state) => /service http: .*\(fail_open since /.test(state),
+      (state) => /service http: ALL realservers are failing.*\(fail_open\)/.test(state),
       SETTLE_TIMEOUT_MS,
     );
     await waitForWeights('1=1 2=2');

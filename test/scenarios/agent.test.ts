@@ -369,7 +369,7 @@ describe('the link to the VRRP process', () => {
     expect(seen.instances[0]?.trackers.at(-1)).toEqual({ ...trackers[2], error: refusal });
     const trackerAlarms = ['service http is down', `file ${hold} exists`, `script own is down: ${refusal}`];
     const policyAlarm = expect.stringMatching(
-      /^service http(: .* FAILING their checks.*fail_open since| lost its quorum at)/,
+      /^service http(: ALL realservers are failing.*\(fail_open\)| lost its quorum at)/,
     );
     expect(alarms).toEqual([expect.stringContaining('exchange.key'), policyAlarm, ...trackerAlarms]);
     expect(agent.lines.join('')).toContain(`<4>script own is down: ${refusal}`);

@@ -151,7 +151,13 @@ describe('fail-open', () => {
     await eventually(async () => (await policy()).failOpen?.realservers.length).toBe(3);
     await eventually(() => agent.weights()).toBe(ALL);
     const { alarms, checks } = await agent.state();
-    expect(alarms.join()).toMatch(/service http: web1, web2, web3 are FAILING their checks.*fail_open since/);
+    expect(alarms.join()).toContain(
+      'service http: ALL realservers are failing; traffic is still sent to them (fail_open): web1, web2, web3',
+    );
+    const metrics = await agent.text('/v1/metrics');
+    expect(metrics).toContain('lvs_service_quorum{service="http"} 0');
+    expect(metrics).toContain('lvs_service_living_weight{service="http"} 0');
+    expect(countLogLines('http lost quorum:')).toBe(1);
     expect(checks.map(({ verdict }) => verdict)).toEqual(['down', 'down', 'down']);
     for (const server of servers) server.behaviour = 'serve';
     await eventually(async () => (await policy()).failOpen).toBeNull();
@@ -173,6 +179,13 @@ describe('fail-open', () => {
     for (const server of servers) server.behaviour = 'fail';
     await eventually(async () => (await policy()).failOpen?.realservers.length).toBe(2);
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2 127.0.0.23:80=0');
+  });
+
+  it('is turned off by fail_open: false', async () => {
+    const servers = await startServing('    fail_open: false\n');
+    for (const server of servers) server.behaviour = 'fail';
+    await eventually(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=0 127.0.0.23:80=0');
+    expect(countLogLines('http entered fail-open:')).toBe(0);
   });
 
   it('is off by default when there is a sorry server', async () => {

@@ -33,8 +33,10 @@ export function inferServiceHealth(
   const isSorryActive =
     service.sorry !== null &&
     buildFullTable(service, true).some((candidate) => (getKernelWeight(candidate, 0, weights) ?? 0) > 0);
+  const quorum = isSorryActive ? 'down' : notifiedQuorum;
   return {
-    quorum: isSorryActive ? 'down' : notifiedQuorum,
+    quorum,
+    servingQuorum: quorum,
     isSorryActive,
     servingSince: new Map(servingSince),
   };

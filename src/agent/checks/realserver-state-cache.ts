@@ -27,7 +27,7 @@ export interface MemberSnapshot {
   readonly sorry: HealthStatus;
 }
 
-type ProbeSummary = Pick<CheckState, 'verdict' | 'sinceMs' | 'weight' | 'lastError'> | undefined;
+type ProbeSummary = CheckState | undefined;
 
 interface CachedSnapshot {
   readonly snapshot: MemberSnapshot;
@@ -115,6 +115,8 @@ export class RealserverStateCache {
       verdict,
       sinceMs,
       isPresumed,
+      isPresumedUp: verdict === 'up' && probes.some((key) => isPresumedUp(prober.getState(key))),
+      isRecovering: down.length > 0 && down.every((key) => isRecovering(prober.getState(key))),
       isDeliberate,
       weight: override?.weight ?? checkWeight ?? weight,
       error,
@@ -149,6 +151,17 @@ function isSameSummary(left: ProbeSummary, right: ProbeSummary): boolean {
     left?.verdict === right?.verdict &&
     left?.sinceMs === right?.sinceMs &&
     left?.weight === right?.weight &&
-    left?.lastError === right?.lastError
+    left?.lastError === right?.lastError &&
+    isRecovering(left) === isRecovering(right) &&
+    isPresumedUp(left) === isPresumedUp(right)
   );
+}
+
+function isRecovering(state: ProbeSummary): boolean {
+  return state?.verdict === 'down' && state.contraryResults > 0;
+}
+
+/** Only a successful probe sets the latency. */
+function isPresumedUp(state: ProbeSummary): boolean {
+  return state?.verdict === 'up' && state.latencyMs === null;
 }

@@ -17,10 +17,12 @@ export function formatPolicyAlarms({ name, quorum, sorry, failOpen }: PolicyStat
     );
   } else if (sorry === 'down') alarms.push(`the sorry server of service ${name} is down`);
   if (failOpen !== null) {
-    const failing = failOpen.realservers.join(', ');
-    alarms.push(
-      `service ${name}: ${failing} are FAILING their checks, but traffic is still sent to them because too many failed at once (fail_open since ${formatUtcTime(failOpen.since)} UTC)`,
-    );
+    const names = failOpen.realservers.join(', ');
+    const problem =
+      quorum.alive + quorum.undecided === 0
+        ? `ALL realservers are failing; traffic is still sent to them (fail_open): ${names}`
+        : `most realservers are failing; traffic is still sent to them (fail_open): ${names}`;
+    alarms.push(`service ${name}: ${problem}, since ${formatUtcTime(failOpen.since)} UTC`);
   }
   return alarms;
 }

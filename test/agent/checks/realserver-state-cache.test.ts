@@ -22,7 +22,7 @@ let members: RealserverStateCache;
 beforeEach(() => {
   overrides = [];
   const up = createCheckState('up', service!.realservers[0]!.checks[0]!.timing, 0, 0);
-  states = new Map([...plan.probes.keys()].map((key) => [key, up]));
+  states = new Map([...plan.probes.keys()].map((key) => [key, { ...up, latencyMs: 1 }]));
   members = new RealserverStateCache({
     clock,
     overrides: () => overrides,

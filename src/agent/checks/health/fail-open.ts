@@ -4,9 +4,10 @@
  * no I/O: each update returns the next state.
  *
  * Fail-open starts when at least two realservers go down within `windowMs`, and they make up at least the fraction
- * `share` of the healthy realservers. Fail-open ends when none of these realservers is failing any more. It also ends
- * when the failing fraction has been below `share` for `settleMs`. In that case the recovered realservers prove that
- * the check works, so the realservers that still fail are taken out of service.
+ * `share` of the healthy realservers. Once the failing fraction is below `share`, the recovered realservers prove that
+ * the check works, so a realserver that still fails its probes is taken out of service at once. A realserver that
+ * passes its probes but is not up yet stays for up to `settleMs`, so that the first one to recover does not get all
+ * the traffic. Fail-open ends when it keeps no realserver any more.
  */
 
 import type { CheckTiming } from '../../../model/config/health-check.ts';
@@ -57,6 +58,8 @@ export interface RealserverSample {
   readonly verdict: HealthStatus;
   /** When the status last changed, on the same clock as `nowMs`. */
   readonly sinceMs: number;
+  /** True if the realserver is down, but has passed the latest probe of each check that is down. */
+  readonly isRecovering: boolean;
 }
 
 export const INITIAL_FAIL_OPEN_STATE: FailOpenState = { up: new Set(), failedAtMs: new Map(), open: null };
@@ -103,10 +106,11 @@ export function updateFailOpen(
     if (verdict === 'down' && at !== undefined) failedAtMs.set(name, at);
   }
   if (rules.share >= 1) return { up, failedAtMs, open: null };
+  const recovering = new Set(samples.filter(({ isRecovering }) => isRecovering).map(({ name }) => name));
   const open =
     before.open === null
       ? tryStartFailOpen(rules, up, failedAtMs, nowMs)
-      : continueFailOpen(before.open, rules, up, failedAtMs, nowMs);
+      : continueFailOpen(before.open, rules, { up, recovering }, failedAtMs, nowMs);
   // When fail-open ends, the checks are known to work, so any realserver that still fails is really down. Forget the
   // failure times, so that these realservers cannot trigger fail-open again.
   const hasEnded = before.open !== null && open === null;
@@ -131,7 +135,7 @@ function tryStartFailOpen(
 function continueFailOpen(
   { sinceMs, held, belowShareSinceMs }: ActiveFailOpen,
   { share, settleMs }: FailOpenRules,
-  up: ReadonlySet<string>,
+  { up, recovering }: { readonly up: ReadonlySet<string>; readonly recovering: ReadonlySet<string> },
   failedAtMs: FailOpenState['failedAtMs'],
   nowMs: number,
 ): ActiveFailOpen | null {
@@ -141,7 +145,9 @@ function continueFailOpen(
   if (failing.size === 0) return null;
   if (reachesShare(failing.size, up.size, share)) return { sinceMs, held: failing, belowShareSinceMs: null };
   const belowSinceMs = belowShareSinceMs ?? nowMs;
-  return nowMs - belowSinceMs >= settleMs ? null : { sinceMs, held: failing, belowShareSinceMs: belowSinceMs };
+  const kept = new Set([...failing].filter((name) => recovering.has(name)));
+  if (kept.size === 0 || nowMs - belowSinceMs >= settleMs) return null;
+  return { sinceMs, held: kept, belowShareSinceMs: belowSinceMs };
 }
 
 function reachesShare(failing: number, up: number, share: number): boolean {

@@ -10,7 +10,10 @@ import { type Quorum, updateQuorum } from './quorum.ts';
 import type { HealthyWeight } from './service-tracker.ts';
 
 export interface ServiceHealth {
+  /** The quorum according to the health checks. Notify commands, events and the reported state follow this value. */
   readonly quorum: Quorum;
+  /** The quorum if the realservers that fail-open keeps in service count as healthy. It controls the sorry server. */
+  readonly servingQuorum: Quorum;
   /** When `quorum` last changed. */
   readonly quorumSinceMs: number;
   /**
@@ -33,6 +36,10 @@ export interface ServiceMember {
    * has confirmed this yet.
    */
   readonly isPresumed: boolean;
+  /** True if the realserver is up only because of its earlier state, and has not yet passed each of its checks. */
+  readonly isPresumedUp: boolean;
+  /** True if the realserver is down, but has passed the latest probe of each check that is down. */
+  readonly isRecovering: boolean;
   /**
    * True if the realserver is down because a `file` check fails. Operators cause such a failure on purpose, so it does
    * not count towards fail-open.
@@ -57,6 +64,7 @@ export interface ServiceRules {
 export function createServiceHealth(nowMs: number, adopted: Partial<ServiceHealth> = {}): ServiceHealth {
   return {
     quorum: 'unknown',
+    servingQuorum: 'unknown',
     quorumSinceMs: nowMs,
     healthyWeight: { alive: 0, undecided: 0 },
     failOpen: INITIAL_FAIL_OPEN_STATE,
@@ -81,32 +89,41 @@ export function updateServiceHealth(
   const undrained = members.filter(({ weight }) => weight > 0);
   const candidates = undrained.filter(({ isDeliberate }) => !isDeliberate);
   const failOpen = updateFailOpen(before.failOpen, rules.failOpen, candidates, nowMs);
-  const isHealthy = ({ name, verdict }: ServiceMember): boolean =>
-    verdict === 'up' || (verdict === 'unknown' && rules.startsUp) || isKeptByFailOpen({ failOpen }, name);
-  const sum = (some: readonly ServiceMember[]): number => some.reduce((total, { weight }) => total + weight, 0);
-  const healthyWeight = {
-    alive: sum(undrained.filter(isHealthy)),
-    undecided: sum(
-      undrained.filter((member) => !isHealthy(member) && (member.verdict === 'unknown' || member.isPresumed)),
-    ),
-  };
+  const isUp = ({ verdict }: ServiceMember): boolean => verdict === 'up' || (verdict === 'unknown' && rules.startsUp);
+  const isServing = (member: ServiceMember): boolean => isUp(member) || isKeptByFailOpen({ failOpen }, member.name);
+  // After an agent restart during fail-open, the weights in the kernel make dead realservers look up. A lost quorum is
+  // therefore regained only through probes that have passed.
+  const isHealthy = (member: ServiceMember): boolean =>
+    isUp(member) && !(member.isPresumedUp && before.quorum === 'down');
+  const healthyWeight = sumWeights(undrained, isHealthy);
   const quorum = updateQuorum(before.quorum, healthyWeight, rules.quorum);
+  const servingQuorum = updateQuorum(before.servingQuorum, sumWeights(undrained, isServing), rules.quorum);
   // A sorry server without a check result is not activated. If it is already active, it stays active until its check
   // fails.
   const canServe = sorry === 'up' || (sorry === 'unknown' && before.isSorryActive);
-  const isSorryActive = rules.hasSorry && quorum === 'down' && canServe;
-  const serving = isSorryActive ? [] : undrained.filter(isHealthy);
+  const isSorryActive = rules.hasSorry && servingQuorum === 'down' && canServe;
+  const serving = isSorryActive ? [] : undrained.filter(isServing);
   // Skip slow start for a realserver that stays in service despite failing checks (fail-open). The check is then
   // assumed to be at fault, so the realserver needs no time to warm up.
   const getServingSince = ({ name }: ServiceMember): number =>
     before.servingSince.get(name) ?? (isKeptByFailOpen({ failOpen }, name) ? Number.NEGATIVE_INFINITY : nowMs);
   return {
     quorum,
+    servingQuorum,
     quorumSinceMs: quorum === before.quorum ? before.quorumSinceMs : nowMs,
     healthyWeight,
     failOpen,
     isSorryActive,
     servingSince: new Map(serving.map((member) => [member.name, getServingSince(member)])),
+  };
+}
+
+function sumWeights(members: readonly ServiceMember[], isAlive: (member: ServiceMember) => boolean): HealthyWeight {
+  const sum = (some: readonly ServiceMember[]): number => some.reduce((total, { weight }) => total + weight, 0);
+  const isUndecided = ({ verdict, isPresumed }: ServiceMember): boolean => verdict !== 'down' || isPresumed;
+  return {
+    alive: sum(members.filter(isAlive)),
+    undecided: sum(members.filter((member) => !isAlive(member) && isUndecided(member))),
   };
 }
 

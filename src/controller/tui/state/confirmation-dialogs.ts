@@ -150,7 +150,8 @@ function formatQuorumLines(
       const affected = rows.filter((row) => row.weight > 0 && row.name !== null && realservers.includes(row.name));
       const lost = affected.reduce((sum, { weight }) => sum + weight - newWeight, 0);
       if (lost <= 0) return [];
-      const left = quorum.alive - lost;
+      // During fail-open, realservers have a weight although they do not count as healthy.
+      const left = Math.max(0, quorum.alive - lost);
       const isBelowQuorum = left < quorum.needed;
       const verdict = isBelowQuorum ? below : 'enough';
       return [

@@ -2,10 +2,12 @@
  * Builds the virtual services of the configuration. It expands realserver groups, assigns firewall marks, and applies
  * the defaults for schedulers and failure handling.
  */
+
 import { type Family, getFamily } from '../../address.ts';
 import { waitsForPersistentClients } from '../drain-policy.ts';
 import type { CheckConfig } from '../health-check.ts';
 import type { RawTopology } from '../schema/topology.ts';
+import { DEFAULT_FAIL_OPEN_SHARE } from '../schema/virtual-service.ts';
 import type { DestinationConfig, ServiceConfig, SorryConfig } from '../virtual-service.ts';
 import { assignMarks } from './firewall-marks.ts';
 import { resolveCheck } from './health-check.ts';
@@ -22,13 +24,6 @@ interface Lookups {
   readonly realservers: ReadonlyMap<string, RawTopology['realservers'][number][1]>;
   readonly groups: ReadonlyMap<string, readonly string[]>;
 }
-
-/**
- * The default fail-open threshold. If this fraction of the realservers fails at once, the health check itself is
- * probably broken, so they keep receiving traffic. This default applies only to services without a sorry server. With a
- * sorry server, fail-open is off by default.
- */
-const DEFAULT_FAIL_OPEN_SHARE = 0.8;
 
 export function resolveServices({ rawTopology }: ResolveContext): ServiceConfig[] {
   const marks = assignMarks(rawTopology);

@@ -1,12 +1,45 @@
 /** Schema of the topology section `services`. */
 
-import { defaulted, list, oneOrMore, optional, record, required } from '../parser/combinators.ts';
+import {
+  alternatives,
+  defaulted,
+  list,
+  mapped,
+  oneOrMore,
+  optional,
+  type Parsed,
+  record,
+  required,
+} from '../parser/combinators.ts';
 import { listener, port } from '../parser/network-values.ts';
 import { duration, flag, integer, oneOf, share } from '../parser/scalars.ts';
 import { argv } from '../parser/secrets-and-commands.ts';
 import { notifyUser } from './notify.ts';
 import { fwmark, persistence, scheduler } from './scheduler.ts';
 import { checks, mode, realserverEntry, sorry } from './service-realservers.ts';
+
+/**
+ * The default fail-open threshold. If this fraction of the realservers fails at once, the health check itself is
+ * probably broken, so they keep receiving traffic. This default applies only to services without a sorry server. With a
+ * sorry server, fail-open is off by default.
+ */
+export const DEFAULT_FAIL_OPEN_SHARE = 0.8;
+
+const failOpenSettings = record('{ share }', {
+  share: optional(
+    share,
+    '80%, or 100% (disabled) if the service has a sorry server',
+    'The percentage of realservers that must fail together to start fail-open. During fail-open, the failed realservers keep getting traffic. Fail-open starts when this percentage of the healthy realservers, and at least two of them, fail within one check interval. Fail-open ends when the realservers recover or the failure is no longer widespread. The value 100% disables fail-open. A failing `file` check does not count, because it is treated as a deliberate action of an operator.',
+    '60%',
+    'Fail-open is enabled by default, because a failure of nearly all realservers at once usually means that the check or the network is broken. With a sorry server, fail-open is disabled by default, so that clients go to the sorry server.',
+  ),
+});
+
+/** `false` is the share 100%, which disables fail-open. `true` enables it even if the service has a sorry server. */
+const failOpen = alternatives<Parsed<typeof failOpenSettings>>('true, false or { share }', {
+  scalar: mapped(flag, (isEnabled) => ({ share: isEnabled ? DEFAULT_FAIL_OPEN_SHARE : 1 })),
+  map: failOpenSettings,
+});
 
 const tunnel = record('{ type, port, checksum }', {
   type: defaulted(
@@ -199,17 +232,9 @@ export const service = record('a virtual service', {
     '{ weight: 3, hysteresis: 1 }',
   ),
   fail_open: optional(
-    record('{ share }', {
-      share: optional(
-        share,
-        '80%, or 100% (disabled) if the service has a sorry server',
-        'The percentage of realservers that must fail together to start fail-open. During fail-open, the failed realservers keep getting traffic. Fail-open starts when this percentage of the healthy realservers, and at least two of them, fail within one check interval. Fail-open ends when the realservers recover or the failure is no longer widespread. The value 100% disables fail-open. A failing `file` check does not count, because it is treated as a deliberate action of an operator.',
-        '60%',
-        'Fail-open is enabled by default, because a failure of nearly all realservers at once usually means that the check or the network is broken. With a sorry server, fail-open is disabled by default, so that clients go to the sorry server.',
-      ),
-    }),
+    failOpen,
     'fail-open starts when 80% of the realservers fail together; it is disabled if the service has a sorry server',
-    'Protects the service against a broken health check. If nearly all realservers fail their checks at the same time, the director ignores these failures and keeps sending traffic to the realservers. This behaviour is called fail-open. If the same checks still pass on another director, that director becomes MASTER.',
+    'Protects the service against a broken health check. If nearly all realservers fail their checks at the same time, the director keeps sending traffic to them. This behaviour is called fail-open. The quorum commands, metrics and alerts still follow the checks. `false` disables fail-open, and `true` enables it with a share of 80%. If the same checks still pass on another director, that director becomes MASTER.',
     '{ share: 60% }',
     'Fail-open is enabled by default, because a failure of nearly all realservers at once usually means that the check or the network is broken.',
   ),

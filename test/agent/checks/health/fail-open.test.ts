@@ -29,11 +29,12 @@ class FailOpenHarness {
   }
 
   /** @returns the names of the realservers that fail-open keeps in service, or null if it is inactive */
-  at(nowMs: number, down: string): string | null {
+  at(nowMs: number, down: string, recovering = ''): string | null {
     const samples = this.#names.map((name): RealserverSample => {
       if (!down.includes(name)) this.#downMs.delete(name);
       else if (!this.#downMs.has(name)) this.#downMs.set(name, nowMs);
-      return { name, verdict: down.includes(name) ? 'down' : 'up', sinceMs: this.#downMs.get(name) ?? 0 };
+      const verdict = down.includes(name) ? 'down' : 'up';
+      return { name, verdict, sinceMs: this.#downMs.get(name) ?? 0, isRecovering: recovering.includes(name) };
     });
     this.state = updateFailOpen(this.state, this.#rules, samples, nowMs);
     return this.state.open === null ? null : [...this.state.open.held].sort().join('');
@@ -83,24 +84,35 @@ describe('fail-open', () => {
     expect(harness.at(1_000, '')).toBeNull();
   });
 
-  it('ends and drops the still failing realservers once the others have been up for the settle time', () => {
+  it('drops a dead realserver as soon as the other one is healthy again', () => {
+    const harness = new FailOpenHarness(['a', 'b']);
+    expect([harness.at(100, 'ab'), harness.at(30_000, 'b'), harness.at(31_000, 'b')]).toEqual(['ab', null, null]);
+  });
+
+  it('keeps only the realservers that pass their probes once the failures are below the share', () => {
+    const harness = new FailOpenHarness();
+    harness.at(100, 'abcde');
+    expect([harness.at(30_000, 'abc', 'bc'), harness.at(31_000, 'abc', 'c')]).toEqual(['bc', 'c']);
+  });
+
+  it('ends if the recovering realservers are not up within the settle time', () => {
     const harness = new FailOpenHarness();
     harness.at(100, 'abcde');
     expect(harness.at(30_000, 'abcd')).toBe('abcd');
-    expect(harness.at(40_000, 'ab')).toBe('ab');
-    expect(harness.at(51_999, 'ab')).toBe('ab');
-    expect(harness.at(52_000, 'ab')).toBeNull();
+    expect(harness.at(40_000, 'ab', 'ab')).toBe('ab');
+    expect(harness.at(51_999, 'ab', 'ab')).toBe('ab');
+    expect(harness.at(52_000, 'ab', 'ab')).toBeNull();
     expect(harness.at(53_000, 'ab')).toBeNull();
   });
 
   it('continues if realservers fail again within the settle time', () => {
     const harness = new FailOpenHarness();
     harness.at(100, 'abcde');
-    harness.at(40_000, 'ab');
+    harness.at(40_000, 'ab', 'ab');
     expect(harness.at(45_000, 'abcd')).toBe('abcd');
-    expect(harness.at(55_000, 'ab')).toBe('ab');
-    expect(harness.at(66_999, 'ab')).toBe('ab');
-    expect(harness.at(67_000, 'ab')).toBeNull();
+    expect(harness.at(55_000, 'ab', 'ab')).toBe('ab');
+    expect(harness.at(66_999, 'ab', 'ab')).toBe('ab');
+    expect(harness.at(67_000, 'ab', 'ab')).toBeNull();
   });
 
   it('can start again after it has ended', () => {

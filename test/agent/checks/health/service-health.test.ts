@@ -38,9 +38,25 @@ function applyUpdates(...updates: readonly (readonly ServiceMember[])[]) {
 describe('a service whose realservers all fail at once', () => {
   const up = NAMES.map((name) => member(name, 'up'));
 
-  it('keeps them in service', () => {
+  it('keeps them in service, but has no quorum and no healthy weight', () => {
     const health = applyUpdates(up, NAMES.map((name) => member(name, 'down'))); // biome-ignore format: keeps both updates on one line
-    expect([NAMES.filter((name) => isKeptByFailOpen(health, name)), health.quorum]).toEqual([NAMES, 'up']);
+    expect([NAMES.filter((name) => isKeptByFailOpen(health, name)), health.quorum]).toEqual([NAMES, 'down']);
+    expect(health.healthyWeight).toEqual({ alive: 0, undecided: 0 });
+  });
+
+  it('does not activate the sorry server during fail-open', () => {
+    const rules = { ...RULES, hasSorry: true };
+    const before = updateServiceHealth(createServiceHealth(0), rules, up, 'up', 0);
+    const down = NAMES.map((name) => member(name, 'down'));
+    const { quorum, isSorryActive, servingSince } = updateServiceHealth(before, rules, down, 'up', 100);
+    expect([quorum, isSorryActive, [...servingSince.keys()]]).toEqual(['down', false, NAMES]);
+  });
+
+  it('does not regain its quorum from the weights that a restarted agent finds in the kernel', () => {
+    const presumed = up.map((realserver) => ({ ...realserver, isPresumedUp: true }));
+    const health = updateServiceHealth(createServiceHealth(0, { quorum: 'down' }), RULES, presumed, 'unknown', 0);
+    expect([health.quorum, health.servingSince.size]).toEqual(['down', 3]);
+    expect(updateServiceHealth(health, RULES, up, 'unknown', 100).quorum).toBe('up');
   });
 
   it('takes them out of service if the failures are deliberate (file checks)', () => {

@@ -2,6 +2,7 @@
 
 import { getFamily, getHostPrefix } from '../../../../model/address.ts';
 import type { Listener } from '../../../../model/config/listen-address-schema.ts';
+import { DEFAULT_FAIL_OPEN_SHARE } from '../../../../model/config/schema/virtual-service.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../../model/config/virtual-service.ts';
 import { formatNetmask } from '../../ipvsadm-rules.ts';
 import { getDefaultServiceName } from '../service-name.ts';
@@ -141,8 +142,14 @@ function buildRealServerBlock(
 }
 
 function reportServiceSettings(service: ServiceConfig, unsupported: UnsupportedSettings): void {
-  const { name, slowStartMs, onFail, sorry, onlyWhenMaster, drain } = service;
+  const { name, slowStartMs, onFail, sorry, onlyWhenMaster, drain, failOpenShare } = service;
   const path = `services.${name}`;
+  // The default is not reported, because every export would then fail.
+  unsupported.addIf(
+    failOpenShare < 1 && (failOpenShare !== DEFAULT_FAIL_OPEN_SHARE || sorry !== null),
+    `${path}.fail_open`,
+    'not supported; keepalived takes every failing realserver out of service, like `fail_open: false`',
+  );
   unsupported.addIf(
     slowStartMs > 0,
     `${path}.slow_start`,

@@ -1,6 +1,7 @@
 /**
  * Exports a topology to keepalived.conf and imports it again. Every setting must survive the round trip or be reported.
  */
+
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -8,6 +9,7 @@ import { exportKeepalived } from '../../../../../src/controller/convert/keepaliv
 import { importKeepalived } from '../../../../../src/controller/convert/keepalived/import/import-keepalived.ts';
 import type { Config } from '../../../../../src/model/config/config.ts';
 import { loadTopology } from '../../../../../src/model/config/load-topology.ts';
+import { storedConfig, webTopology } from '../../../../agent/stored-config-fixture.ts';
 
 const TOPOLOGIES = resolve(import.meta.dirname, '../../../../../inventory/topologies');
 
@@ -63,6 +65,15 @@ describe('a topology that is exported and imported', () => {
     const config = loadExample(name);
     expect(exportKeepalived(config, 'shown').untold).toEqual([]);
     expect(normalize(roundTrip(config))).toEqual(normalize(config));
+  });
+
+  it.each([
+    ['false', []],
+    ['{ share: 60% }', ['services.http.fail_open']],
+  ])('fail_open: %s has the unsupported settings %j', (value, paths) => {
+    const { config } = storedConfig(webTopology({ ports: [80, 80], service: `    fail_open: ${value}` }));
+    const untold = exportKeepalived(config, 'shown').untold.map(({ path }) => path);
+    expect(untold.filter((path) => path.endsWith('fail_open'))).toEqual(paths);
   });
 
   it('reports unsupported settings with their key path', () => {
