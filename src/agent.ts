@@ -6,6 +6,7 @@
 import { parseArgs } from 'node:util';
 import { runCtl } from './agent/api/ctl-command.ts';
 import { systemClosedConnections } from './agent/kernel/expire-closed-connections.ts';
+import { createMacResolver } from './agent/kernel/neighbours.ts';
 import { openIpvs } from './agent/kernel/netlink-ipvs.ts';
 import { systemDatagrams } from './agent/kernel/peer-udp-sockets.ts';
 import { openProbeSockets } from './agent/kernel/probe-sockets.ts';
@@ -49,6 +50,7 @@ async function serve(): Promise<void> {
       datagrams: systemDatagrams,
       peerSockets: openProbeSockets(rawio),
       streams: createTcpConnector(rawio),
+      resolveMacs: createMacResolver(rawio),
       sysctls: systemSysctls,
       closed: systemClosedConnections,
     },

@@ -10,6 +10,7 @@ import { systemClock } from './kernel/clock.ts';
 import type { ClosedConnections } from './kernel/expire-closed-connections.ts';
 import type { Firewall } from './kernel/firewall.ts';
 import type { Ipvs } from './kernel/ipvs.ts';
+import type { ResolveMacs } from './kernel/neighbours.ts';
 import type { Datagrams } from './kernel/peer-udp-sockets.ts';
 import type { ProbeSockets } from './kernel/probe-sockets.ts';
 import type { Sysctls } from './kernel/sysctls.ts';
@@ -32,6 +33,7 @@ export interface AgentPaths {
 export interface AgentSystem {
   readonly ipvs: Ipvs;
   readonly firewall: Firewall;
+  readonly resolveMacs: ResolveMacs;
   readonly sysctls: Sysctls;
   readonly closed: ClosedConnections;
   readonly manager: ServiceManager;
@@ -46,7 +48,7 @@ export interface AgentSystem {
  */
 export async function runAgent(
   paths: AgentPaths,
-  { ipvs, firewall, sysctls, closed, manager, datagrams, peerSockets, streams }: AgentSystem,
+  { ipvs, firewall, resolveMacs, sysctls, closed, manager, datagrams, peerSockets, streams }: AgentSystem,
   write: (line: string) => void,
 ): Promise<() => Promise<void>> {
   const clock = systemClock;
@@ -58,6 +60,7 @@ export async function runAgent(
     random: Math.random,
     ipvs,
     firewall,
+    resolveMacs,
     datagrams,
     sysctls,
     closed,

@@ -13,6 +13,7 @@ import { Trackers } from './failover/trackers.ts';
 import { VrrpClient } from './failover/vrrp-client.ts';
 import { createRescheduleSwitch, withConnectionExpiry } from './ipvs/expire-connections.ts';
 import { IpvsController, type IpvsControllerOptions } from './ipvs/ipvs-controller.ts';
+import { LocalDelivery, type LocalDeliveryOptions } from './ipvs/local-delivery.ts';
 import { TemporarySysctls } from './ipvs/temporary-sysctls.ts';
 import type { ClosedConnections } from './kernel/expire-closed-connections.ts';
 import type { Sysctls } from './kernel/sysctls.ts';
@@ -24,6 +25,7 @@ import type { ToVrrp } from './vrrp/protocol/supervisor-messages.ts';
 export interface ComponentsOptions
   extends Pick<IpvsControllerOptions, 'clock' | 'random' | 'ipvs' | 'firewall' | 'journal' | 'createProbe'>,
     Pick<NotificationDispatcherOptions, 'runProgram'>,
+    Pick<LocalDeliveryOptions, 'resolveMacs'>,
     Pick<HoldManagerOptions, 'datagrams'> {
   readonly sysctls: Sysctls;
   readonly closed: ClosedConnections;
@@ -68,6 +70,7 @@ export class Components {
   readonly notifications: NotificationDispatcher;
   readonly handOvers: HandOverManager;
   readonly temporarySysctls: TemporarySysctls;
+  readonly localDelivery: LocalDelivery;
 
   constructor(options: ComponentsOptions, hooks: SupervisorHooks) {
     const { clock, journal, runScript, stateFolder, configPath } = options;
@@ -87,6 +90,11 @@ export class Components {
       journal,
       apply: hooks.apply,
       onConfirmed: (stored) => this.holdManager.configure(stored),
+    });
+    this.localDelivery = new LocalDelivery({
+      ...options,
+      temporarySysctls: this.temporarySysctls,
+      onChange: (cause) => void this.ipvsController.reconcileWithMarks(cause),
     });
     this.ipvsController = this.#createIpvsController(options, overrideStore, hooks);
     const { prober } = this.ipvsController;
@@ -146,6 +154,7 @@ export class Components {
       overrides: overrideStore,
       ownershipPath: `${stateFolder}/table.json`,
       leasesPath: `${options.runtimeFolder}/probe-paths.json`,
+      localDelivery: this.localDelivery,
       relays: { services: () => this.handOvers.services, markings: () => this.handOvers.markings },
       withConnectionExpiry: (work) => withConnectionExpiry(this.temporarySysctls, work),
       setRescheduling: createRescheduleSwitch(this.temporarySysctls),
@@ -216,6 +225,7 @@ export class Components {
       onHandOver: (handOver) => this.handOvers.recordHandOver(handOver),
       onReport: (instances) => {
         this.ipvsController.updateRoles(instances);
+        this.localDelivery.updateRoles(instances);
         this.handOvers.onReport(instances);
         this.notifications.onReport(instances);
       },

@@ -31,6 +31,8 @@ export class AgentFixture {
   readonly folder = mkdtempSync(join(tmpdir(), 'lvs-agent-'));
   readonly ipvs = new FakeIpvs();
   readonly firewall = new FakeFirewall();
+  /** The MAC address of each neighbour that answers. */
+  readonly macs = new Map();
   readonly sysctls = new FakeSysctls();
   readonly closed = new FakeClosedConnections();
   readonly manager = new FakeServiceManager();
@@ -55,6 +57,7 @@ export class AgentFixture {
     const system = {
       ipvs,
       firewall,
+      resolveMacs: async () => this.macs,
       sysctls,
       closed,
       manager,

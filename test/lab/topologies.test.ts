@@ -101,8 +101,8 @@ function matchesDistribution(
 }
 
 describe('topologies in the lab', () => {
-  it('has a case for every example except full.yaml and ipv6.yaml, which has its own test file', () => {
-    const elsewhere = ['full.yaml', 'ipv6.yaml'];
+  it('has a case for every example except full.yaml and those that have their own test file', () => {
+    const elsewhere = ['full.yaml', 'ipv6.yaml', 'two-nodes.yaml'];
     const examples = readdirSync(dirname(topologyPath('dr'))).filter((file) => !elsewhere.includes(file));
     expect(new Set(['dr', ...CASES.map(({ name }) => name)].map((name) => `${name}.yaml`))).toEqual(new Set(examples));
   });

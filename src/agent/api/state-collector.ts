@@ -1,6 +1,7 @@
 /** Collects the current state of every component for `GET /v1/state`. */
 
 import type { AgentState } from '../../model/status/agent-state.ts';
+import { countDeliveredConnections } from '../ipvs/table/local-delivery-plan.ts';
 import type { RunningRelease } from '../runtime/running-release.ts';
 import { getSetAsideAlarms } from '../runtime/set-aside-files.ts';
 import { WallClockOffset } from '../runtime/wall-clock-offset.ts';
@@ -39,7 +40,11 @@ export class StateCollector {
     return buildAgentState({
       config,
       self: activeConfig.stored?.self ?? '',
-      table: { leaving: listDrainingEntries(config, view), errors: view.errors },
+      table: {
+        leaving: listDrainingEntries(config, view),
+        errors: view.errors,
+        delivered: countDeliveredConnections(view.entries),
+      },
       services: this.#table.build(config, desiredServices, view),
       checks: this.#checks.build({ plan: prober.plan, getState, nowMs: this.#options.clock.now(), toEpochMs }),
       policies: policies.states(toEpochMs),

@@ -29,7 +29,7 @@ export interface StateInputs {
    * The realserver entries that are draining before removal, and the errors from updating the IPVS table. The content
    * of the table is in `services`.
    */
-  readonly table: Pick<TableView, 'leaving' | 'errors'>;
+  readonly table: Pick<TableView, 'leaving' | 'errors'> & { readonly delivered?: number | undefined };
   readonly services: readonly ServiceState[];
   readonly checks: readonly CheckState[];
   readonly policies: readonly PolicyState[];
@@ -79,6 +79,7 @@ export function buildAgentState(inputs: StateInputs): AgentState {
       inSync: inputs.table.errors.length === 0,
       error: inputs.table.errors[0] ?? null,
       leaving: [...inputs.table.leaving],
+      ...(inputs.table.delivered === undefined ? {} : { delivered: inputs.table.delivered }),
       services: [...inputs.services],
     },
     ...(inputs.sync ? { sync: inputs.sync } : {}),

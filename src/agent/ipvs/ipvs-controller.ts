@@ -17,6 +17,7 @@ import type { Firewall } from '../kernel/firewall.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import type { OverrideStore } from '../overrides/override-store.ts';
 import type { Journal } from '../runtime/journal.ts';
+import type { LocalDelivery } from './local-delivery.ts';
 import { MasterOnlyServices } from './master-only-services.ts';
 import { RECONCILE_INTERVAL_MS, ReconcileLoop } from './reconcile-loop.ts';
 import { SettingsReconciler } from './settings-reconciler.ts';
@@ -53,6 +54,7 @@ export interface IpvsControllerOptions {
     readonly services: () => readonly DesiredService[];
     readonly markings: () => readonly FwmarkRule[];
   };
+  readonly localDelivery: Pick<LocalDelivery, 'configure' | 'stop' | 'services' | 'rules'>;
   readonly withConnectionExpiry: TableReconcilerOptions['withConnectionExpiry'];
   readonly setRescheduling: TableReconcilerOptions['setRescheduling'];
   readonly onHealthChange: () => void;
@@ -146,6 +148,7 @@ export class IpvsController {
     await this.#loop.runExclusive(async () => {
       if (stored?.config.ipvs.onStart === 'flush') await this.#table.flush();
       this.#stored = stored;
+      await this.#prepareLocalDelivery(stored);
       await this.#loop.reconcileLocked('the agent has started');
       this.#loop.notifyReconciled();
       const settingsDone = this.#reconcileSettings(true);
@@ -162,10 +165,27 @@ export class IpvsController {
    * @returns one message for each change that the kernel rejected
    */
   configure(stored: StoredConfig | null): Promise<readonly string[]> {
-    return this.#loop.runExclusive(() => {
+    return this.#loop.runExclusive(async () => {
+      await this.#prepareLocalDelivery(stored);
       this.#setConfig(stored);
       return this.#reconcileAll('the configuration has changed');
     });
+  }
+
+  /**
+   * Installs the firewall rules for local delivery before the services are added. A peer may already be forwarding
+   * requests to this host, and without the rules the services would send some of them back.
+   */
+  async #prepareLocalDelivery(stored: StoredConfig | null): Promise<void> {
+    const { localDelivery } = this.#options;
+    await localDelivery.configure(stored);
+    if (stored !== null && localDelivery.rules.length > 0)
+      await this.#settings.reconcile(stored, this.#internalMarks, true);
+  }
+
+  /** The firewall rules of the agent's own IPVS services. A later rule overrides the mark of an earlier one. */
+  get #internalMarks(): readonly FwmarkRule[] {
+    return [...this.#options.relays.markings(), ...this.#options.localDelivery.rules];
   }
 
   /** Updates the VRRP roles, which decide whether `only_when_master` services are active. */
@@ -218,7 +238,7 @@ export class IpvsController {
    * MASTER during a hand-over.
    */
   get hasMarks(): boolean {
-    return this.#stored !== null && this.#settings.hasMarks(this.#stored, this.#options.relays.markings());
+    return this.#stored !== null && this.#settings.hasMarks(this.#stored, this.#internalMarks);
   }
 
   get view(): TableView {
@@ -242,7 +262,7 @@ export class IpvsController {
    */
   #buildDesired(): readonly DesiredService[] {
     if (this.#stored === null) return NO_SERVICES;
-    const { clock, overrides, relays } = this.#options;
+    const { clock, overrides, relays, localDelivery } = this.#options;
     const nowMs = clock.now();
     const { services } = this.#masterOnly.getActiveConfig(this.#stored);
     const inputs: TableInputs = {
@@ -254,7 +274,7 @@ export class IpvsController {
       overrides: overrides.all,
       wallMs: clock.wall(),
     };
-    const internalServices = [...relays.services(), ...this.#probePaths.services];
+    const internalServices = [...localDelivery.services, ...relays.services(), ...this.#probePaths.services];
     return this.#desiredCache.getTable(
       services,
       inputs,
@@ -297,6 +317,7 @@ export class IpvsController {
   async stop(isPermanent: boolean): Promise<void> {
     this.#loop.stop();
     this.prober.stop();
+    this.#options.localDelivery.stop();
     await this.#loop.runExclusive(async () => {
       if (!isPermanent) return;
       this.#options.setRescheduling(false);
@@ -350,7 +371,7 @@ export class IpvsController {
    */
   async #reconcileSettings(isUrgent: boolean): Promise<void> {
     if (this.#stored === null || this.#loop.isStopped) return;
-    await this.#settings.reconcile(this.#stored, this.#options.relays.markings(), isUrgent);
+    await this.#settings.reconcile(this.#stored, this.#internalMarks, isUrgent);
   }
 
   #logFailure({ message }: Error): void {

@@ -5,6 +5,7 @@
  */
 
 import type { Config } from '../../model/config/config.ts';
+import { LOCAL_DELIVERY_MARK } from '../../model/config/local-realservers.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import type { Firewall } from '../kernel/firewall.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
@@ -65,8 +66,8 @@ export class IpvsSettings {
 
   /**
    * Updates the firewall marks, kernel timeouts and sync daemons to match the configuration.
-   * @param relayMarks - the rules that mark packets to be forwarded to the old MASTER during a hand-over. They are
-   * installed after the rules for services.
+   * @param relayMarks - the rules that mark packets to be forwarded to the old MASTER during a hand-over, and
+   * those for local delivery. They are installed after the rules for services.
    * @returns the errors, one message each
    */
   async reconcile(config: Config, self: string, relayMarks: readonly FwmarkRule[] = []): Promise<readonly string[]> {
@@ -84,7 +85,7 @@ export class IpvsSettings {
       await this.#reconcileMarks([...serviceMarks, ...relayMarks]);
       this.#relayMarkError = null;
     } catch (error) {
-      if (serviceMarks.length > 0) throw error;
+      if (serviceMarks.length > 0 || relayMarks.some(({ mark }) => mark === LOCAL_DELIVERY_MARK)) throw error;
       this.#relayMarkError = (error as Error).message;
     }
   }

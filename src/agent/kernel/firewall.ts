@@ -1,7 +1,7 @@
 /**
- * The interface for the firewall rules that mark packets. The marks are used by fwmark services, and to forward
- * connections to the previous MASTER during a hand-over. The agent has its own nftables table or iptables-legacy chain
- * and replaces it atomically.
+ * The interface for the firewall rules that mark packets. The marks are used by fwmark services, to forward
+ * connections to the previous MASTER during a hand-over, and for local delivery on a director that is also a
+ * realserver. The agent has its own nftables table or iptables-legacy chain and replaces it atomically.
  */
 import type { Address } from '../../model/address.ts';
 import type { KernelError } from './kernel-error.ts';
@@ -18,6 +18,10 @@ export interface MarkRule {
    * matches.
    */
   readonly midstream?: boolean;
+  /** If set, the rule matches only frames from this MAC address, which is written in lower case. */
+  readonly sourceMac?: string;
+  /** If set, the rule matches only packets that arrive on this interface. */
+  readonly inputDevice?: string;
 }
 
 export interface Firewall {
@@ -38,10 +42,11 @@ export interface Firewall {
 export function areSameRules(left: readonly (MarkRule | undefined)[], right: readonly MarkRule[]): boolean {
   return (
     left.length === right.length &&
-    right.every(({ address, protocol, port, mark, midstream = false }, index) => {
+    right.every(({ address, protocol, port, mark, midstream = false, sourceMac, inputDevice }, index) => {
       const other = left[index];
       const isSameMatch = other?.address === address && other.protocol === protocol && other.port === port;
-      return isSameMatch && other.mark === mark && (other.midstream ?? false) === midstream;
+      const isSameOrigin = other?.sourceMac === sourceMac && other?.inputDevice === inputDevice;
+      return isSameMatch && isSameOrigin && other.mark === mark && (other.midstream ?? false) === midstream;
     })
   );
 }

@@ -35,16 +35,20 @@ export function buildIptablesScript(rules: readonly MarkRule[], saved: string): 
 }
 
 /** Formats a rule in the same notation as iptables-save, so that wanted and installed rules can be compared as text. */
-function formatIptablesRule({ address, protocol, port, mark, midstream }: MarkRule): string {
+function formatIptablesRule({ address, protocol, port, mark, midstream, sourceMac, inputDevice }: MarkRule): string {
   const options = [...(port === 0 ? [] : [`--dport ${port}`]), ...(midstream ? [MIDSTREAM] : [])];
   const match = options.length === 0 ? '' : ` -m ${protocol} ${options.join(' ')}`;
-  return `-d ${address}/${getHostPrefix(address)} -p ${protocol}${match} -j MARK --set-xmark 0x${mark.toString(16)}/0xffffffff`;
+  const device = inputDevice === undefined ? '' : ` -i ${inputDevice}`;
+  const mac = sourceMac === undefined ? '' : ` -m mac --mac-source ${sourceMac}`;
+  return `-d ${address}/${getHostPrefix(address)}${device} -p ${protocol}${match}${mac} -j MARK --set-xmark 0x${mark.toString(16)}/0xffffffff`;
 }
 
 /** The form in which iptables-save prints `! --syn`. */
 const MIDSTREAM = '! --tcp-flags FIN,SYN,RST,ACK SYN';
+/** Depending on its version, iptables-save prints a MAC address in upper case, or without the space before it. */
+const SOURCE_MAC = '-m mac --mac-source ?([0-9a-fA-F:]{17})';
 const RULE = new RegExp(
-  String.raw`^-d ([0-9a-f.:]+)/(\d+) -p (tcp|udp|sctp)(?: -m \3(?: --dport (\d+))?( ${MIDSTREAM})?)? -j MARK --set-xmark 0x([0-9a-f]+)/0xffffffff$`,
+  String.raw`^-d ([0-9a-f.:]+)/(\d+)(?: -i (\S+))? -p (tcp|udp|sctp)(?: -m \4(?: --dport (\d+))?( ${MIDSTREAM})?)?(?: ${SOURCE_MAC})? -j MARK --set-xmark 0x([0-9a-f]+)/0xffffffff$`,
 );
 
 /**
@@ -59,12 +63,20 @@ export function parseIptablesRules(saved: string): (MarkRule | undefined)[] {
 }
 
 function parseRule(text: string): MarkRule | undefined {
-  const [, addressText = '', prefix, protocolText, port = '0', flags, mark = ''] = RULE.exec(text) ?? [];
+  const [, addressText = '', prefix, inputDevice, protocolText, port = '0', flags, mac, mark = ''] =
+    RULE.exec(text) ?? [];
   const address = parseAddress(addressText);
   const protocol = (['tcp', 'udp', 'sctp'] as const).find((candidate) => candidate === protocolText);
   if (address === undefined || protocol === undefined || Number(prefix) !== getHostPrefix(address)) return undefined;
-  const rule = { address, protocol, port: Number(port), mark: Number.parseInt(mark, 16) };
-  return flags === undefined ? rule : { ...rule, midstream: true };
+  return {
+    address,
+    protocol,
+    port: Number(port),
+    mark: Number.parseInt(mark, 16),
+    ...(flags === undefined ? {} : { midstream: true }),
+    ...(mac === undefined ? {} : { sourceMac: mac.toLowerCase() }),
+    ...(inputDevice === undefined ? {} : { inputDevice }),
+  };
 }
 
 export function filterByFamily(rules: readonly MarkRule[], family: 4 | 6): readonly MarkRule[] {

@@ -20,14 +20,18 @@ export function buildNftScript(rules: readonly MarkRule[]): string {
   return `${removal}${table} {\n  chain prerouting {\n    type filter hook prerouting priority mangle; policy accept;\n${lines}  }\n}\n`;
 }
 
-function formatNftRule({ address, protocol, port, mark, midstream }: MarkRule): string {
+function formatNftRule({ address, protocol, port, mark, midstream, sourceMac, inputDevice }: MarkRule): string {
   const destination = `${getFamily(address) === 4 ? 'ip' : 'ip6'} daddr ${address}`;
   // Leave out the protocol match if the rule matches TCP flags, because the flags already imply TCP. nft omits such a
   // redundant match when it lists the rule.
   const anyPort = midstream ? [] : [`meta l4proto ${protocol}`];
   const ports = port === 0 ? anyPort : [`${protocol} dport ${port}`];
   const flags = midstream ? [`tcp flags & (${FLAGS.join(' | ')}) != syn`] : [];
-  return [destination, ...ports, ...flags, `meta mark set ${mark}`].join(' ');
+  const origin = [
+    ...(inputDevice === undefined ? [] : [`iifname "${inputDevice}"`]),
+    ...(sourceMac === undefined ? [] : [`ether saddr ${sourceMac}`]),
+  ];
+  return [...origin, destination, ...ports, ...flags, `meta mark set ${mark}`].join(' ');
 }
 
 const FLAGS = ['fin', 'syn', 'rst', 'ack'] as const;
@@ -47,8 +51,24 @@ export function parseNftRules(json: string): (MarkRule | undefined)[] {
 }
 
 function parseRule(expressions: unknown): MarkRule | undefined {
-  if (!Array.isArray(expressions)) return undefined;
-  const all = expressions as readonly unknown[];
+  const [first, ...others] = asList(expressions);
+  const origin = parseOrigin(first);
+  if (origin === undefined) return parseRuleWithoutOrigin(asList(expressions));
+  const rule = parseRule(others);
+  return rule === undefined ? undefined : { ...rule, ...origin };
+}
+
+/** Parses a match on the input interface or on the source MAC address. */
+function parseOrigin(expression: unknown): Pick<MarkRule, 'sourceMac' | 'inputDevice'> | undefined {
+  const match = getField(expression, 'match');
+  const value = getField(match, 'right');
+  if (typeof value !== 'string' || getField(match, 'op') !== '==') return undefined;
+  if (getField(match, 'left', 'meta', 'key') === 'iifname') return { inputDevice: value };
+  const isEthernet = getField(match, 'left', 'payload', 'protocol') === 'ether';
+  return isEthernet && getMatchedValue(expression, 'saddr') === value ? { sourceMac: value } : undefined;
+}
+
+function parseRuleWithoutOrigin(all: readonly unknown[]): MarkRule | undefined {
   const rest = all.filter((candidate) => !isMidstream(candidate));
   const midstream = rest.length < all.length;
   const [destination, ports, mangle] = rest.length === 2 && midstream ? [rest[0], ANY_TCP, rest[1]] : rest;

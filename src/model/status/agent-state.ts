@@ -90,6 +90,11 @@ export const agentState = z.object({
     error: z.string().nullable(),
     /** Realservers that were removed from the configuration and are still draining. */
     leaving: z.array(z.string()),
+    /**
+     * The number of open connections that other directors have forwarded to this host's own realserver. They are not
+     * counted in `services`. Present only on a director that is also a realserver.
+     */
+    delivered: z.number().int().optional(),
     services: z.array(serviceState),
   }),
   /**

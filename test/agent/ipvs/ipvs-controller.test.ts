@@ -31,6 +31,7 @@ function createController(firewall: Firewall, more: Partial<IpvsControllerOption
     ownershipPath: join(folder, 'ownership.json'),
     leasesPath: join(folder, 'probe-paths.json'),
     policy: { getNotifiedQuorum: () => 'unknown', onEvent: () => {}, onEvaluated: () => {} },
+    localDelivery: { configure: async () => {}, stop: () => {}, services: [], rules: [] },
     relays: { services: () => [], markings: () => [] },
     withConnectionExpiry: (work) => work(),
     setRescheduling: () => {},

@@ -20,6 +20,7 @@
 import { type Address, commonPrefixLength, getFamily, getHostPrefix } from '../../../model/address.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
+import { LOCAL_DELIVERY_MARK } from '../../../model/config/local-realservers.ts';
 import { getReservedMarks } from '../../../model/config/via-vip-probes.ts';
 import type { InstanceConfig, VipConfig } from '../../../model/config/vrrp-instance.ts';
 import { type ServiceEntry, type ServiceId, serviceKey } from '../../wire/ipvs.ts';
@@ -99,8 +100,10 @@ export function countRelayedConnections(
     .reduce((sum, { active }) => sum + active, 0);
 }
 
-/** Whether the mark is in the range reserved for the agent. */
-export function isReservedMark({ ipvs }: Config, mark: number): boolean {
+/** Whether the mark is reserved for the agent's own IPVS services. */
+export function isReservedMark({ ipvs, services }: Config, mark: number): boolean {
+  // A topology without a director that is also a realserver may use this mark for a service.
+  if (mark === LOCAL_DELIVERY_MARK) return !services.some((service) => service.mark === mark);
   const { first, last } = getReservedMarks(ipvs);
   return mark >= first && mark <= last;
 }

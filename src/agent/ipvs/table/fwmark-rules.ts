@@ -12,6 +12,10 @@ export interface FwmarkRule {
   readonly mark: number;
   /** If true, the rule matches only TCP packets that do not open a connection. */
   readonly midstream?: boolean;
+  /** If set, the rule matches only frames from this MAC address. */
+  readonly sourceMac?: string;
+  /** If set, the rule matches only packets that arrive on this interface. */
+  readonly inputDevice?: string;
 }
 
 export function listFwmarkRules(config: Config): FwmarkRule[] {

@@ -31,14 +31,25 @@ export function getDrainProgress(
 ): DrainProgress {
   const { realserver, services } = target;
   const waiting = services.filter((name) => persistent.has(name));
+  const isIdleDirector = states.some((state) => isIdleLocalRealserver(state, target));
   let isEmpty = true;
   const left = states.map((state): RemainingConnections => {
-    const { active, inactive, weight } = countConnections(state, realserver, services);
+    const { active: listed, inactive, weight } = countConnections(state, realserver, services);
+    const active = isIdleDirector ? 0 : listed;
     const templates = countConnections(state, realserver, waiting).persistent;
     if (active + inactive + templates + weight > 0) isEmpty = false;
     return { director: state.director, active, inactive, persistent: templates };
   });
   return { isUndrained: states.some((state) => !isDrainedAt(state, target)), isEmpty, left };
+}
+
+/**
+ * Whether the realserver is this director, and has no open connection. Its own table sees the packets of all its
+ * connections. Another director may still list a closed one, because both directors sync these connections.
+ */
+function isIdleLocalRealserver(state: AgentState, { realserver, services }: DrainTarget): boolean {
+  if (state.director !== realserver || state.ipvs.delivered !== 0) return false;
+  return countConnections(state, realserver, services).active === 0;
 }
 
 /** Formats the remaining connections, such as `12 active, 30 inactive on lb1; none on lb2`. */

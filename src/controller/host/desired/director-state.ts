@@ -5,6 +5,7 @@ import { listExecutedFiles } from '../../../model/config/command-executable-path
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import { getHmacWindowMs } from '../../../model/config/hmac-time-window.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
+import { LOCAL_DELIVERY_MARK, listPeerForwardedServices } from '../../../model/config/local-realservers.ts';
 import { listPeerSyncEndpoints } from '../../../model/config/peer-sync-settings.ts';
 import { getReservedMarks, listInPathProbes } from '../../../model/config/via-vip-probes.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
@@ -32,9 +33,10 @@ export function buildDirectorRequirements(config: Config, director: DirectorConf
     return speaker === undefined ? [] : [{ instance, speaker }];
   });
   const virtual = listVirtualInterfaces(instances);
+  const localListeners = listPeerForwardedServices(config, director.name).flatMap(({ listen }) => listen);
   return {
     modules: [
-      ...(usesIpvs ? listIpvsModules(config) : []),
+      ...(usesIpvs ? listIpvsModules(config, localListeners) : []),
       ...(virtual.length > 0 ? [{ name: 'macvlan', required: true }] : []),
     ],
     sysctls: {
@@ -49,7 +51,10 @@ export function buildDirectorRequirements(config: Config, director: DirectorConf
       kernelRequirements: listKernelRequirements(config.services),
       connectionTableBits: usesIpvs ? config.ipvs.connectionTableBits : null,
       exchanges: listPeerSyncEndpoints(config).length > 1,
-      listeners: config.services.flatMap(formatListeners),
+      listeners: [
+        ...config.services.flatMap(formatListeners),
+        ...(localListeners.length > 0 ? [`fwm ${LOCAL_DELIVERY_MARK}`] : []),
+      ],
       reservedMarks: getReservedMarks(config.ipvs),
       interfaces: director.dips.map((dip) => ({ name: dip.interface, address: dip.address })),
       instances: instances.map(({ instance, speaker }) => ({
@@ -133,14 +138,22 @@ function resolveVipInterface(vip: VipConfig, fallback: string) {
   return { address: vip.address, interface: vip.interface ?? fallback };
 }
 
-function listIpvsModules(config: Config): DesiredModule[] {
+/** @param localListeners - the VIPs and ports on which the director is also a realserver */
+function listIpvsModules(config: Config, localListeners: readonly Listener[]): DesiredModule[] {
   // Health checks that are sent through the VIP (`via: vip`) use their own IPVS services, which need the rr scheduler.
   const probeSchedulers = listInPathProbes(config.services).length > 0 ? ['rr'] : [];
-  const used = [...config.services.map(({ scheduler }) => scheduler), ...probeSchedulers];
+  const used = [
+    ...config.services.map(({ scheduler }) => scheduler),
+    ...(localListeners.length > 0 ? ['rr'] : []),
+    ...probeSchedulers,
+  ];
   const schedulers = [...new Set(used.map((name) => `ip_vs_${name}`))].sort();
   // The agent marks packets with nf_tables, or with iptables if the kernel's nf_tables lacks IPv4 support. The agent is
   // not allowed to load kernel modules, so the iptables modules are loaded in advance.
-  const marking = listMarkingModules(listMarkedListeners(config));
+  const marking = [
+    ...listMarkingModules([...listMarkedListeners(config), ...localListeners]),
+    ...(localListeners.length > 0 ? ['xt_mac'] : []),
+  ];
   return [
     ...['ip_vs', ...schedulers].map((name) => ({ name, required: true })),
     ...marking.map((name) => ({ name, required: false })),

@@ -6,12 +6,13 @@
  */
 
 import { type Address, getFamily } from '../../../model/address.ts';
+import { TUNNEL_DEVICES } from '../../../model/config/local-realservers.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { DesiredModule, GreDevice, InboundTraffic, RealserverVip, Tunnels } from './desired-host.ts';
 
-export const GRE_DEVICE = 'lvs-gre' satisfies RealserverVip['device'];
+export const GRE_DEVICE = TUNNEL_DEVICES.gre satisfies RealserverVip['device'];
 
-export const IPV6_DEVICE = 'ip6tnl0';
+export const IPV6_DEVICE = TUNNEL_DEVICES.ipv6;
 
 /**
  * Returns the tunnel endpoints that a realserver needs.
@@ -40,7 +41,7 @@ function isIpv6Service({ listen }: ServiceConfig): boolean {
  */
 export function getTunnelVipDevice(service: ServiceConfig): RealserverVip['device'] {
   if (isIpv6Service(service)) return 'lo';
-  return service.tunnel.type === 'gre' ? GRE_DEVICE : 'tunl0';
+  return TUNNEL_DEVICES[service.tunnel.type];
 }
 
 export function listTunnelModules({ tunnel, tunnel6, guePorts, gre }: Tunnels): DesiredModule[] {

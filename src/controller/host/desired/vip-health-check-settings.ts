@@ -4,11 +4,13 @@
  * spoofed unless the interface has `accept_local` (net/ipv4/fib_frontend.c, fib_validate_source).
  *
  * The reply may also arrive on another interface than the one that leads to the VIP. Strict reverse-path filtering
- * would then drop it, even on a BACKUP, so `rp_filter` is set to 2 (loose). IPv6 needs neither setting.
+ * would then drop it, even on a BACKUP, so `rp_filter` is set to 2 (loose). The same is true on a director that is also
+ * a realserver, where the route to the VIP leads to lo or to a tunnel device. IPv6 needs neither setting.
  */
 
 import { type Address, commonPrefixLength, type Family, getFamily } from '../../../model/address.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
+import { listPeerForwardedServices } from '../../../model/config/local-realservers.ts';
 import {
   type InPathProbe,
   listInPathProbes,
@@ -52,7 +54,11 @@ function buildProbeSysctls(
   const sourceInterface = selectProbeSource(director, path)?.interface;
   if (sourceInterface === undefined) return [];
   const key = `net.ipv4.conf.${sourceInterface.replaceAll('.', '/')}`;
-  const isVipOnOtherInterface = findVipInterface(endpoint.address, config, director) !== sourceInterface;
+  const isRealserverVip = listPeerForwardedServices(config, director.name).some(({ listen }) =>
+    listen.some(({ address }) => address === endpoint.address),
+  );
+  const isVipOnOtherInterface =
+    isRealserverVip || findVipInterface(endpoint.address, config, director) !== sourceInterface;
   return [
     [`${key}.accept_local`, '1'],
     ...(isVipOnOtherInterface ? [[`${key}.rp_filter`, '2'] as [string, string]] : []),

@@ -6,6 +6,7 @@ import { FAMILY_RULES } from './address-family-rules.ts';
 import { ADDRESS_RULES } from './address-rules.ts';
 import { ALERT_RULES } from './alert-rules.ts';
 import { LISTENER_RULES } from './listen-address-rules.ts';
+import { LOCAL_REALSERVER_RULES } from './local-realserver-rules.ts';
 import { NAT_RULES } from './nat-rules.ts';
 import { REALSERVER_RULES } from './realserver-rules.ts';
 import type { Rule, RuleContext } from './rule.ts';
@@ -30,6 +31,7 @@ const RULES: readonly Rule[] = [
   ...FAMILY_RULES,
   ...SCHEDULER_RULES,
   ...REALSERVER_RULES,
+  ...LOCAL_REALSERVER_RULES,
   ...TUNNEL_RULES,
   ...IN_PATH_RULES,
   ...NAT_RULES,

@@ -75,7 +75,7 @@ function findMarkProblem({ target: { mark } }: CheckConfig, { ipvs, services }: 
 function findViaVipProblem(
   check: CheckConfig,
   { name, address }: LocatedServerCheck['destination'],
-  { listen }: ServiceConfig,
+  { listen, mode }: ServiceConfig,
   { directors, ipvs }: Config,
 ): CheckProblem | undefined {
   const { kind, target } = check;
@@ -108,9 +108,10 @@ function findViaVipProblem(
   const director = directors.find(
     (config) => config.name === name || config.dips.some((dip) => dip.address === address),
   );
-  if (director !== undefined) {
+  // A sorry server has no name.
+  if (director !== undefined && (name === undefined || mode === 'nat')) {
     return [
-      `\`via: vip\` cannot be used: director ${director.name} is a realserver of this service, so its probe would never leave the host`,
+      `\`via: vip\` cannot be used: director ${director.name} is the sorry server or a NAT realserver of this service`,
       'via: rip',
     ];
   }

@@ -17,7 +17,7 @@ services:
 #! 7:71: services.r.checks[1]: the check has `via: vip`, but the service has no listener for udp (expected one of 10.0.0.9:82/tcp)
 #! 8:52: services.s.checks[0]: the check has `via: vip`, but the service has no listener for tcp (expected one of 10.0.0.9:53/udp)
 #! 8:100: services.s.checks[2]: a UDP check with `via: vip` requires `expect`: otherwise the check passes even when nothing is listening (expected `expect: REPLY`, where REPLY is the start of the expected reply)
-#! 9:76: services.t.sorry.checks[0]: `via: vip` cannot be used: director lb1 is a realserver of this service, so its probe would never leave the host (expected via: rip)
+#! 9:76: services.t.sorry.checks[0]: `via: vip` cannot be used: director lb1 is the sorry server or a NAT realserver of this service (expected via: rip)
 --- # check marks that IPVS would treat as client traffic
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }

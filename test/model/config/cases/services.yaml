@@ -128,7 +128,6 @@ services:
   y: { listen: 10.0.0.9:81, mode: dr, realservers: [web1, lb1], checks: [{ http: /, via: vip }] }
   z: { listen: 10.0.0.9:82, mode: dr, realservers: [{ name: web1, checks: [{ http: /, method: HEAD, body: ok }] }] }
 #! 5:102: services.x.checks[0]: the http check needs a port, because the service listens on several ports or on port 0 (any port) (expected `port: NUMBER` in the check)
-#! 6:74: services.y.checks[0]: `via: vip` cannot be used: director lb1 is a realserver of this service, so its probe would never leave the host (expected via: rip)
 #! 7:76: services.z.realservers[0].checks[0]: `body` cannot be checked, because the response to a HEAD request has no body (expected method: GET)
 --- # check options that are invalid for the kind of check
 cluster: a

@@ -45,7 +45,7 @@ directors: { lb1: { dip: { &name eth1: 10.0.0.1 } } }
 --- # a redefined anchor
 cluster: a
 directors: { lb1: { dip: { eth1: &a 10.0.0.1 } } }
-realservers: { web1: { rip: *a, weight: &a 7 }, web2: { rip: 10.0.0.3, weight: *a } }
+realservers: { lb1: { rip: *a, weight: &a 7 }, web2: { rip: 10.0.0.3, weight: *a } }
 --- # an anchor that refers to itself
 cluster: a
 directors: &d { lb1: *d }

@@ -1,0 +1,142 @@
+/**
+ * Keeps local delivery up to date on a director that is also a realserver (see table/local-delivery-plan.ts): follows
+ * the configuration, the VRRP roles and the MAC addresses of the other directors.
+ */
+import type { Address } from '../../model/address.ts';
+import type { StoredConfig } from '../config/config-schema.ts';
+import type { Clock } from '../kernel/clock.ts';
+import type { ResolveMacs } from '../kernel/neighbours.ts';
+import type { Journal } from '../runtime/journal.ts';
+import type { DesiredService } from './table/desired-table.ts';
+import type { FwmarkRule } from './table/fwmark-rules.ts';
+import type { InstanceRole } from './table/inactive-master-only-services.ts';
+import {
+  buildLocalDeliveryServices,
+  buildLocalDeliverySysctls,
+  type LocalListener,
+  listLocalDeliveryRules,
+  listLocalListeners,
+  listPeerAddresses,
+} from './table/local-delivery-plan.ts';
+import type { TemporarySysctls } from './temporary-sysctls.ts';
+
+export interface LocalDeliveryOptions {
+  readonly clock: Clock;
+  readonly journal: Journal;
+  readonly resolveMacs: ResolveMacs;
+  readonly temporarySysctls: Pick<TemporarySysctls, 'acquire'>;
+  /** Called when the rules or services have changed without a new configuration. */
+  readonly onChange: (cause: string) => void;
+}
+
+/** Shorter than the time that a director needs from its boot to becoming MASTER. */
+const REFRESH_INTERVAL_MS = 2_000;
+
+export class LocalDelivery {
+  readonly #options: LocalDeliveryOptions;
+  #stored: StoredConfig | null = null;
+  #configured: readonly LocalListener[] = [];
+  /**
+   * Listeners of earlier configurations. The other directors get a new configuration later than this one, and then
+   * still drain this host's connections.
+   */
+  #former: readonly { readonly listener: LocalListener; readonly untilMs: number }[] = [];
+  /** The last known MAC address of each peer address. It is kept while the peer is down. */
+  readonly #macs = new Map<Address, string>();
+  #roles: readonly InstanceRole[] | null = null;
+  #services: readonly DesiredService[] = [];
+  #rules: readonly FwmarkRule[] = [];
+  #sysctls: { readonly text: string; readonly restore: () => void } | null = null;
+  #cancelRefresh: (() => void) | null = null;
+  #lastError = '';
+
+  constructor(options: LocalDeliveryOptions) {
+    this.#options = options;
+  }
+
+  get services(): readonly DesiredService[] {
+    return this.#services;
+  }
+
+  get rules(): readonly FwmarkRule[] {
+    return this.#rules;
+  }
+
+  /** Follows a new configuration. The rules and services are complete when the promise resolves. */
+  async configure(stored: StoredConfig | null): Promise<void> {
+    const nowMs = this.#options.clock.now();
+    const leaving = this.#configured.map((listener) => ({ listener, untilMs: nowMs + listener.drainTimeoutMs }));
+    this.#stored = stored;
+    this.#configured = stored === null ? [] : listLocalListeners(stored.config, stored.self);
+    this.#former = [...this.#former, ...leaving];
+    await this.#refresh();
+  }
+
+  updateRoles(roles: readonly InstanceRole[]): void {
+    this.#roles = roles;
+    this.#updateSysctls();
+  }
+
+  /**
+   * Stops the periodic work. The rules and services stay in the kernel. The sysctls are restored, because the director
+   * may become MASTER while no supervisor is running.
+   */
+  stop(): void {
+    this.#stored = null;
+    this.#cancelRefresh?.();
+    this.#updateSysctls();
+  }
+
+  async #refresh(): Promise<void> {
+    const { clock } = this.#options;
+    this.#former = this.#former.filter(({ untilMs }) => clock.now() < untilMs);
+    if (this.#listeners.length > 0) await this.#learnMacs();
+    const services = buildLocalDeliveryServices(this.#listeners);
+    // The same objects let the reconciler skip an unchanged table.
+    if (JSON.stringify(services) !== JSON.stringify(this.#services)) this.#services = services;
+    const rules = listLocalDeliveryRules(this.#listeners, [...this.#macs.values()]);
+    this.#rules = rules.toSorted((a, b) => JSON.stringify(a).localeCompare(JSON.stringify(b)));
+    this.#updateSysctls();
+    this.#cancelRefresh?.();
+    if (this.#stored !== null && this.#listeners.length > 0)
+      this.#cancelRefresh = clock.setTimer(clock.now() + REFRESH_INTERVAL_MS, () => void this.#refreshAndNotify());
+  }
+
+  async #refreshAndNotify(): Promise<void> {
+    const describe = (): string => JSON.stringify([this.#rules, this.#services]);
+    const before = describe();
+    await this.#refresh();
+    if (describe() !== before) this.#options.onChange('local delivery has changed');
+  }
+
+  /** Former listeners come first, so that a changed RIP replaces the old one. */
+  get #listeners(): readonly LocalListener[] {
+    return [...this.#former.map(({ listener }) => listener), ...this.#configured];
+  }
+
+  async #learnMacs(): Promise<void> {
+    if (this.#stored === null) return;
+    const peers = listPeerAddresses(this.#stored.config, this.#stored.self);
+    for (const address of this.#macs.keys()) if (!peers.includes(address)) this.#macs.delete(address);
+    try {
+      for (const [address, mac] of await this.#options.resolveMacs(peers)) this.#macs.set(address, mac);
+      this.#lastError = '';
+    } catch (error) {
+      const message = `cannot find the MAC addresses of the other directors: ${(error as Error).message}`;
+      if (message !== this.#lastError) this.#options.journal.log('error', 'ipvs.settings_failed', message);
+      this.#lastError = message;
+    }
+  }
+
+  #updateSysctls(): void {
+    const self = this.#stored?.config.directors.find(({ name }) => name === this.#stored?.self);
+    const wanted =
+      self === undefined || this.#roles === null
+        ? {}
+        : buildLocalDeliverySysctls(this.#listeners, this.#roles, self.vips.length > 0);
+    const text = JSON.stringify(wanted);
+    if (text === (this.#sysctls?.text ?? '{}')) return;
+    this.#sysctls?.restore();
+    this.#sysctls = text === '{}' ? null : { text, restore: this.#options.temporarySysctls.acquire(wanted) };
+  }
+}

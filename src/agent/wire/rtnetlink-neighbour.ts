@@ -1,0 +1,32 @@
+/** Lists the kernel's ARP and NDP entries (rtnetlink(7)), using the codecs of the `netlink` package. */
+import { formatNeighbor, MessageType, parseNeighborMessage } from 'netlink/dist/rt/structs.js';
+import { type Address, addressFromBytes } from '../../model/address.ts';
+import { formatMac } from './mac-address.ts';
+import { decodeBuffer } from './wrap-decoder-errors.ts';
+
+export const RTM_GETNEIGH: number = MessageType.GETNEIGH;
+
+const MAC_BYTES = 6;
+
+export interface Neighbour {
+  readonly address: Address;
+  readonly mac: string;
+  /** Whether the kernel has not confirmed the entry recently. It does so when it next sends a packet there. */
+  readonly isStale: boolean;
+}
+
+export function encodeNeighbourDump(): Uint8Array {
+  return formatNeighbor({});
+}
+
+/**
+ * Decodes one entry of the neighbour table.
+ * @returns undefined for an unresolved entry, and for a link that does not use ARP or NDP
+ * @throws MalformedError
+ */
+export function decodeNeighbour(payload: Uint8Array): Neighbour | undefined {
+  const { data, attrs } = decodeBuffer(payload, parseNeighborMessage);
+  const { dst, lladdr } = attrs;
+  if (lladdr?.length !== MAC_BYTES || data.state?.noarp || (dst?.length !== 4 && dst?.length !== 16)) return undefined;
+  return { address: addressFromBytes(dst), mac: formatMac(lladdr), isStale: data.state?.stale === true };
+}
