@@ -87,9 +87,26 @@ export class Supervisor {
     return this.#components.activeConfig.install(next);
   }
 
+  /**
+   * Activates an earlier configuration again, with its old generation.
+   * @throws HttpError
+   */
+  restore(previous: StoredConfig): Promise<void> {
+    return this.#components.activeConfig.install(previous, { allowsOlder: true });
+  }
+
+  /**
+   * Runs the health checks that have no result yet, without their warm-up delay.
+   * @returns the number of these checks
+   */
+  runNewChecks(): number {
+    return this.#components.ipvsController.prober.runNewProbes();
+  }
+
   async #apply(next: StoredConfig | null): Promise<readonly string[]> {
     const { ipvsController, notifications, trackers, vrrpClient } = this.#components;
     this.#configureComponents(next);
+    this.#components.holdManager.prepareJoins(next);
     const errors = await ipvsController.configure(next);
     notifications.checkHealthChanges();
     if (errors.length > 0 || next === null) return errors;
@@ -154,6 +171,7 @@ export class Supervisor {
     vrrpClient.checkLiveness();
     overrides.expire();
     holdManager.expire();
+    holdManager.updateJoins(vrrpClient.instances);
     handOvers.onReconciled();
     stepDown.evaluate();
     if (this.#isReady || !ipvsController.isReady) return;

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { AgentFixture } from '../agent/agent-fixture.ts';
+import { instanceReport } from '../agent/instance-report-fixture.ts';
 import { storedConfig, webTopology } from '../agent/stored-config-fixture.ts';
 
 let agent: AgentFixture;
@@ -82,5 +83,47 @@ describe('a hold', () => {
     await agent.start();
     expect((await agent.state()).holds).toEqual([]);
     expect(agent.lines.some((line) => line.includes('saved holds are missing: holds[0].instance'))).toBe(true);
+  });
+});
+
+describe('a joining director', () => {
+  const WAITING = ['public: the first advertisement from the MASTER'];
+  const report = (advertsReceived: number) =>
+    agent.vrrp?.send({
+      type: 'report',
+      latenessMs: { last: 0, worst: 0 },
+      instances: [instanceReport({ advertsReceived })],
+    });
+  const joinInstance = async (instance: string) => {
+    writeFileSync(join(agent.folder, 'joining.json'), JSON.stringify([{ instance, since: 1 }]));
+    await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports: [1] }), { generation: 2 }));
+    await agent.startVrrp();
+  };
+
+  it('is held across a restart until it has heard the MASTER, and never again afterwards', async () => {
+    await joinInstance('public');
+    await eventually(lastHolds).toEqual(WAITING);
+    await agent.restart();
+    await eventually(async () => {
+      report(0);
+      return (await agent.state()).vrrp.instances;
+    }).toHaveLength(1);
+    expect((await agent.state()).holds).toMatchObject([{ instance: 'public', owner: 'lvsctl join', until: null }]);
+    expect(lastHolds()).toEqual(WAITING);
+    report(1);
+    await eventually(lastHolds).toEqual([]);
+    await agent.restart();
+    expect((await agent.state()).holds).toEqual([]);
+  });
+
+  it('is released by an operator, but not together with the holds of an apply', async () => {
+    await joinInstance('public');
+    expect(await release({ owner: 'lvsctl apply' })).toMatchObject({ json: { released: 0 } });
+    expect(await release()).toMatchObject({ json: { released: 1, holds: [] } });
+  });
+
+  it('is not held for an instance that the configuration does not have', async () => {
+    await joinInstance('private');
+    expect((await agent.state()).holds).toEqual([]);
   });
 });

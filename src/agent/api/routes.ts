@@ -56,6 +56,8 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
     GET: ({ supervisor }) => ({ text: formatMetrics(supervisor.state(), readProcessUsage()), type: EXPOSITION_TYPE }),
   },
   '/v1/config': { PUT: putConfig },
+  '/v1/config/restore': { PUT: restoreConfig },
+  '/v1/checks/run': { POST: ({ supervisor }) => ({ json: { started: supervisor.runNewChecks() } }) },
   '/v1/drain': { POST: drain },
   '/v1/undrain': { POST: undrain },
   '/v1/weight': { POST: setWeight },
@@ -111,6 +113,12 @@ function getEvents({ journal }: ApiContext, { url }: ApiRequest): ApiResponse {
 async function putConfig({ supervisor }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
   const stored = validate(storedConfigSchema, body, 'config');
   await supervisor.install(stored);
+  return { json: { generation: stored.generation, hash: stored.hash } };
+}
+
+async function restoreConfig({ supervisor }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
+  const stored = validate(storedConfigSchema, body, 'config');
+  await supervisor.restore(stored);
   return { json: { generation: stored.generation, hash: stored.hash } };
 }
 

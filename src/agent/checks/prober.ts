@@ -25,6 +25,8 @@ const MAX_CONCURRENT = { prompt: 1_000, silent: 2_000 } as const;
 type ProbePool = keyof typeof MAX_CONCURRENT;
 /** Retry delay for a probe that could not run. The probe's interval is used if it is shorter. */
 const SKIPPED_RETRY_MS = 1_000;
+/** The time between two probes that skip their warm-up, so that thousands of them do not start at once. */
+const NEW_PROBE_SPACING_MS = 2;
 
 export interface ProberOptions {
   readonly clock: Clock;
@@ -101,6 +103,24 @@ export class Prober {
       this.#schedule.set(key, state.nextMs);
     }
     this.#setTimer();
+  }
+
+  /**
+   * Ends the warm-up of the probes that have never run.
+   * @returns the number of these probes
+   */
+  runNewProbes(): number {
+    const nowMs = this.#options.clock.now();
+    const waiting = [...this.#probes.values()].filter(
+      ({ state, aborter }) =>
+        state.latencyMs === null && state.lastError === null && aborter === null && state.nextMs > nowMs,
+    );
+    for (const [index, active] of waiting.entries()) {
+      active.state = { ...active.state, nextMs: Math.min(active.state.nextMs, nowMs + index * NEW_PROBE_SPACING_MS) };
+      this.#schedule.set(active.spec.key, active.state.nextMs);
+    }
+    this.#setTimer();
+    return waiting.length;
   }
 
   get plan(): ProbePlan {

@@ -54,18 +54,20 @@ export class ActiveConfig {
 
   /**
    * Saves and applies a new configuration, after any earlier installation has finished.
+   * @param allowsOlder - accepts a generation below the active one. A restored configuration keeps its generation,
+   * because a higher one would make the other directors count their own as outdated.
    * @throws HttpError
    */
-  install(next: StoredConfig): Promise<void> {
-    const result = this.#installing.then(() => this.#install(upgradeConfig(next)));
+  install(next: StoredConfig, { allowsOlder = false } = {}): Promise<void> {
+    const result = this.#installing.then(() => this.#install(upgradeConfig(next), allowsOlder));
     this.#installing = result.catch(() => {});
     return result;
   }
 
-  async #install(next: StoredConfig): Promise<void> {
+  async #install(next: StoredConfig, allowsOlder: boolean): Promise<void> {
     const { journal, onConfirmed } = this.#options;
     const previous = this.#stored;
-    if (previous !== null && next.generation < previous.generation) {
+    if (!allowsOlder && previous !== null && next.generation < previous.generation) {
       throw new HttpError(
         'stale_generation',
         `configuration generation ${next.generation} is older than the active generation ${previous.generation}`,

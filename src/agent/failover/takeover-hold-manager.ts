@@ -5,19 +5,20 @@
  */
 
 import type { AgentState } from '../../model/status/agent-state.ts';
-import { AGENT_HOLD_OWNER } from '../../model/status/master-role-blocked-alarm.ts';
+import { AGENT_HOLD_OWNER, JOIN_HOLD_OWNER } from '../../model/status/master-role-blocked-alarm.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { PEER_MASTER_HOLD_MS } from '../peer-sync/outdated-config-hold.ts';
 import type { PeerMasterStatus } from '../peer-sync/peer-masters.ts';
 import { PeerSync, type PeerSyncOptions } from '../peer-sync/peer-sync.ts';
 import { HttpError } from '../runtime/http-error.ts';
-import type { ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
+import type { InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 import type { Deferral } from './automatic-step-down.ts';
+import { JoinHolds } from './join-holds.ts';
 import type { HoldRecord } from './takeover-hold-schema.ts';
 import { HoldStore, toVrrpHold } from './takeover-hold-store.ts';
 
 export interface HoldManagerOptions extends Omit<PeerSyncOptions, 'keyPath'> {
-  /** Folder of holds.json and exchange.key. */
+  /** Folder of holds.json, joining.json and exchange.key. */
   readonly stateFolder: string;
   /** Returns the instances for which this director leaves the MASTER role to a healthier peer. */
   readonly getDeferrals: () => readonly Deferral[];
@@ -32,6 +33,7 @@ export class HoldManager {
   readonly peerSync: PeerSync;
   readonly #options: HoldManagerOptions;
   readonly #store: HoldStore;
+  readonly #joinHolds: JoinHolds;
   readonly #startedMs: number;
   #stored: StoredConfig | null = null;
   /** The list of holds (restrictions on becoming MASTER) that was last sent to the VRRP process, as JSON. */
@@ -47,6 +49,7 @@ export class HoldManager {
       wall: () => clock.wall(),
       isExtended: (hold) => this.#isExtended(hold),
     });
+    this.#joinHolds = new JoinHolds(stateFolder, journal);
     this.peerSync = new PeerSync({
       ...options,
       keyPath: `${stateFolder}/exchange.key`,
@@ -60,6 +63,25 @@ export class HoldManager {
   configure(stored: StoredConfig | null): void {
     this.#stored = stored;
     this.peerSync.configure(stored);
+  }
+
+  /** Holds the instances that this director is about to join. Call this before the VRRP process gets the configuration. */
+  prepareJoins(next: StoredConfig | null): void {
+    const joinable = next?.config.instances.filter(
+      ({ speakers, foreignPeers }) =>
+        speakers.some(({ director }) => director === next.self) && speakers.length + foreignPeers.length > 1,
+    );
+    this.#joinHolds.reload();
+    this.#joinHolds.release(
+      (instance) => !joinable?.some(({ name }) => name === instance),
+      'it has no peer to wait for',
+    );
+    this.#sendIfChanged();
+  }
+
+  /** Ends the holds of the joining instances that have heard their MASTER. */
+  updateJoins(reports: readonly InstanceReport[]): void {
+    if (this.#joinHolds.update(reports) > 0) this.#sendIfChanged();
   }
 
   /**
@@ -78,7 +100,7 @@ export class HoldManager {
       ...(whileServed === undefined ? {} : { whileServed: [...whileServed] }),
       until: until <= this.#options.clock.wall() ? null : until,
     }));
-    return [...requested, ...automatic];
+    return [...requested, ...this.#joinHolds.states, ...automatic];
   }
 
   /**
@@ -107,9 +129,11 @@ export class HoldManager {
    */
   release(instance: string | null, owner: string | null): number {
     const released = this.#store.release(instance, owner).length;
+    const endsJoins = owner === null || owner === JOIN_HOLD_OWNER;
+    const joins = this.#joinHolds.release((name) => endsJoins && (instance ?? name) === name, 'its hold was released');
     const wasOutdated = instance === null && owner === null && this.peerSync.releaseOutdatedHold();
     this.#sendIfChanged();
-    return released + (wasOutdated ? 1 : 0);
+    return released + joins + (wasOutdated ? 1 : 0);
   }
 
   /** Removes the holds (restrictions on becoming MASTER) that have expired. */
@@ -161,7 +185,10 @@ export class HoldManager {
     const deferrals = this.#options
       .getDeferrals()
       .map(({ instance, reason }) => ({ instance, reason, untilMs: null, endsAlone: true }));
-    return { type: 'holds', holds: [...requested, ...this.peerSync.holds(), ...deferrals] };
+    return {
+      type: 'holds',
+      holds: [...requested, ...this.#joinHolds.vrrpHolds, ...this.peerSync.holds(), ...deferrals],
+    };
   }
 
   #sendIfChanged(): void {

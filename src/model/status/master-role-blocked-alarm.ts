@@ -7,6 +7,9 @@ import type { HoldState } from './agent-state.ts';
  */
 export const AGENT_HOLD_OWNER = 'lvs-agent';
 
+/** The `owner` value of the hold that keeps a joining director BACKUP until it has heard the MASTER. */
+export const JOIN_HOLD_OWNER = 'lvsctl join';
+
 /**
  * Returns the alarm for a hold, which is a temporary block on becoming MASTER. Holds that the agent placed itself are
  * skipped, because the agent already reports alarms for them.

@@ -21,3 +21,11 @@ export const verificationFinding = z.object({
 });
 
 export type VerificationFinding = z.infer<typeof verificationFinding>;
+
+export const verificationReport = z.object({
+  /** Whether no finding has the severity `failure`. */
+  passed: z.boolean(),
+  findings: z.array(verificationFinding),
+});
+
+export type VerificationReport = z.infer<typeof verificationReport>;

@@ -1,11 +1,14 @@
 /** Assembles the VRRP process: event loop, supervisor socket, configuration file and watchdog. */
+
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Config } from '../../../model/config/config.ts';
 import { WAIT_FOR_PEERS_MS } from '../../../model/config/peer-sync-settings.ts';
 import { readHmacState } from '../../config/hmac-state-file.ts';
+import { JOINING_FILE, JOINING_FORMAT, toJoinHold } from '../../config/joining-file.ts';
 import type { ServiceManager } from '../../kernel/systemd-notify.ts';
 import { readJson } from '../../runtime/json-file.ts';
+import { readStateFile } from '../../runtime/state-file.ts';
 import type { FromVrrp, ToVrrp } from '../protocol/supervisor-messages.ts';
 import { type LoopDependencies, VrrpLoop } from './event-loop.ts';
 import { RecordingControl } from './event-recording-control.ts';
@@ -102,13 +105,16 @@ export function isHandoverRequested({ handover }: VrrpProcessPaths): boolean {
 /**
  * Delays becoming MASTER after start-up, because this director may have missed a configuration change while it was
  * down. The delay ends when the supervisor reports which instances may become MASTER, or after two seconds. Instances
- * that were MASTER just before a restart of this process keep their VIPs.
+ * that were MASTER just before a restart of this process keep their VIPs. An instance that has not heard its MASTER
+ * since this director joined waits without a time limit.
  */
 function holdUntilSupervisorReports(loop: VrrpLoop, { config }: VrrpProcessPaths, { clock }: LoopDependencies): void {
-  if (!existsSync(join(dirname(config), 'exchange.key'))) return;
+  const holds = (readStateFile(join(dirname(config), JOINING_FILE), JOINING_FORMAT).value ?? []).map(toJoinHold);
   const untilMs = clock.now() + WAIT_FOR_PEERS_MS;
   const reason = 'the agent to check the state of the other directors';
-  loop.handleMessage({ type: 'holds', holds: [{ instance: null, reason, untilMs, endsAlone: false }] });
+  if (existsSync(join(dirname(config), 'exchange.key')))
+    holds.push({ instance: null, reason, untilMs, endsAlone: false });
+  if (holds.length > 0) loop.handleMessage({ type: 'holds', holds });
 }
 
 /**

@@ -1,0 +1,72 @@
+/**
+ * Keeps a director that joins a running VRRP instance from becoming MASTER until it has heard that instance's MASTER.
+ * If VRRP is blocked between the directors, the newcomer would otherwise become a second MASTER. These holds do not
+ * expire, and they survive a reboot.
+ */
+import type { HoldState } from '../../model/status/agent-state.ts';
+import { JOIN_HOLD_OWNER } from '../../model/status/master-role-blocked-alarm.ts';
+import { JOINING_FILE, JOINING_FORMAT, type JoiningInstance, toJoinHold } from '../config/joining-file.ts';
+import type { Journal } from '../runtime/journal.ts';
+import { StateFile } from '../runtime/state-file.ts';
+import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
+import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
+
+export class JoinHolds {
+  readonly #file: StateFile<readonly JoiningInstance[]>;
+  readonly #journal: Journal;
+  #joining: readonly JoiningInstance[] = [];
+
+  constructor(stateFolder: string, journal: Journal) {
+    this.#journal = journal;
+    this.#file = new StateFile({
+      ...JOINING_FORMAT,
+      path: `${stateFolder}/${JOINING_FILE}`,
+      journal,
+      consequence: 'this director may become MASTER before it has heard the other directors',
+    });
+    this.reload();
+  }
+
+  /** Reads the file again. `lvsctl apply` writes it just before it sends the configuration with the new instances. */
+  reload(): void {
+    this.#joining = this.#file.read() ?? [];
+  }
+
+  get states(): HoldState[] {
+    const reason = 'no advertisement from the MASTER has arrived since this director joined';
+    return this.#joining.map(({ instance, since }) => ({
+      instance,
+      owner: JOIN_HOLD_OWNER,
+      reason,
+      since,
+      until: null,
+    }));
+  }
+
+  get vrrpHolds(): Hold[] {
+    return this.#joining.map(toJoinHold);
+  }
+
+  /**
+   * Ends the holds of the instances that have heard a MASTER, or that were MASTER already.
+   * @returns the number of holds that ended
+   */
+  update(reports: readonly InstanceReport[]): number {
+    const hasJoined = (instance: string): boolean =>
+      reports.some(
+        ({ name, state, advertsReceived }) => name === instance && (advertsReceived > 0 || state === 'MASTER'),
+      );
+    return this.release(hasJoined, 'it has joined the other directors');
+  }
+
+  /** @returns the number of holds that ended */
+  release(matches: (instance: string) => boolean, cause: string): number {
+    const released = this.#joining.filter(({ instance }) => matches(instance));
+    if (released.length === 0) return 0;
+    this.#joining = this.#joining.filter((entry) => !released.includes(entry));
+    this.#file.write(this.#joining);
+    for (const { instance } of released)
+      this.#journal.log('notice', 'vrrp.hold_released', `${instance} may become MASTER: ${cause}`, { instance });
+    return released.length;
+  }
+}

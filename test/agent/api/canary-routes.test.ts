@@ -1,0 +1,29 @@
+/** Tests the routes with which `lvsctl apply` judges a new configuration and undoes it. */
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { AgentFixture } from '../agent-fixture.ts';
+import { storedConfig, webTopology } from '../stored-config-fixture.ts';
+
+let agent: AgentFixture;
+beforeEach(async () => {
+  agent = new AgentFixture();
+  await agent.start();
+});
+afterEach(() => agent.end());
+
+it('restores a configuration with its older generation, also for the next start', async () => {
+  const previous = storedConfig(webTopology({ ports: [1] }), { generation: 4, hash: 'previous' });
+  await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports: [2] }), { generation: 5, hash: 'bad' }));
+  expect(await agent.request('PUT', '/v1/config', previous)).toMatchObject({ status: 409 });
+  expect(await agent.request('PUT', '/v1/config/restore', previous)).toMatchObject({ status: 200 });
+  await agent.restart();
+  expect((await agent.state()).config).toEqual({ generation: 4, hash: 'previous', error: null });
+});
+
+it('runs a new check without its warm-up, and only once', async () => {
+  const { port } = await agent.realserver(1);
+  const topology = webTopology({ ports: [port] }).replace('warmup: 10ms', 'warmup: 1d');
+  await agent.request('PUT', '/v1/config', storedConfig(topology));
+  expect(await agent.request('POST', '/v1/checks/run', {})).toMatchObject({ json: { started: 1 } });
+  await expect.poll(async () => (await agent.state()).checks[0]?.verdict, { timeout: 10_000 }).toBe('up');
+  expect(await agent.request('POST', '/v1/checks/run', {})).toMatchObject({ json: { started: 0 } });
+});
