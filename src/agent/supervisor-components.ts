@@ -91,11 +91,7 @@ export class Components {
       apply: hooks.apply,
       onConfirmed: (stored) => this.holdManager.configure(stored),
     });
-    this.localDelivery = new LocalDelivery({
-      ...options,
-      temporarySysctls: this.temporarySysctls,
-      onChange: (cause) => void this.ipvsController.reconcileWithMarks(cause),
-    });
+    this.localDelivery = this.#createLocalDelivery(options);
     this.ipvsController = this.#createIpvsController(options, overrideStore, hooks);
     const { prober } = this.ipvsController;
     this.pathProber = this.#createPathProber(options);
@@ -141,6 +137,14 @@ export class Components {
     this.vrrpClient = this.#createVrrpClient(options, hooks.getInitialMessages);
     this.vrrp = new VrrpRequests(this.vrrpClient, journal);
     this.handOvers = this.#createHandOvers(options, config);
+  }
+
+  #createLocalDelivery(options: ComponentsOptions): LocalDelivery {
+    return new LocalDelivery({
+      ...options,
+      temporarySysctls: this.temporarySysctls,
+      onChange: (cause) => void this.ipvsController.reconcileWithMarks(cause),
+    });
   }
 
   #createIpvsController(

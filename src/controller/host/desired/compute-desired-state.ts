@@ -4,6 +4,7 @@
  */
 import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
+import { listPeerForwardedServices } from '../../../model/config/local-realservers.ts';
 import { type ClusterIdentity, type DesiredHost, EMPTY_REALSERVER_NETWORK } from './desired-host.ts';
 import { buildDirectorRequirements } from './director-state.ts';
 import { buildRealserverRequirements } from './realserver-state.ts';
@@ -29,7 +30,9 @@ function buildDesiredHost(config: Config, identity: ClusterIdentity, name: strin
   const director = config.directors.find((candidate) => candidate.name === name);
   const realserver = config.realservers.find((candidate) => candidate.name === name);
   const asDirector = director && buildDirectorRequirements(config, director);
-  const asRealserver = realserver && buildRealserverRequirements(config, realserver);
+  // A director needs a realserver's settings only for requests from another director. Its own IPVS delivers locally.
+  const services = director ? listPeerForwardedServices(config, name) : config.services;
+  const asRealserver = realserver && buildRealserverRequirements({ ...config, services }, realserver);
   return {
     host: name,
     cluster: config.cluster,
@@ -37,10 +40,8 @@ function buildDesiredHost(config: Config, identity: ClusterIdentity, name: strin
     director: asDirector?.director ?? null,
     modules: [...(asDirector?.modules ?? []), ...(asRealserver?.modules ?? [])],
     sysctls: { ...asRealserver?.sysctls, ...asDirector?.sysctls },
-    // A host that is also a director needs no realserver network settings: VRRP adds the VIP, and IPVS delivers the
-    // packets locally. With a copy of the VIP on lo, the host would answer before IPVS does.
-    placed: asDirector ? EMPTY_REALSERVER_NETWORK : (asRealserver?.placed ?? EMPTY_REALSERVER_NETWORK),
-    serves: asDirector ? [] : (asRealserver?.serves ?? []),
+    placed: asRealserver?.placed ?? EMPTY_REALSERVER_NETWORK,
+    serves: asRealserver?.serves ?? [],
     inbound: [...(asDirector?.inbound ?? []), ...(asRealserver?.inbound ?? [])],
     opens: config.firewall === 'manage',
     stillOpen: [],
