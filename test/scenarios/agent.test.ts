@@ -214,7 +214,7 @@ describe('a new configuration', () => {
     const daemons = await agent.ipvs.daemons();
     expect(daemons.map(({ role, interface: device, maxlen }) => [role, device, maxlen])).toEqual([
       ['master', 'eth1', 64],
-      ['backup', 'eth1', 64],
+      ['backup', 'eth1', 32_768],
     ]);
     await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports, scheduler: 'rr' }), { generation: 2 }));
     expect(await agent.ipvs.daemons()).toEqual(daemons);

@@ -16,8 +16,9 @@ const MAX_GROUPS = 200;
 export const CONNECTION_TABLE = '/proc/net/ip_vs_conn';
 
 /**
- * Reads the kernel's connection table from `path` and summarises it by client. The report is empty if the file cannot
- * be opened, for example because IPVS is not loaded.
+ * Reads the kernel's connection table from `path` and summarises it by client. The report is empty if the file is
+ * missing, which means that IPVS is not loaded.
+ * @throws Error if the file cannot be read
  */
 export async function reportConnections(
   path: string,
@@ -28,7 +29,10 @@ export async function reportConnections(
   const states: Record<string, number> = {};
   let read = 0;
   let isWhole = true;
-  const file = await open(path).catch(() => null);
+  const file = await open(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return null;
+    throw error;
+  });
   for await (const line of file?.readLines() ?? []) {
     const [protocol = '', client, , listener, port, realserver, realPort, state = ''] = line.split(/ +/, 8);
     if (protocol === 'Pro' || state === '') continue;

@@ -11,7 +11,7 @@ import { getFamily, parseAddress } from '../../model/address.ts';
 import type { Config } from '../../model/config/config.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { withConnectionExpiry } from '../ipvs/expire-connections.ts';
-import { getSyncInterface } from '../ipvs/ipvs-settings.ts';
+import { getSyncInterface } from '../ipvs/sync-daemons.ts';
 import { countInstanceConnections } from '../ipvs/table/count-vip-connections.ts';
 import type { DesiredService } from '../ipvs/table/desired-table.ts';
 import {
@@ -66,11 +66,12 @@ export interface HandOverManagerOptions {
  */
 const RELAY_SYSCTLS = { 'net.ipv4.vs.sloppy_tcp': '1', 'net.ipv4.vs.sync_persist_mode': '1' };
 /**
- * The sysctl that makes IPVS sync a connection to the other directors on every packet. The old MASTER sets it after a
+ * The sysctls that make IPVS sync a connection to the other directors on every packet. The old MASTER sets them after a
  * planned failover, while the new MASTER forwards existing connections to it. The load stays low, because the old
- * MASTER receives no other client traffic.
+ * MASTER receives no other client traffic. A refresh period would limit the rate. It is removed after the threshold is
+ * set, because the default threshold syncs nothing without a period.
  */
-const LAME_DUCK_SYSCTLS = { 'net.ipv4.vs.sync_threshold': '0 1' };
+const LAME_DUCK_SYSCTLS = { 'net.ipv4.vs.sync_threshold': '0 1', 'net.ipv4.vs.sync_refresh_period': '0' };
 
 export class HandOverManager {
   readonly #options: HandOverManagerOptions;

@@ -6,26 +6,20 @@
 
 import type { Config } from '../../model/config/config.ts';
 import { LOCAL_DELIVERY_MARK } from '../../model/config/local-realservers.ts';
+import { KERNEL_DEFAULT_TIMEOUTS } from '../../model/config/connection-sync.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import type { Firewall } from '../kernel/firewall.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import type { IpvsTimeouts, SyncDaemon } from '../wire/ipvs.ts';
+import { buildSyncDaemons, canKeepDaemon } from './sync-daemons.ts';
 import { type FwmarkRule, listFwmarkRules } from './table/fwmark-rules.ts';
 
 type SyncState = NonNullable<AgentState['sync']>;
 type Timeouts = { readonly [Key in keyof IpvsTimeouts]: number | null };
 
-/** The kernel's default IPVS timeouts, from net/netfilter/ipvs/ip_vs_proto_tcp.c and ip_vs_proto_udp.c. */
-const KERNEL_DEFAULT_TIMEOUTS: IpvsTimeouts = { tcpMs: 900_000, tcpFinMs: 120_000, udpMs: 300_000 };
-
 export class IpvsSettings {
   readonly #ipvs: Ipvs;
   readonly #firewall: Firewall;
-  /**
-   * The parameters that each sync daemon was last started with. They are kept here because the kernel reports rounded
-   * values, which cannot be compared with the configuration.
-   */
-  readonly #started = new Map<SyncDaemon['role'], string>();
   /** The configured timeouts at the last reconciliation. */
   #timeouts: Timeouts = { tcpMs: null, tcpFinMs: null, udpMs: null };
   #sync: SyncState | null = null;
@@ -75,7 +69,7 @@ export class IpvsSettings {
     const results = await Promise.allSettled([
       this.#reconcileAllMarks(listFwmarkRules(config), relayMarks),
       hasServices ? this.#reconcileTimeouts(config) : undefined,
-      hasServices || this.#started.size > 0 ? this.#reconcileDaemons(config, self) : undefined,
+      hasServices || this.#sync !== null ? this.#reconcileDaemons(config, self) : undefined,
     ]);
     return results.flatMap((result) => (result.status === 'rejected' ? [(result.reason as Error).message] : []));
   }
@@ -142,42 +136,14 @@ export class IpvsSettings {
     for (const role of ['master', 'backup'] as const) {
       const daemon = desired.find((syncDaemon) => syncDaemon.role === role);
       const running = present.find((syncDaemon) => syncDaemon.role === role);
-      const text = JSON.stringify(daemon);
-      if (daemon !== undefined && running !== undefined && this.#isUpToDate(daemon, running, text)) {
-        this.#started.set(role, text);
-        continue;
-      }
+      if (daemon !== undefined && running !== undefined && canKeepDaemon(daemon, running)) continue;
+      // Stopping a daemon does not touch the connection table. An update that is missed before the new daemon runs is
+      // repeated at the next refresh of its connection.
       if (running !== undefined) await this.#ipvs.stopDaemon(role, running.id);
-      this.#started.delete(role);
       runningRoles.delete(role);
       if (daemon === undefined) continue;
       await this.#ipvs.startDaemon(daemon);
-      this.#started.set(role, text);
       runningRoles.add(role);
     }
   }
-
-  #isUpToDate(desired: SyncDaemon, running: SyncDaemon, text: string): boolean {
-    const isSame = desired.interface === running.interface && desired.id === running.id;
-    return isSame && (this.#started.get(desired.role) ?? text) === text;
-  }
-}
-
-/**
- * Returns the connection sync daemons that this director needs. Every director runs both the master and the backup
- * daemon, whatever its VRRP state. A cluster with one director needs no daemons.
- */
-function buildSyncDaemons({ sync, directors, services }: Config, self: string): SyncDaemon[] {
-  const device = getSyncInterface({ sync, directors }, self);
-  if (!sync.enabled || directors.length < 2 || services.length === 0 || device === undefined) return [];
-  const { id, maxlen, group, port, ttl } = sync;
-  return (['master', 'backup'] as const).map((role) => ({ role, interface: device, id, maxlen, group, port, ttl }));
-}
-
-/** Returns the interface that this director's sync daemons use. */
-export function getSyncInterface(
-  { sync, directors }: Pick<Config, 'sync' | 'directors'>,
-  self: string,
-): string | undefined {
-  return sync.interface ?? directors.find(({ name }) => name === self)?.dips.at(-1)?.interface;
 }

@@ -75,6 +75,12 @@ export class TemporarySysctls {
     return { ...Object.fromEntries(recent.map(([name, { change }]) => [name, change])), ...this.#changes };
   }
 
+  /** Returns the value that a sysctl has apart from a temporary change, or undefined if it cannot be read. */
+  readPermanent(name: string): string | undefined {
+    const [current, change] = [this.#sysctls.read(name), this.#changes[name]];
+    return change !== undefined && change.now === current ? change.before : current;
+  }
+
   /**
    * Sets these sysctls, and restores the sysctls of the previous call that are no longer wanted. A sysctl is not
    * restored if another program has changed it in the meantime.
@@ -111,7 +117,8 @@ export class TemporarySysctls {
 
   #reconcile(): void {
     const wanted: Settings = Object.assign(Object.fromEntries(this.#inherited), this.#wanted, ...this.#scoped);
-    for (const [name, change] of Object.entries(this.#changes)) {
+    // Undo the changes in reverse order, because a value may be safe only together with one that was set before it.
+    for (const [name, change] of Object.entries(this.#changes).toReversed()) {
       if (wanted[name] === change.now) this.#reapply(name, change);
       else this.#restore(name, change);
     }
@@ -125,11 +132,15 @@ export class TemporarySysctls {
   }
 
   /**
-   * Sets a temporary sysctl value again if another program, such as `sysctl --system`, has reset it. Skips values left
-   * over from before an agent restart, because they may no longer be needed.
+   * Sets a temporary sysctl value again if another program, such as `sysctl --system` or `lvsctl apply`, has replaced
+   * it. The value of that program is the one to restore later. Skips values left over from before an agent restart,
+   * because they may no longer be needed.
    */
   #reapply(name: string, { before, now }: SysctlChange): void {
-    if (!this.#inherited.has(name) && this.#sysctls.read(name) === before) this.#write(name, now);
+    const current = this.#sysctls.read(name);
+    if (this.#inherited.has(name) || current === undefined || current === now) return;
+    if (current !== before) this.#save({ ...this.#changes, [name]: { before: current, now } });
+    this.#write(name, now);
   }
 
   #restore(name: string, change: SysctlChange): void {

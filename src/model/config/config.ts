@@ -86,6 +86,8 @@ const connectionSyncSchema = z.object({
    * synchronized. The second is the number of packets between later synchronizations.
    */
   threshold: unchecked<[number, number]>(),
+  /** Set if connections are synced by time, which replaces `threshold`. Read both through `getSyncThreshold`. */
+  byTime: z.optional(z.literal(true)),
   /** Maximum size of a sync message, in bytes. */
   maxlen: integer(0, 65_535),
   port: portSchema,

@@ -33,5 +33,6 @@ it('groups connections by client, busiest first, and flags a truncated report', 
     '2001:db8::5 [2001:db8::100]:80',
   );
   expect(await reportConnections(path, 5, 2)).toMatchObject({ read: 2, isWhole: false });
+  await expect(reportConnections(join(path, 'below-a-file'), 5)).rejects.toThrow('ENOTDIR');
   expect(await reportConnections(join(folder, 'none'), 5)).toMatchObject({ read: 0, isWhole: true, groups: [] });
 });

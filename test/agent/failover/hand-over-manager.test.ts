@@ -14,7 +14,13 @@ let vrrp: FakeVrrp;
 const RELAY = { type: 'relay', instance: 'public', to: '10.77.1.12' } as const;
 /** The relay service of the instance, which uses the last mark of the reserved range. */
 const KEY = `fwm ${0x4c56_ffff}`;
-const KERNEL = { sloppy_tcp: '0', sync_persist_mode: '0', expire_nodest_conn: '0', sync_threshold: '2 50' };
+const KERNEL = {
+  sloppy_tcp: '0',
+  sync_persist_mode: '0',
+  expire_nodest_conn: '0',
+  sync_threshold: '0 0',
+  sync_refresh_period: '10',
+};
 const MARKS = [{ address: '10.77.1.100', protocol: 'tcp', port: 80, mark: 0x4c56_ffff, midstream: true }];
 
 beforeEach(async () => {
@@ -163,7 +169,7 @@ describe('the old MASTER', () => {
     await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports: [port] }), { generation: 2 }));
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 1 });
     report({ lameDuckUntil: Date.now() + 600_000 });
-    await eventually(settings).toEqual({ ...KERNEL, sync_threshold: '0 1' });
+    await eventually(settings).toEqual({ ...KERNEL, sync_threshold: '0 1', sync_refresh_period: '0' });
     expect(ends()).toBe(0);
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 0, inactive: 1 });
     report({ lameDuckUntil: Date.now() + 600_000 });

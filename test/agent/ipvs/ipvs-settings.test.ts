@@ -1,19 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import { IpvsSettings } from '../../../src/agent/ipvs/ipvs-settings.ts';
+import { buildSyncDaemons } from '../../../src/agent/ipvs/sync-daemons.ts';
 import { KernelError } from '../../../src/agent/kernel/kernel-error.ts';
 import type { SyncDaemon } from '../../../src/agent/wire/ipvs.ts';
 import { FakeFirewall } from '../kernel/fakes/fake-firewall.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 
-/** The kernel raises the backup daemon's maxlen to at least 1024 bytes (net/netfilter/ipvs/ip_vs_sync.c). */
+/** The kernel limits maxlen to the payload of a UDP datagram (net/netfilter/ipvs/ip_vs_sync.c). */
 class RoundingIpvs extends FakeIpvs {
   readonly log: string[] = [];
 
   override async daemons(): Promise<readonly SyncDaemon[]> {
-    return (await super.daemons()).map((syncDaemon) =>
-      syncDaemon.role === 'backup' ? { ...syncDaemon, maxlen: 1_024 } : syncDaemon,
-    );
+    return (await super.daemons()).map((daemon) => ({ ...daemon, maxlen: Math.min(daemon.maxlen, 65_507) }));
   }
 
   override async startDaemon(daemon: SyncDaemon): Promise<void> {
@@ -28,10 +27,10 @@ class RoundingIpvs extends FakeIpvs {
 }
 
 const configWith = (top = '') => storedConfig(webTopology({ ports: [80], top })).config;
-const STARTED = ['start master eth1 64', 'start backup eth1 64'];
+const STARTED = ['start master eth1 64', 'start backup eth1 32768'];
 
 describe('the sync daemons', () => {
-  it('start once, even if the kernel rounds their parameters, and are adopted by the next agent', async () => {
+  it('start once, and are adopted by the next agent', async () => {
     const ipvs = new RoundingIpvs();
     const first = new IpvsSettings(ipvs, new FakeFirewall());
     for (let round = 0; round < 3; round++) expect(await first.reconcile(configWith(), 'lb1')).toEqual([]);
@@ -39,12 +38,35 @@ describe('the sync daemons', () => {
     expect(ipvs.log).toEqual(STARTED);
   });
 
+  it('start once if the kernel lowers their message size', async () => {
+    const ipvs = new RoundingIpvs();
+    const settings = new IpvsSettings(ipvs, new FakeFirewall());
+    for (let round = 0; round < 2; round++) await settings.reconcile(configWith('sync: { maxlen: 65515 }'), 'lb1');
+    expect(ipvs.log).toEqual(['start master eth1 65515', 'start backup eth1 65515']);
+  });
+
+  it.each([
+    ['backup', { maxlen: 1_024 }, true],
+    ['backup', { port: 8849 }, true],
+    ['backup', { group: '224.0.0.82' }, true],
+    ['backup', { maxlen: 65_000, ttl: 9 }, false],
+    ['master', { maxlen: 1_472 }, true],
+    ['master', { port: 8849 }, true],
+    ['master', { ttl: 9 }, true],
+  ])('found running as %s with %j are replaced: %s', async (role, difference, isReplaced) => {
+    const ipvs = new RoundingIpvs();
+    for (const daemon of buildSyncDaemons(configWith(), 'lb1'))
+      await ipvs.startDaemon(daemon.role === role ? { ...daemon, ...difference } : daemon);
+    await new IpvsSettings(ipvs, new FakeFirewall()).reconcile(configWith(), 'lb1');
+    expect(ipvs.log.slice(2)).toEqual(isReplaced ? [`stop ${role}`, STARTED.find((line) => line.includes(role))] : []);
+  });
+
   it('restart when their parameters change, and stop when sync is disabled', async () => {
     const ipvs = new RoundingIpvs();
     const settings = new IpvsSettings(ipvs, new FakeFirewall());
     await settings.reconcile(configWith(), 'lb1');
     await settings.reconcile(configWith('sync: { maxlen: 256 }'), 'lb1');
-    expect(ipvs.log.slice(2)).toEqual(['stop master', 'start master eth1 256', 'stop backup', 'start backup eth1 256']);
+    expect(ipvs.log.slice(2)).toEqual(['stop master', 'start master eth1 256']);
     await settings.reconcile(configWith('sync: { enabled: false }'), 'lb1');
     expect(await ipvs.daemons()).toEqual([]);
   });

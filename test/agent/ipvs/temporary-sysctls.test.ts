@@ -118,3 +118,20 @@ it('keeps a scoped value until its last user finishes, alongside inherited value
   });
   expect(values()).toEqual({ 'net.a': '0', 'net.b': '2 50' });
 });
+
+it('keeps a temporary value while an apply changes the permanent one, and then restores the new value', () => {
+  const temporary = open();
+  temporary.setWanted({ 'net.b': '0 1', 'net.a': '0' });
+  sysctls.values.set('net.a', '10').set('net.b', '0 0');
+  temporary.setWanted({ 'net.b': '0 1', 'net.a': '0' });
+  expect(values()).toEqual({ 'net.a': '0', 'net.b': '0 1' });
+  expect(['net.a', 'net.b'].map((name) => temporary.readPermanent(name))).toEqual(['10', '0 0']);
+  temporary.setWanted({});
+  expect(values()).toEqual({ 'net.a': '10', 'net.b': '0 0' });
+});
+
+it('restores sysctls in reverse order', () => {
+  const write = vi.spyOn(sysctls, 'write');
+  open().acquire({ 'net.b': '0 1', 'net.a': '1' })();
+  expect(write.mock.calls.map(([name]) => name)).toEqual(['net.b', 'net.a', 'net.a', 'net.b']);
+});

@@ -9,6 +9,7 @@
  */
 
 import type { Address } from '../../../model/address.ts';
+import { MAX_REFRESH_PERIOD_MS } from '../../../model/config/connection-sync.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
 import { NEW_HAND_OVER, updateHandOverProgress } from '../../../model/status/planned-failover-progress.ts';
 import {
@@ -33,8 +34,11 @@ const HOLD_MS = 30_000;
  */
 const HOLD_OWNER = 'lvsctl failover';
 const POLL_MS = 200;
-/** How long to wait for IPVS connection sync to catch up. The kernel buffers sync entries for 2 s. */
-const SYNC_TIMEOUT_MS = 5_000;
+/**
+ * How long to wait for IPVS connection sync to catch up. A director that has just started learns a busy connection
+ * within one refresh period, and the kernel buffers sync entries for 2 s.
+ */
+const SYNC_TIMEOUT_MS = MAX_REFRESH_PERIOD_MS + 5_000;
 const SYNC_POLL_MS = 500;
 /** Time for the last buffered sync messages of the old MASTER to reach the successor. */
 const SYNC_FLUSH_MS = 2_500;
@@ -108,14 +112,22 @@ async function waitForConnectionSync({
   const deadline = time.now() + SYNC_TIMEOUT_MS;
   for (;;) {
     const [onOldMaster, onSuccessor] = await listConnectionsOnBoth(old, successor, move.translated);
-    // If a connection list was truncated, the two directors cannot be compared. Then assume that none of the old
-    // MASTER's connections has been synced.
-    const isWhole = onOldMaster.isWhole && onSuccessor.isWhole;
-    const count = findUnsyncedConnections(isWhole ? onSuccessor : NO_CONNECTIONS, onOldMaster, []).length;
+    // If a connection list is truncated or unreadable, the two directors cannot be compared. Then assume that none of
+    // the old MASTER's connections has been synced.
+    const count = onOldMaster.isWhole
+      ? findUnsyncedConnections(onSuccessor.isWhole ? onSuccessor : NO_CONNECTIONS, onOldMaster, []).length
+      : Math.max(onOldMaster.connections.size, countNatConnections(await old.state()));
     if (count === 0 || time.now() > deadline) return count;
     doing(move.to, `waiting for ${formatConnectionCount(count)} to sync from ${move.from}`);
     await time.pause(SYNC_POLL_MS);
   }
+}
+
+/** Counts the established connections of all NAT services, from the counters of the IPVS table. */
+function countNatConnections({ ipvs }: AgentState): number {
+  return ipvs.services
+    .flatMap(({ destinations }) => destinations)
+    .reduce((sum, { forward, active }) => sum + (forward === 'nat' ? active : 0), 0);
 }
 
 /**
@@ -177,7 +189,7 @@ function describeSuccessorState(state: AgentState, name: string): string {
 /**
  * Waits after a hand-over until IPVS has synced the old MASTER's connections to the new MASTER. Until then, the new
  * MASTER forwards their packets to the old MASTER.
- * @returns the number of connections that are still not synced, or null if there are too many to list
+ * @returns the number of connections that are still not synced, or null if they cannot be listed
  */
 async function waitForRelayedConnections(options: HandOverOptions): Promise<number | null> {
   const { move, directors, oldAddresses, waitMs, doing, stopping, time = SYSTEM_POLL_CLOCK } = options;

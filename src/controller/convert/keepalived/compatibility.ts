@@ -66,7 +66,7 @@ export function checkKeepalivedCompatibility(
     remarks: [
       ...comparePriorities(config, director, topology.config),
       ...services.remarks,
-      ...compareConnectionSync(config, director, topology.config, hasSync(file, include)),
+      ...compareConnectionSync(config, director, topology.config, findSyncReceiveBytes(file, include)),
       ...(lost === 0
         ? []
         : [
@@ -185,9 +185,16 @@ function comparePriorities(config: Config, director: string, keepalivedConfig: C
   });
 }
 
-function hasSync(file: SourceFile, include: IncludeResolver): boolean {
+/** The buffer size of a receiving sync daemon: the kernel's default at MTU 1500, and its minimum (ip_vs_sync.c). */
+const SYNC_RECEIVE_BYTES = { default: 1472, min: 1024 } as const;
+
+/** Returns the size of the longest sync message that keepalived accepts, or null if it has no sync daemon. */
+function findSyncReceiveBytes(file: SourceFile, include: IncludeResolver): number | null {
   const { sections } = parseKeepalivedConfig(parseStatements(file, include), new ImportNotes());
-  return sections.some(({ key }) => key === 'sync');
+  const sync = sections.find(({ key }) => key === 'sync')?.draft;
+  if (sync?.kind !== 'map') return null;
+  const maxlen = sync.entries.find(({ key }) => key === 'maxlen')?.draft;
+  return maxlen?.kind === 'value' ? Math.max(SYNC_RECEIVE_BYTES.min, Number(maxlen.value)) : SYNC_RECEIVE_BYTES.default;
 }
 
 /**
@@ -198,12 +205,16 @@ function compareConnectionSync(
   config: Config,
   director: string,
   keepalivedConfig: Config,
-  hasSyncDaemon: boolean,
+  receiveBytes: number | null,
 ): string[] {
   if (config.services.length === 0 || config.directors.length < 2) return [];
   const CONSEQUENCE = 'open connections will be dropped at a failover';
   if (!config.sync.enabled) return [`\`sync.enabled\` is false: ${CONSEQUENCE}`];
-  if (!hasSyncDaemon) return [`keepalived does not sync connections (no lvs_sync_daemon): ${CONSEQUENCE}`];
+  if (receiveBytes === null) return [`keepalived does not sync connections (no lvs_sync_daemon): ${CONSEQUENCE}`];
+  if (config.sync.maxlen > receiveBytes)
+    return [
+      `\`sync.maxlen\` is ${config.sync.maxlen}, but keepalived discards sync messages over ${receiveBytes} bytes: ${CONSEQUENCE}`,
+    ];
   const dips = config.directors.find(({ name }) => name === director)?.dips ?? [];
   const describeSync = ({ sync }: Config): string =>
     `${sync.interface ?? dips.at(-1)?.interface}, id ${sync.id}, ${sync.group}:${sync.port}`;

@@ -3,6 +3,7 @@
 import { type Family, formatEndpoint, getFamily } from '../../../model/address.ts';
 import { listExecutedFiles } from '../../../model/config/command-executable-paths.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
+import { listIpvsSysctls } from '../../../model/config/connection-sync.ts';
 import { getHmacWindowMs } from '../../../model/config/hmac-time-window.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { LOCAL_DELIVERY_MARK, listPeerForwardedServices } from '../../../model/config/local-realservers.ts';
@@ -190,8 +191,6 @@ export const FORWARDING_SYSCTLS = { 4: 'net.ipv4.ip_forward', 6: 'net.ipv6.conf.
 function buildDirectorSysctls(config: Config, director: DirectorConfig): Record<string, string> {
   const forwarded = new Set(config.services.flatMap(listNatFamilies));
   const interfaces = [...new Set(director.dips.map((dip) => dip.interface.replaceAll('.', '/')))];
-  const vs =
-    config.services.length === 0 ? {} : { ...config.ipvs.sysctl, sync_threshold: config.sync.threshold.join(' ') };
   return {
     // The forwarding sysctls come first, because writing them resets other settings to the defaults for a router
     // (net/ipv4/devinet.c).
@@ -212,7 +211,7 @@ function buildDirectorSysctls(config: Config, director: DirectorConfig): Record<
     // If a VIP was added before the director's own address, the VIP is the primary address. This sysctl stops the
     // kernel from removing the director's own address together with that VIP.
     'net.ipv4.conf.all.promote_secondaries': '1',
-    ...Object.fromEntries(Object.entries(vs).map(([key, value]) => [`net.ipv4.vs.${key}`, value])),
+    ...(config.services.length === 0 ? {} : listIpvsSysctls(config)),
   };
 }
 

@@ -12,7 +12,7 @@ export interface EstablishedConnections {
   readonly connections: ReadonlyMap<string, string>;
   /**
    * Whether the list of connections is complete. It is false if the output was truncated, which happens with very many
-   * connections.
+   * connections, or if the table could not be read.
    */
   readonly isWhole: boolean;
 }
@@ -37,8 +37,8 @@ export const establishedFact: Fact<EstablishedQuery, EstablishedConnections> = {
   name: 'connections',
   script({ listeners }) {
     const pattern = `^TCP +[0-9A-Fa-f:]+ [0-9A-F]+ (${listeners.map(toKernelEndpointPattern).join('|')}) .* ESTABLISHED `;
-    return `[ ! -r /proc/net/ip_vs_conn ] || grep -E '${pattern}' /proc/net/ip_vs_conn || :
-echo end`;
+    // The file is missing if IPVS is not loaded. grep exits with 1 if no line matches, and with 2 if it cannot read.
+    return `if [ ! -e /proc/net/ip_vs_conn ] || grep -E '${pattern}' /proc/net/ip_vs_conn || [ $? = 1 ]; then echo end; fi`;
   },
   parse(printed) {
     const lines = splitNonEmptyLines(printed);

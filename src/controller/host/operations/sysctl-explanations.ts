@@ -47,6 +47,8 @@ const REASONS: readonly (readonly [key: string, value: string | null, reason: st
   ],
   ['net.ipv4.vs.sloppy_tcp', '0', 'IPVS must create TCP connections only for SYN packets, except during a handover'],
   ['net.ipv4.vs.sync_sock_size', null, 'with a larger buffer, fewer connection sync messages are lost under load'],
+  ['net.ipv4.vs.sync_refresh_period', null, 'an active connection is synced again after this many seconds'],
+  ['net.ipv4.vs.sync_threshold', '0 0', 'connections are synced by time, so that quiet ones survive a failover'],
   [
     'net.ipv4.vs.sync_threshold',
     null,

@@ -5,6 +5,7 @@
  */
 import { formatEndpoint } from '../../address.ts';
 import type { AlertsConfig, Config, DirectorConfig, IpvsConfig, RealserverConfig } from '../config.ts';
+import { getSyncThreshold } from '../connection-sync.ts';
 import { describeInstance, describeVip } from './describe-instance.ts';
 import { describeService } from './describe-service.ts';
 import { formatDuration, type Settings, toNamedSettings, toSettings } from './setting.ts';
@@ -22,6 +23,7 @@ export function describeConfig(config: Config): Settings {
     syncGroups: describeByName(syncGroups, (group) => ({ ...group, name: null })),
     services: describeByName(services, describeService),
     ...rest,
+    sync: { ...config.sync, threshold: getSyncThreshold(config.sync), byTime: null },
     ipvs: describeIpvs(ipvs),
     alerts: describeAlerts(alerts),
     dns: toNamedSettings(Object.entries(dns)),

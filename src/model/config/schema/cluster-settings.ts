@@ -15,9 +15,10 @@ const threshold: ValueParser<readonly [number, number]> = {
   parse(raw, findings) {
     const before = findings.length;
     const [first, every, ...more] = thresholds.parse(raw, findings) ?? [];
-    if (first !== undefined && every !== undefined && more.length === 0 && first < every) return [first, every];
+    const isPair = first !== undefined && every !== undefined && more.length === 0;
+    if (isPair && (first < every || (first === 0 && every === 0))) return [first, every];
     if (findings.length === before) {
-      const expected = 'two numbers, the first smaller than the second, such as [2, 50]';
+      const expected = 'two numbers, the first smaller than the second, such as [2, 50], or [0, 0] to sync by time';
       const at = { ...raw.position, path: raw.path, suggestion: null, severity: 'error' as const };
       findings.push({ ...at, message: 'invalid sync threshold', expected });
     }
@@ -45,17 +46,17 @@ export const sync = record('connection sync settings', {
     'The ID in connection sync messages. A director ignores messages whose ID differs from its own.',
     '51',
   ),
-  threshold: defaulted(
+  threshold: optional(
     threshold,
+    '[0, 0], or [2, 50] if the topology sets the sysctl sync_refresh_period to 0',
+    'When a connection is synced to the other directors (net.ipv4.vs.sync_threshold). With [0, 0], it is synced by time: when it is established, when it closes, and in between at the first client packet after each refresh period. The period is one sixth of the shortest TCP, UDP or persistence timeout, but at least 1s and at most 10s; `ipvs.sysctl.sync_refresh_period` overrides it. With [N, PERIOD], a connection is synced at its Nth packet, and then again every PERIOD packets.',
     '[2, 50]',
-    'When and how often a connection is synced to the other directors, written as [N, PERIOD]. A connection is first synced at its Nth packet, and then again every PERIOD packets (net.ipv4.vs.sync_threshold).',
-    'By default a connection is first synced at its second packet, so it is synced even if it becomes idle right after the handshake. An earlier sync is not possible, because the kernel does not sync the first packet (the SYN).',
-    '[2, 50]',
+    'Connections are synced by time, because with a packet count the other directors forget a quiet connection after `ipvs.timeouts.tcp`, and a crash of the MASTER then resets it.',
   ),
   maxlen: defaulted(
     integer(24, 65515),
     '64',
-    'The maximum size of a connection sync message, in bytes.',
+    'The maximum size of the connection sync messages that a director sends, in bytes. A director accepts messages of up to 32768 bytes, or of this size if it is larger.',
     'The default size is small, so that a sync message fills up quickly and is sent sooner. The kernel delays a partly filled message for up to 2s.',
     '128',
   ),
@@ -147,7 +148,7 @@ export const ipvs = record('IPVS settings', {
   sysctl: defaulted(
     named(vsSysctl, textOrNumber),
     '{}',
-    'IPVS sysctls to set on the directors, written without the prefix net.ipv4.vs. They override these defaults of lvsctl: conn_reuse_mode 3 (with DR or TUN), expire_quiescent_template 1, expire_nodest_conn 0, backup_only 0, sloppy_tcp 0 and sync_sock_size 4194304. The agent may set expire_nodest_conn to 1 while a realserver with weight 0 still has connections. It also enables sloppy_tcp during a planned failover.',
+    'IPVS sysctls to set on the directors, written without the prefix net.ipv4.vs. They override these defaults of lvsctl: conn_reuse_mode 3 (with DR or TUN), expire_quiescent_template 1, expire_nodest_conn 0, backup_only 0, sloppy_tcp 0, sync_sock_size 4194304 and sync_refresh_period (see `sync.threshold`). The agent may set expire_nodest_conn to 1 while a realserver with weight 0 still has connections. It also enables sloppy_tcp during a planned failover.',
     'This key is empty by default, because lvsctl already sets the IPVS sysctls that draining and failover need. Override them with care. Without conn_reuse_mode 3, a client that reuses a source port can reach a drained realserver. With expire_nodest_conn 1, a single failed check can drop open connections.',
     '{ sync_sock_size: 8388608 }',
   ),

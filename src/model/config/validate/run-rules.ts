@@ -5,6 +5,7 @@ import type { Finding } from '../validation-problem.ts';
 import { FAMILY_RULES } from './address-family-rules.ts';
 import { ADDRESS_RULES } from './address-rules.ts';
 import { ALERT_RULES } from './alert-rules.ts';
+import { CONNECTION_SYNC_RULES } from './connection-sync-rules.ts';
 import { LISTENER_RULES } from './listen-address-rules.ts';
 import { LOCAL_REALSERVER_RULES } from './local-realserver-rules.ts';
 import { NAT_RULES } from './nat-rules.ts';
@@ -36,6 +37,7 @@ const RULES: readonly Rule[] = [
   ...IN_PATH_RULES,
   ...NAT_RULES,
   ...SORRY_AND_QUORUM_RULES,
+  ...CONNECTION_SYNC_RULES,
   ...ALERT_RULES,
 ];
 

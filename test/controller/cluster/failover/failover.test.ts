@@ -200,6 +200,26 @@ describe('NAT hand-over', () => {
     expect(await run(NAT, { mayLose: async () => false })).toEqual({ outcome: 'refused', lost: 1 });
   });
 
+  it('waits a whole refresh period for a BACKUP that has just started', async () => {
+    const { lb1, lb2, run } = cluster();
+    lb1.connections = [{ a: '0A4D0115' }];
+    // The tables are compared twice a second.
+    lb2.connections = [...Array.from({ length: 24 }, () => ({})), { a: '0A4D0115' }];
+    expect(await run(NAT, { mayLose: async () => false })).toMatchObject({ outcome: 'done', lost: 0 });
+  });
+
+  it('assumes that all connections are lost if the connection table cannot be read', async () => {
+    const { lb1, run } = cluster();
+    const state = await lb1.state();
+    const destinations = [
+      { forward: 'nat', active: 7 },
+      { forward: 'dr', active: 3 },
+    ];
+    lb1.state = async () => ({ ...state, ipvs: { ...state.ipvs, services: [{ destinations }] } });
+    lb1.established = async () => ({ connections: new Map(), isWhole: false });
+    expect(await run(NAT, { mayLose: async () => false })).toEqual({ outcome: 'refused', lost: 7 });
+  });
+
   it('changes nothing unless the loss of connections is confirmed', async () => {
     const { log, lb1, run } = cluster();
     lb1.connections = [{ a: '0A4D0115', b: '0A4D0115' }];

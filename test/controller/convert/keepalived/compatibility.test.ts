@@ -110,6 +110,16 @@ describe('a topology imported from two keepalived.conf files', () => {
   });
 
   it.each([
+    ['id 51', 1472, []],
+    ['id 51', 1473, [expect.stringContaining('keepalived discards sync messages over 1472 bytes')]],
+    ['id 51 maxlen 64', 1400, [expect.stringContaining('keepalived discards sync messages over 1024 bytes')]],
+  ])('compares the receiver of `%s` with sync.maxlen %i', (options, maxlen, remarks) => {
+    const config = importConfig();
+    const changed = { ...config, sync: { ...config.sync, maxlen } };
+    expect(compare('lb1', (same) => same.replace('shop id 51', `shop ${options}`), changed).remarks).toEqual(remarks);
+  });
+
+  it.each([
     ['enforce', 1],
     ['permissive', 1],
     ['receive', 0],

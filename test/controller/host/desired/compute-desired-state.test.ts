@@ -116,7 +116,8 @@ describe('desired host state', () => {
       'net.ipv4.conf.all.arp_announce': '2',
       'net.ipv4.conf.lo.arp_announce': '2',
       'net.ipv4.vs.conn_reuse_mode': '3',
-      'net.ipv4.vs.sync_threshold': '2 50',
+      'net.ipv4.vs.sync_threshold': '0 0',
+      'net.ipv4.vs.sync_refresh_period': '10',
     });
     expect(dr.sysctls).not.toHaveProperty('net.ipv4.ip_forward');
     expect(Object.entries(host('lb1', loadExampleTopology('nat')).sysctls)[0]).toEqual(['net.ipv4.ip_forward', '1']);

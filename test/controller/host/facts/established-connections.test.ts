@@ -66,6 +66,15 @@ describe('established connections', () => {
     expect(establishedFact.parse('').isWhole).toBe(false);
   });
 
+  it.each([
+    ['incomplete if the table cannot be read', tmpdir(), false],
+    ['complete if IPVS is not loaded', '/no/such/table', true],
+  ])('are marked %s', (_what, path, isWhole) => {
+    const script = establishedFact.script({ listeners: [endpoint('10.77.1.100')] });
+    const printed = execFileSync('/bin/sh', ['-c', script.replaceAll('/proc/net/ip_vs_conn', path)], { stdio: 'pipe' });
+    expect(establishedFact.parse(String(printed))).toEqual({ connections: new Map(), isWhole });
+  });
+
   it('are matched using the kernel address format', () => {
     expect(toKernelAddress(address('10.77.1.100'))).toBe('0A4D0164');
     expect(toKernelAddress(address('2001:db8::64'))).toBe('2001:0db8:0000:0000:0000:0000:0000:0064');

@@ -3,6 +3,8 @@
  * express are reported with their key path. `lvsctl import` can read the result.
  */
 import type { Config } from '../../../../model/config/config.ts';
+import { listIpvsSysctls } from '../../../../model/config/connection-sync.ts';
+import { toSingleLine } from '../../../../model/single-line-text.ts';
 import { type ConfNode, formatConf, formatSeconds, includeIf } from './conf-syntax.ts';
 import { type UnsupportedSetting, UnsupportedSettings } from './unsupported-settings.ts';
 import { buildServiceBlocks } from './virtual-server-blocks.ts';
@@ -71,6 +73,7 @@ function buildGlobalLines(
     ...(udp === null ? [] : [`udp ${formatSeconds(udp)}`]),
   ];
   const syncInterface = sync.interface ?? directors.find(({ name }) => name === director)?.dips.at(-1)?.interface;
+  const isSynced = sync.enabled && syncInterface !== undefined && services.length > 0 && directors.length > 1;
   const garpIntervalMs = Math.max(0, ...instances.map(({ garp }) => garp.intervalMs));
   const daemon = `id ${sync.id} maxlen ${sync.maxlen} port ${sync.port} ttl ${sync.ttl} group ${sync.group}`;
   return [
@@ -80,10 +83,18 @@ function buildGlobalLines(
     ...includeIf(ipvs.onStart === 'flush', 'lvs_flush'),
     ...includeIf(ipvs.onStop === 'flush', 'lvs_flush_on_stop'),
     ...includeIf(timeouts.length > 0, `lvs_timeouts ${timeouts.join(' ')}`),
-    ...includeIf(
-      sync.enabled && syncInterface !== undefined && services.length > 0 && directors.length > 1,
-      `lvs_sync_daemon ${syncInterface} ${daemon}`,
-    ),
+    ...(isSynced ? [...listSyncSysctlComments({ sync, ipvs }), `lvs_sync_daemon ${syncInterface} ${daemon}`] : []),
+  ];
+}
+
+/** Names the sysctls that decide when a connection is synced. keepalived.conf has no statement for them. */
+function listSyncSysctlComments(config: Pick<Config, 'sync' | 'ipvs'>): string[] {
+  const sysctls = Object.entries(listIpvsSysctls(config)).filter(([key]) =>
+    /sync_(refresh_period|threshold)$/.test(key),
+  );
+  return [
+    '# To sync connections as the topology does, set these sysctls in /etc/sysctl.d:',
+    ...sysctls.map(([key, value]) => `#   ${key} = ${toSingleLine(value)}`),
   ];
 }
 

@@ -1,0 +1,43 @@
+/** Decides which connection sync daemons a director needs, and whether a running one can stay. Does no I/O. */
+import type { Config } from '../../model/config/config.ts';
+import type { SyncDaemon } from '../wire/ipvs.ts';
+
+/**
+ * The least buffer size of the receiving daemon, which silently discards any longer message (ip_vs_sync.c,
+ * ip_vs_process_message). `sync.maxlen` would be too small, because another director may send longer messages:
+ * keepalived sends up to 1,472 bytes by default. This is the largest size that the kernel allocates reliably (8 pages).
+ */
+const RECEIVE_BYTES = 32_768;
+/** The kernel lowers a `maxlen` above this size, so that a message fits in a UDP datagram over IPv6. */
+const MAX_MESSAGE_BYTES = 65_487;
+
+/**
+ * Returns the connection sync daemons that this director needs. Every director runs both the master and the backup
+ * daemon, whatever its VRRP state. A cluster with one director needs no daemons.
+ */
+export function buildSyncDaemons({ sync, directors, services }: Config, self: string): SyncDaemon[] {
+  const device = getSyncInterface({ sync, directors }, self);
+  if (!sync.enabled || directors.length < 2 || services.length === 0 || device === undefined) return [];
+  const { id, maxlen, group, port, ttl } = sync;
+  const shared = { interface: device, id, group, port, ttl };
+  return [
+    { ...shared, role: 'master', maxlen },
+    { ...shared, role: 'backup', maxlen: Math.max(maxlen, RECEIVE_BYTES) },
+  ];
+}
+
+/** Returns the interface that this director's sync daemons use. */
+export function getSyncInterface(
+  { sync, directors }: Pick<Config, 'sync' | 'directors'>,
+  self: string,
+): string | undefined {
+  return sync.interface ?? directors.find(({ name }) => name === self)?.dips.at(-1)?.interface;
+}
+
+/** Whether a running daemon does the job of the desired one. A receiver may have a larger buffer and any TTL. */
+export function canKeepDaemon(desired: SyncDaemon, running: SyncDaemon): boolean {
+  const isSameChannel = (['interface', 'id', 'group', 'port'] as const).every((key) => desired[key] === running[key]);
+  const surplusBytes = Math.min(running.maxlen, MAX_MESSAGE_BYTES) - Math.min(desired.maxlen, MAX_MESSAGE_BYTES);
+  if (desired.role === 'backup') return isSameChannel && surplusBytes >= 0;
+  return isSameChannel && surplusBytes === 0 && desired.ttl === running.ttl;
+}

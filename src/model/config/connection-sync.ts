@@ -1,0 +1,47 @@
+/**
+ * Rules for when the kernel syncs a connection (net/netfilter/ipvs/ip_vs_sync.c, ip_vs_sync_conn_needed). It syncs only
+ * when a client packet arrives, and the other directors keep their copy for one IPVS timeout after each sync. Syncing
+ * by packet count therefore loses the copies of quiet connections. Syncing by time sends the first packet of an
+ * established connection, its close, and in between the first packet after each refresh period.
+ */
+import type { Config, ConnectionSyncConfig } from './config.ts';
+
+/** The value of net.ipv4.vs.sync_threshold that ignores packet counts. Without a refresh period it syncs nothing. */
+const SYNC_BY_TIME = [0, 0] as const;
+/** The threshold that syncs a connection right after its handshake, for use without a refresh period. */
+export const SYNC_BY_PACKETS = [2, 50] as const;
+
+/** The kernel's default IPVS timeouts, from net/netfilter/ipvs/ip_vs_proto_tcp.c and ip_vs_proto_udp.c. */
+export const KERNEL_DEFAULT_TIMEOUTS = { tcpMs: 900_000, tcpFinMs: 120_000, udpMs: 300_000 } as const;
+
+/**
+ * The longest default refresh period. A director that has just started learns a connection only at its next refresh,
+ * and a planned failover of a NAT service waits for that.
+ */
+export const MAX_REFRESH_PERIOD_MS = 10_000;
+/** A copy can expire one refresh period before its original, so the period is a small part of the timeout. */
+const REFRESHES_PER_TIMEOUT = 6;
+
+/** Returns the two values of net.ipv4.vs.sync_threshold. */
+export function getSyncThreshold({ byTime, threshold }: ConnectionSyncConfig): readonly [number, number] {
+  return byTime ? SYNC_BY_TIME : threshold;
+}
+
+/**
+ * Returns net.ipv4.vs.sync_refresh_period, in seconds. The shortest timeout decides, because the kernel delays even the
+ * first sync of an entry whose timeout is shorter than the period.
+ * @param timeoutsMs - the timeouts of TCP connections, UDP flows and persistence templates
+ */
+export function computeRefreshPeriod(timeoutsMs: readonly number[]): number {
+  const periodMs = Math.min(MAX_REFRESH_PERIOD_MS, ...timeoutsMs.map((ms) => ms / REFRESHES_PER_TIMEOUT));
+  return Math.max(1, Math.floor(periodMs / 1000));
+}
+
+/**
+ * Returns the net.ipv4.vs sysctls of the cluster, by full name. The threshold comes last, so that the refresh period is
+ * already set when the kernel stops counting packets.
+ */
+export function listIpvsSysctls({ ipvs, sync }: Pick<Config, 'ipvs' | 'sync'>): Record<string, string> {
+  const sysctls = { ...ipvs.sysctl, sync_threshold: getSyncThreshold(sync).join(' ') };
+  return Object.fromEntries(Object.entries(sysctls).map(([key, value]) => [`net.ipv4.vs.${key}`, value]));
+}
