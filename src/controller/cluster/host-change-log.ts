@@ -38,6 +38,13 @@ export interface LoggedRun {
   /** The operator, as `user@host`. */
   readonly who: string;
   readonly at: string;
+  /** The name of the history entry that the run restored, or null if it was no rollback. */
+  readonly restores: string | null;
+}
+
+/** Returns the name of an apply or a rollback in the log, which {@link findConfigAuthor} reads back. */
+export function nameApplyRun(restores: string | null): string {
+  return restores === null ? 'apply' : `rollback ${restores}`;
 }
 
 /**
@@ -45,7 +52,9 @@ export interface LoggedRun {
  * configuration that lvsctl 0.1.0 applied.
  */
 export function findConfigAuthor(log: string, generation: number): LoggedRun | null {
-  const lines = log.matchAll(/^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ) (.+?): .*: ~ configuration, generation (\d+) /gm);
-  const [, at, who] = [...lines].findLast((line) => Number(line[3]) === generation) ?? [];
-  return at === undefined || who === undefined ? null : { who, at };
+  const lines = log.matchAll(
+    /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ) (.+?): (?:rollback (\S+) )?.*: ~ configuration, generation (\d+) /gm,
+  );
+  const [, at, who, restores = null] = [...lines].findLast((line) => Number(line[4]) === generation) ?? [];
+  return at === undefined || who === undefined ? null : { who, at, restores };
 }

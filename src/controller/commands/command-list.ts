@@ -43,13 +43,23 @@ export const CATALOGUE: readonly CatalogueEntry[] = [
   },
   {
     name: 'plan',
-    summary: 'show what `lvsctl apply` would change on each host',
+    summary: 'show what `lvsctl apply` would change',
     load: async () => (await import('./plan/command.ts')).planCommand(),
   },
   {
     name: 'apply',
     summary: 'apply the topology to the hosts',
     load: async () => (await import('./apply/command.ts')).applyCommand(),
+  },
+  {
+    name: 'history',
+    summary: 'list, print and compare the topologies that were applied',
+    load: async () => (await import('./history/command.ts')).historyCommand(),
+  },
+  {
+    name: 'rollback',
+    summary: 'apply an earlier topology from the history',
+    load: async () => (await import('./rollback.ts')).rollbackCommand(),
   },
   {
     name: 'destroy',

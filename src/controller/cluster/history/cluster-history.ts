@@ -19,6 +19,7 @@ export function mergeEntries<Entry extends HistoryHeader>(entries: readonly Entr
 function compareCompleteness(left: HistoryHeader, right: HistoryHeader): number {
   return (
     Number(left.reconstructed) - Number(right.reconstructed) ||
+    Number(right.finished) - Number(left.finished) ||
     Number(left.standbyOnly) - Number(right.standbyOnly) ||
     left.skipped.length - right.skipped.length
   );
@@ -60,6 +61,7 @@ function reconstructEntry(
   const skipped = directors.flatMap(({ director, running }) =>
     running !== null && running.hash !== hash && running.generation < generation ? [director] : [],
   );
+  const restores = logged?.restores ?? null;
   return {
     schema: 1,
     generation,
@@ -68,12 +70,14 @@ function reconstructEntry(
     sysctlHash: null,
     appliedBy: logged?.who ?? null,
     appliedAt: logged?.at ?? null,
-    command: null,
+    command: restores === null ? null : `rollback ${restores}`,
     version: null,
     reconstructed: true,
     skipped,
     // An apply updates the MASTER last.
     standbyOnly: skipped.length > 0,
+    restores,
+    finished: false,
     text: reconstructTopology(config),
   };
 }
@@ -113,14 +117,4 @@ export function findCurrentEntry(
   directors: readonly DirectorRecords[],
 ): HistoryEntry | undefined {
   return history.findLast((entry) => listRunningDirectors(entry, history, directors).length > 0);
-}
-
-/** Returns the entry that served clients before the current one. */
-export function findPreviousEntry(
-  history: readonly HistoryEntry[],
-  directors: readonly DirectorRecords[],
-): HistoryEntry | undefined {
-  const current = findCurrentEntry(history, directors);
-  if (current === undefined) return undefined;
-  return history.slice(0, history.indexOf(current)).findLast(({ standbyOnly }) => !standbyOnly);
 }

@@ -31,6 +31,10 @@ const headerSchema = z.object({
   skipped: z.array(z.string()),
   /** Whether the configuration reached only directors that were not MASTER, so that it served no client. */
   standbyOnly: z.boolean(),
+  /** The name of the entry that a rollback restored, or null for any other command. */
+  restores: z.string().nullable(),
+  /** Whether a run has applied the configuration to all directors and succeeded. */
+  finished: z.boolean(),
 });
 
 export type HistoryHeader = z.infer<typeof headerSchema>;

@@ -27,6 +27,7 @@ export function addAppliedEntry(
     sysctlHash,
     skipped: known.skipped.filter((director) => applied.skipped.includes(director)),
     standbyOnly: known.standbyOnly && applied.standbyOnly,
+    finished: known.finished || applied.finished,
   };
   return history.map((entry) => (entry === known ? updated : entry));
 }
@@ -55,6 +56,7 @@ export function planHistoryUpdate(
 function isSameCopy(entry: HistoryEntry, stored: HistoryEntry | undefined): boolean {
   return (
     entry.text === stored?.text &&
+    entry.finished === stored.finished &&
     entry.standbyOnly === stored.standbyOnly &&
     entry.skipped.join() === stored.skipped.join()
   );

@@ -20,6 +20,8 @@ export interface HistoryRequest {
   readonly topologyText: string | null;
   readonly who: string;
   readonly command: string;
+  /** The name of the entry that the run restores, or null if it is no rollback. */
+  readonly restores: string | null;
   readonly version: string;
   /** Whether the run covers all hosts and all their settings. */
   readonly coversAllHosts: boolean;
@@ -66,7 +68,7 @@ async function recordResult(
 ): Promise<void> {
   const records = await readAll(run, directors, request);
   const stored = mergeEntries(records.flatMap(({ entries }) => entries));
-  const applied = describeAppliedConfig(run, directors, records, request);
+  const applied = describeAppliedConfig(run, directors, records, request, ended);
   const isComplete = ended === 'done' && request.coversAllHosts;
   const history = applied === null ? stored : addAppliedEntry(stored, applied, isComplete);
   await writeAll(run, directors, request, history, records);
@@ -77,7 +79,8 @@ function describeAppliedConfig(
   { shared: { configHash, digest } }: Run,
   directors: readonly HostRun[],
   records: readonly DirectorRecords[],
-  { config, topologyText, who, command, version }: HistoryRequest,
+  { config, topologyText, who, command, restores, version }: HistoryRequest,
+  ended: RunOutcome,
 ): Omit<HistoryEntry, 'revision'> | null {
   const updated = records.flatMap(({ director, running }) => {
     const state = directors.find(({ target }) => target.wanted.host === director)?.facts.agent?.state;
@@ -103,6 +106,8 @@ function describeAppliedConfig(
     reconstructed: topologyText === null,
     skipped,
     standbyOnly: skipped.length > 0 && !isServing,
+    restores,
+    finished: ended === 'done' && skipped.length === 0,
     text: topologyText === null ? reconstructTopology(first.running.config) : maskTopology(topologyText, config),
   };
 }

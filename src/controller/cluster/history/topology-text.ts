@@ -80,7 +80,8 @@ export function isYamlDocument(text: string): boolean {
   return root !== null && findings.length === 0;
 }
 
-function parseTopology(text: string): Raw {
+/** Parses a text for which {@link isYamlDocument} is true. */
+export function parseTopology(text: string): Raw {
   const { root } = parseYamlDocument(text);
   if (root === null) throw new Error('the topology is not a YAML document');
   return root;

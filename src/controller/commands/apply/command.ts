@@ -5,6 +5,7 @@ import { applyHosts } from '../../cluster/apply/apply.ts';
 import type { HostRun, Run } from '../../cluster/apply/execute-host-commands.ts';
 import { findAbsentDirectors, isApplyBlocked, needsPartialFlag } from '../../cluster/apply/unavailable-directors.ts';
 import { type HistoryRequest, withHistory } from '../../cluster/history/record-history.ts';
+import { nameApplyRun } from '../../cluster/host-change-log.ts';
 import { removeStaleLocks } from '../../cluster/lock.ts';
 import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
@@ -88,13 +89,13 @@ async function apply(cliOptions: ApplyOptions): Promise<number> {
   const output = createOutput(cliOptions);
   const saved = await readSavedPlan(cliOptions.topology);
   const options = saved === null ? cliOptions : mergeSavedPlanOptions(saved, cliOptions);
-  return applyCluster(await openCluster(options), options, output, { saved, command: 'apply' });
+  return applyCluster(await openCluster(options), options, output, { saved, restores: null });
 }
 
 interface ApplyOrigin {
   readonly saved: SavedPlan | null;
-  /** The name of the run in the history. */
-  readonly command: string;
+  /** The name of the history entry that a rollback restores. */
+  readonly restores: string | null;
 }
 
 /** Plans, asks for confirmation and applies. Returns the exit code. */
@@ -102,7 +103,7 @@ export async function applyCluster(
   cluster: LoadedCluster,
   options: ApplyOptions,
   output: Output,
-  { saved, command }: ApplyOrigin,
+  { saved, restores }: ApplyOrigin,
 ): Promise<number> {
   const lockWaitMs = parseLockWait(options);
   if (options.listHosts) return listHosts(cluster, output);
@@ -124,11 +125,12 @@ export async function applyCluster(
     // If the operator has reviewed the plan, the plan must still be the same after the lock has been acquired.
     const approvedPlans = saved !== null || !options.yes ? plans : null;
     const { connect, excludedDirectors } = cluster;
+    const command = nameApplyRun(restores);
     return await applyPlans(
       { ...snapshot, connect, excludedDirectors, recheck, lockWaitMs },
       plans,
       approvedPlans,
-      createHistoryRequest(cluster, command, options, output),
+      { ...createHistoryRequest(cluster, command, options, output), restores },
       output,
     );
   } finally {
@@ -169,7 +171,7 @@ async function applyPlans(
   const skippedDirectors = findAbsentDirectors(plans);
   const absent = skippedDirectors.map(({ host }) => host);
   const { cluster } = snapshot.config;
-  const why = `apply of ${cluster}`;
+  const why = `${nameApplyRun(history.restores)} of ${cluster}`;
   const { run, ended } = await runUnderLock(
     { ...snapshot, why, absent, live: createHostsProgress },
     output,

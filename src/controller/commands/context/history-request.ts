@@ -22,6 +22,7 @@ export function createHistoryRequest(
     topologyText: service === undefined ? topologyText : null,
     who: getOperatorId(),
     command: `${command}${service === undefined ? '' : ` --service ${service}`}${limit === undefined ? '' : ` --limit ${limit}`}`,
+    restores: null,
     version: getVersion(),
     coversAllHosts: selection !== null && limit === undefined,
     warn: (message) => output.warn(message),

@@ -1,0 +1,49 @@
+/** Finds the history entry that an operator names, or the one to which a rollback goes by default. Does no I/O. */
+import { findCurrentEntry, getEntryLabel } from './cluster-history.ts';
+import type { DirectorRecords } from './director-records.ts';
+import type { HistoryEntry } from './history-entry.ts';
+
+export interface ClusterHistory {
+  /** Oldest first. */
+  readonly entries: readonly HistoryEntry[];
+  readonly directors: readonly DirectorRecords[];
+}
+
+export type Selection = HistoryEntry | { readonly problem: string };
+
+/** Whether a text has the form of an entry's name, such as `7`, `7.1` or `7-4f0a12`. */
+export function isEntryLabel(text: string): boolean {
+  return /^\d+(?:\.\d+)?(?:-[0-9a-f]{6})?$/.test(text);
+}
+
+export function selectEntry({ entries }: ClusterHistory, label: string): Selection {
+  const found = entries.find((entry) => getEntryLabel(entry, entries) === label);
+  if (found !== undefined) return found;
+  const labels = entries.map((entry) => getEntryLabel(entry, entries));
+  return { problem: `the history has no generation ${label}; it has ${labels.join(', ') || 'no entries'}` };
+}
+
+/**
+ * Selects the entry that served clients before the running one. After an unfinished rollback it selects the target of
+ * that rollback, so that repeating the command completes the rollback and does not undo it.
+ */
+export function selectRollbackEntry(history: ClusterHistory): Selection {
+  const { entries, directors } = history;
+  const current = findCurrentEntry(entries, directors);
+  if (current === undefined) return { problem: 'no director has a readable configuration' };
+  if (current.restores !== null && !current.finished) return selectEntry(history, current.restores);
+  const previous = entries.slice(0, entries.indexOf(current)).findLast(({ standbyOnly }) => !standbyOnly);
+  const lost = listLostGenerations(history).find(
+    (generation) => generation < current.generation && generation > (previous?.generation ?? -1),
+  );
+  if (lost !== undefined) return { problem: `the entry of generation ${lost} is unreadable` };
+  const label = getEntryLabel(current, entries);
+  return previous ?? { problem: `the history has no generation before the running generation ${label}` };
+}
+
+/** Returns the generations of which the directors have only unreadable files. */
+function listLostGenerations({ entries, directors }: ClusterHistory): number[] {
+  return directors
+    .flatMap(({ unreadable }) => unreadable.map(({ file }) => Number.parseInt(file, 10)))
+    .filter((generation) => !entries.some((entry) => entry.generation === generation));
+}

@@ -1,0 +1,84 @@
+/** `lvsctl rollback`: applies a topology from the history, in the same way as `lvsctl apply` applies a file. */
+import { Command } from 'commander';
+import { getEntryLabel } from '../cluster/history/cluster-history.ts';
+import type { HistoryEntry } from '../cluster/history/history-entry.ts';
+import type { RestoredTopology } from '../cluster/history/restore-topology.ts';
+import { selectEntry, selectRollbackEntry } from '../cluster/history/select-entry.ts';
+import { listClusterChanges } from '../cluster/plan/cluster-changes.ts';
+import { EXIT } from '../output/exit-code.ts';
+import { Failure } from '../output/expected-error.ts';
+import { createOutput } from '../output/output.ts';
+import { type ApplyOptions, addApplyOptions, applyCluster } from './apply/command.ts';
+import { openCluster } from './context/load-cluster.ts';
+import { getTopologyPath } from './context/load-topology.ts';
+import { loadHistory, requireEntry, requireEntryLabels, restoreEntry } from './history/load-history.ts';
+import { formatTime } from './plan/render-cluster.ts';
+
+const HELP_TEXT = `
+A rollback is an ordinary apply and becomes a new generation. It takes secrets and SSH settings from the local topology
+file, and does not change that file.
+
+Examples:
+  lvsctl rollback              undo the last change: show the plan and ask for confirmation
+  lvsctl rollback --check      only show the plan
+  lvsctl rollback 7 --yes      restore generation 7 without confirmation`;
+
+export function rollbackCommand(): Command {
+  const command = new Command('rollback')
+    .description('Applies an earlier topology from the history on the directors.')
+    .argument('[generation]', 'a generation that `lvsctl history` lists (default: the one before the running one)');
+  return addApplyOptions(command)
+    .addHelpText('after', HELP_TEXT)
+    .action(async (label: string | undefined, _options, actionCommand: Command) => {
+      process.exitCode = await rollback(label, actionCommand.optsWithGlobals<ApplyOptions>());
+    });
+}
+
+async function rollback(requested: string | undefined, options: ApplyOptions): Promise<number> {
+  requireEntryLabels(requested);
+  const output = createOutput(options);
+  const history = await loadHistory(options, output);
+  const entry = requireEntry(requested === undefined ? selectRollbackEntry(history) : selectEntry(history, requested));
+  const label = getEntryLabel(entry, history.entries);
+  const file = getTopologyPath(options);
+  const topology = restoreEntry(history, entry);
+  requireSecrets(topology, label, file);
+  for (const note of describeTarget(entry, topology, label, file)) output.note(note);
+  const cluster = await openCluster(options, { topology });
+  const exitCode = await applyCluster(cluster, options, output, { saved: null, restores: label });
+  const isApplied = exitCode === EXIT.success && !options.check && !options.listHosts;
+  if (isApplied && listClusterChanges(topology.config, history.local.config).length > 0)
+    output.warn(
+      `${file} now differs from the cluster, so the next lvsctl apply would undo this rollback; correct the file (lvsctl history diff ${label} lists the differences)`,
+    );
+  return exitCode;
+}
+
+function requireSecrets({ missingSecrets }: RestoredTopology, label: string, file: string): void {
+  if (missingSecrets.length === 0) return;
+  throw new Failure(
+    EXIT.badInput,
+    `cannot roll back to generation ${label}: it needs secrets that ${file} does not have: ${missingSecrets.join(', ')}`,
+    [`the history contains no secrets; add these keys to ${file}, or to a copy that you select with -t`],
+  );
+}
+
+function describeTarget(
+  { appliedBy, appliedAt, reconstructed }: HistoryEntry,
+  { unknownHosts }: RestoredTopology,
+  label: string,
+  file: string,
+): string[] {
+  const author =
+    appliedBy === null || appliedAt === null ? '' : `, applied by ${appliedBy} at ${formatTime(appliedAt)} UTC`;
+  const notes = [`rollback to generation ${label}${author}`];
+  if (reconstructed)
+    notes.push(
+      `generation ${label} is reconstructed from the agents' configuration; the hosts' sysctl keys come from ${file}`,
+    );
+  if (unknownHosts.length > 0)
+    notes.push(
+      `${file} does not have ${unknownHosts.join(', ')}: SSH uses the inventory, the top-level ssh settings and ssh_config`,
+    );
+  return notes;
+}
