@@ -12,7 +12,7 @@ import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.t
 import { findArpResponders, findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const folder = mkdtempSync(join(tmpdir(), 'two-nodes-'));
 const NODES = ['lb1', 'lb2'] as const;
 const VIP = '10.77.1.100';
