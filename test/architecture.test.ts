@@ -19,7 +19,13 @@ const CONFIG = 'model/config';
 const STATUS = 'model/status';
 
 /** Small definitions that every layer of a program may use. */
-const SHARED_FILES = [ADDRESS, 'model/semaphore.ts', 'model/single-line-text.ts'];
+const SHARED_FILES = [
+  ADDRESS,
+  'model/semaphore.ts',
+  'model/single-line-text.ts',
+  'model/sysctl-conf.ts',
+  'model/sysctl-drift.ts',
+];
 const STATE_FOLDER = 'controller/state-folder.ts';
 
 const WIRE = 'agent/wire';
@@ -49,6 +55,8 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   [ADDRESS]: { imports: [], packages: ['ipaddr.js'] },
   'model/semaphore.ts': { imports: [] },
   'model/single-line-text.ts': { imports: [] },
+  'model/sysctl-conf.ts': { imports: [] },
+  'model/sysctl-drift.ts': { imports: [] },
   [CONFIG]: { imports: [], packages: ['yaml', 'zod/mini'] },
   [STATUS]: { imports: [], packages: ['zod'] },
 

@@ -26,6 +26,8 @@ const ROWS: readonly (readonly string[])[] = [
   ['hostile', 'hostile-apply'],
   ['policy'],
   ['sync'],
+  ['quiet-connections'],
+  ['ipvs-changes'],
   ['sctp'],
   ['udp'],
 ];

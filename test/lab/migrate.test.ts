@@ -9,7 +9,7 @@ import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { runScript } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
-import { startRequests } from '../../vm-lab/traffic.ts';
+import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { type CommandResult, findVipOwners, lvsctl, sh } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
@@ -140,6 +140,22 @@ describe('a mixed pair of keepalived and lvs-agent', () => {
     expect(await runOnTopology('migrate', 'lb2', '--yes')).toMatchObject({ exitCode: 0 });
   });
 
+  it('receives the full-size sync messages of a keepalived that takes 200 connections per second', async () => {
+    const plan = { connections: 600, spacingMs: 5, everyMs: 0, patienceMs: 30_000, freshSource: true };
+    const load = startLongLivedConnections(lab(), URL, plan);
+    try {
+      await load.until(({ held }) => held.length === 600 && held.every(({ received }) => received > 0), 60_000);
+      console.log(await sh(lab(), 'lb2', 'ipvsadm -Ln --daemon'));
+      await eventually(
+        () => sh(lab(), 'lb2', 'grep -c ESTABLISHED /proc/net/ip_vs_conn || :'),
+        (count) => Number(count) >= 600,
+        20_000,
+      );
+    } finally {
+      await load.stop();
+    }
+  });
+
   it('fails over in both directions', async () => {
     const there = await measureDuring('keepalived stops on lb1', async () => {
       await runScript(lab(), 'lb1', 'systemctl stop keepalived');
@@ -161,8 +177,10 @@ describe('a mixed pair of keepalived and lvs-agent', () => {
     expect(await readUnitState('lb1', 'keepalived')).toBe('inactive\ndisabled');
     await waitForOwner('lb1'); // lb1 preempts, as keepalived.conf specifies.
     const plan = await runOnTopology('plan', '--limit', 'lb1,lb2');
-    // After a failover, a lame duck temporarily changes sync_threshold to sync every packet.
-    const left = plan.stdout.split('\n').filter((line) => /^ +[-+~!] /.test(line) && !line.includes('sync_threshold'));
+    // After a failover, a lame duck temporarily changes two sysctls to sync every packet.
+    const left = plan.stdout
+      .split('\n')
+      .filter((line) => /^ +[-+~!] /.test(line) && !/sync_(threshold|refresh_period)/.test(line));
     expect(left).toEqual([]);
   });
 });

@@ -1,7 +1,8 @@
 /**
  * Temporarily enables the sysctl expire_nodest_conn, so that the kernel drops connection entries that point to an
- * unusable realserver. The agent needs this when it deletes a realserver that has UDP flows. It also needs this when
- * clients that reuse a source port could stay on a realserver with weight 0. At all other times the sysctl is off.
+ * unusable realserver. The agent needs this when it deletes a realserver that has UDP flows, and when it changes the
+ * mode of a realserver. It also needs this when clients that reuse a source port could stay on a realserver with weight
+ * 0. At all other times the sysctl is off.
  */
 import type { TemporarySysctls } from './temporary-sysctls.ts';
 

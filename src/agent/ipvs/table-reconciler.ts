@@ -1,17 +1,20 @@
 /** Reconciles the kernel's IPVS table: reads it, compares it with the desired table and applies only the difference. */
 
-import type { EventCode } from '../../model/status/event-code.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import { IpvsNotLoadedError } from '../kernel/kernel-error.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { StateFile } from '../runtime/state-file.ts';
-import { destinationKey, type IpvsChange, type ServiceEntry, type ServiceId, serviceKey } from '../wire/ipvs.ts';
+import { type IpvsChange, type ServiceEntry, type ServiceId, serviceKey } from '../wire/ipvs.ts';
 import { OWNERSHIP_FORMAT } from './managed-services-schema.ts';
+import { applyModeChanges, findModeChanges, type ModeChange } from './mode-change.ts';
 import type { DesiredService } from './table/desired-table.ts';
+import { findRepairs } from './table/external-changes.ts';
 import type { TableOwnership } from './table/managed-services.ts';
 import { hasEntriesAtZeroWeight } from './table/reused-source-ports.ts';
 import { leavesStaleUdpFlows } from './table/stale-udp-flows.ts';
 import { planTableChanges } from './table/table-diff.ts';
+import { getServiceId } from './table/table-lookup.ts';
+import { MAX_LOGGED_CHANGES, TableChangeLog } from './table-change-log.ts';
 
 export interface TableView {
   /** The table as last read. */
@@ -53,9 +56,6 @@ export interface TableReconcilerOptions {
  */
 const REMOVE_IMMEDIATELY = { timeoutMs: 0, waitForPersistent: false } as const;
 
-/** The maximum number of changes listed in a log line. Further changes are only counted. */
-const MAX_LOGGED_CHANGES = 5;
-
 /** The cause of adding or deleting the services of a path verification. Such routine changes are not logged. */
 export const PATH_VERIFICATION_CAUSE = 'path verification';
 
@@ -66,6 +66,7 @@ export class TableReconciler {
    * that it manages.
    */
   readonly #internalKeys = new Set<string>();
+  readonly #log: TableChangeLog;
   readonly #ownershipFile: StateFile<TableOwnership>;
   #owned: TableOwnership;
   /** The list of managed services that was last written to disk, as JSON. */
@@ -77,10 +78,13 @@ export class TableReconciler {
    * be skipped.
    */
   #converged: { readonly desired: readonly DesiredService[]; readonly entries: readonly ServiceEntry[] } | null = null;
+  /** The kernel's table as the last reconciliation left it, or null if that is not known. */
+  #programmed: readonly ServiceEntry[] | null = null;
   #internalChangeCount = 0;
 
   constructor(options: TableReconcilerOptions) {
     this.#options = options;
+    this.#log = new TableChangeLog(options.journal, options.wall);
     this.#ownershipFile = new StateFile({
       ...OWNERSHIP_FORMAT,
       path: options.ownershipPath,
@@ -133,6 +137,7 @@ export class TableReconciler {
    * @param reason - what triggered the reconciliation, for the journal; null for a periodic run
    */
   async reconcile(desired: readonly DesiredService[], reason: string | null): Promise<TableView> {
+    this.#log.expireAlarm();
     // Skip the kernel if there is nothing to manage, because a director without services may not have the ip_vs module
     // loaded.
     const { isInternal } = this.#options;
@@ -160,7 +165,7 @@ export class TableReconciler {
   }
 
   async #applyDifference(desired: readonly DesiredService[], reason: string | null): Promise<readonly string[]> {
-    const { ipvs, wall, isInternal, withdrawn, withConnectionExpiry } = this.#options;
+    const { ipvs, wall, isInternal, withdrawn } = this.#options;
     const entries = await ipvs.read();
     if (desired === this.#converged?.desired && entries === this.#converged.entries) return [];
     this.#converged = null;
@@ -183,6 +188,9 @@ export class TableReconciler {
       if (leaving.length === 0) this.#converged = { desired, entries };
       return [];
     }
+    const repairs = this.#findRepairs(changes, entries);
+    const own = changes.filter((change) => !repairs.has(change));
+    this.#programmed = null;
     // Save the list of managed services before creating them, so that a crash cannot leave a service that the agent
     // does not recognise as its own.
     this.#setOwnership({ ...this.#owned, ...owned });
@@ -190,18 +198,48 @@ export class TableReconciler {
     // Update the sysctl expire_nodest_conn before changing the table, and not only afterwards. If the sysctl were left
     // on needlessly, deleting a realserver would drop its connections.
     this.#updateRescheduling(entries, desired);
-    const apply = () => ipvs.apply(changes);
-    const results = await (leavesStaleUdpFlows(changes, desired, entries) ? withConnectionExpiry(apply) : apply());
-    const errors = results.flatMap((error) => (error === undefined ? [] : [error.message]));
+    // A repair keeps the connections, because nearly all of them started with the right forwarding method.
+    const modeChanges = findModeChanges(own, entries);
+    const errors = await this.#apply(changes, modeChanges, leavesStaleUdpFlows(changes, desired, entries));
     if (errors.length === 0) this.#setOwnership(owned);
-    if (reason !== PATH_VERIFICATION_CAUSE || !changes.map(getServiceId).every(isInternal))
-      this.#logChanges(changes, reason);
+    this.#log.logRepairs([...repairs]);
+    if (reason !== PATH_VERIFICATION_CAUSE || !own.map(getServiceId).every(isInternal))
+      this.#log.logOwnChanges(own, reason);
     this.#updateView(await ipvs.read(), desired, leaving);
     return errors;
   }
 
+  /** Returns the changes that undo the work of another program in a service that the agent already managed. */
+  #findRepairs(changes: readonly IpvsChange[], entries: readonly ServiceEntry[]): ReadonlySet<IpvsChange> {
+    if (this.#programmed === null) return new Set();
+    const managed = changes.filter((change) => serviceKey(getServiceId(change)) in this.#owned);
+    return new Set(findRepairs(managed, this.#programmed, entries));
+  }
+
+  /**
+   * Sends the changes to the kernel, and returns its errors.
+   * @param modeChanges - those of `changes` that must also expire the connections of their destination
+   * @param expiresDeleted - whether to expire the connections of deleted destinations
+   */
+  async #apply(
+    changes: readonly IpvsChange[],
+    modeChanges: readonly ModeChange[],
+    expiresDeleted: boolean,
+  ): Promise<string[]> {
+    const { ipvs, withConnectionExpiry } = this.#options;
+    const postponed = new Set<IpvsChange>(modeChanges);
+    const apply = () => ipvs.apply(changes.filter((change) => !postponed.has(change)));
+    const results = await (expiresDeleted ? withConnectionExpiry(apply) : apply());
+    const errors = results.flatMap((error) => error?.message ?? []);
+    if (modeChanges.length === 0) return errors;
+    const result = await withConnectionExpiry(() => applyModeChanges(ipvs, modeChanges));
+    this.#log.logUnexpired(result.unexpired);
+    return [...errors, ...result.errors];
+  }
+
   #updateView(entries: TableView['entries'], desired: readonly DesiredService[], leaving: TableView['leaving']): void {
     this.#view = { ...this.#view, entries, leaving };
+    this.#programmed = entries;
     this.#updateRescheduling(entries, desired);
   }
 
@@ -218,14 +256,6 @@ export class TableReconciler {
     this.#ownershipFile.write(persistent);
   }
 
-  #logChanges(changes: readonly IpvsChange[], reason: string | null): void {
-    const { journal } = this.#options;
-    const { code, cause } = classifyChanges(changes, reason);
-    const named = changes.slice(0, MAX_LOGGED_CHANGES).map(describeChange).join('; ');
-    const more = changes.length > MAX_LOGGED_CHANGES ? `; and ${changes.length - MAX_LOGGED_CHANGES} more` : '';
-    journal.log('info', code, `IPVS: ${named}${more} (${cause})`, { changes: changes.length });
-  }
-
   #logErrors(errors: readonly string[]): void {
     const { journal } = this.#options;
     const known = new Set(this.#view.errors);
@@ -233,32 +263,5 @@ export class TableReconciler {
       if (!known.has(error)) journal.log('error', 'ipvs.table_failed', error);
     if (errors.length === 0 && known.size > 0)
       journal.log('notice', 'ipvs.table_recovered', 'the IPVS table matches the configuration again');
-  }
-}
-
-function classifyChanges(changes: readonly IpvsChange[], reason: string | null): { code: EventCode; cause: string } {
-  if (reason !== null) return { code: 'ipvs.table_updated', cause: reason };
-  const isOnlyRemovals = changes.every(({ op }) => op === 'delete-service' || op === 'delete-destination');
-  if (isOnlyRemovals) return { code: 'ipvs.drained_removed', cause: 'drain finished or timed out' };
-  // Do not change this text: `lvsctl doctor` from release 0.1.0 recognises this event by its text and not by its code.
-  return { code: 'ipvs.external_change', cause: 'something else has changed the table' };
-}
-
-function getServiceId(change: IpvsChange): ServiceId {
-  return 'service' in change ? change.service.id : change.id;
-}
-
-function describeChange(change: IpvsChange): string {
-  switch (change.op) {
-    case 'new-service':
-    case 'set-service':
-      return `${change.op} ${serviceKey(change.service.id)} ${change.service.scheduler}`;
-    case 'delete-service':
-      return `${change.op} ${serviceKey(change.id)}`;
-    case 'new-destination':
-    case 'set-destination':
-      return `${change.op} ${destinationKey(change.destination)} weight ${change.destination.weight} of ${serviceKey(change.id)}`;
-    case 'delete-destination':
-      return `${change.op} ${destinationKey(change.destination)} of ${serviceKey(change.id)}`;
   }
 }

@@ -2,9 +2,9 @@
  * Computes the batch of changes that turns the kernel's IPVS table into the desired table.
  *
  * Additions and edits come before deletions, so a service is never empty in between. Changing a scheduler, flag, weight
- * or forwarding method is an edit, which keeps connections. A destination that was removed from the configuration first
- * gets weight 0. It is deleted when its connections have ended or its drain timeout expires. Services created by other
- * programs are never changed.
+ * or forwarding method is an edit. An edit keeps connections, except for a new forwarding method (see mode-change.ts).
+ * A destination that was removed from the configuration first gets weight 0. It is deleted when its connections have
+ * ended or its drain timeout expires. Services created by other programs are never changed.
  */
 import {
   destinationKey,

@@ -1,6 +1,7 @@
 /** Diagnostic rules for individual hosts: reachability, drift from the topology, capacity, firewall and MTU. Does no I/O. */
 
 import type { OperationDiff } from '../../host/operations/host-changes.ts';
+import { describeDriftedSysctls } from '../../host/operations/sysctl-conflicts.ts';
 import { renderForDisplay } from '../../transport/shell/render-command.ts';
 import type { ClusterEvidence, HostEvidence } from './diagnostic-data.ts';
 import type { Finding } from './finding.ts';
@@ -47,18 +48,22 @@ const CLIENT_VISIBLE_OPERATIONS = new Set(['VIPs', 'sysctls', 'tunnels', 'return
  */
 function diagnoseDrift({ host, wanted, read }: HostEvidence): Finding[] {
   const isRealserver = wanted.director === null;
+  const driftedSysctls = read === null ? [] : describeDriftedSysctls(wanted, read.facts);
   return (read?.differences ?? []).map((difference) => {
     const isClientVisible = isRealserver && CLIENT_VISIBLE_OPERATIONS.has(difference.name);
     const first = difference.changes
       .slice(0, 3)
       .map(({ sign, what, why }) => `${CHANGE_LABELS[sign]} ${what} (${why})`);
     const more = difference.changes.length > 3 ? ` and ${difference.changes.length - 3} more` : '';
+    const isDrift = difference.name === 'sysctls' && driftedSysctls.length > 0;
     return {
       step: isRealserver ? 'realserver' : 'host',
       severity: 'problem',
       host,
       service: null,
-      what: `${host} differs from the topology: ${first.join(', ')}${more}`,
+      what: isDrift
+        ? `${host}: ${driftedSysctls.join(' ')}`
+        : `${host} differs from the topology: ${first.join(', ')}${more}`,
       seen: `${difference.name}, also shown by lvsctl plan`,
       mend: isClientVisible
         ? [...listFixCommands(host, difference), `lvsctl apply --limit ${host}   # makes the fix survive a reboot`]

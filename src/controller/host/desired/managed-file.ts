@@ -3,6 +3,7 @@
  * these paths and the header. A managed file that the topology no longer needs is removed. A file without the header is
  * never removed.
  */
+import { MANAGED_SYSCTL_FILE } from '../../../model/sysctl-conf.ts';
 
 /** The desired content and mode of a file. */
 export interface ManagedFile {
@@ -19,11 +20,7 @@ export type Digest = (text: string) => string;
 
 /** Every path that lvsctl may manage on any host. A path removed from this list is no longer cleaned up on hosts. */
 export const MANAGED_PATHS = {
-  /**
-   * The sysctl file. Its name sorts after Debian's and Red Hat's 99-sysctl.conf, because the last file that sets a key
-   * determines the value (sysctl.d(5)).
-   */
-  sysctl: '/etc/sysctl.d/99-zz-lvsctl.conf',
+  sysctl: MANAGED_SYSCTL_FILE,
   modules: '/etc/modules-load.d/lvsctl.conf',
   moduleOptions: '/etc/modprobe.d/lvsctl.conf',
   /**

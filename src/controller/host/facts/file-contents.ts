@@ -14,6 +14,9 @@ export type FileContents = Readonly<Record<string, string>>;
  */
 const MAX_FILE_BYTES = 1_048_576;
 
+/** The command that prints files in the format that {@link fileContentsFact} parses. */
+export const READ_FILES_COMMAND = `head -v -c ${MAX_FILE_BYTES}`;
+
 /**
  * Reads the content of several files with one `head` call. The shell's `read` builtin would avoid that process, but has
  * two problems:
@@ -23,7 +26,7 @@ const MAX_FILE_BYTES = 1_048_576;
  */
 export const fileContentsFact: Fact<readonly string[], FileContents> = {
   name: 'texts',
-  script: (paths) => `head -v -c ${MAX_FILE_BYTES} ${paths.map(quote).join(' ')} 2>/dev/null
+  script: (paths) => `${READ_FILES_COMMAND} ${paths.map(quote).join(' ')} 2>/dev/null
 :`,
   parse(printed) {
     const heads = [...printed.matchAll(FILE_HEADER)];

@@ -7,7 +7,7 @@ import { type ClockFact, clockFact } from './clock.ts';
 import { parseShareRecords, type RecordedShare, recordedSysctlsFact } from './cluster-shares.ts';
 import { type ConflictFacts, conflictsFact } from './conflicting-services.ts';
 import { directorOwnerFact } from './director-owner.ts';
-import { fileContentsFact } from './file-contents.ts';
+import { type FileContents, fileContentsFact } from './file-contents.ts';
 import { type FirewallFacts, firewallFact } from './firewall.ts';
 import type { Fact } from './host-fact-interface.ts';
 import {
@@ -30,6 +30,7 @@ import {
 } from './parse-applied-settings.ts';
 import { rootProgramsFact, type UnsafePathComponents } from './root-program-permissions.ts';
 import { type RouteFact, routesFact } from './routes.ts';
+import { sysctlFilesFact } from './sysctl-files.ts';
 import { parseSysctls, toSysctlPath } from './sysctls.ts';
 import { type UnitFacts, type UnitQuery, unitsFact } from './systemd-units.ts';
 import { type TunnelFacts, tunnelsFact } from './tunnels.ts';
@@ -38,6 +39,8 @@ export interface HostFacts {
   readonly system: SystemFacts;
   readonly modules: Readonly<Record<string, ModuleState>>;
   readonly sysctls: Readonly<Record<string, string>>;
+  /** The content of /etc/sysctl.conf and of the files in the sysctl.d folders. */
+  readonly sysctlFiles: FileContents;
   readonly files: Readonly<Record<string, FileFacts>>;
   /** The VIPs, tunnels and routes that lvsctl maintains on the host, for all clusters. */
   readonly placed: RecordedNetwork;
@@ -113,6 +116,7 @@ export function buildFactSteps(query: HostQuery): Step[] {
       LOCK_SHELL_FILE,
     ]),
     step(recordedSysctlsFact, query.sysctlFile),
+    step(sysctlFilesFact, null),
     step(directorOwnerFact, query.agentConfigFiles),
     step(networkFact, query),
     step(tunnelsFact, query),
@@ -147,6 +151,7 @@ export function parseFacts(results: readonly StepResult[], { paths, marks, scrip
     system: { ...read(systemFact), scriptUser: `\n${texts[PASSWD] ?? ''}`.includes(`\n${scriptUser}:`) },
     modules: read(modulesFact),
     sysctls: { ...read(recordedSysctlsFact), ...parseSysctls(texts) },
+    sysctlFiles: read(sysctlFilesFact),
     files,
     placed: parseNetworkRecords(records),
     preexisting: parseNetworkRecords(selectRecords(records, 'found')),

@@ -1,4 +1,5 @@
 /** Reads current sysctl values from /proc/sys. */
+import { normalizeSysctlValue, swapDotsAndSlashes } from '../../../model/sysctl-conf.ts';
 import type { FileContents } from './file-contents.ts';
 
 const ROOT = '/proc/sys/';
@@ -9,18 +10,6 @@ const ROOT = '/proc/sys/';
  */
 export function toSysctlPath(key: string): string {
   return `${ROOT}${swapDotsAndSlashes(key)}`;
-}
-
-function swapDotsAndSlashes(text: string): string {
-  return text.replaceAll(/[./]/g, (letter) => (letter === '.' ? '/' : '.'));
-}
-
-/**
- * Collapses the whitespace in a sysctl value to single spaces, so that the value can be compared with the value from
- * the topology.
- */
-export function normalizeSysctlValue(value: string): string {
-  return value.trim().split(/\s+/).join(' ');
 }
 
 /** Returns the values by key. Keys that do not exist on the host are omitted. */

@@ -3,6 +3,7 @@ import type { DesiredHost } from '../desired/desired-host.ts';
 import { GRE_DEVICE } from '../desired/tunnels.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
+import { IPVS_SYSCTL_DEFAULTS } from './ipvs-sysctl-defaults.ts';
 import { explainSysctl } from './sysctl-explanations.ts';
 import { needsGreCreation, needsGreRebuild } from './tunnels.ts';
 
@@ -48,14 +49,18 @@ function describeSysctlChange(key: string, value: string, live: string | undefin
  */
 function omitRebuiltGreSysctls(placed: DesiredHost['placed'], facts: HostFacts): HostFacts['sysctls'] {
   if (!needsGreRebuild(placed, facts)) return facts.sysctls;
-  return Object.fromEntries(Object.entries(facts.sysctls).filter(([key]) => !key.includes(`.conf.${GRE_DEVICE}.`)));
+  return Object.fromEntries(Object.entries(facts.sysctls).filter(([key]) => !isGreSysctl(key)));
+}
+
+function isGreSysctl(key: string): boolean {
+  return key.includes(`.conf.${GRE_DEVICE}.`);
 }
 
 /**
  * True if a sysctl differs from the desired value only because the agent has changed it temporarily, for a planned
  * failover or a drain. The agent restores the value itself.
  */
-function isTemporarilySet(
+export function isTemporarilySet(
   temporary: { before: string; now: string } | undefined,
   desired: string,
   live: string | undefined,
@@ -63,14 +68,16 @@ function isTemporarilySet(
   return temporary !== undefined && temporary.now === live && temporary.before === desired;
 }
 
-/** Restores each sysctl that lvsctl set and no longer needs to its original value, if that value was saved. */
+/** Restores each sysctl that lvsctl set and no longer needs to its original value, if that value is known. */
 export const restoreSysctls: Operation = {
   name: 'former sysctls',
   decide({ sysctls }, { originals, sysctls: live }) {
-    const obsolete = Object.entries(originals).filter(([key]) => !Object.hasOwn(sysctls, key));
-    const toRestore = obsolete.flatMap(([key, value]) =>
-      value === null || live[key] === undefined || live[key] === value ? [] : [[key, value] as const],
-    );
+    // The sysctls of the GRE device disappear with it, before this operation runs.
+    const obsolete = Object.keys(originals).filter((key) => !Object.hasOwn(sysctls, key) && !isGreSysctl(key));
+    const toRestore = obsolete.flatMap((key) => {
+      const value = originals[key] ?? IPVS_SYSCTL_DEFAULTS.get(key);
+      return value === undefined || live[key] === undefined || live[key] === value ? [] : [[key, value] as const];
+    });
     return toOperationResult(
       toRestore.map(([key, value]) => ({
         sign: '-',

@@ -147,7 +147,7 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
         }),
       },
     },
-    /^realserver: web2 .* needs sysctl net\.ipv4\.conf\.all\.arp_ignore = 1 \(currently 0; the host must not answer ARP .*\) → ssh web2 sysctl -q -w net\.ipv4\.conf\.all\.arp_ignore=1$/,
+    /^realserver: web2: net\.ipv4\.conf\.all\.arp_ignore is 0, must be 1: the host can answer ARP for a VIP .*\. → ssh web2 sysctl -q -w net\.ipv4\.conf\.all\.arp_ignore=1$/,
   ],
   [
     'a stopped server',

@@ -42,6 +42,7 @@ export function freshFacts(change: Partial<HostFacts> = {}): HostFacts {
     },
     modules: {},
     sysctls: {},
+    sysctlFiles: {},
     files: {},
     placed: EMPTY_REALSERVER_NETWORK,
     preexisting: EMPTY_REALSERVER_NETWORK,
@@ -89,6 +90,9 @@ export function convergedFacts(desired: DesiredHost): HostFacts {
   return freshFacts({
     modules: Object.fromEntries(desired.modules.map(({ name }) => [name, 'loaded'])),
     sysctls: desired.sysctls,
+    sysctlFiles: Object.fromEntries(
+      files.filter(({ path }) => path.startsWith('/etc/sysctl.d/')).map(({ path, content }) => [path, content]),
+    ),
     originals: desired.sysctls,
     files: Object.fromEntries(files.map(({ path, content }) => [path, { content, managed: digest(content) }])),
     placed,
