@@ -108,7 +108,9 @@ it('hands over the MASTER role and waits for the result', async () => {
   report({});
   await expect.poll(async () => (await agent.state()).vrrp.alive, { timeout: 5_000 }).toBe(true);
   const handover = ctl('failover', 'public');
-  await expect.poll(() => vrrp.received.at(-1), { timeout: 5_000 }).toEqual({ type: 'yield', instance: 'public' });
+  await expect
+    .poll(() => vrrp.received.at(-1), { timeout: 5_000 })
+    .toEqual({ type: 'yield', instance: 'public', cause: 'failover requested by an operator' });
   report({ handingOver: { since: 1, deadline: 2, cause: 'x' } });
   report({ state: 'BACKUP', cause: 'handed over', master: '10.77.1.12' });
   const { code, stdout } = await handover;

@@ -335,7 +335,11 @@ describe('the link to the VRRP process', () => {
     vrrp.send({ type: 'report', latenessMs: { last: 1, worst: 2 }, instances: [report('MASTER')] });
     await eventually(async () => (await agent.state()).vrrp.instances[0]?.state).toBe('MASTER');
     expect(await agent.request('POST', '/v1/yield', { instance: 'public' })).toMatchObject({ status: 200 });
-    await eventually(() => vrrp.received.at(-1)).toEqual({ type: 'yield', instance: 'public' });
+    await eventually(() => vrrp.received.at(-1)).toEqual({
+      type: 'yield',
+      instance: 'public',
+      cause: 'failover requested by an operator',
+    });
   });
 
   it('sends the state of each tracker, and raises an alarm for those that are down', async () => {

@@ -23,7 +23,7 @@ export class VrrpRequests {
     const report = this.#requireInstance(instance);
     if (report.state !== 'MASTER')
       throw new HttpError('not_master', `cannot hand over ${instance}: this director is ${report.state}, not MASTER`);
-    this.#vrrpClient.send({ type: 'yield', instance });
+    this.#vrrpClient.send({ type: 'yield', instance, cause: 'failover requested by an operator' });
     this.#journal.log(
       'notice',
       'vrrp.hand_over_requested',

@@ -4,13 +4,14 @@
  * condition lasts.
  *
  * A director steps down only if it is MASTER and a peer reports that the checks pass on that peer. Two directors
- * therefore never step down together. If no peer takes over, this director stays MASTER. Step-downs are rate-limited,
- * so that two unhealthy directors do not keep passing the role to each other.
+ * therefore never step down together. If no peer takes over, this director stays MASTER. A director that cannot program
+ * its IPVS table steps down in the same way. step-down-damping.ts keeps the role from moving back and forth.
  */
 
 import { findOtherGroupMembers } from '../../model/config/sync-group.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import type { EventCode } from '../../model/status/event-code.ts';
+import { computeFailOpenRules } from '../checks/health/fail-open.ts';
 import type { Reachability } from '../checks/health/realserver-reachability.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Clock } from '../kernel/clock.ts';
@@ -22,9 +23,22 @@ import {
 } from '../peer-sync/healthier-peer.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
+import { StepDownDamping } from './step-down-damping.ts';
 
-/** Minimum time between two automatic step-downs of the same instance. */
-const MIN_STEP_DOWN_INTERVAL_MS = 300_000;
+/** How long errors in the IPVS table must last to count. A rejected configuration is rolled back sooner. */
+const TABLE_FAILURE_MS = 10_000;
+/** Added to the time in which checks recover: both directors evaluate and report their health once a second. */
+const RECOVERY_MARGIN_MS = 3_000;
+
+/** A reason to leave the MASTER role to a peer, in the words of the different messages. */
+interface Failure {
+  /** Completes "leaving the MASTER role to …:". */
+  readonly description: string;
+  /** Completes "waits for …". */
+  readonly reason: string;
+  /** Completes "automatic failover:". */
+  readonly cause: string;
+}
 
 /** An instance for which this director leaves the MASTER role to a healthier peer. */
 export interface Deferral {
@@ -40,6 +54,8 @@ export interface AutomaticStepDownOptions {
   readonly journal: Journal;
   readonly stored: () => StoredConfig | null;
   readonly getReachability: () => ReadonlyMap<string, Reachability>;
+  /** Returns true if the last attempt to program the IPVS table has failed. */
+  readonly hasTableErrors?: () => boolean;
   readonly findHealthierPeer: (query: HealthierPeerQuery) => string | null;
   readonly reports: () => readonly InstanceReport[];
   /** Called when {@link AutomaticStepDown.degradedVips} changes, so that the peers can be updated. */
@@ -49,7 +65,10 @@ export interface AutomaticStepDownOptions {
 
 export class AutomaticStepDown {
   readonly #options: AutomaticStepDownOptions;
-  readonly #steppedDownMs = new Map<string, number>();
+  readonly #damping = new StepDownDamping();
+  /** When each instance was last degraded both here and on all peers, keyed by its first VIP. */
+  readonly #degradedEverywhereMs = new Map<string, number>();
+  #tableErrorsSinceMs: number | null = null;
   #servicesCache: { readonly config: StoredConfig['config']; readonly services: InstanceServices } | null = null;
   #deferrals: ReadonlyMap<string, Deferral> = new Map();
   /**
@@ -64,7 +83,9 @@ export class AutomaticStepDown {
 
   /**
    * The instances that have a degraded service, each identified by its first VIP. A service is degraded if, on this
-   * director, it lacks quorum, is in fail-open, or has less than half of its undrained realservers up.
+   * director, it lacks quorum, is in fail-open, or has less than half of its undrained realservers up. An instance
+   * is also listed while the IPVS table has errors, and while this director rests after a step-down, so that no peer
+   * hands over to this director automatically.
    */
   get degradedVips(): readonly string[] {
     const { config } = this.#options.stored() ?? {};
@@ -83,24 +104,30 @@ export class AutomaticStepDown {
    * after the service policies have been evaluated.
    */
   evaluate(): void {
-    const { stored, getReachability, onReachabilityChange } = this.#options;
+    const { clock, stored, getReachability, hasTableErrors, onReachabilityChange } = this.#options;
     const current = stored();
     if (current === null) return;
     const reachability = getReachability();
     const { config } = current;
-    const degradedVips = listDegradedVips(
+    this.#tableErrorsSinceMs = hasTableErrors?.() ? (this.#tableErrorsSinceMs ?? clock.now()) : null;
+    const unhealthyVips = listDegradedVips(
       config.instances,
       this.#getInstanceServices(config),
-      (service) => reachability.get(service) === 'well',
+      (service) => this.#tableErrorsSinceMs === null && reachability.get(service) === 'well',
     );
+    const instances = this.#getLocalInstances(current);
+    const backupVips = instances.filter((instance) => !this.#isMaster(instance)).map(getFirstVip);
+    for (const vip of backupVips) this.#damping.recordMoved(vip);
+    const restingVips = backupVips.filter((vip) => this.#damping.isResting(vip, clock.now()));
+    const degradedVips = [...new Set([...unhealthyVips, ...restingVips])];
     const hasChanged = JSON.stringify(degradedVips) !== JSON.stringify(this.#degradedVips);
     this.#degradedVips = degradedVips;
-    const deferrals = this.#getLocalInstances(current).flatMap(
-      (instance) => this.#getDeferral(instance, current, reachability) ?? [],
-    );
+    const deferrals = instances.flatMap((instance) => {
+      const peer = unhealthyVips.includes(getFirstVip(instance)) ? this.#findSuccessor(instance, current) : null;
+      return this.#defer(instance, peer, current, reachability) ?? [];
+    });
     this.#deferrals = new Map(deferrals.map((deferral) => [deferral.instance, deferral]));
     if (hasChanged) onReachabilityChange();
-    for (const deferral of deferrals) this.#stepDown(deferral);
   }
 
   /**
@@ -116,61 +143,89 @@ export class AutomaticStepDown {
     return config.instances.filter(({ speakers }) => speakers.some(({ director }) => director === self));
   }
 
-  #getDeferral(
+  #isMaster({ name }: InstanceConfig): boolean {
+    return this.#options.reports().some((report) => report.name === name && report.state === 'MASTER');
+  }
+
+  /**
+   * Returns a healthier peer for an instance that is degraded here, or null. After a failure on all directors, their
+   * checks recover at different times. A peer that recovers first counts only when the local checks have had their
+   * time to recover too.
+   */
+  #findSuccessor(instance: InstanceConfig, stored: StoredConfig): string | null {
+    const [vip, nowMs] = [getFirstVip(instance), this.#options.clock.now()];
+    const peer = this.#options.findHealthierPeer(buildPeerQuery(instance, stored));
+    if (peer === null) this.#degradedEverywhereMs.set(vip, nowMs);
+    const everywhereMs = this.#degradedEverywhereMs.get(vip);
+    if (peer === null || everywhereMs === undefined) return peer;
+    const names = new Set(this.#getInstanceServices(stored.config).get(instance.name));
+    const services = stored.config.services.filter(({ name }) => names.has(name));
+    const recoveryMs = Math.max(0, ...services.map((service) => computeFailOpenRules(service).settleMs));
+    return nowMs - everywhereMs >= recoveryMs + RECOVERY_MARGIN_MS ? peer : null;
+  }
+
+  /** Leaves the MASTER role to `peer` if the instance is failing here. Logs when that begins and ends. */
+  #defer(
     instance: InstanceConfig,
+    peer: string | null,
     stored: StoredConfig,
     reachability: ReadonlyMap<string, Reachability>,
   ): Deferral | null {
     const { name } = instance;
     const before = this.#deferrals.get(name);
-    const failing = (this.#getInstanceServices(stored.config).get(name) ?? []).filter(
-      (service) => reachability.get(service) === 'failing',
-    );
-    const healthierPeer =
-      failing.length === 0 ? null : this.#options.findHealthierPeer(buildPeerQuery(instance, stored));
-    if (healthierPeer === null) {
+    const failure = peer === null ? null : this.#findFailure(instance, peer, stored, reachability);
+    if (failure === null) {
       if (before !== undefined)
         this.#log('notice', 'vrrp.deferral_ended', name, `${name}: this director no longer avoids the MASTER role`);
       return null;
     }
-    const cause = `most checks of service ${failing.join(' and ')} fail here but pass on ${healthierPeer}`;
-    if (before === undefined)
-      this.#log(
-        'warning',
-        'vrrp.deferral_started',
-        name,
-        `${name}: leaving the MASTER role to ${healthierPeer}: ${cause}`,
-      );
-    const since = before?.since ?? this.#options.clock.wall();
+    if (before === undefined) {
+      const message = `${name}: leaving the MASTER role to ${peer}: ${failure.description}`;
+      this.#log('warning', 'vrrp.deferral_started', name, message);
+    }
+    this.#stepDown(instance, `automatic failover: ${failure.cause}`);
+    return { instance: name, reason: failure.reason, since: before?.since ?? this.#options.clock.wall() };
+  }
+
+  #findFailure(
+    { name }: InstanceConfig,
+    peer: string,
+    { config, self }: StoredConfig,
+    reachability: ReadonlyMap<string, Reachability>,
+  ): Failure | null {
+    if (this.#tableErrorsSinceMs !== null && this.#options.clock.now() - this.#tableErrorsSinceMs >= TABLE_FAILURE_MS)
+      return {
+        description: 'the IPVS table cannot be programmed here',
+        reason: `the IPVS table to be programmed here as it is on ${peer}`,
+        cause: `the IPVS table could not be programmed on ${self}`,
+      };
+    const services = this.#getInstanceServices(config).get(name) ?? [];
+    const failing = services.filter((service) => reachability.get(service) === 'failing').join(' and ');
+    if (failing === '') return null;
     return {
-      instance: name,
-      reason: `the checks of service ${failing.join(' and ')} to pass here as they do on ${healthierPeer}`,
-      since,
+      description: `most checks of service ${failing} fail here but pass on ${peer}`,
+      reason: `the checks of service ${failing} to pass here as they do on ${peer}`,
+      cause: `checks failed on ${self} and passed on ${peer}`,
     };
   }
 
-  #stepDown({ instance }: Deferral): void {
-    const { clock, reports, send } = this.#options;
-    const nowMs = clock.now();
-    const isMaster = reports().find(({ name }) => name === instance)?.state === 'MASTER';
-    if (
-      !isMaster ||
-      nowMs - (this.#steppedDownMs.get(instance) ?? Number.NEGATIVE_INFINITY) < MIN_STEP_DOWN_INTERVAL_MS
-    )
-      return;
-    if (!send({ type: 'yield', instance })) return;
-    this.#steppedDownMs.set(instance, nowMs);
-    this.#log(
-      'warning',
-      'vrrp.auto_failover_started',
-      instance,
-      `${instance}: starting an automatic failover because checks fail here but pass on another director`,
-    );
+  #stepDown(instance: InstanceConfig, cause: string): void {
+    const { clock, send } = this.#options;
+    const { name } = instance;
+    const vip = getFirstVip(instance);
+    if (!this.#isMaster(instance) || this.#damping.isResting(vip, clock.now())) return;
+    if (!send({ type: 'yield', instance: name, cause })) return;
+    this.#damping.recordStepDown(vip, clock.now());
+    this.#log('warning', 'vrrp.auto_failover_started', name, `${name}: starting an ${cause}`);
   }
 
   #log(level: 'warning' | 'notice', code: EventCode, instance: string, message: string): void {
     this.#options.journal.log(level, code, message, { instance });
   }
+}
+
+function getFirstVip({ vips }: InstanceConfig): string {
+  return vips[0]?.address ?? '';
 }
 
 /**
@@ -186,7 +241,7 @@ function buildPeerQuery(
   const participates = (name: string): boolean =>
     all.every(({ speakers }) => speakers.some(({ director }) => director === name));
   return {
-    addresses: all.flatMap(({ vips }) => vips.slice(0, 1).map(({ address }) => address)),
+    addresses: all.map(getFirstVip),
     directors: new Set(others.filter(participates)),
     generation,
     hash,

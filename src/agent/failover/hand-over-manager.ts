@@ -9,6 +9,7 @@
 
 import { getFamily, parseAddress } from '../../model/address.ts';
 import type { Config } from '../../model/config/config.ts';
+import type { Renames } from '../../model/config/renamed-instances.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { withConnectionExpiry } from '../ipvs/expire-connections.ts';
 import { getSyncInterface } from '../ipvs/sync-daemons.ts';
@@ -127,6 +128,16 @@ export class HandOverManager {
       ...order,
       connections: config === null ? 0 : countRelayedConnections(config, order, entries),
     }));
+  }
+
+  /** Keeps forwarding the connections of renamed instances. */
+  rename(renames: Renames): void {
+    if (renames.size === 0) return;
+    const toNewName = (name: string): string => renames.get(name) ?? name;
+    this.#standbyInstances = this.#standbyInstances.map(toNewName);
+    this.#saveRelays(
+      this.#relays.map((relay) => ({ ...relay, order: { ...relay.order, instance: toNewName(relay.order.instance) } })),
+    );
   }
 
   recordHandOver({ instance, outcome, cause }: Extract<FromVrrp, { type: 'hand-over' }>): void {
@@ -274,9 +285,11 @@ export class HandOverManager {
     instances: readonly InstanceReport[] | null,
   ): RelayObservation {
     const report = instances?.find(({ name }) => name === order.instance);
+    const isConfigured = config.instances.some(({ name }) => name === order.instance);
     return {
       wall: this.#options.wall(),
-      isMaster: instances === null ? undefined : report?.state === 'MASTER',
+      // The report of a renamed instance has the old name for a moment.
+      isMaster: instances === null || (isConfigured && report === undefined) ? undefined : report?.state === 'MASTER',
       connections: countRelayedConnections(config, order, this.#options.entries()),
       syncs: isSyncEnabled(config),
       advertIntervalMs: report?.advertIntervalMs ?? 0,

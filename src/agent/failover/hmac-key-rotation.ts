@@ -4,6 +4,7 @@
  * peers accept.
  */
 
+import { findRenamedInstances, withRenamedKeys } from '../../model/config/renamed-instances.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import type { EventCode } from '../../model/status/event-code.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
@@ -78,7 +79,9 @@ export class KeyRotator {
    * process.
    */
   configure(stored: StoredConfig | null): void {
+    const renames = findRenamedInstances(this.#stored?.config, stored?.config);
     this.#stored = stored;
+    if (renames.size > 0) this.#save(withRenamedKeys(this.#states, renames));
     for (const { name } of this.#getLocalInstances())
       this.#changedAtMs.set(name, this.#changedAtMs.get(name) ?? this.#options.clock.now());
     this.#update((_name, state, instance) => startRotation(state, getHmacSettings(instance)));
@@ -120,9 +123,13 @@ export class KeyRotator {
     });
     const changed = entries.filter(([name, state]) => before[name] !== state);
     if (changed.length === 0 && entries.length === Object.keys(before).length) return;
-    this.#states = Object.fromEntries(entries);
     for (const [name, state] of changed) this.#logChange(name, before[name], state);
-    this.#file.write(this.#states);
+    this.#save(Object.fromEntries(entries));
+  }
+
+  #save(states: KeyRotations): void {
+    this.#states = states;
+    this.#file.write(states);
     this.#options.send({ type: 'protections' });
   }
 

@@ -1,5 +1,6 @@
 /** Stores the holds that keep this director from becoming MASTER. Holds survive restarts, are logged, and expire. */
 
+import type { Renames } from '../../model/config/renamed-instances.ts';
 import type { EventCode } from '../../model/status/event-code.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { StateFile } from '../runtime/state-file.ts';
@@ -52,6 +53,18 @@ export class HoldStore {
       instance,
       `${formatHoldSubject(instance)} held as BACKUP until ${new Date(until).toISOString()} (${origin})`,
     );
+  }
+
+  /** Moves the holds of renamed instances to the new names, unless the owner has already placed a hold there. */
+  rename(renames: Renames): void {
+    if (!this.#all.some(({ instance }) => instance !== null && renames.has(instance))) return;
+    const renamed = this.#all.flatMap((held) => {
+      const instance = held.instance === null ? undefined : renames.get(held.instance);
+      if (instance === undefined) return [held];
+      const isPlaced = this.#all.some((other) => other.instance === instance && other.owner === held.owner);
+      return isPlaced ? [] : [{ ...held, instance }];
+    });
+    this.#save(renamed);
   }
 
   /**

@@ -72,7 +72,9 @@ export class NotificationDispatcher {
     this.#notifier.configure(origin, subjects);
     this.services.configure(origin, config);
     this.#alerter.configure(origin, config.alerts);
-    this.#transitions.configure(subjects, this.#options.clock.wall());
+    const renames = this.#transitions.configure(subjects, this.#options.clock.wall());
+    this.#notifier.rename(renames);
+    this.#alerter.rename(renames);
   }
 
   onTransition(transition: Transition): void {

@@ -3,6 +3,7 @@
  * The code calls these instances and groups subjects. Does no I/O.
  */
 import type { Config } from '../../model/config/config.ts';
+import { findRenames, type Renames } from '../../model/config/renamed-instances.ts';
 import type { NotifyConfig } from '../../model/config/vrrp-instance.ts';
 
 /**
@@ -41,6 +42,14 @@ export function listVrrpSubjects({ instances, syncGroups }: Config, self: string
     return members.length === 0 ? [] : [{ type: 'GROUP', name, members, vips: listVips(members), notify, alert }];
   });
   return [...instanceSubjects, ...groups];
+}
+
+/** Returns the new keys of the renamed instances and sync groups, by old key. */
+export function findRenamedSubjects(before: readonly VrrpSubject[], after: readonly VrrpSubject[]): Renames {
+  const list = (subjects: readonly VrrpSubject[], type: VrrpSubject['type']) =>
+    subjects.flatMap((subject) => (subject.type === type ? [{ name: toSubjectKey(subject), vips: subject.vips }] : []));
+  const types = ['INSTANCE', 'GROUP'] as const;
+  return new Map(types.flatMap((type) => [...findRenames(list(before, type), list(after, type))]));
 }
 
 /**

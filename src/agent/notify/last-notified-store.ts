@@ -4,6 +4,7 @@
  */
 import * as z from 'zod/mini';
 import { dictionary } from '../../model/config/field-schemas.ts';
+import { type Renames, renameKeys } from '../../model/config/renamed-instances.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import type { NotifiedState } from './instances-and-sync-groups.ts';
@@ -57,6 +58,11 @@ export class LastNotifiedStore {
     if (entry === undefined) this.#entries.delete(key);
     else this.#entries.set(key, entry);
     this.#markDirty();
+  }
+
+  rename(renames: Renames): void {
+    renameKeys(this.#entries, renames);
+    if (renames.size > 0) this.#markDirty();
   }
 
   /** Deletes the entries for which `isKept` returns false. */

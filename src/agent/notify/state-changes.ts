@@ -3,8 +3,10 @@
  * the VRRP process is connected, transitions arrive one by one. The first report of each connection gives the current
  * states, which replace any missed transitions.
  */
+import { type Renames, renameKeys } from '../../model/config/renamed-instances.ts';
 import type { FromVrrp, InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import {
+  findRenamedSubjects,
   getGroupState,
   type NotifiedState,
   toNotifiedState,
@@ -46,13 +48,24 @@ export class StateChangeTracker {
     return [...this.#states.values()].every((state) => state === 'STOP');
   }
 
-  configure(subjects: readonly VrrpSubject[], now: number): void {
-    const names = new Set(subjects.map(toSubjectKey));
+  /**
+   * Sets the instances and sync groups. One that was only renamed keeps its state, and no change is reported for it.
+   * @returns the new keys of the renamed subjects, by old key
+   */
+  configure(subjects: readonly VrrpSubject[], now: number): Renames {
+    const renames = findRenamedSubjects(this.#subjects, subjects);
+    const renamedInstances = this.#subjects.flatMap((old): [string, string][] => {
+      const successor = subjects.find((subject) => toSubjectKey(subject) === renames.get(toSubjectKey(old)));
+      return successor?.type === 'INSTANCE' ? [[old.name, successor.name]] : [];
+    });
+    renameKeys(this.#states, new Map(renamedInstances));
+    const names = new Set([...subjects.map(toSubjectKey), ...renames.keys()]);
     const removed = [...this.#subjects, ...this.#removed].filter((subject) => !names.has(toSubjectKey(subject)));
     this.#subjects = subjects;
     this.#removed = removed.filter(({ type, name }) => type === 'INSTANCE' && this.#states.has(name));
     const details = { cause: 'removed from the configuration', priority: 0, at: now, seen: 'transition' } as const;
     for (const subject of removed) if (subject.type === 'GROUP') this.#onChange({ subject, to: 'STOP', ...details });
+    return renames;
   }
 
   onTransition({ instance, to, cause, at, priority = 0 }: Transition): void {

@@ -17,6 +17,9 @@ export const PEER_SYNC_PORT = 8112;
  */
 export const WAIT_FOR_PEERS_MS = 2_000;
 
+/** A message whose timestamp differs from the local clock by more than this is rejected as a possible replay. */
+export const MAX_PEER_CLOCK_SKEW_MS = 60_000;
+
 export interface PeerSyncEndpoint {
   readonly director: string;
   readonly address: Address;

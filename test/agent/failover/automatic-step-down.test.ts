@@ -52,6 +52,8 @@ class Director {
   state: 'MASTER' | 'BACKUP' = 'BACKUP';
   isSteppingDown = false;
   stepDowns = 0;
+  lastCause: string | undefined;
+  hasTableErrors = false;
   /** Simulates an older release, which does not report reachability. */
   isOld = false;
   readonly lines: string[] = [];
@@ -73,10 +75,12 @@ class Director {
       ),
       stored: () => stored,
       getReachability: () => new Map([['http', this.reachability]]),
+      hasTableErrors: () => this.hasTableErrors,
       findHealthierPeer: (query) => findHealthierPeer([this.#peer(self === 'lb1' ? 'lb2' : 'lb1')], query, clock.now()),
       reports: () => [instanceReport({ name: 'public', state: this.state })],
       onReachabilityChange: () => {},
-      send: () => {
+      send: ({ cause }) => {
+        this.lastCause = cause;
         this.isSteppingDown = true;
         this.stepDowns++;
         return true;
@@ -116,6 +120,7 @@ describe('a director whose checks fail', () => {
     expect(lb1.lines.join()).toContain(
       'public: leaving the MASTER role to lb2: most checks of service http fail here but pass on lb2',
     );
+    expect(lb1.lastCause).toBe('automatic failover: checks failed on lb1 and passed on lb2');
     pair.handOver();
     pair.seconds(60);
     expect([lb1.stepDowns, lb2.stepDowns, lb1.stepDown.deferrals.length]).toEqual([1, 0, 1]);
@@ -146,6 +151,42 @@ describe('a director whose checks fail', () => {
     expect(countStepDowns(() => {}, { atMs: 0 })).toBe(0);
     expect(countStepDowns(() => {}, { degradedVips: [VIP] })).toBe(0);
     expect(countStepDowns(({ lb1 }) => void Object.assign(lb1, { state: 'BACKUP' }))).toBe(0);
+  });
+
+  it('stays MASTER if the checks recover on the peer slightly earlier, but not if they keep failing here', () => {
+    const pair = new Pair();
+    for (const director of pair.both) director.reachability = 'poor';
+    pair.seconds(FOUND_AFTER);
+    for (const director of pair.both) director.reachability = 'failing';
+    pair.seconds(15);
+    pair.lb2.reachability = 'well';
+    pair.seconds(3);
+    expect([pair.lb1.stepDowns, pair.lb1.stepDown.deferrals]).toEqual([0, []]);
+    pair.seconds(5);
+    expect(pair.lb1.stepDowns).toBe(1);
+  });
+
+  it('moves the role less and less often if the failure follows the role', () => {
+    const pair = new Pair();
+    const movedAtMinutes: number[] = [];
+    for (let second = 0; second < 3_600; second++) {
+      const before = pair.lb1.state;
+      for (const director of pair.both) director.observe(director.state === 'MASTER' ? 'failing' : 'well');
+      pair.second();
+      pair.handOver();
+      if (pair.lb1.state !== before) movedAtMinutes.push(Math.floor(second / 60));
+    }
+    expect(movedAtMinutes).toEqual([0, 5, 10, 20, 30, 50]);
+  });
+
+  it('steps down in the same way if its IPVS table has lasting errors, unless the peer has them too', () => {
+    const pair = new Pair();
+    for (const director of pair.both) director.hasTableErrors = true;
+    pair.seconds(30);
+    expect(pair.lb1.stepDowns).toBe(0);
+    pair.lb2.hasTableErrors = false;
+    pair.seconds(10);
+    expect(pair.lb1.lastCause).toBe('automatic failover: the IPVS table could not be programmed on lb1');
   });
 
   it('never steps down together with its peer, and at most once per five minutes', () => {

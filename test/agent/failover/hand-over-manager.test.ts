@@ -196,12 +196,12 @@ describe('the old MASTER', () => {
   it('forwards operator requests to the VRRP process', async () => {
     report({ state: 'MASTER' });
     await eventually(async () => (await agent.state()).vrrp.instances.length).toBe(1);
-    for (const [path, type] of [
-      ['/v1/yield', 'yield'],
-      ['/v1/lame-duck/end', 'end-lame-duck'],
+    for (const [path, message] of [
+      ['/v1/yield', { type: 'yield', cause: 'failover requested by an operator' }],
+      ['/v1/lame-duck/end', { type: 'end-lame-duck' }],
     ] as const) {
       expect(await agent.request('POST', path, { instance: 'public' })).toMatchObject({ status: 200 });
-      await eventually(() => vrrp.received).toContainEqual({ instance: 'public', type });
+      await eventually(() => vrrp.received).toContainEqual({ instance: 'public', ...message });
       expect(await agent.request('POST', path, { instance: 'gone' })).toMatchObject({ status: 404 });
     }
   });

@@ -28,6 +28,15 @@ const sendTransition = (name: string, from: string, to: string) =>
 const report = (name: string, state: InstanceReport['state']): InstanceReport =>
   instanceState({ name, state }) as InstanceReport;
 
+it('reports no change for a renamed instance and sync group, and follows them under their new names', () => {
+  for (const name of ['public', 'inside']) sendTransition(name, 'BACKUP', 'MASTER');
+  takeChanges();
+  const group = { ...both, name: 'pair', members: ['front', 'inside'] };
+  configure(configuration([instance({ name: 'front' }), inside], { syncGroups: [group] }));
+  sendTransition('inside', 'MASTER', 'BACKUP');
+  expect(takeChanges()).toEqual(['INSTANCE inside BACKUP transition', 'GROUP pair BACKUP transition']);
+});
+
 describe('state changes', () => {
   it('of a sync group follow its members and never show a false intermediate state', () => {
     sendTransition('public', 'INIT', 'BACKUP');

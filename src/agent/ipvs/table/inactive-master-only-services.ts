@@ -12,6 +12,8 @@ import { buildDesiredTable } from './desired-table.ts';
 export interface InstanceRole {
   readonly name: string;
   readonly state: string;
+  /** Identifies the instance while a new configuration has renamed it, but the VRRP process has not. */
+  readonly vips?: readonly string[];
   readonly lameDuckUntil?: number | undefined;
 }
 
@@ -57,10 +59,15 @@ function createHasVipFilter(
 ): (service: ServiceConfig) => boolean {
   const serving = roles.filter(({ state, lameDuckUntil }) => state === 'MASTER' || lameDuckUntil !== undefined);
   const names = new Set(serving.map(({ name }) => name));
+  const reportedVips = new Set(serving.flatMap(({ vips = [] }) => vips));
+  const isServing = (instance: InstanceConfig): boolean =>
+    roles.some(({ name }) => name === instance.name)
+      ? names.has(instance.name)
+      : listVips(instance).some((vip) => reportedVips.has(vip));
   const own = config.directors.find(({ name }) => name === self)?.vips ?? [];
   const servedVips = new Set<string>([
     ...own.map(({ address }) => address),
-    ...config.instances.filter(({ name }) => names.has(name)).flatMap(listVips),
+    ...config.instances.filter(isServing).flatMap(listVips),
   ]);
   return ({ listen }) => listen.some(({ address }) => servedVips.has(address));
 }

@@ -5,6 +5,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { AlertsConfig } from '../../../model/config/config.ts';
+import { type Renames, renameKeys } from '../../../model/config/renamed-instances.ts';
 import { type NotifiedState, toSubjectKey } from '../instances-and-sync-groups.ts';
 import type { LastNotifiedStore } from '../last-notified-store.ts';
 import type { NotificationOrigin } from '../scripts/notify-command.ts';
@@ -59,6 +60,12 @@ export class Alerter {
       if (this.#configured === configured) this.#isReady = true;
       this.#wake();
     });
+  }
+
+  /** Keeps the last reported states of renamed instances and sync groups. */
+  rename(renames: Renames): void {
+    renameKeys(this.#last, renames);
+    this.#options.lastNotified.rename(renames);
   }
 
   /** True if at least one channel is configured. */

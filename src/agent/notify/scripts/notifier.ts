@@ -3,6 +3,7 @@
  * at a time, in the order of the state changes, and once per change. The last notified state is stored on disk. If the
  * state changed while no agent was running, the next agent process therefore runs the commands for the current state.
  */
+import type { Renames } from '../../../model/config/renamed-instances.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import type { Journal } from '../../runtime/journal.ts';
 import type { ProgramResult, RunProgram } from '../../runtime/script-runner.ts';
@@ -56,6 +57,11 @@ export class Notifier {
   configure(origin: NotificationOrigin, subjects: readonly (VrrpSubject | ServiceSubject)[]): void {
     this.#origin = origin;
     this.#subjects = new Map(subjects.map((subject) => [toSubjectKey(subject), subject]));
+  }
+
+  /** Keeps the last notified states of renamed instances and sync groups, so that their commands do not run again. */
+  rename(renames: Renames): void {
+    this.#options.lastNotified.rename(renames);
   }
 
   onStateChange(change: AnyStateChange): void {

@@ -1,8 +1,9 @@
 /**
  * Detects clock skew between directors. lvsctl can sign VRRP advertisements with an HMAC and a timestamp, and a
- * director rejects a timestamp that is too far from its own clock. Skew is reported once it exceeds half of the allowed
- * difference. Does no I/O.
+ * director rejects a timestamp that is too far from its own clock. The same applies to the peer sync messages of every
+ * cluster with two or more directors. Skew is reported once it exceeds half of the allowed difference. Does no I/O.
  */
+import { MAX_PEER_CLOCK_SKEW_MS } from '../../../model/config/peer-sync-settings.ts';
 import { CLOCK_RESOLUTION_MS } from '../../host/facts/clock.ts';
 import type { HostSnapshot } from '../read-hosts.ts';
 
@@ -12,8 +13,8 @@ interface ClockSample {
   readonly minOffsetMs: number;
   readonly maxOffsetMs: number;
   /**
-   * How far the timestamp in an HMAC-signed advertisement may differ from the receiver's clock, in ms. The map has one
-   * entry for each VRRP instance that uses HMAC, keyed by instance name.
+   * How far the timestamp in a message may differ from the receiver's clock, in ms. The map has one entry for peer sync
+   * and one for each VRRP instance that uses HMAC. The keys name these messages.
    */
   readonly windows: ReadonlyMap<string, number>;
 }
@@ -28,13 +29,13 @@ export function findClockSkewProblems(snapshots: readonly HostSnapshot[]): Reado
   for (const [index, sample] of samples.entries()) {
     for (const other of samples.slice(0, index)) {
       const shared = [...sample.windows].filter(([name]) => other.windows.has(name));
-      const [name, windowMs] = shared.sort(([, a], [, b]) => a - b)[0] ?? [];
+      const [messages, windowMs] = shared.sort(([, a], [, b]) => a - b)[0] ?? [];
       const skewMs = Math.max(sample.minOffsetMs - other.maxOffsetMs, other.minOffsetMs - sample.maxOffsetMs);
       if (windowMs === undefined || skewMs <= windowMs / 2 || problems.has(sample.host)) continue;
       const direction = sample.minOffsetMs > other.maxOffsetMs ? 'ahead of' : 'behind';
       problems.set(
         sample.host,
-        `its clock is at least ${Math.round(skewMs / 100) / 10} s ${direction} that of ${other.host}, and signed advertisements of ${name} are rejected if the clocks differ by more than ${windowMs / 1000} s; synchronise both clocks (timedatectl set-ntp true, or chronyc makestep) and apply again.`,
+        `its clock is at least ${Math.round(skewMs / 100) / 10} s ${direction} that of ${other.host}, and ${messages} are rejected if the clocks differ by more than ${windowMs / 1000} s; synchronise both clocks (timedatectl set-ntp true, or chronyc makestep) and apply again.`,
       );
     }
   }
@@ -44,9 +45,11 @@ export function findClockSkewProblems(snapshots: readonly HostSnapshot[]): Reado
 function toClockSample(snapshot: HostSnapshot): ClockSample[] {
   if (!('facts' in snapshot) || snapshot.queriedMs === undefined) return [];
   const { target, facts, queriedMs } = snapshot;
-  const windows = (target.wanted.director?.instances ?? []).flatMap(({ name, hmacWindowMs }) =>
-    hmacWindowMs === null ? [] : [[name, hmacWindowMs] as const],
+  const { instances = [], exchanges = false } = target.wanted.director ?? {};
+  const windows = instances.flatMap(({ name, hmacWindowMs }): [string, number][] =>
+    hmacWindowMs === null ? [] : [[`signed advertisements of ${name}`, hmacWindowMs]],
   );
+  if (exchanges) windows.push(['the peer sync messages that carry drains', MAX_PEER_CLOCK_SKEW_MS]);
   if (facts.clock === null || windows.length === 0) return [];
   return [
     {

@@ -17,13 +17,16 @@ interface HostClock {
 
 function buildSnapshot({ host, ahead, took = 100, windows = { public: 5_000 } }: HostClock): HostSnapshot {
   const instances = Object.entries(windows).map(([name, hmacWindowMs]) => ({ name, hmacWindowMs }));
-  const target = { wanted: { host, director: { instances } } as unknown as DesiredHost, connection: {} as never };
+  const target = {
+    wanted: { host, director: { instances, exchanges: true } } as unknown as DesiredHost,
+    connection: {} as never,
+  };
   const clock = ahead === null ? null : Math.floor((NOW + ahead + took / 2) / 1000) * 1000;
   return { target, connection: {} as never, facts: freshFacts({ clock }), queriedMs: { from: NOW, until: NOW + took } };
 }
 const problems = (...all: readonly HostClock[]) => [...findClockSkewProblems(all.map(buildSnapshot))];
 
-describe('clock skew between directors that use HMAC', () => {
+describe('clock skew between directors', () => {
   it('is accepted if it is small', () => {
     for (const ahead of [-2_400, -500, 0, 500, 2_400])
       expect(problems({ host: 'lb1', ahead: 0 }, { host: 'lb2', ahead })).toEqual([]);
@@ -56,12 +59,15 @@ describe('clock skew between directors that use HMAC', () => {
     ).toContain('of quick are rejected if the clocks differ by more than 5 s');
   });
 
-  it('is ignored without HMAC, without a shared instance, or if a clock is unknown', () => {
+  it('is reported without HMAC if it endangers peer sync', () => {
     const none = { public: null };
-    expect(problems({ host: 'lb1', ahead: 0, windows: none }, { host: 'lb2', ahead: 60_000, windows: none })).toEqual(
-      [],
-    );
-    expect(problems({ host: 'lb1', ahead: 0 }, { host: 'lb2', ahead: 60_000, windows: { other: 5_000 } })).toEqual([]);
+    const find = (ahead) => problems({ host: 'lb1', ahead: 0, windows: none }, { host: 'lb2', ahead, windows: none });
+    expect(find(25_000)).toEqual([]);
+    expect(find(60_000)[0]?.[1]).toContain('peer sync messages that carry drains are rejected');
+  });
+
+  it('is not judged by the HMAC window of an instance that is not shared, or if a clock is unknown', () => {
+    expect(problems({ host: 'lb1', ahead: 0 }, { host: 'lb2', ahead: 25_000, windows: { other: 5_000 } })).toEqual([]);
     expect(problems({ host: 'lb1', ahead: 0 }, { host: 'lb2', ahead: null })).toEqual([]);
   });
 });
