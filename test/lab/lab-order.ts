@@ -25,6 +25,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['migrate'],
   ['hostile', 'hostile-apply'],
   ['policy'],
+  ['history'],
   ['sync'],
   ['quiet-connections'],
   ['ipvs-changes'],
