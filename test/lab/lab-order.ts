@@ -17,6 +17,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['pinned', 'virtual-mac', 'upgrade'],
   ['ansible'],
   ['handover'],
+  ['vrrp-changes'],
   ['two-nodes'],
   ['operations'],
   ['via-vip'],

@@ -9,7 +9,8 @@ import { findProblem } from '../runtime/json-validator.ts';
 import { MalformedError } from '../wire/byte-cursor.ts';
 import { decodePeerMessage, type PeerSyncMessage } from '../wire/peer-message.ts';
 import { toOverrideSet } from './override-encoding.ts';
-import { findMessageProblem, isNewMessage, isSilent, type LocalState, type Peer } from './peer-state.ts';
+import { findClockProblem, findSenderProblem, isSilent, type LocalState, type Peer } from './peer-state.ts';
+import { ReplayFilter } from './replay-filter.ts';
 
 /** A peer message that passed all checks. */
 export interface AcceptedMessage {
@@ -22,6 +23,7 @@ export interface AcceptedMessage {
 export class PeerReceiver {
   readonly #clock: Clock;
   readonly #journal: Journal;
+  readonly #replays = new ReplayFilter();
   #peers: ReadonlyMap<string, Peer> = new Map();
   #sinceMs = 0;
 
@@ -63,13 +65,21 @@ export class PeerReceiver {
     if (peer === undefined) return undefined;
     const message = bytes === undefined ? WRONG_KEY : parseMessage(bytes);
     if (typeof message === 'string') return this.#reject(peer, message);
-    if (!isNewMessage(message, peer.lastMessage, this.#clock.now())) return undefined;
-    const problem = findMessageProblem(message, local, peer.director, this.#clock.wall());
-    return problem === null ? this.#accept(peer, message) : this.#reject(peer, problem);
+    if (!this.#replays.isNew(message)) return undefined;
+    const senderProblem = findSenderProblem(message, local, peer.director);
+    if (senderProblem !== null) return this.#reject(peer, senderProblem);
+    const clockProblem = findClockProblem(message, this.#clock.wall());
+    if (clockProblem === null) return this.#accept({ ...peer, lastRejection: null }, message);
+    if (message.generation <= local.generation) return this.#reject(peer, clockProblem);
+    // The signature proves that a newer configuration exists, however old the message is. Drains are ordered by their
+    // timestamps and a health report must be recent, so both are left out.
+    return this.#accept(this.#recordRejection(peer, clockProblem), { ...message, entries: [], degradedVips: null });
   }
 
-  #accept(peer: Peer, { entries, cluster: _, director, ...rest }: PeerSyncMessage): AcceptedMessage {
-    const updated: Peer = { ...peer, lastMessage: { ...rest, atMs: this.#clock.now() }, lastRejection: null };
+  #accept(peer: Peer, message: PeerSyncMessage): AcceptedMessage {
+    const { entries, cluster: _, director, ...rest } = message;
+    const updated: Peer = { ...peer, lastMessage: { ...rest, atMs: this.#clock.now() } };
+    this.#replays.record(message);
     this.#peers = new Map(this.#peers).set(director, updated);
     return { peer: updated, entries, hasRestarted: peer.lastMessage?.startedAt !== rest.startedAt };
   }
@@ -79,21 +89,26 @@ export class PeerReceiver {
    * because the rejected datagram may then be forged or signed with an old key.
    */
   #reject(peer: Peer, reason: string): undefined {
-    const { director, lastMessage, lastRejection } = peer;
-    if (lastMessage !== null && !isSilent(peer, this.#sinceMs, this.#clock.now())) return;
+    if (peer.lastMessage !== null && !isSilent(peer, this.#sinceMs, this.#clock.now())) return;
+    this.#peers = new Map(this.#peers).set(peer.director, this.#recordRejection(peer, reason));
+  }
+
+  /** Logs a new reason for a rejection, and returns the peer with that reason. */
+  #recordRejection(peer: Peer, reason: string): Peer {
+    const { director, lastRejection } = peer;
     if (lastRejection?.reason !== reason) {
       this.#journal.log('warning', 'agent.peer_rejected', `rejected a peer sync message from ${director}: ${reason}`, {
         director,
       });
     }
-    this.#peers = new Map(this.#peers).set(director, { ...peer, lastRejection: { atMs: this.#clock.now(), reason } });
+    return { ...peer, lastRejection: { atMs: this.#clock.now(), reason } };
   }
 }
 
 const WRONG_KEY = 'it signs with a different key; run `lvsctl apply` to install the same key on all directors';
 
 /** Returns the message, or the reason why it is invalid. */
-function parseMessage(bytes: Uint8Array): PeerSyncMessage | string {
+export function parseMessage(bytes: Uint8Array): PeerSyncMessage | string {
   try {
     const message = decodePeerMessage(bytes);
     return findProblem(overridesSchema, toOverrideSet(message.entries).overrides, 'entries') ?? message;

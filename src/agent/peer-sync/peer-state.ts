@@ -1,6 +1,10 @@
 /** The state of each peer, and the rules for accepting its messages and raising alarms. Does no I/O. */
 
-import { PEER_SYNC_PORT, type PeerSyncEndpoint } from '../../model/config/peer-sync-settings.ts';
+import {
+  MAX_PEER_CLOCK_SKEW_MS,
+  PEER_SYNC_PORT,
+  type PeerSyncEndpoint,
+} from '../../model/config/peer-sync-settings.ts';
 import { formatSilentPeer } from '../../model/status/unresponsive-peer-alarm.ts';
 import type { PeerSyncMessage } from '../wire/peer-message.ts';
 
@@ -31,43 +35,23 @@ export interface LocalState {
   readonly degradedVips: readonly string[];
 }
 
-/** A message whose timestamp differs from the local clock by more than this is rejected as a possible replay. */
-const MAX_CLOCK_SKEW_MS = 60_000;
-/**
- * How long a peer's last message is remembered in order to detect replays. After this time, a replayed message is
- * rejected anyway because of its old timestamp. Forgetting the message lets a peer be accepted again after its clock
- * went backwards.
- */
-const REPLAY_WINDOW_MS = 2 * MAX_CLOCK_SKEW_MS;
 /**
  * A peer counts as unreachable after this long without a message. Peers send one message per second, and losing ten in
  * a row indicates a real failure.
  */
-const PEER_TIMEOUT_MS = 10_000;
+export const PEER_TIMEOUT_MS = 10_000;
 
-/** Returns why a message with a valid signature must be rejected, or null. */
-export function findMessageProblem(
-  message: PeerSyncMessage,
-  { cluster }: LocalState,
-  director: string,
-  wallMs: number,
-): string | null {
+/** Returns why a message with a valid signature does not come from the expected director, or null. */
+export function findSenderProblem(message: PeerSyncMessage, { cluster }: LocalState, director: string): string | null {
   if (message.cluster !== cluster) return `it belongs to cluster ${message.cluster}`;
-  if (message.director !== director) return `the sender identifies itself as ${message.director}`;
-  const skewMs = message.sentAt - wallMs;
-  if (Math.abs(skewMs) <= MAX_CLOCK_SKEW_MS) return null;
-  return `its clock is ${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead' : 'behind'}; synchronise the clocks with NTP`;
+  return message.director === director ? null : `the sender identifies itself as ${message.director}`;
 }
 
-/**
- * Returns whether a message is newer than the peer's last accepted message, and is therefore not a replay. The start
- * times of the sending agent processes are compared first. The message counters decide only within one process, because
- * each process restarts its counter.
- */
-export function isNewMessage(message: PeerSyncMessage, lastMessage: PeerMessage | null, nowMs: number): boolean {
-  if (lastMessage === null || nowMs - lastMessage.atMs > REPLAY_WINDOW_MS) return true;
-  if (message.startedAt !== lastMessage.startedAt) return message.startedAt > lastMessage.startedAt;
-  return message.counter > lastMessage.counter;
+/** Returns how the sender's clock differs if the difference is too large, or null. */
+export function findClockProblem({ sentAt }: PeerSyncMessage, wallMs: number): string | null {
+  const skewMs = sentAt - wallMs;
+  if (Math.abs(skewMs) <= MAX_PEER_CLOCK_SKEW_MS) return null;
+  return `its clock is ${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead' : 'behind'}; synchronise the clocks with NTP`;
 }
 
 export function isSilent({ lastMessage }: Peer, sinceMs: number, nowMs: number): boolean {

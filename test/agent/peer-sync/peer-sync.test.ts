@@ -227,11 +227,27 @@ describe('message validation', () => {
     [-90_000, 'ignoring peer sync messages from lb2: its clock is 90 s behind; synchronise the clocks with NTP'],
   ])('rejects a peer whose clock is off by %d ms', (wallMs, alarm) => {
     const lb1 = directors.add('lb1');
-    directors.add('lb2', { generation: 8 }, KEY, wallMs).peerSync.start();
+    directors.add('lb2', {}, KEY, wallMs).peerSync.start();
     lb1.peerSync.start();
     directors.clock.advance(3_000);
-    expect([lb1.held, lb1.peerSync.alarms()]).toEqual([[], [alarm]]);
+    expect([lb1.held, lb1.peerSync.alarms(), getPeer(lb1)?.heardAt]).toEqual([[], [alarm], null]);
   });
+
+  it.each([7_200_000, -7_200_000])(
+    'accepts only the newer generation of a peer whose clock is off by %d ms',
+    (wallMs) => {
+      const [lb1, lb2] = [
+        directors.add('lb1', { generation: 8 }, KEY, wallMs),
+        directors.add('lb2', { generation: 7 }),
+      ];
+      lb1.masters = ['10.77.1.100'];
+      for (const { peerSync } of [lb1, lb2]) peerSync.start();
+      lb1.drain('web1');
+      directors.clock.advance(30_000);
+      expect([lb2.held, lb2.peerSync.holds().length, lb2.drained]).toEqual([[OUTDATED_REASON], 2, []]);
+      expect(lb2.peerSync.alarms()).toEqual([expect.stringContaining('its clock is 7200 s')]);
+    },
+  );
 
   it('rejects replayed messages from the current and from a previous process', () => {
     const [lb1, lb2] = startPair({}, { generation: 8 });
@@ -291,13 +307,13 @@ describe('message validation', () => {
     expect([lb1.held, lb1.drained, lb1.peerSync.alarms(), getPeer(lb1)?.agrees]).toEqual([[], [], [], true]);
   });
 
-  it('accepts a peer again two minutes after its clock went backwards', () => {
+  it('accepts a peer that restarts with an earlier start time at once, but no replay from its previous process', () => {
     const [lb1, lb2] = startPair();
+    const old = last(LB2);
     lb2.peerSync.stop();
     directors.add('lb2', { generation: 8 }, KEY, -30_000).peerSync.start();
-    directors.clock.advance(100_000);
-    expect(getPeer(lb1)?.generation).toBe(1);
-    directors.clock.advance(30_000);
+    expect(getPeer(lb1)?.generation).toBe(8);
+    directors.datagrams.deliver(old.bytes, LB2, LB1);
     expect(getPeer(lb1)?.generation).toBe(8);
   });
 });

@@ -4,6 +4,7 @@ import { formatSplitBrainAlarm, type Master } from '../../../model/status/split-
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { createStateFinding } from './state-finding.ts';
+import { findUnknownMasters } from './unknown-masters.ts';
 
 export const ALLOW_VRRP_HINT =
   'allow VRRP (IP protocol 112) between the directors, in their firewalls and in the network';
@@ -21,6 +22,7 @@ export function verifyInstance(config: InstanceConfig, views: readonly DirectorV
   return [
     ...(isApplied ? verifyMasterCount(config, members, masters, speakers) : []),
     ...notRunning,
+    ...members.flatMap((member) => findUnknownMasters(config.name, member)),
     ...members.flatMap((member) => verifyMember(config.name, member, masters)),
   ];
 }

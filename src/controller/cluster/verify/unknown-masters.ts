@@ -1,0 +1,24 @@
+/** Detects a second MASTER that is not in the topology, such as a director that was removed. Does no I/O. */
+import type { Master } from '../../../model/status/split-brain.ts';
+import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { createStateFinding } from './state-finding.ts';
+
+/** Finds routers that are not in the topology and that keep advertising our VIPs while this director is MASTER. */
+export function findUnknownMasters(name: string, { director, at, instance }: Master): VerificationFinding[] {
+  const { state, since, vips, advertIntervalMs, strangers = [] } = instance;
+  if (state !== 'MASTER') return [];
+  const masterDownMs = 4 * advertIntervalMs;
+  const rivals = strangers.filter((router) => {
+    const isAdvertising = router.priority > 0 && at - router.at <= masterDownMs + 1_000;
+    const hasOurVip = router.addresses.some((address) => vips.includes(address));
+    return !router.isKnown && hasOurVip && isAdvertising && router.at - since >= masterDownMs;
+  });
+  return rivals.map(({ source }) =>
+    createStateFinding(
+      'state.multiple_masters',
+      { instance: name },
+      `${name} has 2 MASTERs: ${director} and ${source}, which is not in the topology`,
+      [`if ${source} is a director that was removed, run on it: systemctl disable --now lvs-agent`],
+    ),
+  );
+}
