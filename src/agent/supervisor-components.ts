@@ -117,8 +117,8 @@ export class Components {
     this.holdManager = new HoldManager({
       ...options,
       send,
-      overrideSet: () => overrideStore.overrideSet,
-      mergeOverrides: (remote, from) => this.overrides.mergeFromPeer(remote, from),
+      overrides: overrideStore,
+      mergeOverrides: (...received) => this.overrides.mergeFromPeer(...received),
       masters: () => listMasterVips(this.vrrpClient),
       degradedVips: () => this.stepDown.degradedVips,
       getDeferrals: () => this.stepDown.deferrals,

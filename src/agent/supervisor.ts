@@ -4,6 +4,7 @@
  */
 
 import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import type { AgentState } from '../model/status/agent-state.ts';
 import { StateCollector } from './api/state-collector.ts';
 import { type StateStreamOptions, streamState } from './api/state-stream.ts';
@@ -50,6 +51,7 @@ export class Supervisor {
     const { activeConfig, holdManager, ipvsController, notifications, vrrpClient } = this.#components;
     const stored = activeConfig.load();
     this.#configureComponents(stored);
+    this.overrides.start(stored, dirname(this.#options.configPath));
     holdManager.configure(stored);
     holdManager.peerSync.start();
     await ipvsController.start(stored);

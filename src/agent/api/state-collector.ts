@@ -51,6 +51,7 @@ export class StateCollector {
       waiting: ipvsController.standbyServices,
       sync: ipvsController.sync,
       overrides: overrides.all,
+      overridesWriteError: overrides.writeProblem,
       holds: holdManager.holds,
       relays: handOvers.state,
       lent: this.#components.temporarySysctls.all,

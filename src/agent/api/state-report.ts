@@ -37,6 +37,7 @@ export interface StateInputs {
   readonly waiting: readonly string[];
   readonly sync: AgentState['sync'] | null;
   readonly overrides: readonly Override[];
+  readonly overridesWriteError: string | null;
   readonly holds: NonNullable<AgentState['holds']>;
   /** The state of peer sync, the exchange of messages between the agents of the cluster. */
   readonly exchange: NonNullable<AgentState['exchange']>;
@@ -87,6 +88,7 @@ export function buildAgentState(inputs: StateInputs): AgentState {
     policies: [...inputs.policies],
     ...(inputs.waiting.length === 0 ? {} : { waiting: [...inputs.waiting] }),
     overrides: [...inputs.overrides],
+    ...(inputs.overridesWriteError ? { overridesWriteError: inputs.overridesWriteError } : {}),
     holds: inputs.holds,
     exchange: inputs.exchange,
     alarms: [

@@ -5,6 +5,7 @@
  */
 
 import type { Config } from '../../model/config/config.ts';
+import { getNewName, NO_RENAMES } from '../../model/config/renames.ts';
 import { buildDesiredTable } from '../ipvs/table/desired-table.ts';
 import { destinationKey, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
 import type { ProbePlan, ProbeSpec } from './health/probes-from-config.ts';
@@ -20,17 +21,20 @@ export type PreviousHealthLookup = (
 
 /**
  * Returns a function that looks up a realserver's health status under the current check configuration. Use that
- * function before the prober receives a new configuration.
+ * function before the prober receives a new configuration. The function takes the names after `renames`.
  */
 export function snapshotHealth(
   prober: Pick<Prober, 'plan' | 'getCombinedHealth'>,
   nowMs: number,
+  renames = NO_RENAMES,
 ): PreviousHealthLookup {
   const probesByRealserver = new Map(
-    prober.plan.destinations.map((destination) => [
-      toRealserverKey(destination.service, destination.realserver),
-      destination.probes,
-    ]),
+    prober.plan.destinations.flatMap((destination) => {
+      const service = getNewName(renames.services, destination.service);
+      const realserver = getNewName(renames.realservers, destination.realserver);
+      if (service === null || realserver === null) return [];
+      return [[toRealserverKey(service, realserver), destination.probes] as const];
+    }),
   );
   return (service, realserver) => {
     const probes = probesByRealserver.get(toRealserverKey(service, realserver));

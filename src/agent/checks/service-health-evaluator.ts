@@ -4,6 +4,7 @@
  */
 
 import type { Config } from '../../model/config/config.ts';
+import { getNewName, NO_RENAMES } from '../../model/config/renames.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { PolicyState } from '../../model/status/agent-state.ts';
 import { buildPolicyState } from '../api/service-policy-report.ts';
@@ -12,6 +13,7 @@ import type { ServiceEntry } from '../wire/ipvs.ts';
 import { computeFailOpenRules } from './health/fail-open.ts';
 import type { Quorum } from './health/quorum.ts';
 import { evaluateReachability, type Reachability } from './health/realserver-reachability.ts';
+import { renameRealservers } from './health/renamed-health.ts';
 import { listServiceChanges, type ServiceChange } from './health/service-events.ts';
 import {
   createServiceHealth,
@@ -67,16 +69,21 @@ export class ServicePolicies {
   }
 
   /**
-   * Applies a new configuration. Existing services keep their policy state. The initial state of a new service is
-   * derived from the IPVS table.
+   * Applies a new configuration. Existing services keep their policy state, also under a new name. The initial state
+   * of a new service is derived from the IPVS table.
    */
-  configure(config: Config | null, kernel: readonly ServiceEntry[]): void {
-    const before = this.#services;
+  configure(config: Config | null, kernel: readonly ServiceEntry[], renames = NO_RENAMES): void {
+    const before = new Map(
+      [...this.#services].map(([name, { health }]) => [
+        getNewName(renames.services, name),
+        renameRealservers(health, renames.realservers),
+      ]),
+    );
     const nowMs = this.#options.clock.now();
     const weights = indexKernelWeights(kernel);
     this.#services = new Map(
       (config?.services ?? []).map((service) => {
-        const previousHealth = before.get(service.name)?.health;
+        const previousHealth = before.get(service.name);
         const notifiedQuorum = this.#options.getNotifiedQuorum(service.name);
         const health =
           previousHealth ?? createServiceHealth(nowMs, inferServiceHealth(service, weights, nowMs, notifiedQuorum));

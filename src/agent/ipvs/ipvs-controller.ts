@@ -3,6 +3,7 @@
  * Then updates the kernel's table to match. The decision logic, which does no I/O, is in ipvs/table and checks/health.
  */
 
+import { NO_RENAMES } from '../../model/config/renames.ts';
 import { CheckEvents } from '../checks/check-events.ts';
 import { buildProbePlan, NO_PROBES, type ProbeSpec } from '../checks/health/probes-from-config.ts';
 import { buildInitialStates, snapshotHealth } from '../checks/initial-probe-state.ts';
@@ -330,12 +331,14 @@ export class IpvsController {
    * because their initial state comes from that table.
    */
   #setConfig(stored: StoredConfig | null, isStart = false): void {
+    const isNew = stored !== null && stored !== this.#stored;
+    const renames = isNew ? this.#options.overrides.configure(stored) : NO_RENAMES;
     this.#stored = stored;
     if (!this.#isAdopted) return;
     const { entries } = this.#table.view;
     this.#masterOnly.refresh(stored);
     const config = stored && this.#masterOnly.getActiveConfig(stored);
-    this.policies.configure(config, entries);
+    this.policies.configure(config, entries, renames);
     if (stored === null || config === null) {
       this.#probePaths.configure(NO_PROBES, null);
       this.prober.configure(NO_PROBES);
@@ -343,7 +346,7 @@ export class IpvsController {
     }
     const plan = buildProbePlan(config, stored.self);
     this.#probePaths.configure(plan, stored);
-    const getPrevious = isStart ? null : snapshotHealth(this.prober, this.#options.clock.now());
+    const getPrevious = isStart ? null : snapshotHealth(this.prober, this.#options.clock.now(), renames);
     this.prober.configure(plan, buildInitialStates(config, plan, entries, getPrevious));
   }
 

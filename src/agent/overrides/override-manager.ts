@@ -8,6 +8,8 @@ import { findDrainObjections } from '../../model/config/drain-policy.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { findActiveDrain, findServingRealservers } from '../../model/status/drain.ts';
 import type { EventCode } from '../../model/status/event-code.ts';
+import type { StoredConfig } from '../config/config-schema.ts';
+import { consumeReplacedConfig } from '../config/replaced-config.ts';
 import { isSameOverrideTarget, type Override, type OverrideTarget } from '../ipvs/table/weight-override.ts';
 import type { OverrideSet } from '../ipvs/table/weight-override-set.ts';
 import { HttpError } from '../runtime/http-error.ts';
@@ -38,6 +40,18 @@ export class OverrideManager {
 
   get all(): readonly Override[] {
     return this.#options.store.all;
+  }
+
+  /** Why the last change is only in memory, or null if it is on disk. */
+  get writeProblem(): string | null {
+    return this.#options.store.writeProblem;
+  }
+
+  /** Gives the stored overrides the names of the configuration that the agent starts with. */
+  start(stored: StoredConfig | null, configFolder: string): void {
+    const { store, journal } = this.#options;
+    consumeReplacedConfig(configFolder, journal, (replaced) => store.adoptNames(replaced));
+    if (stored !== null) store.configure(stored);
   }
 
   /** Returns the reasons why the drain would be unsafe on this director, one message each. */
@@ -79,10 +93,10 @@ export class OverrideManager {
     return removed.length;
   }
 
-  /** Merges the overrides received from a peer. */
-  mergeFromPeer(remote: OverrideSet, from: string): void {
+  /** Merges the overrides received from a peer, which use the names of the configuration `configHash`. */
+  mergeFromPeer(remote: OverrideSet, from: string, configHash: string): void {
     const { store, onChange, apply } = this.#options;
-    const { added, removed, hasChanged } = store.merge(remote);
+    const { added, removed, hasChanged } = store.merge(remote, configHash);
     for (const override of added)
       this.#log('override.set', override.realserver, `${describeOverride(override)}, synced from ${from}`);
     const ended = removed.filter((override) => !added.some((other) => isSameOverrideTarget(override, other)));

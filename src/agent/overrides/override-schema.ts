@@ -1,8 +1,9 @@
-/** Schemas of overrides.json and removals.json. */
+/** Schemas of overrides.json, removals.json and names.json. */
 import * as z from 'zod/mini';
-import { timeSchema, weightSchema } from '../../model/config/field-schemas.ts';
+import { dictionary, timeSchema, weightSchema } from '../../model/config/field-schemas.ts';
 import type { Override } from '../ipvs/table/weight-override.ts';
-import type { Tombstone } from '../ipvs/table/weight-override-set.ts';
+import type { OverrideSet, Tombstone } from '../ipvs/table/weight-override-set.ts';
+import type { Naming } from './name-history.ts';
 
 export const overridesSchema: z.ZodMiniType<readonly Override[]> = z.array(
   z.object({
@@ -19,3 +20,20 @@ export const overridesSchema: z.ZodMiniType<readonly Override[]> = z.array(
 export const removalsSchema: z.ZodMiniType<readonly Tombstone[]> = z.array(
   z.object({ realserver: z.string(), service: z.nullable(z.string()), since: timeSchema }),
 );
+
+export interface StoredNames {
+  /** The names of recent configurations. overrides.json and removals.json use the first entry. */
+  readonly history: readonly Naming[];
+  /**
+   * The renamed entries, until overrides.json and removals.json both contain them. Without this copy, a crash between
+   * the writes would leave it unknown which names these files use.
+   */
+  readonly pending?: OverrideSet | undefined;
+}
+
+const endpointsByName = dictionary(z.array(z.string()));
+
+export const namesSchema: z.ZodMiniType<StoredNames> = z.object({
+  history: z.array(z.object({ hashes: z.array(z.string()), realservers: endpointsByName, services: endpointsByName })),
+  pending: z.optional(z.object({ overrides: overridesSchema, removals: removalsSchema })),
+});

@@ -4,6 +4,8 @@
  */
 
 import { toCanonicalJson } from '../../model/config/canonical-json.ts';
+import { buildNameTable, findRenames, NO_RENAMES, type Renames } from '../../model/config/renames.ts';
+import type { StoredConfig } from '../config/config-schema.ts';
 import {
   hasExpired,
   isSameOverrideTarget,
@@ -21,7 +23,8 @@ import {
 } from '../ipvs/table/weight-override-set.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { StateFile } from '../runtime/state-file.ts';
-import { overridesSchema, removalsSchema } from './override-schema.ts';
+import { addNaming, type Naming, renameEntry, renameOverrides } from './name-history.ts';
+import { namesSchema, overridesSchema, removalsSchema, type StoredNames } from './override-schema.ts';
 
 export interface OverrideStoreOptions {
   /**
@@ -48,7 +51,11 @@ export class OverrideStore {
   readonly #options: OverrideStoreOptions;
   readonly #overridesFile: StateFile<readonly Override[]>;
   readonly #removalsFile: StateFile<readonly Tombstone[]>;
+  readonly #namesFile: StateFile<StoredNames>;
   #overrideSet: OverrideSet;
+  #names: StoredNames;
+  /** The renames between the current names and those of other configurations, computed when first needed. */
+  readonly #renames = new Map<Naming, { readonly outgoing: Renames; readonly incoming: Renames }>();
 
   constructor(options: OverrideStoreOptions) {
     this.#options = options;
@@ -68,11 +75,20 @@ export class OverrideStore {
       schema: removalsSchema,
       consequence: 'drains that were already removed may be synced back from another director',
     });
-    const overrides = this.#overridesFile.read() ?? [];
-    const removals = this.#removalsFile.read() ?? [];
+    this.#namesFile = new StateFile({
+      ...shared,
+      path: `${folder}/names.json`,
+      name: 'names',
+      schema: namesSchema,
+      entryDepth: 2,
+      consequence: 'drains may not follow a realserver or service that was just renamed',
+    });
+    const saved = { overrides: this.#overridesFile.read() ?? [], removals: this.#removalsFile.read() ?? [] };
+    this.#names = this.#namesFile.read() ?? { history: [] };
     // Reconcile the two files when loading them. After a crash between writing one file and the other, they can contain
     // both an override and the marker of its removal (its tombstone).
-    this.#overrideSet = mergeOverrides({ overrides, removals }, EMPTY_SET, options.wall());
+    this.#overrideSet = mergeOverrides(this.#names.pending ?? saved, EMPTY_SET, options.wall());
+    if (this.#names.pending !== undefined) this.#save(this.#overrideSet);
   }
 
   get all(): readonly Override[] {
@@ -87,6 +103,49 @@ export class OverrideStore {
   /** The current overrides, together with the markers of removed overrides (tombstones). */
   get overrideSet(): OverrideSet {
     return this.#overrideSet;
+  }
+
+  /**
+   * Switches to the names of a configuration. The overrides of a renamed realserver or service get the new name. Call
+   * this in the same tick in which the IPVS table switches to the configuration, so that no drain is ever missing.
+   * @returns the renames since the previous configuration
+   */
+  configure({ hash, config }: Pick<StoredConfig, 'hash' | 'config'>): Renames {
+    const [previous] = this.#names.history;
+    const table = buildNameTable(config.services);
+    const history = addNaming(this.#names.history, hash, table);
+    if (history === this.#names.history) return NO_RENAMES;
+    const renames = findRenames(previous ?? table, table);
+    const renamed = renameOverrides(this.#overrideSet, renames);
+    this.#logRenames(renames);
+    this.#renames.clear();
+    if (renamed === this.#overrideSet) this.#saveNames({ ...this.#names, history });
+    else {
+      this.#names = { ...this.#names, history, pending: renamed };
+      this.#save(renamed);
+    }
+    return renames;
+  }
+
+  /**
+   * Declares that the stored overrides use the names of this configuration, unless the store has seen it. That is the
+   * case if a release without names.json ran the configuration.
+   */
+  adoptNames({ hash, config }: Pick<StoredConfig, 'hash' | 'config'>): void {
+    if (this.knowsConfig(hash)) return;
+    this.#renames.clear();
+    this.#saveNames({ ...this.#names, history: addNaming(this.#names.history, hash, buildNameTable(config.services)) });
+  }
+
+  /** Whether the store can translate overrides to and from the names of this configuration. */
+  knowsConfig(hash: string): boolean {
+    return this.#names.history.some(({ hashes }) => hashes.includes(hash));
+  }
+
+  /** Returns the override set with the names of a configuration, or with the current names if it is unknown. */
+  getOverrideSetFor(configHash: string): OverrideSet {
+    const renames = this.#getRenames(configHash);
+    return renames === undefined ? this.#overrideSet : renameOverrides(this.#overrideSet, renames.outgoing);
   }
 
   /** Adds overrides and saves them to disk. */
@@ -126,10 +185,15 @@ export class OverrideStore {
     return removed;
   }
 
-  /** Merges the override set of a peer. */
-  merge(remote: OverrideSet): MergeResult {
+  /**
+   * Merges the override set of a peer.
+   * @param configHash - the configuration whose names `remote` uses; by default the current one
+   */
+  merge(remote: OverrideSet, configHash = ''): MergeResult {
     const before = this.all;
-    const overrideSet = mergeOverrides(this.#overrideSet, remote, this.#options.wall());
+    const renames = this.#getRenames(configHash);
+    const renamed = renames === undefined ? remote : renameOverrides(remote, renames.incoming);
+    const overrideSet = mergeOverrides(this.#overrideSet, renamed, this.#options.wall());
     const added = findMissing(before, overrideSet.overrides);
     const removed = findMissing(overrideSet.overrides, before);
     const hasChanged =
@@ -140,11 +204,47 @@ export class OverrideStore {
     return { added, removed, hasChanged };
   }
 
+  #getRenames(configHash: string): { readonly outgoing: Renames; readonly incoming: Renames } | undefined {
+    const [current] = this.#names.history;
+    const other = this.#names.history.find(({ hashes }) => hashes.includes(configHash));
+    if (current === undefined || other === undefined || other === current) return undefined;
+    const renames = this.#renames.get(other) ?? {
+      outgoing: findRenames(current, other),
+      incoming: findRenames(other, current),
+    };
+    this.#renames.set(other, renames);
+    return renames;
+  }
+
+  #logRenames(renames: Renames): void {
+    const describe = ({ realserver, service }: Override): string =>
+      service === null ? realserver : `${realserver} in ${service}`;
+    for (const override of this.all) {
+      const renamed = renameEntry(override, renames);
+      if (renamed === override) continue;
+      const subject = `the ${override.weight === 0 ? 'drain' : 'weight override'} of ${describe(override)}`;
+      const fields = { realserver: (renamed ?? override).realserver };
+      const [code, outcome] =
+        renamed === null
+          ? (['override.removed', 'was removed, because that name now has another address'] as const)
+          : (['override.renamed', `now applies to ${describe(renamed)}, which has the same address`] as const);
+      this.#options.journal.log('notice', code, `${subject} ${outcome}`, fields);
+    }
+  }
+
   #save(overrideSet: OverrideSet): void {
-    if (overrideSet.removals.length > 0 || this.#overrideSet.removals.length > 0)
+    const isRenaming = this.#names.pending !== undefined;
+    if (isRenaming) this.#saveNames({ ...this.#names, pending: overrideSet });
+    if (isRenaming || overrideSet.removals.length > 0 || this.#overrideSet.removals.length > 0)
       this.#removalsFile.write(overrideSet.removals);
     this.#overridesFile.write(overrideSet.overrides);
     this.#overrideSet = overrideSet;
+    if (isRenaming && this.writeProblem === null) this.#saveNames({ ...this.#names, pending: undefined });
+  }
+
+  #saveNames(names: StoredNames): void {
+    this.#names = names;
+    this.#namesFile.write(names);
   }
 }
 

@@ -13,15 +13,15 @@ import {
   WAIT_FOR_PEERS_MS,
 } from '../../model/config/peer-sync-settings.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import { type OverrideSet, serializeOverrideSet } from '../ipvs/table/weight-override-set.ts';
+import type { OverrideSet } from '../ipvs/table/weight-override-set.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { Datagrams } from '../kernel/peer-udp-sockets.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
 import { encodePeerMessage, type PeerOverrideEntry } from '../wire/peer-message.ts';
-import { sha256 } from './datagram-signature.ts';
 import { findHealthierPeer, type HealthierPeerQuery } from './healthier-peer.ts';
 import { buildOutdatedHolds } from './outdated-config-hold.ts';
+import { OverrideDigests, type SyncedOverrides } from './override-digests.ts';
 import { batchEntries, toEntries, toOverrideSet } from './override-encoding.ts';
 import { type PeerMasterStatus, PeerMasters } from './peer-masters.ts';
 import { PeerMonitor, type SyncTimes } from './peer-monitor.ts';
@@ -45,15 +45,13 @@ const MERGE_DELAY_MS = 20;
  * broadcast sends the rest.
  */
 const MAX_BATCHES = 64;
-/** The number of hex digits kept from the hash of the overrides. This is enough to rule out an accidental collision. */
-const DIGEST_LENGTH = 32;
 
 export interface PeerSyncOptions {
   readonly clock: Clock;
   readonly datagrams: Datagrams;
   readonly journal: Journal;
   readonly keyPath: string;
-  readonly overrideSet: () => OverrideSet;
+  readonly overrides: SyncedOverrides;
   /** Returns the first VIP of each instance for which this director is MASTER. */
   readonly masters: () => readonly string[];
   /**
@@ -63,8 +61,9 @@ export interface PeerSyncOptions {
   readonly degradedVips: () => readonly string[];
   /**
    * Merges the overrides received from a peer. This callback must call {@link PeerSync.broadcast} if anything changed.
+   * @param configHash - the configuration whose realserver and service names `remote` uses
    */
-  readonly mergeOverrides: (remote: OverrideSet, from: string) => void;
+  readonly mergeOverrides: (remote: OverrideSet, from: string, configHash: string) => void;
   /** Called when the holds, which keep this director from becoming MASTER, may have changed. */
   readonly onChange: () => void;
 }
@@ -74,17 +73,17 @@ export class PeerSync {
   readonly #transport: SignedTransport;
   readonly #receiver: PeerReceiver;
   readonly #monitor: PeerMonitor;
+  readonly #digests: OverrideDigests;
   readonly #peerMasters = new PeerMasters();
   readonly #startedAt: number;
   /** For each peer: when it was last sent a message, and the index of the next batch of overrides. */
   readonly #sendState = new Map<string, { atMs: number; next: number }>();
-  /** Received entries that have not been merged yet, keyed by peer. */
+  /** Received entries that have not been merged yet, keyed by peer and by the names that they use. */
   readonly #pendingEntries = new Map<string, PeerOverrideEntry[]>();
   #startMs: number | null = null;
   #stored: StoredConfig | null = null;
   #self: PeerSyncEndpoint | undefined;
   #counter = 0;
-  #digest: { readonly overrideSet: OverrideSet; readonly second: number; readonly text: string } | null = null;
   #cancelTimer = (): void => {};
 
   constructor(options: PeerSyncOptions) {
@@ -93,6 +92,7 @@ export class PeerSync {
     this.#startedAt = clock.wall();
     this.#receiver = new PeerReceiver(clock, journal);
     this.#monitor = new PeerMonitor(journal);
+    this.#digests = new OverrideDigests(options.overrides);
     this.#transport = new SignedTransport({
       datagrams,
       keyPath,
@@ -235,28 +235,27 @@ export class PeerSync {
       cluster: this.#stored?.config.cluster ?? '',
       generation: this.#stored?.generation ?? 0,
       hash: this.#stored?.hash ?? '',
-      digest: this.#getDigest(),
+      digest: this.#getDigest(this.#stored?.hash ?? ''),
       masters: this.#options.masters(),
       degradedVips: this.#options.degradedVips(),
     };
   }
 
+  #getDigest(configHash: string): string {
+    return this.#digests.get(configHash, this.#options.clock.wall());
+  }
+
+  #hasDifferentOverrides({ lastMessage }: Peer): boolean {
+    return lastMessage !== null && lastMessage.digest !== this.#getDigest(lastMessage.namesOf ?? lastMessage.hash);
+  }
+
   /**
-   * Returns the hash of the overrides. It is recomputed when the overrides change, and also once a second because
-   * overrides can expire.
+   * Returns the hash of the configuration whose names the messages to a peer use. That is the peer's configuration if
+   * this director has had it, so that a peer that has not been updated yet needs to know nothing about a rename.
    */
-  #getDigest(): string {
-    const overrideSet = this.#options.overrideSet();
-    const wallMs = this.#options.clock.wall();
-    const second = Math.floor(wallMs / 1000);
-    if (this.#digest?.overrideSet !== overrideSet || this.#digest.second !== second) {
-      this.#digest = {
-        overrideSet,
-        second,
-        text: sha256(serializeOverrideSet(overrideSet, wallMs)).slice(0, DIGEST_LENGTH),
-      };
-    }
-    return this.#digest.text;
+  #chooseNames({ lastMessage }: Peer): string {
+    const isKnown = lastMessage !== null && this.#options.overrides.knowsConfig(lastMessage.hash);
+    return isKnown ? lastMessage.hash : (this.#stored?.hash ?? '');
   }
 
   /**
@@ -267,26 +266,28 @@ export class PeerSync {
     const peers = this.#receiver.peers;
     const isOver = this.#startMs === null || this.#options.clock.now() >= this.#startMs + WAIT_FOR_PEERS_MS;
     if (isOver || peers.length === 0 || !this.#transport.hasKey) return null;
-    const digest = this.#getDigest();
     const isAnswered = peers.some(({ lastMessage }) => lastMessage !== null);
-    if (isAnswered && peers.every(({ lastMessage }) => lastMessage === null || lastMessage.digest === digest))
-      return null;
+    if (isAnswered && !peers.some((peer) => this.#hasDifferentOverrides(peer))) return null;
     return `a peer sync message from ${peers.map(({ director }) => director).join(' or ')}`;
   }
 
   #sendToPeer(peer: Peer): void {
     const sendState = this.#sendState.get(peer.director) ?? { atMs: 0, next: 0 };
-    const hasDifferentOverrides = peer.lastMessage !== null && peer.lastMessage.digest !== this.#getDigest();
-    const batches = hasDifferentOverrides ? batchEntries(toEntries(this.#options.overrideSet())) : [];
+    const namesOf = this.#chooseNames(peer);
+    const batches = this.#hasDifferentOverrides(peer)
+      ? batchEntries(toEntries(this.#options.overrides.getOverrideSetFor(namesOf)))
+      : [];
     const first = sendState.next < batches.length ? sendState.next : 0;
     const chosen = batches.slice(first, first + MAX_BATCHES);
     this.#sendState.set(peer.director, { atMs: this.#options.clock.now(), next: first + chosen.length });
-    for (const entries of chosen.length > 0 ? chosen : [[]]) this.#send(peer, entries);
+    for (const entries of chosen.length > 0 ? chosen : [[]]) this.#send(peer, entries, namesOf);
   }
 
-  #send({ address }: Peer, entries: readonly PeerOverrideEntry[]): void {
+  #send({ address }: Peer, entries: readonly PeerOverrideEntry[], namesOf: string): void {
+    const local = this.#getLocalState();
     const bytes = encodePeerMessage({
-      ...this.#getLocalState(),
+      ...local,
+      ...(namesOf === local.hash ? {} : { namesOf, digest: this.#getDigest(namesOf) }),
       director: this.#stored?.self ?? '',
       startedAt: this.#startedAt,
       counter: ++this.#counter,
@@ -301,28 +302,29 @@ export class PeerSync {
     const received = this.#receiver.receive(bytes, source, this.#getLocalState());
     if (received === undefined) return;
     this.#peerMasters.update(received.peer);
-    if (received.entries.length > 0) this.#collect(received.peer.director, received.entries);
+    if (received.entries.length > 0) this.#collect(received.peer, received.entries);
     this.#reply(received.peer, received.hasRestarted);
     this.#evaluate();
   }
 
-  #collect(director: string, entries: readonly PeerOverrideEntry[]): void {
+  #collect({ director, lastMessage }: Peer, entries: readonly PeerOverrideEntry[]): void {
     const { clock, mergeOverrides } = this.#options;
-    const waiting = this.#pendingEntries.get(director);
-    this.#pendingEntries.set(director, [...(waiting ?? []), ...entries]);
+    const namesOf = lastMessage?.namesOf ?? lastMessage?.hash ?? '';
+    const key = `${director} ${namesOf}`;
+    const waiting = this.#pendingEntries.get(key);
+    this.#pendingEntries.set(key, [...(waiting ?? []), ...entries]);
     if (waiting !== undefined) return;
     clock.setTimer(clock.now() + MERGE_DELAY_MS, () => {
-      const all = this.#pendingEntries.get(director) ?? [];
-      this.#pendingEntries.delete(director);
-      if (this.#startMs !== null) mergeOverrides(toOverrideSet(all), director);
+      const all = this.#pendingEntries.get(key) ?? [];
+      this.#pendingEntries.delete(key);
+      if (this.#startMs !== null) mergeOverrides(toOverrideSet(all), director, namesOf);
     });
   }
 
   /** Replies immediately to a peer that has just started or has different overrides. */
   #reply(peer: Peer, hasRestarted: boolean): void {
     const agoMs = this.#options.clock.now() - (this.#sendState.get(peer.director)?.atMs ?? 0);
-    const hasDifferentOverrides = peer.lastMessage?.digest !== this.#getDigest();
-    if (hasRestarted || (hasDifferentOverrides && agoMs >= MIN_REPLY_INTERVAL_MS)) this.#sendToPeer(peer);
+    if (hasRestarted || (this.#hasDifferentOverrides(peer) && agoMs >= MIN_REPLY_INTERVAL_MS)) this.#sendToPeer(peer);
   }
 
   #evaluate(): void {

@@ -12,7 +12,8 @@
  * | HMAC-SHA256 over all before it (32) |
  * ```
  * A string is a length (2) followed by UTF-8. Older releases skip optional parts that they do not know. Type 1 lists
- * the virtual routers with degraded reachability, one address each.
+ * the virtual routers with degraded reachability, one address each. Type 2 has the hash of the configuration whose
+ * names the digest and the entries use.
  *
  * The HMAC is added and verified in src/agent/peer-sync. This module handles only the bytes before it.
  */
@@ -55,6 +56,11 @@ export interface PeerSyncMessage {
    * not report this.
    */
   readonly degradedVips: readonly string[] | null;
+  /**
+   * The hash of the configuration whose realserver and service names `digest` and `entries` use. It is absent if that
+   * is the sender's own configuration. After a rename, the sender uses the names that the receiver still has.
+   */
+  readonly namesOf?: string;
   readonly entries: readonly PeerOverrideEntry[];
 }
 
@@ -63,6 +69,8 @@ const VERSION = 1;
 const FIXED_BYTES = 40;
 /** The type code of the optional message part that carries `degradedVips`. */
 const PART_DEGRADED = 1;
+/** The type code of the optional message part that carries `namesOf`. */
+const PART_NAMES_OF = 2;
 /** The flags of a weight override entry. If a flag is not set, the corresponding field of the entry is null. */
 const [HAS_SERVICE, HAS_WEIGHT, HAS_REASON, HAS_UNTIL] = [1, 2, 4, 8] as const;
 
@@ -76,13 +84,16 @@ export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
   const { cluster, director, hash, digest, masters } = message;
   for (const text of [cluster, director, hash, digest, ...masters]) writeText(writer, text);
   for (const entry of message.entries) writer.bytes(encodeEntry(entry));
-  if (message.degradedVips !== null) {
-    const part = new Writer(64);
-    for (const address of message.degradedVips) writeText(part, address);
-    const bytes = part.done();
-    writer.u8(PART_DEGRADED).u16(bytes.length).bytes(bytes);
-  }
+  if (message.degradedVips !== null) writePart(writer, PART_DEGRADED, message.degradedVips);
+  if (message.namesOf !== undefined) writePart(writer, PART_NAMES_OF, [message.namesOf]);
   return writer.done();
+}
+
+function writePart(writer: Writer, type: number, texts: readonly string[]): void {
+  const part = new Writer(64);
+  for (const text of texts) writeText(part, text);
+  const bytes = part.done();
+  writer.u8(type).u16(bytes.length).bytes(bytes);
 }
 
 /** Encodes one weight override entry. Callers also use this function to measure the size of an entry. */
@@ -131,21 +142,28 @@ export function decodePeerMessage(bytes: Uint8Array): PeerSyncMessage {
     ...texts,
     masters: Array.from({ length: masters }, () => readText(reader)),
     entries: Array.from({ length: entries }, () => readEntry(reader)),
-    degradedVips: readDegradedPart(reader),
+    ...readOptionalParts(reader),
   };
 }
 
-function readDegradedPart(reader: Reader): string[] | null {
+function readOptionalParts(reader: Reader): Pick<PeerSyncMessage, 'degradedVips' | 'namesOf'> {
+  const parts = new Map<number, Uint8Array>();
   while (reader.remaining >= 3) {
-    const [kind, length] = [reader.u8(), reader.u16()];
-    if (length > reader.remaining) return null;
-    const part = new Reader(reader.bytes(length));
-    if (kind !== PART_DEGRADED) continue;
-    const addresses: string[] = [];
-    while (part.remaining > 0) addresses.push(readText(part));
-    return addresses;
+    const [type, length] = [reader.u8(), reader.u16()];
+    if (length > reader.remaining) break;
+    const bytes = reader.bytes(length);
+    if (!parts.has(type)) parts.set(type, bytes);
   }
-  return null;
+  const [namesOf] = readTexts(parts.get(PART_NAMES_OF)) ?? [];
+  return { degradedVips: readTexts(parts.get(PART_DEGRADED)), ...(namesOf === undefined ? {} : { namesOf }) };
+}
+
+function readTexts(part: Uint8Array | undefined): string[] | null {
+  if (part === undefined) return null;
+  const reader = new Reader(part);
+  const texts: string[] = [];
+  while (reader.remaining > 0) texts.push(readText(reader));
+  return texts;
 }
 
 function readEntry(reader: Reader): PeerOverrideEntry {

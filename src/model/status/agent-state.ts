@@ -144,6 +144,11 @@ export const agentState = z.object({
   waiting: z.array(z.string()).optional(),
   overrides: z.array(overrideState),
   /**
+   * Why the agent cannot save its drains and weight overrides, for example because the disk is full. They are in
+   * effect, but only in memory. Absent if they are saved.
+   */
+  overridesWriteError: z.string().optional(),
+  /**
    * The holds on this director. A hold temporarily keeps a VRRP instance from becoming MASTER. Older agents do not
    * report holds.
    */

@@ -87,6 +87,7 @@ export const EVENT_CODES = {
   'override.read_failed':
     'The agent could not read the saved drains and weight overrides, or the saved list of removed drains and overrides.',
   'override.removed': 'A drain or weight override was removed, here or on another director.',
+  'override.renamed': 'A drain or weight override followed its realserver or service to a new name.',
   'override.set': 'A drain or weight override was set, here or on another director.',
 
   'tracker.file_check_failed': 'The agent cannot determine whether a tracked file exists.',

@@ -66,11 +66,11 @@ export class Director {
       datagrams,
       journal,
       keyPath: join(folder, 'exchange.key'),
-      overrideSet: () => this.store.overrideSet,
+      overrides: this.store,
       masters: () => this.masters,
       degradedVips: () => this.degradedVips,
-      mergeOverrides: (remote) => {
-        if (this.store.merge(remote).hasChanged) this.peerSync.broadcast();
+      mergeOverrides: (remote, _from, configHash) => {
+        if (this.store.merge(remote, configHash).hasChanged) this.peerSync.broadcast();
       },
       onChange: () => {},
     });
@@ -85,7 +85,9 @@ export class Director {
   }
 
   configure(options: Partial<StoredConfig>): void {
-    this.peerSync.configure(storedConfig(webTopology({ ports: [1, 2] }), options));
+    const stored = storedConfig(webTopology({ ports: [1, 2] }), options);
+    this.store.configure(stored);
+    this.peerSync.configure(stored);
   }
 
   drain(realserver: string, change: Partial<Override> = {}): void {

@@ -17,6 +17,7 @@ export const AGENT_PATHS = {
   current: '/opt/lvs-agent/current',
   command: '/usr/local/sbin/lvs-agent',
   config: '/var/lib/lvs-agent/config.json',
+  replacedConfig: '/var/lib/lvs-agent/replaced-config.json',
   exchangeKey: '/var/lib/lvs-agent/exchange.key',
   holds: '/var/lib/lvs-agent/holds.json',
   controlSocket: '/run/lvs-agent/control.sock',

@@ -50,7 +50,7 @@ export const agentOperation: Operation = {
     if (start !== null) changes.push({ sign: '~', what: `${AGENT_UNIT} ${start.verb}ed`, why: start.why, code });
     const file = renderAgentConfigFile(desired.director.configText, context.configHash, context.generation);
     const commands: Command[] = [
-      ...(start && config !== null ? [writeConfigCommand(file)] : []),
+      ...(start && config !== null ? [...keepReplacedConfig(facts), writeConfigCommand(file)] : []),
       ...(enabled ? [] : [runCommand('systemctl', 'enable', '--quiet', AGENT_UNIT)]),
       // Start the units with separate commands, lvs-vrrp first, so that VRRP advertisements do not wait for lvs-agent
       // to load.
@@ -61,6 +61,16 @@ export const agentOperation: Operation = {
     return toOperationResult(changes, commands, 'already running with this configuration');
   },
 };
+
+/**
+ * Keeps the running configuration for the restarted agent, which needs the old names to move drains to renamed
+ * realservers and services. The copy of an interrupted run is not replaced, because its successor never ran.
+ */
+function keepReplacedConfig({ agent }: HostFacts): Command[] {
+  if (!agent?.current || agent.state?.overrides.length === 0) return [];
+  const script = '[ ! -f "$1" ] || [ -e "$2" ] || ln "$1" "$2"';
+  return [runCommand('sh', '-c', script, 'sh', AGENT_PATHS.config, AGENT_PATHS.replacedConfig)];
+}
 
 function writeConfigCommand(content: string): Command {
   return { kind: 'write', path: AGENT_PATHS.config, mode: 0o600, content: { secret: content } };

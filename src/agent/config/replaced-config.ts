@@ -1,0 +1,27 @@
+/**
+ * Reads replaced-config.json. When lvsctl writes config.json and restarts the agent, it keeps the configuration that
+ * ran before under this name. A release without names.json leaves no other record of what the names in its drains mean.
+ */
+import { join } from 'node:path';
+import type { Journal } from '../runtime/journal.ts';
+import { StateFile } from '../runtime/state-file.ts';
+import { type StoredConfig, storedConfigSchema } from './config-schema.ts';
+
+/** Passes the replaced configuration to `use`, if there is one, and then removes the file. */
+export function consumeReplacedConfig(folder: string, journal: Journal, use: (stored: StoredConfig) => void): void {
+  const path = join(folder, 'replaced-config.json');
+  const file = new StateFile<StoredConfig>({
+    path,
+    journal,
+    name: 'config',
+    schema: storedConfigSchema,
+    consequence: 'drains may not follow a realserver or service that was just renamed',
+  });
+  const stored = file.read();
+  if (stored !== undefined) use(stored);
+  try {
+    file.writeOrThrow(undefined);
+  } catch (error) {
+    journal.log('error', 'agent.state_write_failed', `cannot remove ${path}: ${(error as Error).message}`, { path });
+  }
+}

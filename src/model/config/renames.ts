@@ -1,0 +1,88 @@
+/**
+ * Finds the realservers and services that have another name in another configuration. A realserver is identified by its
+ * address, and a service by the addresses and ports on which it listens. Does no I/O.
+ */
+import type { ServiceConfig } from './virtual-service.ts';
+
+/** The endpoints that each name stands for. The first word of an endpoint is the part that identifies its owner. */
+type EndpointsByName = Readonly<Record<string, readonly string[]>>;
+
+export interface NameTable {
+  readonly realservers: EndpointsByName;
+  readonly services: EndpointsByName;
+}
+
+/**
+ * The new name for each old name that has changed its meaning. null means that another realserver or service has taken
+ * the name, and that its former owner no longer exists.
+ */
+type NewNames = ReadonlyMap<string, string | null>;
+
+export interface Renames {
+  readonly realservers: NewNames;
+  readonly services: NewNames;
+}
+
+export const NO_RENAMES: Renames = { realservers: new Map(), services: new Map() };
+
+export function buildNameTable(services: readonly ServiceConfig[]): NameTable {
+  const destinations = services.flatMap(({ realservers }) => realservers);
+  return {
+    realservers: groupEndpoints(destinations.map(({ name, address, port }) => [name, `${address} ${port ?? 0}`])),
+    services: groupEndpoints(
+      services.flatMap(({ name, listen }) =>
+        listen.map(({ protocol, address, port }) => [name, `${protocol}/${address}/${port}`] as const),
+      ),
+    ),
+  };
+}
+
+function groupEndpoints(pairs: readonly (readonly [name: string, endpoint: string])[]): EndpointsByName {
+  const groups = [...Map.groupBy(pairs, ([name]) => name)];
+  return Object.fromEntries(
+    groups.map(([name, group]) => [name, [...new Set(group.map(([, endpoint]) => endpoint))].sort()]),
+  );
+}
+
+export function findRenames(from: NameTable, to: NameTable): Renames {
+  return {
+    realservers: findNewNames(from.realservers, to.realservers),
+    services: findNewNames(from.services, to.services),
+  };
+}
+
+/** Returns the name after the renames, or null if the name now belongs to another realserver or service. */
+export function getNewName(newNames: NewNames, name: string): string | null {
+  const newName = newNames.get(name);
+  return newName === undefined ? name : newName;
+}
+
+/** The ways to recognise an owner, the most exact one first. The ports tell apart realservers that share an address. */
+const IDENTIFIERS: readonly ((endpoints: readonly string[]) => readonly string[])[] = [
+  (endpoints) => [endpoints.join()],
+  (endpoints) => endpoints,
+  (endpoints) => endpoints.map((endpoint) => endpoint.split(' ')[0] ?? endpoint),
+];
+
+/** A name whose endpoints are all gone keeps its meaning, because then the address has changed and not the name. */
+function findNewNames(from: EndpointsByName, to: EndpointsByName): NewNames {
+  const unmatched = new Map(Object.entries(from));
+  const unclaimed = new Map(Object.entries(to));
+  const renamed = new Map<string, string>();
+  for (const identify of IDENTIFIERS) {
+    const owners = [...unclaimed].flatMap(([name, endpoints]) => identify(endpoints).map((id) => ({ id, name })));
+    const ownersById = Map.groupBy(owners, ({ id }) => id);
+    for (const needsSameName of [true, false]) {
+      for (const [name, endpoints] of unmatched) {
+        const match = identify(endpoints)
+          .flatMap((id) => ownersById.get(id) ?? [])
+          .find((owner) => unclaimed.has(owner.name) && (!needsSameName || owner.name === name));
+        if (match === undefined) continue;
+        unmatched.delete(name);
+        unclaimed.delete(match.name);
+        if (match.name !== name) renamed.set(name, match.name);
+      }
+    }
+  }
+  return new Map<string, string | null>([...[...renamed.values()].map((name) => [name, null] as const), ...renamed]);
+}
