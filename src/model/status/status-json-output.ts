@@ -2,9 +2,11 @@
  * The output of `lvsctl status --json`. It is a single JSON document, or one document per line with `--watch`. Fields
  * may be added, but a change in meaning requires a new `schema` number.
  */
+
 import { z } from 'zod';
 import { agentState } from './agent-state.ts';
 import { rates } from './ipvs-state.ts';
+import { verificationReport } from './verification.ts';
 
 export const statusDocument = z.object({
   schema: z.literal(1),
@@ -27,6 +29,8 @@ export const statusDocument = z.object({
   ),
   /** The current alarms of the cluster, each as one sentence. */
   alarms: z.array(z.string()),
+  /** The state part of the cluster verification. Release 0.1.0 does not print it. */
+  verification: verificationReport.optional(),
 });
 
 export type StatusDocument = z.input<typeof statusDocument>;

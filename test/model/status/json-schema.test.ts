@@ -17,7 +17,9 @@ const views = [
 
 it('status --json matches its schema, with rates and an unreachable director', () => {
   const rated = new Map([['lb1', collectRates(state.ipvs.services)]]);
-  const document = JSON.parse(JSON.stringify(buildStatusDocument('shop', views, rated)));
+  const document = JSON.parse(
+    JSON.stringify(buildStatusDocument('shop', views, rated, { passed: true, findings: [] })),
+  );
   expect(findSchemaErrors(document, getSchema('status'))).toEqual([]);
   expect(findSchemaErrors(document.directors[0].state, getSchema('state'))).toEqual([]);
 });

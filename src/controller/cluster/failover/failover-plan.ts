@@ -1,10 +1,15 @@
 /** Plans a failover: which VRRP instances move between which directors, or why the failover is refused. Does no I/O. */
+
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
 import { AGENT_HOLD_OWNER } from '../../../model/status/master-role-blocked-alarm.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
+import type { VerificationFinding } from '../../../model/status/verification.ts';
 import type { Endpoint } from '../../host/facts/established-connections.ts';
+import type { Verification } from '../verify/state-verification.ts';
+import { verifyState } from '../verify/state-verification.ts';
+import { findTargetObjections } from './target-objections.ts';
 
 export interface FailoverRequest {
   /**
@@ -16,6 +21,8 @@ export interface FailoverRequest {
   readonly instance: string | null;
   readonly to: string | null;
   readonly back: boolean;
+  /** Whether to accept a target that serves the clients worse than the current MASTER. */
+  readonly force?: boolean;
 }
 
 /** VRRP instances that move together. */
@@ -58,6 +65,24 @@ export class FailoverRefusedError extends Error {
   }
 }
 
+/** Thrown when the target of a failover would serve the clients worse than the current MASTER. */
+export class UnfitTargetError extends FailoverRefusedError {
+  override name = 'UnfitTargetError';
+
+  constructor(
+    { instances, from, to }: Pick<FailoverMove, 'instances' | 'from' | 'to'>,
+    objections: readonly VerificationFinding[],
+  ) {
+    const causes = objections.slice(0, MAX_QUOTED_OBJECTIONS).map(({ message }) => message);
+    super(
+      `failover of ${instances.join(' and ')} refused, ${from} stays MASTER because ${to} cannot serve the clients: ${causes.join('; ')}`,
+      [...new Set(objections.slice(0, MAX_QUOTED_OBJECTIONS).flatMap(({ hints }) => hints))],
+    );
+  }
+}
+
+const MAX_QUOTED_OBJECTIONS = 3;
+
 /**
  * Decides which VRRP instances move between which directors.
  * @throws FailoverRefusedError
@@ -69,7 +94,8 @@ export function planFailover(config: Config, views: readonly DirectorView[], req
     if (foreign !== undefined) throw createUnmanagedError(director, foreign.program);
   }
   const instanceGroups = selectGroups(config, request);
-  const planned = instanceGroups.map((group) => planGroup(config, views, group, request));
+  const findings = request.force ? [] : verifyState(config, views);
+  const planned = instanceGroups.map((group) => planGroup(config, { findings, views }, group, request));
   return {
     moves: planned.flatMap((item) => (typeof item === 'string' ? [] : [item])),
     notes: planned.filter((candidate) => typeof candidate === 'string'),
@@ -148,15 +174,22 @@ function canBecomeMaster(group: InstanceGroup, director: string): boolean {
  */
 function planGroup(
   config: Config,
-  views: readonly DirectorView[],
+  verification: Verification,
   group: InstanceGroup,
   { to, back }: FailoverRequest,
 ): FailoverMove | string {
-  const states = new Map(views.flatMap(({ director, state }) => (state === null ? [] : [[director, state] as const])));
+  const states = new Map(
+    verification.views.flatMap(({ director, state }) => (state === null ? [] : [[director, state] as const])),
+  );
   const names = group.map(({ name }) => name);
   const from = findMaster(group, states);
-  const target = to ?? (back ? group[0]?.speakers[0]?.director : undefined) ?? chooseSuccessor(group, states, from);
+  const findObjections = (director: string) =>
+    findTargetObjections(config, { instances: names, from, to: director }, verification);
+  const isFit = (director: string): boolean => findObjections(director).length === 0;
+  const target =
+    to ?? (back ? group[0]?.speakers[0]?.director : undefined) ?? chooseSuccessor(group, states, from, isFit);
   if (target === from) return `${target} is already MASTER of ${names.join(' and ')}`;
+  if (!isFit(target)) throw new UnfitTargetError({ instances: names, from, to: target }, findObjections(target));
   for (const instance of group) checkSuccessor(instance, states, from, target);
   return {
     instances: names,
@@ -193,14 +226,19 @@ function findMaster(group: InstanceGroup, states: ReadonlyMap<string, AgentState
  * Chooses the next MASTER: the BACKUP with the highest priority among those that can take over. If no BACKUP can take
  * over, returns the BACKUP with the highest priority, so that the caller can report what blocks that director.
  */
-function chooseSuccessor(group: InstanceGroup, states: ReadonlyMap<string, AgentState>, from: string): string {
+function chooseSuccessor(
+  group: InstanceGroup,
+  states: ReadonlyMap<string, AgentState>,
+  from: string,
+  isFit: (director: string) => boolean,
+): string {
   const [first] = group;
   const candidates = (first?.speakers ?? [])
     .map(({ director }) => director)
     .filter((director) => director !== from)
     .toSorted((a, b) => getPriority(states, b, first?.name) - getPriority(states, a, first?.name));
   const isEligible = (director: string): boolean =>
-    group.every((config) => findTakeoverBlocker(config, states, from, director) === null);
+    isFit(director) && group.every((config) => findTakeoverBlocker(config, states, from, director) === null);
   const best = candidates.find(isEligible) ?? candidates[0];
   if (best === undefined) throw new FailoverRefusedError(`no other director runs ${first?.name}`);
   return best;

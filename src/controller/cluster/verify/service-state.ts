@@ -1,6 +1,8 @@
 /** Verifies that a director has programmed its IPVS table, and that each service has a healthy realserver. Does no I/O. */
+
 import type { Config } from '../../../model/config/config.ts';
-import type { AgentState, CheckState } from '../../../model/status/agent-state.ts';
+import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import type { AgentState, CheckState, PolicyState, ServiceState } from '../../../model/status/agent-state.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { createStateFinding } from './state-finding.ts';
 
@@ -13,27 +15,15 @@ export function verifyServices(config: Config, director: string, state: AgentSta
   const checks = Map.groupBy(state.checks, ({ service }) => service);
   const entries = Map.groupBy(state.ipvs.services, ({ name }) => name);
   const policies = new Map(state.policies?.map((policy) => [policy.name, policy]));
-  const services = config.services.flatMap(({ name }) => {
-    // With `only_when_master`, a BACKUP has no table and runs no checks.
-    if (state.waiting?.includes(name)) return [];
-    const subject = { director, service: name };
-    const inTable = entries.get(name);
-    if (inTable === undefined && !policies.has(name)) {
-      const message = `${director} does not run service ${name} yet`;
-      return [createStateFinding('state.not_applied', subject, message, ['run lvsctl apply'])];
-    }
-    if (inTable === undefined) {
-      const message = `service ${name} is missing from the IPVS table of ${director}`;
-      return [createStateFinding('state.table_not_programmed', subject, message, [formatJournalHint(director)])];
-    }
-    const destinations = inTable.flatMap((entry) => entry.destinations);
-    const weighted = new Set(destinations.flatMap((entry) => (entry.weight > 0 ? (entry.name ?? []) : [])));
-    const own = (checks.get(name) ?? []).filter(({ realserver }) => realserver !== SORRY_SERVER);
-    weighted.delete(SORRY_SERVER);
-    const policy = policies.get(name);
-    const fallback = policy?.failOpen ? FAIL_OPEN_NOTE : policy?.sorry === 'serves' ? SORRY_NOTE : '';
-    return verifyHealth(subject, own, weighted, fallback);
-  });
+  // With `only_when_master`, a BACKUP has no table and runs no checks.
+  const active = config.services.filter(({ name }) => !state.waiting?.includes(name));
+  const services = active.flatMap((service) =>
+    verifyService(director, service, {
+      entries: entries.get(service.name) ?? [],
+      checks: checks.get(service.name) ?? [],
+      policy: policies.get(service.name),
+    }),
+  );
   if (inSync) return services;
   const message = `${director} could not program its IPVS table: ${error ?? 'the agent gives no cause'}`;
   return [
@@ -47,6 +37,45 @@ const SORRY_SERVER = 'sorry server';
 const FAIL_OPEN_NOTE = '; traffic is still sent to them (fail_open)';
 const SORRY_NOTE = '; clients get the sorry server';
 
+/** What an agent reports about one service. */
+interface ServiceReport {
+  readonly entries: readonly ServiceState[];
+  readonly checks: readonly CheckState[];
+  readonly policy: PolicyState | undefined;
+}
+
+function verifyService(
+  director: string,
+  { name, realservers }: ServiceConfig,
+  { entries, checks, policy }: ServiceReport,
+): VerificationFinding[] {
+  const subject = { director, service: name };
+  if (entries.length === 0 && policy === undefined)
+    return [
+      createStateFinding('state.not_applied', subject, `${director} does not run service ${name} yet`, [
+        'run lvsctl apply',
+      ]),
+    ];
+  if (entries.length === 0) {
+    const message = `service ${name} is missing from the IPVS table of ${director}`;
+    return [createStateFinding('state.table_not_programmed', subject, message, [formatJournalHint(director)])];
+  }
+  const destinations = entries.flatMap((entry) => entry.destinations);
+  const weighted = new Set(destinations.flatMap((entry) => (entry.weight > 0 ? (entry.name ?? []) : [])));
+  weighted.delete(SORRY_SERVER);
+  if (weighted.size === 0 && realservers.every(({ weight }) => weight === 0)) {
+    const message = `the topology gives no realserver of service ${name} a weight, so ${director} sends them no clients`;
+    return [createStateFinding('state.service_disabled', subject, message)];
+  }
+  const fallback = policy?.failOpen ? FAIL_OPEN_NOTE : policy?.sorry === 'serves' ? SORRY_NOTE : '';
+  return verifyHealth(
+    subject,
+    checks.filter(({ realserver }) => realserver !== SORRY_SERVER),
+    weighted,
+    fallback,
+  );
+}
+
 /** @param weighted - the realservers to which IPVS gives new connections */
 function verifyHealth(
   subject: { readonly director: string; readonly service: string },
@@ -55,8 +84,14 @@ function verifyHealth(
   fallback: string,
 ): VerificationFinding[] {
   const { director, service } = subject;
-  const pending = pickOnePerRealserver(checks.filter(isPending));
-  const failing = pickOnePerRealserver(checks.filter((check) => check.verdict === 'down' && !isPending(check)));
+  const failing = pickOnePerRealserver(
+    checks.filter(({ verdict, lastError }) => verdict === 'down' && lastError !== null),
+  );
+  const isServed = [...weighted].some((name) => !failing.has(name));
+  // A check that has passed but needs more results to come up matters only if the service depends on it.
+  const pending = pickOnePerRealserver(
+    checks.filter((check) => isPending(check) && (!isServed || check.latencyMs === null)),
+  );
   const findings = [
     ...[...failing.values()].map((check) =>
       createStateFinding(
@@ -75,11 +110,11 @@ function verifyHealth(
         ),
       ),
   ];
-  if ([...weighted].some((name) => !failing.has(name))) return findings;
+  if (isServed) return findings;
   const causes = [...failing.values()].map((check) => `${check.realserver}: ${describeCause(check)}`);
   const cause =
     causes.slice(0, MAX_QUOTED_CAUSES).join('; ') ||
-    (pending.size > 0 ? 'no check has passed yet' : 'all of them are drained or have weight 0');
+    (pending.size > 0 ? 'no check has passed yet' : 'all of them have weight 0, because of a drain or a lost quorum');
   const message = `service ${service} has no healthy realserver on ${director} (${cause})${fallback}`;
   return [createStateFinding('state.no_healthy_realserver', subject, message), ...findings];
 }
@@ -90,7 +125,7 @@ function verifyHealth(
  * failed.
  */
 function isPending({ verdict, latencyMs, lastError }: CheckState): boolean {
-  return verdict === 'down' ? lastError === null : verdict === 'unknown' || latencyMs === null;
+  return verdict === 'down' ? lastError === null : verdict !== 'up' || latencyMs === null;
 }
 
 function pickOnePerRealserver(checks: readonly CheckState[]): Map<string, CheckState> {

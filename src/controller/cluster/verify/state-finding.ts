@@ -6,6 +6,9 @@ const SEVERITIES = {
   'state.not_applied': 'warning',
   'state.vrrp_not_running': 'failure',
   'state.fault': 'failure',
+  'state.address_conflict': 'failure',
+  'state.tracker_pending': 'not-verified',
+  'state.vip_pending': 'not-verified',
   'state.no_master': 'failure',
   'state.master_unknown': 'not-verified',
   'state.multiple_masters': 'failure',
@@ -13,6 +16,7 @@ const SEVERITIES = {
   'state.peer_not_heard': 'failure',
   'state.table_not_programmed': 'failure',
   'state.no_healthy_realserver': 'failure',
+  'state.service_disabled': 'warning',
   'state.realserver_down': 'warning',
   'state.check_pending': 'not-verified',
 } as const satisfies Record<string, VerificationFinding['severity']>;

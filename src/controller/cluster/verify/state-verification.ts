@@ -14,6 +14,12 @@ import { verifyInstance } from './vrrp-state.ts';
 /** Agents send a peer sync message every second. They too count a peer as lost after this time. */
 const PEER_TIMEOUT_MS = 10_000;
 
+export interface Verification {
+  readonly findings: readonly VerificationFinding[];
+  /** The states that the findings are based on. */
+  readonly views: readonly DirectorView[];
+}
+
 /** @param views - the directors that were asked; a director of `config` that is missing here is not judged */
 export function verifyState(config: Config, views: readonly DirectorView[]): VerificationFinding[] {
   return [

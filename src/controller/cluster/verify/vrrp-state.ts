@@ -92,15 +92,46 @@ function findUnmanagedRival({ name, foreignPeers }: InstanceConfig, master: Memb
 
 function verifyMember(name: string, member: Member, masters: readonly Member[]): VerificationFinding[] {
   const { director, instance } = member;
+  const { state, cause, owners = [], probingVips = [] } = instance;
   const subject = { director, instance: name };
-  if (instance.state === 'FAULT')
-    return [createStateFinding('state.fault', subject, `${name} is in FAULT on ${director}: ${instance.cause}`)];
-  if (instance.state === 'INIT') {
-    const message = `${name} has not started on ${director}: ${instance.waitingFor ?? instance.cause}`;
-    return [createStateFinding('state.vrrp_not_running', subject, message)];
-  }
   const [master] = masters;
-  if (instance.state !== 'BACKUP' || master === undefined || hearsMaster(member)) return [];
+  // A starting director that does not hear the MASTER takes it for a foreign owner of the VIPs, and goes to FAULT.
+  const isListening = state === 'BACKUP' || (state === 'FAULT' && owners.length > 0 && probingVips.length === 0);
+  if (isListening && master !== undefined && !hearsMaster(member)) return [describeDeafMember(name, member, master)];
+  if (owners.length > 0) {
+    const uses = owners.map(
+      ({ address, mac }) => `${address} is in use by ${mac ?? 'a host with an unknown MAC address'}`,
+    );
+    const message = `${director} cannot take a VIP of ${name}: ${uses.join(', ')}`;
+    const hint = 'remove the address from the host with that MAC address, or choose another VIP';
+    return [createStateFinding('state.address_conflict', subject, message, [hint])];
+  }
+  if (state === 'FAULT')
+    return [createStateFinding('state.fault', subject, `${name} is in FAULT on ${director}: ${cause}`)];
+  if (state !== 'MASTER' && state !== 'BACKUP')
+    return [
+      createStateFinding('state.vrrp_not_running', subject, `${name} is in state ${state} on ${director}: ${cause}`),
+    ];
+  return listPendingResults(name, member);
+}
+
+/** Reports the tests whose result may still put the instance into FAULT or keep it from using a VIP. */
+function listPendingResults(name: string, { director, instance }: Member): VerificationFinding[] {
+  const { trackers, probingVips = [] } = instance;
+  const subject = { director, instance: name };
+  const scripts = trackers.filter(({ kind, state }) => kind === 'script' && state === 'unknown');
+  return [
+    ...scripts.map((script) =>
+      createStateFinding('state.tracker_pending', subject, `script ${script.name} has no result yet on ${director}`),
+    ),
+    ...probingVips.map((vip) =>
+      createStateFinding('state.vip_pending', subject, `${director} is still testing whether another host uses ${vip}`),
+    ),
+  ];
+}
+
+function describeDeafMember(name: string, member: Member, master: Member): VerificationFinding {
+  const { director, instance } = member;
   const dropped = Object.entries(instance.lastDropped ?? {})
     .filter(([, { source, at }]) => source === master.instance.source && isRecent(member, at))
     .map(([reason]) => reason);
@@ -109,7 +140,7 @@ function verifyMember(name: string, member: Member, masters: readonly Member[]):
       ? [`drops the VRRP advertisements (${dropped.join(', ')})`, 'compare their configurations with lvsctl plan']
       : ['receives no VRRP advertisements (IP protocol 112)', ALLOW_VRRP_HINT];
   const message = `${director} ${problem} from ${master.director}, the MASTER of ${name}`;
-  return [createStateFinding('state.master_not_heard', subject, message, [hint])];
+  return createStateFinding('state.master_not_heard', { director, instance: name }, message, [hint]);
 }
 
 /** A BACKUP that is about to preempt receives advertisements without accepting their sender as MASTER. */

@@ -12,11 +12,15 @@ import {
   type FailoverMove,
   type FailoverPlan,
   FailoverRefusedError,
+  type FailoverRequest,
   planFailover,
+  UnfitTargetError,
   validateFailoverRequest,
 } from '../../cluster/failover/failover-plan.ts';
+import { requireWorkingPaths, verifyFailover } from '../../cluster/failover/verify-failover.ts';
 import { acquireLock } from '../../cluster/lock.ts';
 import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../../cluster/poll-directors.ts';
+import type { ClusterAccess } from '../../cluster/verify/verify-cluster.ts';
 import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
@@ -26,6 +30,7 @@ import { handleInterrupts } from '../context/interrupt-handler.ts';
 import { type ClusterOptions, openCluster } from '../context/load-cluster.ts';
 import { toLockFailure } from '../context/lock-failure.ts';
 import { createLockHolder } from '../context/operator-identity-and-prompt.ts';
+import { printVerification, withMoreConnections } from '../context/verification.ts';
 import { buildFailoverDocument, printHandOverResult } from './render.ts';
 
 interface FailoverOptions extends ClusterOptions {
@@ -35,6 +40,7 @@ interface FailoverOptions extends ClusterOptions {
   readonly timeout: string;
   readonly allowLoss?: string;
   readonly yes?: boolean;
+  readonly force?: boolean;
 }
 
 const EXAMPLES = `
@@ -53,8 +59,8 @@ Examples:
 
 Exit codes:
   0    success; the old MASTER can be shut down
-  2    the new director did not take over, or a director failed
-  3    refused because connections would be lost, or moved but some connections are not synced yet
+  2    the new director did not take over, a director failed, or clients are not served afterwards
+  3    refused because the new director cannot serve or connections would be lost; or some are not synced yet
   4    a director is unreachable
   5    invalid input
   6    another run holds the cluster lock
@@ -77,6 +83,7 @@ export function failoverCommand(): Command {
     .option('--timeout <duration>', 'how long to wait until all connections are synced to the new MASTER', '2m')
     .option('--allow-loss <connections>', 'in NAT mode, fail over if at most this many connections would be lost')
     .option('--yes', 'in NAT mode, fail over no matter how many connections would be lost')
+    .option('--force', 'fail over even if the new director would serve the clients worse than the current MASTER')
     .addHelpText('after', EXAMPLES)
     .action(async (instance: string | undefined, _options, command: Command) => {
       process.exitCode = await failover(instance ?? null, command.optsWithGlobals<FailoverOptions>());
@@ -92,20 +99,19 @@ async function failover(instance: string | null, options: FailoverOptions): Prom
   const output = createOutput(options);
   const limits = parseFailoverLimits(options);
   const { config, targets, connect } = await openCluster(options);
-  const request = { instance, to: options.to ?? null, back: options.back ?? false };
-  translatePlanErrors(() => validateFailoverRequest(config, request));
+  const request = { instance, to: options.to ?? null, back: options.back ?? false, force: options.force ?? false };
+  await translatePlanErrors(() => validateFailoverRequest(config, request));
   const directors = targets.filter(({ wanted }) => wanted.director !== null);
   const polledDirectors = await openDirectors(directors, connect);
   try {
     for (const { failure } of polledDirectors) if (failure !== null) throw createUnreachableFailure(failure);
-    return await withFailoverLock(config, polledDirectors, output, async (stopping) => {
-      const plan = await pollAndPlan(config, polledDirectors, request);
-      const done = await handOverAll(config, polledDirectors, plan, { output, stopping, ...limits });
-      for (const note of plan.notes) output.text(note);
-      output.document(buildFailoverDocument(config.cluster, plan, done));
-      const outcomes = done.map(({ result }) => getHandOverOutcome(result));
-      return toExitCode(stopping() ? [...outcomes, 'interrupted'] : outcomes);
-    });
+    const open = polledDirectors.flatMap(({ connection }) => connection ?? []);
+    const realservers = targets.flatMap(({ wanted, connection }) => (wanted.director === null ? [connection] : []));
+    return await withMoreConnections(open, realservers, connect, (connections) =>
+      withFailoverLock(config, polledDirectors, output, (stopping) =>
+        moveRoles({ config, connections }, polledDirectors, request, { output, stopping, ...limits }),
+      ),
+    );
   } finally {
     await closeDirectors(polledDirectors);
   }
@@ -162,19 +168,40 @@ async function withFailoverLock<Result>(
   }
 }
 
-async function pollAndPlan(
-  config: Config,
+/** Plans the moves, carries them out and verifies the cluster. Returns the exit code. */
+async function moveRoles(
+  access: ClusterAccess,
   polledDirectors: readonly PolledDirector[],
-  request: Parameters<typeof planFailover>[2],
-): Promise<FailoverPlan> {
+  request: FailoverRequest,
+  context: HandOverContext,
+): Promise<number> {
+  const { config } = access;
+  const { output, stopping } = context;
   const views = await pollDirectors(polledDirectors);
-  return translatePlanErrors(() => planFailover(config, views, request));
+  const plan = await translatePlanErrors(async () => {
+    const planned = planFailover(config, views, request);
+    if (!request.force) await requireWorkingPaths(access, views, planned.moves);
+    return planned;
+  });
+  const done = await handOverAll(config, polledDirectors, plan, context);
+  for (const note of plan.notes) output.text(note);
+  const moved = done.flatMap(({ move, result }) => (result.outcome === 'done' ? [move] : []));
+  const verification = stopping() ? null : await verifyFailover(access, views, moved);
+  if (verification !== null) printVerification(verification, output);
+  output.document(buildFailoverDocument(config.cluster, plan, done, verification));
+  const outcomes = done.map(({ result }) => getHandOverOutcome(result));
+  if (verification === null) return toExitCode([...outcomes, 'interrupted']);
+  return toExitCode([...outcomes, verification.passed ? 'done' : 'failed']);
 }
 
-function translatePlanErrors<Result>(work: () => Result): Result {
+async function translatePlanErrors<Result>(work: () => Result | Promise<Result>): Promise<Result> {
   try {
-    return work();
+    return await work();
   } catch (error) {
+    if (error instanceof UnfitTargetError)
+      throw new Failure(EXIT.policy, error.message, [...error.hints, 'to fail over anyway, add --force'], {
+        cause: error,
+      });
     if (!(error instanceof FailoverRefusedError)) throw error;
     throw new Failure(error.isUsage ? EXIT.badInput : EXIT.failed, error.message, error.hints, { cause: error });
   }

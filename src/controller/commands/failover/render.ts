@@ -1,5 +1,6 @@
 /** Text and JSON output of `lvsctl failover`. */
 
+import type { VerificationReport } from '../../../model/status/verification.ts';
 import { formatConnectionCount, type HandOverResult } from '../../cluster/failover/failover.ts';
 import type { FailoverMove, FailoverPlan } from '../../cluster/failover/failover-plan.ts';
 import type { Output } from '../../output/output.ts';
@@ -44,7 +45,8 @@ export function buildFailoverDocument(
   cluster: string,
   { notes }: FailoverPlan,
   done: readonly { readonly move: FailoverMove; readonly result: HandOverResult }[],
+  verification: VerificationReport | null,
 ): object {
   const moves = done.map(({ move: { instances, from, to }, result }) => ({ instances, from, to, ...result }));
-  return { schema: 1, cluster, moves, notes };
+  return { schema: 1, cluster, moves, notes, verification };
 }

@@ -4,6 +4,7 @@
 
 import { posix } from 'node:path';
 import { Command } from 'commander';
+import type { VerificationReport } from '../../../model/status/verification.ts';
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
 import { withHistory } from '../../cluster/history/record-history.ts';
 import { type DirectorMigrationState, getMigrationState } from '../../cluster/migration/director-state.ts';
@@ -17,6 +18,7 @@ import {
 } from '../../cluster/plan/cluster-snapshot.ts';
 import { planHosts } from '../../cluster/plan/plan.ts';
 import { closeHostConnections, type HostSnapshot } from '../../cluster/read-hosts.ts';
+import { verifyOutcome } from '../../cluster/verify/verify-cluster.ts';
 import { checkKeepalivedCompatibility, type KeepalivedCompatibility } from '../../convert/keepalived/compatibility.ts';
 import type { IncludeResolver } from '../../convert/keepalived/import/statement-parser.ts';
 import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
@@ -26,6 +28,7 @@ import { isKeepalivedRunning, KEEPALIVED_UNIT } from '../../host/operations/keep
 import { EXIT, getRunOutcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
+import { requireNoNewerAgent } from '../context/downgrade-guard.ts';
 import { createHistoryRequest } from '../context/history-request.ts';
 import {
   type ClusterOptions,
@@ -36,6 +39,7 @@ import {
 } from '../context/load-cluster.ts';
 import { requireConfirmation } from '../context/operator-identity-and-prompt.ts';
 import { runUnderLock } from '../context/run-under-lock.ts';
+import { printVerification, withMoreConnections } from '../context/verification.ts';
 import { type CheckedMigration, printMigrationPlan, printMigrationResult } from './render.ts';
 
 interface MigrateOptions extends ClusterOptions {
@@ -58,7 +62,8 @@ Examples:
 
 Exit codes:
   0    success
-  2    failed, keepalived.conf differs from the topology, or --check found work to do
+  2    failed, clients are not served afterwards, keepalived.conf differs from the topology, or --check found work
+  3    an agent is newer than this lvsctl
   4    a director is unreachable
   5    invalid input
   6    another run holds the cluster lock
@@ -111,6 +116,7 @@ async function migrate(director: string, options: MigrateOptions): Promise<numbe
   try {
     const failed = snapshot.hostSnapshots.find(({ target }) => target.wanted.host === director);
     if (failed !== undefined && 'failure' in failed) return reportUnreadableDirector(failed, output);
+    requireNoNewerAgent(snapshot, 'run lvsctl apply --partial --allow-downgrade first');
     const plan = await checkMigration(cluster, snapshot, director, options);
     printMigrationPlan(cluster.config.cluster, plan, output, options.check ?? false);
     if (plan.migration.done) return toExitCode(['done']);
@@ -118,11 +124,22 @@ async function migrate(director: string, options: MigrateOptions): Promise<numbe
     if (options.check) return toExitCode(['differences']);
     if (!options.yes) await confirmMigration(output, plan.migration);
     const ended = await migrateUnderLock(cluster, snapshot, { ...plan, keepalived }, output);
-    printMigrationResult(cluster.config.cluster, plan, ended, output);
-    return toExitCode([getRunOutcome(ended)]);
+    const verification = ended === 'done' ? await verifyMigration(all, snapshot) : null;
+    if (verification !== null) printVerification(verification, output);
+    printMigrationResult(cluster.config.cluster, plan, { ended, verification }, output);
+    return toExitCode([getRunOutcome(ended), verification?.passed === false ? 'failed' : 'done']);
   } finally {
     await closeHostConnections(snapshot.hostSnapshots);
   }
+}
+
+function verifyMigration(
+  { config, targets, connect }: LoadedCluster,
+  { hostSnapshots }: ClusterSnapshot,
+): Promise<VerificationReport> {
+  const open = hostSnapshots.flatMap((reading) => ('connection' in reading ? [reading.connection] : []));
+  const realservers = targets.flatMap(({ wanted, connection }) => (wanted.director === null ? [connection] : []));
+  return withMoreConnections(open, realservers, connect, (connections) => verifyOutcome({ config, connections }));
 }
 
 function reportUnreadableDirector({ failure }: Extract<HostSnapshot, { failure: unknown }>, output: Output): number {

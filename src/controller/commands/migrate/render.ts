@@ -1,5 +1,6 @@
 /** Text and JSON output of `lvsctl migrate`: the plan and the result. */
 
+import type { VerificationReport } from '../../../model/status/verification.ts';
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
 import type { DirectorMigrationState } from '../../cluster/migration/director-state.ts';
 import type { MigrationPlan } from '../../cluster/migration/plan.ts';
@@ -56,9 +57,20 @@ function buildMigrationDocument({ migration, sides, problems, warnings, unread }
   return { director, back, way, moving, taker, steps, directors: sides, unreadable: unread, problems, warnings };
 }
 
-export function printMigrationResult(cluster: string, plan: CheckedMigration, ended: RunOutcome, output: Output): void {
+export function printMigrationResult(
+  cluster: string,
+  plan: CheckedMigration,
+  { ended, verification }: { readonly ended: RunOutcome; readonly verification: VerificationReport | null },
+  output: Output,
+): void {
   const { director, back } = plan.migration;
-  output.document({ schema: 1, cluster, ...buildMigrationDocument(plan), ended });
+  output.document({
+    schema: 1,
+    cluster,
+    ...buildMigrationDocument(plan),
+    ended: verification?.passed === false ? 'failed' : ended,
+    verification,
+  });
   if (ended !== 'done') {
     output.note(
       `migration ${ended}: completed steps are kept; run the same command to continue, or lvsctl migrate ${director} --back to revert`,
@@ -67,7 +79,7 @@ export function printMigrationResult(cluster: string, plan: CheckedMigration, en
   }
   output.text(`${director} now runs ${back ? 'keepalived again' : 'lvs-agent'}`);
   const remaining = plan.sides.filter((side) => side.director !== director && side.speaks === 'keepalived');
-  if (back) return;
+  if (back || verification?.passed === false) return;
   if (remaining.length > 0)
     output.note(
       `keepalived still runs on ${remaining.map((side) => side.director).join(', ')}; next, run lvsctl migrate ${remaining[0]?.director}`,

@@ -19,9 +19,11 @@ import { formatRemaining } from '../../cluster/drain/progress.ts';
 import { undrain } from '../../cluster/drain/undrain.ts';
 import { formatConnectionCount, handOver } from '../../cluster/failover/failover.ts';
 import { type FailoverMove, planFailover } from '../../cluster/failover/failover-plan.ts';
+import { requireWorkingPaths, verifyFailover } from '../../cluster/failover/verify-failover.ts';
 import { HostError } from '../../cluster/host-failure.ts';
 import { acquireLock } from '../../cluster/lock.ts';
 import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../../cluster/poll-directors.ts';
+import type { ClusterAccess } from '../../cluster/verify/verify-cluster.ts';
 import type {
   DrainTaskOptions,
   FailoverTaskOptions,
@@ -32,9 +34,10 @@ import type { ModuleResult } from '../../playbook/definition/module-result.ts';
 import { findHostHealthProblem } from '../../playbook/host-health.ts';
 import { decideUndrain, excludeForeignDrains, type UndrainDecision } from '../../playbook/playbook-drain-ownership.ts';
 import { type DirectorSession, requireDrainTargets, withDirectors } from '../context/director-session.ts';
-import { type ClusterOptions, openCluster } from '../context/load-cluster.ts';
+import { type ClusterOptions, type LoadedCluster, openCluster } from '../context/load-cluster.ts';
 import { toLockFailure } from '../context/lock-failure.ts';
 import { createLockHolder, getOperatorId } from '../context/operator-identity-and-prompt.ts';
+import { describeFailures, withMoreConnections } from '../context/verification.ts';
 
 export interface TrafficContext {
   readonly config: Config;
@@ -164,15 +167,16 @@ export function createFailedResult(msg: string): ModuleResult {
 
 async function withDirectorConnections<Result>(
   { options }: TrafficContext,
-  work: (config: Config, polledDirectors: readonly PolledDirector[]) => Promise<Result>,
+  work: (config: Config, polledDirectors: readonly PolledDirector[], cluster: LoadedCluster) => Promise<Result>,
 ): Promise<Result> {
-  const { config, targets, connect } = await openCluster(options);
+  const cluster = await openCluster(options);
+  const { config, targets, connect } = cluster;
   const polledDirectors = await openDirectors(
     targets.filter(({ wanted }) => wanted.director !== null),
     connect,
   );
   try {
-    return await work(config, polledDirectors);
+    return await work(config, polledDirectors, cluster);
   } finally {
     await closeDirectors(polledDirectors);
   }
@@ -187,7 +191,7 @@ export function failoverFrom(
   director: string,
   request: FailoverTaskOptions,
 ): Promise<ModuleResult> {
-  return withDirectorConnections(context, async (config, polledDirectors) => {
+  return withDirectorConnections(context, async (config, polledDirectors, { targets, connect }) => {
     const missing = polledDirectors.find(({ failure }) => failure !== null)?.failure;
     if (missing) return createFailedResult(`failover requires all directors to be reachable: ${missing.message}`);
     const agents = polledDirectors.flatMap(({ connection }) => connection ?? []);
@@ -199,7 +203,10 @@ export function failoverFrom(
           },
         );
     try {
-      return await handOverAll(context, config, polledDirectors, director, request);
+      const realservers = targets.flatMap(({ wanted, connection }) => (wanted.director === null ? [connection] : []));
+      return await withMoreConnections(agents, request.check ? [] : realservers, connect, (connections) =>
+        handOverAll(context, { config, connections, signal: context.signal }, polledDirectors, director, request),
+      );
     } finally {
       await lock?.release();
     }
@@ -208,11 +215,12 @@ export function failoverFrom(
 
 async function handOverAll(
   context: TrafficContext,
-  config: Config,
+  access: ClusterAccess,
   polledDirectors: readonly PolledDirector[],
   director: string,
   request: FailoverTaskOptions,
 ): Promise<ModuleResult> {
+  const { config } = access;
   const done: string[] = [];
   for (
     let views = await pollDirectors(polledDirectors);
@@ -220,15 +228,35 @@ async function handOverAll(
     views = await pollDirectors(polledDirectors)
   ) {
     const role = request.back ? request.instance : findNextInstance(views, director, request.instance);
-    const { instance, to, back } = { ...request, instance: role ?? null };
-    const [move] = role === undefined ? [] : planFailover(config, views, { instance, to, back }).moves;
+    const { instance, to, back, force } = { ...request, instance: role ?? null };
+    const [move] = role === undefined ? [] : planFailover(config, views, { instance, to, back, force }).moves;
     if (move === undefined) break;
     done.push(`${move.instances.join(' and ')}: ${move.from} → ${move.to}`);
     if (request.check) break;
-    const problem = await handOverRole(context, config, polledDirectors, move, request.waitMs);
+    const problem = await withVerification(access, views, move, force, () =>
+      handOverRole(context, config, polledDirectors, move, request.waitMs),
+    );
     if (problem !== null) return createFailedResult(problem);
   }
   return { changed: done.length > 0, moved: done };
+}
+
+/**
+ * Tests the target of a move, runs the move, and verifies the cluster.
+ * @returns an error message, or null on success
+ */
+async function withVerification(
+  access: ClusterAccess,
+  views: readonly DirectorView[],
+  move: FailoverMove,
+  force: boolean,
+  moveRole: () => Promise<string | null>,
+): Promise<string | null> {
+  if (!force) await requireWorkingPaths(access, views, [move]);
+  const problem = await moveRole();
+  if (problem !== null) return problem;
+  const report = await verifyFailover(access, views, [move]);
+  return report.passed ? null : `${move.to} is MASTER now, but ${describeFailures(report)}`;
 }
 
 /**

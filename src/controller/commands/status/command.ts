@@ -2,9 +2,11 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 import { Command } from 'commander';
+import type { Config } from '../../../model/config/config.ts';
 import { formatUtcTime } from '../../../model/status/drain.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { collectRates } from '../../../model/status/traffic-rates.ts';
+import type { VerificationReport } from '../../../model/status/verification.ts';
 import {
   closeDirectors,
   openDirectors,
@@ -12,6 +14,8 @@ import {
   pollDirectors,
   reconnectDirectors,
 } from '../../cluster/poll-directors.ts';
+import { verifyState } from '../../cluster/verify/state-verification.ts';
+import { toReport } from '../../cluster/verify/verdict.ts';
 import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
@@ -70,7 +74,7 @@ async function status(options: StatusOptions): Promise<number> {
     targets.filter(({ wanted }) => wanted.director !== null),
     connect,
   );
-  const poller = new StatusPoller(polledDirectors, options);
+  const poller = new StatusPoller(config, polledDirectors, options);
   const show = (): void => print(config.cluster, poller, output, options.watch ?? false);
   try {
     await poller.read();
@@ -95,11 +99,14 @@ function waitForAbort(signal: AbortSignal): Promise<void> {
 
 /** Polls the directors and keeps their latest state. */
 class StatusPoller {
+  readonly #config: Config;
   readonly #watched: readonly PolledDirector[];
   readonly #options: StatusOptions;
   views: readonly DirectorView[] = [];
+  verification: VerificationReport = toReport([]);
 
-  constructor(polledDirectors: readonly PolledDirector[], options: StatusOptions) {
+  constructor(config: Config, polledDirectors: readonly PolledDirector[], options: StatusOptions) {
+    this.#config = config;
     this.#watched = polledDirectors;
     this.#options = options;
   }
@@ -108,6 +115,10 @@ class StatusPoller {
     const views = await pollDirectors(this.#watched);
     const { service } = this.#options;
     this.views = service === undefined ? views : views.map((view) => filterByServices(view, service));
+    const findings = verifyState(this.#config, views);
+    this.verification = toReport(
+      findings.filter((finding) => finding.service === null || (service?.includes(finding.service) ?? true)),
+    );
   }
 
   get rates(): RatesByDirector {
@@ -130,10 +141,15 @@ function getStatusOutcomes(polledDirectors: readonly PolledDirector[], views: re
   return kinds.length === 0 ? ['done'] : kinds;
 }
 
-function print(cluster: string, { views, rates }: StatusPoller, output: Output, isWatching: boolean): void {
-  const document = buildStatusDocument(cluster, views, rates);
+function print(
+  cluster: string,
+  { views, rates, verification }: StatusPoller,
+  output: Output,
+  isWatching: boolean,
+): void {
+  const document = buildStatusDocument(cluster, views, rates, verification);
   if (isWatching) output.event(document);
   else output.document(document);
-  const text = `${isWatching ? `${formatUtcTime(Date.now())} UTC\n` : ''}${formatStatus(views, rates, output)}`;
+  const text = `${isWatching ? `${formatUtcTime(Date.now())} UTC\n` : ''}${formatStatus(views, rates, verification, output)}`;
   output.text(isWatching && process.stdout.isTTY ? formatWatchFrame(text, process.stdout) : text);
 }

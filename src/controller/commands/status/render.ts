@@ -12,6 +12,8 @@ import {
   formatIpvsTable,
 } from '../../../model/status/status-tables.ts';
 import { formatRates, type RatedService } from '../../../model/status/traffic-rates.ts';
+import type { VerificationReport } from '../../../model/status/verification.ts';
+import { hasCode } from '../../cluster/verify/state-finding.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import type { Output } from '../../output/output.ts';
 import { formatTable } from '../../output/table.ts';
@@ -24,6 +26,7 @@ export function buildStatusDocument(
   cluster: string,
   views: readonly DirectorView[],
   ratesByDirector: RatesByDirector,
+  verification: VerificationReport,
 ): StatusDocument {
   return {
     schema: 1,
@@ -39,6 +42,7 @@ export function buildStatusDocument(
       };
     }),
     alarms: collectClusterAlarms(views),
+    verification,
   };
 }
 
@@ -49,11 +53,12 @@ function toRatesDocument({ rates, destinations }: RatedService) {
 export function formatStatus(
   views: readonly DirectorView[],
   ratesByDirector: RatesByDirector,
+  verification: VerificationReport,
   { style }: Output,
 ): string {
   const rows = buildVrrpRows(views);
   const [drains, failing] = [buildDrainRows(views), buildFailingCheckRows(views)];
-  const alarms = collectClusterAlarms(views);
+  const alarms = [...new Set([...collectClusterAlarms(views), ...listFindingAlarms(verification)])];
   // Print no table for a director whose state could not be read. That director is listed in the alarms instead.
   const tables = views.flatMap(({ director, state }) => {
     if (state === null) return [];
@@ -73,6 +78,13 @@ export function formatStatus(
     ...(failing.length > 1 ? [formatTable(failing.map((row) => row.map(sanitize)))] : []),
     ...(alarms.length > 0 ? [alarms.map((alarm) => `${style.bad('!')} ${sanitize(alarm)}`).join('\n')] : []),
   ].join('\n\n');
+}
+
+/** Leaves out the findings that the tables and the other alarms already show, and the results that are pending. */
+function listFindingAlarms({ findings }: VerificationReport): string[] {
+  return findings
+    .filter((finding) => finding.severity !== 'not-verified' && !hasCode(finding, 'state.realserver_down'))
+    .map(({ message }) => message);
 }
 
 /**

@@ -40,6 +40,8 @@ export interface FailoverTaskOptions extends CheckModeOption {
   readonly instance: string | null;
   readonly to: string | null;
   readonly back: boolean;
+  /** Whether to accept a director that serves the clients worse than the current MASTER. */
+  readonly force: boolean;
   /** How long to wait until the connections are synchronized to the new MASTER. */
   readonly waitMs: number;
 }

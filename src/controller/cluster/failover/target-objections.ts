@@ -1,0 +1,59 @@
+/** Finds out whether the target of a failover would serve the clients worse than the current MASTER. Does no I/O. */
+import type { Config } from '../../../model/config/config.ts';
+import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { hasCode } from '../verify/state-finding.ts';
+import type { Verification } from '../verify/state-verification.ts';
+
+interface Move {
+  readonly instances: readonly string[];
+  readonly from: string;
+  readonly to: string;
+}
+
+/** Returns the target's failures in the services that move, except those in which the MASTER does no better. */
+export function findTargetObjections(config: Config, move: Move, verification: Verification): VerificationFinding[] {
+  const failures = verification.findings.filter(({ severity }) => severity === 'failure');
+  const objections = listMovingServices(config, move).flatMap((service) => {
+    const [onMaster, onTarget] = [move.from, move.to].map((director) =>
+      failures.filter(
+        (finding) =>
+          finding.director === director &&
+          finding.instance === null &&
+          (finding.service ?? service) === service &&
+          !hasCode(finding, 'state.peer_not_heard'),
+      ),
+    );
+    const rate = (director: string, own: readonly VerificationFinding[] = []): number =>
+      rateService(own, hasWeight(verification, director, service));
+    const difference = rate(move.to, onTarget) - rate(move.from, onMaster);
+    if (difference !== 0) return difference < 0 ? (onTarget ?? []) : [];
+    const isShared = (finding: VerificationFinding): boolean =>
+      onMaster?.some((other) => isPath(other) && other.realserver === finding.realserver) ?? false;
+    return (onTarget ?? []).filter((finding) => isPath(finding) && !isShared(finding));
+  });
+  return [...new Set(objections)];
+}
+
+export function listMovingServices({ instances, services }: Config, move: Move): string[] {
+  const moving = instances.filter(({ name }) => move.instances.includes(name));
+  const vips = new Set(moving.flatMap(({ vips, extraVips }) => [...vips, ...extraVips]).map(({ address }) => address));
+  return services.filter(({ listen }) => listen.some(({ address }) => vips.has(address))).map(({ name }) => name);
+}
+
+/**
+ * Rates how a director serves a service: 2 with healthy realservers, 0 if it refuses all clients, and 1 in between, for
+ * example with `fail_open` or a sorry server.
+ */
+function rateService(failures: readonly VerificationFinding[], forwards: boolean): number {
+  if (failures.every(isPath)) return 2;
+  return forwards ? 1 : 0;
+}
+
+function hasWeight({ views }: Verification, director: string, service: string): boolean {
+  const entries = views.find((view) => view.director === director)?.state?.ipvs.services ?? [];
+  return entries.some(({ name, destinations }) => name === service && destinations.some(({ weight }) => weight > 0));
+}
+
+function isPath({ code }: VerificationFinding): boolean {
+  return code.startsWith('path.');
+}

@@ -1,0 +1,44 @@
+/** Decides how long a state finding may last after a change before it counts. Does no I/O. */
+import type { Config } from '../../../model/config/config.ts';
+import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { hasCode } from './state-finding.ts';
+
+/** The agent reads the IPVS table, and gets a report from its VRRP process, at least once a second. */
+const REPORT_DELAY_MS = 1_500;
+/** A starting agent waits up to 2 s for its peers, which send a message every second. */
+const PEER_DELAY_MS = 3_000;
+/** Limits every wait, because the interval of a check may be as long as a day. */
+const MAX_SETTLE_MS = 60_000;
+
+/**
+ * Returns a function that gives the time for which a finding may be temporary.
+ * @param awaitsRecovery - whether a failed check may be about to pass again
+ */
+export function createSettleTimes(config: Config, awaitsRecovery: boolean): (finding: VerificationFinding) => number {
+  const electionMs = 4 * findMax(config.instances.map(({ advertIntervalMs }) => advertIntervalMs)) + PEER_DELAY_MS;
+  const checkMs = findMax(listCheckDelays(config)) + REPORT_DELAY_MS;
+  const getSettleMs = (finding: VerificationFinding): number => {
+    if (hasCode(finding, 'state.check_pending', 'state.tracker_pending')) return checkMs;
+    if (hasCode(finding, 'state.vip_pending')) return electionMs;
+    if (finding.severity !== 'failure') return 0;
+    if (hasCode(finding, 'state.no_healthy_realserver')) return awaitsRecovery ? checkMs : REPORT_DELAY_MS;
+    if (hasCode(finding, 'state.table_not_programmed', 'state.fault')) return REPORT_DELAY_MS;
+    return hasCode(finding, 'state.peer_not_heard') ? PEER_DELAY_MS : electionMs;
+  };
+  return (finding) => Math.min(getSettleMs(finding), MAX_SETTLE_MS);
+}
+
+/** Lists the time that each check and tracked script needs to change its verdict in either direction. */
+function listCheckDelays({ services, scripts }: Config): number[] {
+  const timings = services.flatMap(({ realservers }) => realservers.flatMap(({ checks }) => checks));
+  return [
+    ...timings.map(({ timing: { intervalMs, timeoutMs, rise, retries, retryDelayMs } }) =>
+      Math.max(rise * intervalMs + timeoutMs, (1 + retries) * timeoutMs + retries * retryDelayMs),
+    ),
+    ...scripts.map(({ intervalMs, timeoutMs, rise, fall }) => Math.max(rise, fall) * intervalMs + timeoutMs),
+  ];
+}
+
+function findMax(values: readonly number[]): number {
+  return values.reduce((most, value) => Math.max(most, value), 0);
+}

@@ -1,0 +1,116 @@
+/**
+ * Decides whether a command may report success after a verification. It may not if clients fail, or if the directors do
+ * not hear each other. A fault of a director that serves no clients is a warning. Does no I/O.
+ */
+import type { Config } from '../../../model/config/config.ts';
+import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import type { AgentState } from '../../../model/status/agent-state.ts';
+import type { DirectorView } from '../../../model/status/status-tables.ts';
+import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
+import { hasCode } from './state-finding.ts';
+import type { Verification } from './state-verification.ts';
+
+/** What a command knows about the time before its change. */
+export interface ChangeHistory {
+  /** The states of the directors before the change. */
+  readonly viewsBefore?: readonly DirectorView[];
+  /** The services that the change has added. */
+  readonly newServices?: ReadonlySet<string>;
+}
+
+/** Returns the report of a command. Only the findings that fail the command keep the severity `failure`. */
+export function judgeVerification(
+  config: Config,
+  verification: Verification,
+  history: ChangeHistory = {},
+): VerificationReport {
+  const findings = verification.findings.map((finding): VerificationFinding => {
+    const isTolerated = finding.severity === 'failure' && !failsCommand(config, finding, verification.views, history);
+    return isTolerated ? { ...finding, severity: 'warning' } : finding;
+  });
+  return toReport(findings);
+}
+
+export function toReport(findings: readonly VerificationFinding[]): VerificationReport {
+  return { passed: findings.every(({ severity }) => severity !== 'failure'), findings: [...findings] };
+}
+
+/** A pending result is always worth waiting for. A failure is only if it would fail the command. */
+export function isWorthWaitingFor(
+  config: Config,
+  finding: VerificationFinding,
+  views: readonly DirectorView[],
+  history: ChangeHistory,
+): boolean {
+  return finding.severity !== 'failure' || failsCommand(config, finding, views, history);
+}
+
+function failsCommand(
+  config: Config,
+  finding: VerificationFinding,
+  views: readonly DirectorView[],
+  history: ChangeHistory,
+): boolean {
+  if (finding.severity !== 'failure') return false;
+  if (finding.director === null) return true;
+  if (hasCode(finding, 'state.master_not_heard', 'state.peer_not_heard', 'state.address_conflict')) return true;
+  const state = views.find(({ director }) => director === finding.director)?.state;
+  // If a fault in an instance leaves its VIPs without a director, a finding about the whole cluster says so.
+  if (state == null || (finding.service === null && finding.instance !== null)) return false;
+  const services = config.services.filter(({ name }) => finding.service === null || name === finding.service);
+  return services.some(
+    (service) => servesClients(config, state, service) && !isNotStarted(service, finding, views, history),
+  );
+}
+
+/** Whether clients of the service reach this director, because it holds one of the service's VIPs. */
+function servesClients({ directors }: Config, state: AgentState, { listen }: ServiceConfig): boolean {
+  const held = [
+    ...state.vrrp.instances.flatMap((instance) => (instance.state === 'MASTER' ? instance.vips : [])),
+    ...(directors.find(({ name }) => name === state.director)?.vips ?? []).map(({ address }) => address),
+  ];
+  return listen.some(({ address }) => held.includes(address));
+}
+
+/**
+ * Whether the finding only shows that the application of a service is not running yet. A service counts as not started
+ * in later runs too, until a check has passed or a client has connected.
+ */
+function isNotStarted(
+  { name, realservers }: ServiceConfig,
+  finding: VerificationFinding,
+  views: readonly DirectorView[],
+  { viewsBefore = [], newServices }: ChangeHistory,
+): boolean {
+  const isNew = newServices?.has(name) ?? false;
+  // Without checks, only the path verification notices a missing application.
+  if (realservers.every(({ checks }) => checks.length === 0)) return isNew && showsMissingApplication(finding);
+  if (!hasCode(finding, 'state.no_healthy_realserver')) return false;
+  const checks = views.flatMap(({ state }) => state?.checks.filter(({ service }) => service === name) ?? []);
+  const failing = new Set(checks.flatMap(({ realserver, verdict }) => (verdict === 'down' ? [realserver] : [])));
+  if (failing.size === 0 || views.some(({ state }) => state !== null && hasHealthyRealserver(state, name)))
+    return false;
+  return isNew || ![...viewsBefore, ...views].some(({ state }) => state !== null && hasEverServed(state, name));
+}
+
+/** Whether a path finding may only mean that the application is not running. */
+export function showsMissingApplication({ code }: VerificationFinding): boolean {
+  return code === 'path.probe_failed' || code === 'path.not_listening';
+}
+
+function hasHealthyRealserver({ checks }: AgentState, name: string): boolean {
+  const own = checks.filter(({ service }) => service === name);
+  const byRealserver = Map.groupBy(own, ({ realserver }) => realserver);
+  return [...byRealserver.values()].some((all) => all.every(({ verdict }) => verdict === 'up'));
+}
+
+function hasEverServed({ checks, policies = [], ipvs }: AgentState, name: string): boolean {
+  const own = checks.filter(({ service }) => service === name);
+  const byRealserver = Map.groupBy(own, ({ realserver }) => realserver);
+  const destinations = ipvs.services.flatMap((service) => (service.name === name ? service.destinations : []));
+  return (
+    [...byRealserver.values()].some((all) => all.every(({ latencyMs }) => latencyMs !== null)) ||
+    policies.some((policy) => policy.name === name && policy.failOpen !== null) ||
+    destinations.some(({ connections }) => connections > 0)
+  );
+}

@@ -1,0 +1,129 @@
+/**
+ * The cluster verification that the commands share. It polls the directors until their state has settled, and then
+ * tests the paths.
+ */
+
+import type { Config } from '../../../model/config/config.ts';
+import type { DirectorView } from '../../../model/status/status-tables.ts';
+import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
+import type { Connection } from '../../transport/ssh/connection.ts';
+import { createDirectorAgent } from '../director-agent.ts';
+import { toHostFailure } from '../host-failure.ts';
+import { type PollClock, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
+import { type PathVerificationOptions, verifyPaths } from './path-verification.ts';
+import { createSettleTimes } from './settle-times.ts';
+import { hasCode } from './state-finding.ts';
+import { type Verification, verifyState } from './state-verification.ts';
+import { type ChangeHistory, isWorthWaitingFor, judgeVerification } from './verdict.ts';
+
+const POLL_MS = 200;
+
+export interface ClusterAccess {
+  readonly config: Config;
+  /** The open connections to directors and realservers, by host name. A host without one is not verified. */
+  readonly connections: ReadonlyMap<string, Connection>;
+  readonly signal?: AbortSignal | undefined;
+  /** @default the system clock */
+  readonly time?: PollClock | undefined;
+  /** @default verifyPaths */
+  readonly testPaths?: typeof verifyPaths | undefined;
+}
+
+export interface VerificationOptions {
+  /** The paths to test, or false for the state part only. The default is all paths through all responding directors. */
+  readonly paths?: false | Partial<Pick<PathVerificationOptions, 'directors' | 'services' | 'realservers'>>;
+  /** Selects the findings that are worth waiting for. The default is all failures and pending results. */
+  readonly isAwaited?: (finding: VerificationFinding, state: Verification) => boolean;
+  /** Whether to wait until failed checks have had time to recover, because a realserver has just been repaired. */
+  readonly awaitsRecovery?: boolean;
+  readonly onWait?: (finding: VerificationFinding) => void;
+}
+
+/** Verifies the cluster. A host that cannot be read gives a `not-verified` finding. Throws only if `signal` aborts. */
+export async function verifyCluster(access: ClusterAccess, options: VerificationOptions = {}): Promise<Verification> {
+  const { findings, views } = await waitUntilSettled(access, options);
+  if (options.paths === false) return { findings, views };
+  const responding = views.flatMap(({ director, state }) => (state === null ? [] : [director]));
+  return {
+    findings: [...findings, ...(await verifyClusterPaths(access, { directors: responding, ...options.paths }))],
+    views,
+  };
+}
+
+/** Verifies the cluster at the end of a command, and decides whether the command may report success. */
+export async function verifyOutcome(
+  access: ClusterAccess,
+  options: Omit<VerificationOptions, 'isAwaited'> = {},
+  history: ChangeHistory = {},
+): Promise<VerificationReport> {
+  const verification = await verifyCluster(access, {
+    ...options,
+    isAwaited: (finding, { views }) => isWorthWaitingFor(access.config, finding, views, history),
+  });
+  return judgeVerification(access.config, verification, history);
+}
+
+/** Runs only the path part of the verification. */
+export async function verifyClusterPaths(
+  { connections, signal, testPaths = verifyPaths }: ClusterAccess,
+  scope: Pick<PathVerificationOptions, 'directors' | 'services' | 'realservers'>,
+): Promise<VerificationFinding[]> {
+  return scope.directors.length === 0 ? [] : testPaths({ ...scope, connections, ...(signal ? { signal } : {}) });
+}
+
+async function waitUntilSettled(access: ClusterAccess, options: VerificationOptions): Promise<Verification> {
+  const { config, signal, time = SYSTEM_POLL_CLOCK } = access;
+  const { isAwaited = () => true, awaitsRecovery = false, onWait } = options;
+  const getSettleMs = createSettleTimes(config, awaitsRecovery);
+  const firstSeenMs = new Map<string, number>();
+  const hurried = new Set<string>();
+  for (;;) {
+    const views = await readDirectors(access);
+    signal?.throwIfAborted();
+    const state = { findings: verifyState(config, views), views };
+    // Each kind of finding gets its own time, because one can follow another: a failed check, then a FAULT.
+    const unsettled = state.findings.filter((finding) => {
+      const sinceMs = firstSeenMs.get(finding.code) ?? time.now();
+      if (time.now() - sinceMs >= getSettleMs(finding) || !isAwaited(finding, state)) return false;
+      firstSeenMs.set(finding.code, sinceMs);
+      return true;
+    });
+    const [first] = unsettled;
+    if (first === undefined) return state;
+    onWait?.(first);
+    for (const finding of unsettled) {
+      if (!hasCode(finding, 'state.check_pending') || finding.director === null || hurried.has(finding.director))
+        continue;
+      hurried.add(finding.director);
+      await runNewChecks(access, finding.director);
+    }
+    await time.pause(POLL_MS);
+  }
+}
+
+/** Reads the state of every director in the configuration. */
+export function readDirectors({ config, connections, signal }: ClusterAccess): Promise<DirectorView[]> {
+  return Promise.all(
+    config.directors.map(async ({ name: director }): Promise<DirectorView> => {
+      const connection = connections.get(director);
+      if (connection === undefined) return { director, state: null, silence: 'this run has no connection to it' };
+      try {
+        return { director, state: await createDirectorAgent(director, connection, signal).state(), silence: null };
+      } catch (error) {
+        return { director, state: null, silence: toHostFailure(director, error).message.replace(`${director}: `, '') };
+      }
+    }),
+  );
+}
+
+/**
+ * Asks an agent to run its new checks without their `warmup` delay. If the request fails, as it does with an agent of
+ * release 0.1.0, the results only take longer.
+ */
+async function runNewChecks({ connections, signal }: ClusterAccess, director: string): Promise<void> {
+  const connection = connections.get(director);
+  if (connection === undefined) return;
+  await createDirectorAgent(director, connection, signal)
+    .post('/v1/checks/run', {})
+    .catch(() => undefined);
+}

@@ -1,0 +1,60 @@
+/** Opens the connections that a cluster verification needs, and prints its result. */
+import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
+import type { Output } from '../../output/output.ts';
+import type { Connect, Connection, HostConnection } from '../../transport/ssh/connection.ts';
+
+/** The command does not need these hosts, and one of them may be down. */
+const CONNECT_TIMEOUT_MS = 3_000;
+/** The number of findings of each severity that are printed without -v. */
+const MAX_PRINTED = { failure: 10, warning: 10, 'not-verified': 1 } as const;
+
+/**
+ * Runs `work` with the open connections and with connections to more hosts. A host that cannot be reached is left out,
+ * and the verification reports it as not verified.
+ */
+export async function withMoreConnections<Result>(
+  open: readonly Connection[],
+  more: readonly HostConnection[],
+  connect: Connect,
+  work: (connections: ReadonlyMap<string, Connection>) => Promise<Result>,
+): Promise<Result> {
+  const attempts = await Promise.allSettled(
+    more.map((host) => connect(host, { connectTimeoutMs: CONNECT_TIMEOUT_MS })),
+  );
+  const opened = attempts.flatMap((attempt) => (attempt.status === 'fulfilled' ? [attempt.value] : []));
+  try {
+    return await work(new Map([...open, ...opened].map((connection) => [connection.host.name, connection])));
+  } finally {
+    await Promise.allSettled(opened.map((connection) => connection.close()));
+  }
+}
+
+export function printVerification({ findings }: VerificationReport, output: Output): void {
+  const printers = {
+    'not-verified': (text: string) => output.note(`not verified: ${text}`),
+    warning: (text: string) => output.warn(text),
+    failure: (text: string) => output.error(text),
+  } as const;
+  for (const severity of ['not-verified', 'warning', 'failure'] as const) {
+    const distinct = pickDistinct(findings.filter((finding) => finding.severity === severity));
+    const shown = output.verbosity > 0 ? distinct : distinct.slice(0, MAX_PRINTED[severity]);
+    const more = distinct.length > shown.length ? ` (and ${distinct.length - shown.length} more; -v shows all)` : '';
+    for (const finding of shown) printers[severity](`${finding.message}${finding === shown.at(-1) ? more : ''}`);
+    if (severity === 'failure')
+      for (const hint of new Set(shown.flatMap(({ hints }) => hints))) output.note(`hint: ${hint}`);
+  }
+}
+
+/** Describes the failures in one line, for the result of a playbook task. */
+export function describeFailures({ findings }: VerificationReport): string {
+  const failures = pickDistinct(findings.filter(({ severity }) => severity === 'failure'));
+  return failures
+    .slice(0, MAX_PRINTED.failure)
+    .map(({ message }) => message)
+    .join('; ');
+}
+
+/** Each director reports a fault of a realserver with the same message. */
+function pickDistinct(findings: readonly VerificationFinding[]): VerificationFinding[] {
+  return [...new Map(findings.map((finding) => [finding.message, finding])).values()];
+}
