@@ -16,6 +16,7 @@ import { openFirewall } from './agent/kernel/system-firewall.ts';
 import { openServiceManager } from './agent/kernel/systemd-notify.ts';
 import { createTcpConnector } from './agent/kernel/tcp-connector.ts';
 import { runAgent } from './agent/main.ts';
+import { MANAGED_SYSCTL_FILE } from './model/sysctl-conf.ts';
 
 const CONTROL_SOCKET = '/run/lvs-agent/control.sock';
 
@@ -42,7 +43,13 @@ async function serve(): Promise<void> {
   });
   const rawio = loadRawio();
   const stop = await runAgent(
-    { config: values.config, socket: values.socket, vrrpSocket: values['vrrp-socket'], handover: values.handover },
+    {
+      config: values.config,
+      socket: values.socket,
+      vrrpSocket: values['vrrp-socket'],
+      handover: values.handover,
+      sysctlFile: MANAGED_SYSCTL_FILE,
+    },
     {
       ipvs: openIpvs(rawio),
       firewall: openFirewall(),

@@ -28,6 +28,7 @@ export interface AgentPaths {
   readonly socket: string;
   readonly vrrpSocket: string;
   readonly handover: string;
+  readonly sysctlFile: string;
 }
 
 export interface AgentSystem {
@@ -63,6 +64,7 @@ export async function runAgent(
     resolveMacs,
     datagrams,
     sysctls,
+    sysctlFile: paths.sysctlFile,
     closed,
     journal,
     createProbe: createProbeFactory({ sockets: peerSockets, streams, runScript: runProgram }),

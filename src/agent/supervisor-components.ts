@@ -1,5 +1,6 @@
 /** Creates the supervisor's components and connects them to each other. */
 import { dirname } from 'node:path';
+import { listIpvsSysctls } from '../model/config/connection-sync.ts';
 import { listMasterVips, VrrpRequests } from './api/vrrp-requests.ts';
 import { PathProber } from './checks/path-prober.ts';
 import { ActiveConfig } from './config/active-config.ts';
@@ -14,6 +15,7 @@ import { VrrpClient } from './failover/vrrp-client.ts';
 import { createRescheduleSwitch, withConnectionExpiry } from './ipvs/expire-connections.ts';
 import { IpvsController, type IpvsControllerOptions } from './ipvs/ipvs-controller.ts';
 import { LocalDelivery, type LocalDeliveryOptions } from './ipvs/local-delivery.ts';
+import { SysctlMonitor } from './ipvs/sysctl-monitor.ts';
 import { TemporarySysctls } from './ipvs/temporary-sysctls.ts';
 import type { ClosedConnections } from './kernel/expire-closed-connections.ts';
 import type { Sysctls } from './kernel/sysctls.ts';
@@ -28,6 +30,8 @@ export interface ComponentsOptions
     Pick<LocalDeliveryOptions, 'resolveMacs'>,
     Pick<HoldManagerOptions, 'datagrams'> {
   readonly sysctls: Sysctls;
+  /** Path of the file in which `lvsctl apply` saves the sysctls of this director. */
+  readonly sysctlFile: string;
   readonly closed: ClosedConnections;
   readonly runScript: RunScript;
   /** Path of config.json; last-good.json is in the same folder. */
@@ -70,6 +74,7 @@ export class Components {
   readonly notifications: NotificationDispatcher;
   readonly handOvers: HandOverManager;
   readonly temporarySysctls: TemporarySysctls;
+  readonly sysctlMonitor: SysctlMonitor;
   readonly localDelivery: LocalDelivery;
 
   constructor(options: ComponentsOptions, hooks: SupervisorHooks) {
@@ -78,13 +83,8 @@ export class Components {
     const config = () => this.activeConfig.stored?.config ?? null;
     const send = (message: ToVrrp): boolean => this.vrrpClient.send(message);
     const overrideStore = new OverrideStore({ folder: stateFolder, journal, wall });
-    const getConfiguredSysctl = (name: string) => config()?.ipvs.sysctl[name.replace('net.ipv4.vs.', '')];
-    this.temporarySysctls = new TemporarySysctls(
-      options.sysctls,
-      journal,
-      `${options.runtimeFolder}/sysctls.json`,
-      getConfiguredSysctl,
-    );
+    this.temporarySysctls = this.#createTemporarySysctls(options);
+    this.sysctlMonitor = new SysctlMonitor(options, (name) => this.temporarySysctls.readPermanent(name));
     this.activeConfig = new ActiveConfig({
       configPath,
       journal,
@@ -144,6 +144,13 @@ export class Components {
       ...options,
       temporarySysctls: this.temporarySysctls,
       onChange: (cause) => void this.ipvsController.reconcileWithMarks(cause),
+    });
+  }
+
+  #createTemporarySysctls({ sysctls, journal, runtimeFolder }: ComponentsOptions): TemporarySysctls {
+    return new TemporarySysctls(sysctls, journal, `${runtimeFolder}/sysctls.json`, (name) => {
+      const config = this.activeConfig.stored?.config;
+      return config === undefined ? undefined : listIpvsSysctls(config)[name];
     });
   }
 

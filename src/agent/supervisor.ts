@@ -176,6 +176,7 @@ export class Supervisor {
     holdManager.updateJoins(vrrpClient.instances);
     handOvers.onReconciled();
     stepDown.evaluate();
+    this.#components.sysctlMonitor.check();
     if (this.#isReady || !ipvsController.isReady) return;
     this.#isReady = true;
     vrrpClient.send({ type: 'ready' });

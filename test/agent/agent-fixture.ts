@@ -34,6 +34,7 @@ export class AgentFixture {
   /** The MAC address of each neighbour that answers. */
   readonly macs = new Map();
   readonly sysctls = new FakeSysctls();
+  readonly sysctlFile = join(this.folder, 'sysctl.conf');
   readonly closed = new FakeClosedConnections();
   readonly manager = new FakeServiceManager();
   /** Can be replaced before the agent starts. */
@@ -52,6 +53,7 @@ export class AgentFixture {
       socket: this.socket,
       vrrpSocket: this.vrrpSocket,
       handover: join(this.folder, 'handover'),
+      sysctlFile: this.sysctlFile,
     };
     const { ipvs, firewall, sysctls, closed, manager, streams } = this;
     const system = {

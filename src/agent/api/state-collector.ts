@@ -72,6 +72,7 @@ export class StateCollector {
     const { activeConfig, holdManager, keyRotation, stepDown, vrrpClient } = this.#components;
     const { journal, stateFolder, runtimeFolder } = this.#options;
     return [
+      ...this.#components.sysctlMonitor.alarms,
       ...journal.alarms,
       ...getSetAsideAlarms([stateFolder, runtimeFolder]),
       ...getVrrpAlarms(vrrpClient, activeConfig.stored),

@@ -21,6 +21,7 @@ export const EVENT_CODES = {
   'agent.state_read_failed': 'A state file is unreadable or has invalid entries. The original was set aside.',
   'agent.state_write_failed': 'A state file could not be written. The change is in effect, and the agent will retry.',
   'agent.state_write_recovered': 'A state file that could not be written is saved now.',
+  'agent.sysctl_drifted': 'A sysctl that affects traffic no longer has the value that `lvsctl apply` set.',
   'agent.sysctl_write_failed': 'A temporary sysctl value could not be set or restored.',
 
   'alert.channel_removed':
@@ -62,7 +63,7 @@ export const EVENT_CODES = {
 
   'ipvs.drained_removed': 'Entries were removed from the IPVS table after their drain finished or timed out.',
   'ipvs.expire_failed':
-    'Before handing over the MASTER role, the agent could not remove closed connections from the IPVS connection table.',
+    'The agent could not remove old entries from the IPVS connection table, before a hand-over or at a change of mode.',
   'ipvs.external_change':
     'The IPVS table was changed unexpectedly, probably by another program. The agent restored it.',
   'ipvs.flush_failed': '`on_start: flush` is set, but the agent could not clear the IPVS table.',
