@@ -1,9 +1,11 @@
 /** Keeps a command away from a director that serves another cluster than the one in the topology. */
 
+import type { Config } from '../../model/config/config.ts';
 import { directorOwnerFact } from '../host/facts/director-owner.ts';
 import { AGENT_CONFIG_FILES } from '../host/operations/required-host-facts.ts';
 import type { Connect, Connection } from '../transport/ssh/connection.ts';
 import { FatalHostError, type HostFailure } from './host-failure.ts';
+import type { HostSnapshot } from './read-hosts.ts';
 
 export interface ExpectedOwner {
   readonly cluster: string;
@@ -12,13 +14,17 @@ export interface ExpectedOwner {
   readonly directors: readonly string[];
 }
 
+export function getExpectedOwner({ cluster, directors }: Config, formerName: string | null = null): ExpectedOwner {
+  return { cluster, formerName, directors: directors.map(({ name }) => name) };
+}
+
 const OWNER_TIMEOUT_MS = 15_000;
 
 /**
  * Returns the refusal for a director of another cluster, or null if the topology may be used on the host.
  * @param owner - the cluster that the host serves as a director
  */
-export function findOwnerConflict(host: string, owner: string | null, expected: ExpectedOwner): HostFailure | null {
+function findOwnerConflict(host: string, owner: string | null, expected: ExpectedOwner): HostFailure | null {
   const { cluster, formerName, directors } = expected;
   if (!directors.includes(host) || owner === null || owner === cluster || owner === formerName) return null;
   return {
@@ -68,7 +74,20 @@ async function readOwner(connection: Connection, signal: AbortSignal | undefined
   return directorOwnerFact.parse(steps[0]?.stdout ?? '');
 }
 
-/** Returns the first refusal among the failures. It ends the whole command, whereas other failures concern one host. */
-export function findOwnerRefusal(failures: readonly (HostFailure | null)[]): HostFailure | undefined {
-  return failures.find((failure): failure is HostFailure => failure?.kind === 'policy');
+/**
+ * Ends the command if a host failed because it serves another cluster. Other failures concern only one host.
+ * @throws FatalHostError (policy)
+ */
+export function rethrowOwnerConflict(failure: HostFailure | null): void {
+  if (failure?.kind === 'policy') refuseOtherCluster(failure);
+}
+
+/** @throws FatalHostError (policy) if one of the directors serves another cluster */
+export function requireOwnDirectors(readings: readonly HostSnapshot[], expected: ExpectedOwner): void {
+  for (const reading of readings) {
+    const { host } = reading.target.wanted;
+    rethrowOwnerConflict(
+      'facts' in reading ? findOwnerConflict(host, reading.facts.directorOf, expected) : reading.failure,
+    );
+  }
 }

@@ -6,6 +6,7 @@ import { unitsFact } from '../host/facts/systemd-units.ts';
 import { KEEPALIVED_UNIT } from '../host/operations/keepalived-service.ts';
 import { AGENT_QUERY } from '../host/operations/required-host-facts.ts';
 import type { Connect, Connection } from '../transport/ssh/connection.ts';
+import { rethrowOwnerConflict } from './cluster-ownership.ts';
 import { type HostFailure, toHostFailure } from './host-failure.ts';
 import type { Target } from './read-hosts.ts';
 
@@ -16,9 +17,12 @@ export interface PolledDirector {
   isConnecting?: boolean;
 }
 
-/** Opens an SSH connection to each director. Connection failures are recorded in the result, not thrown. */
+/**
+ * Opens an SSH connection to each director. Connection failures are recorded in the result, not thrown.
+ * @throws FatalHostError (policy) if `connect` rejects a director of another cluster
+ */
 export async function openDirectors(targets: readonly Target[], connect: Connect): Promise<PolledDirector[]> {
-  return Promise.all(
+  const directors = await Promise.all(
     targets.map(async (target): Promise<PolledDirector> => {
       try {
         return { target, connection: await connect(target.connection), failure: null };
@@ -27,6 +31,13 @@ export async function openDirectors(targets: readonly Target[], connect: Connect
       }
     }),
   );
+  try {
+    for (const { failure } of directors) rethrowOwnerConflict(failure);
+  } catch (error) {
+    await closeDirectors(directors);
+    throw error;
+  }
+  return directors;
 }
 
 /**

@@ -8,4 +8,6 @@ export type RunEvent =
   /** One step of the script that is running on the host has succeeded. A step can consist of several commands. */
   | { readonly type: 'step'; readonly host: string; readonly what: string; readonly step: string }
   | { readonly type: 'changed'; readonly host: string; readonly what: string; readonly changes: readonly Change[] }
+  /** Something that the operator must attend to, although the run continues. */
+  | { readonly type: 'warning'; readonly message: string }
   | { readonly type: 'failed'; readonly host: string; readonly message: string; readonly hints: readonly string[] };

@@ -1,19 +1,28 @@
 /** `lvsctl destroy`: removes everything that `lvsctl apply` installed, and nothing else. */
 
 import { Command } from 'commander';
-import { destroyHosts, listRemainingModules, planDestroy } from '../cluster/destroy/destroy.ts';
+import { destroyHosts, listRemainingModules } from '../cluster/destroy/destroy.ts';
+import { planDestroy } from '../cluster/destroy/destroy-host.ts';
 import { findInUseReasons, type InUseReason } from '../cluster/destroy/hosts-in-use.ts';
 import type { HostFailure } from '../cluster/host-failure.ts';
 import { type ClusterSnapshot, collectAgentStates } from '../cluster/plan/cluster-snapshot.ts';
 import type { HostPlan } from '../cluster/plan/plan.ts';
 import { closeHostConnections, type HostSnapshot } from '../cluster/read-hosts.ts';
+import { describeLeftOver } from '../cluster/removed-hosts/removed-hosts-plan.ts';
 import { getRunOutcome, type Outcome, toExitCode } from '../output/exit-code.ts';
 import { createOutput, type Output } from '../output/output.ts';
-import { type LoadedCluster, openCluster, type RefreshableSnapshot, readCluster } from './context/load-cluster.ts';
+import { openCluster, type RefreshableSnapshot, readCluster } from './context/load-cluster.ts';
 import { requireConfirmation } from './context/operator-identity-and-prompt.ts';
 import { requireHostsUnused } from './context/removal-guards.ts';
 import { runUnderLock } from './context/run-under-lock.ts';
 import { addLockWaitOption, parseLockWait, type SelectionOptions } from './context/shared-options.ts';
+import {
+  type DestroySelection,
+  findOutsideNames,
+  forgetRemovedHosts,
+  requireNoMembers,
+  selectHosts,
+} from './destroy-selection.ts';
 import { formatPlan } from './plan/render.ts';
 
 interface DestroyOptions extends SelectionOptions {
@@ -23,17 +32,18 @@ interface DestroyOptions extends SelectionOptions {
 }
 
 const EXAMPLES = `
-Without --limit, this stops the service. It cleans up the directors first (MASTERs last), then the realservers.
-Sysctls are restored to their earlier values. Anything that lvsctl did not create is kept.
-If destroy is interrupted, run it again to continue.
+Without --limit, this stops the service. It cleans up NAT realservers first, then the directors (MASTERs last), then
+the other realservers. Sysctls are restored to their earlier values. Anything that lvsctl did not create is kept, and so
+is anything that another cluster needs. If destroy is interrupted, run it again to continue.
 
-Use --limit to clean up hosts before you remove them from the topology. The other hosts keep serving.
-A selected realserver must be drained and have no connections. A selected director must not be MASTER.
+Use --limit to clean up single hosts. The other hosts keep serving. A selected realserver must be drained and have no
+connections. A selected director must not be MASTER. --limit can also name a host that has left the topology.
 
 Examples:
   lvsctl destroy topology.yaml                   show what will be removed and ask for confirmation
   lvsctl destroy topology.yaml --check           only show what would be removed
   lvsctl destroy topology.yaml --limit web3      clean up one host, after \`lvsctl drain web3 --wait\`
+  lvsctl destroy topology.yaml --limit lb3       clean up a host that an apply has reported as left over
   lvsctl destroy topology.yaml --yes --partial   continue even though a host is permanently gone`;
 
 export function destroyCommand(): Command {
@@ -58,21 +68,52 @@ export function destroyCommand(): Command {
 async function destroy(options: DestroyOptions): Promise<number> {
   const output = createOutput(options);
   const lockWaitMs = parseLockWait(options);
-  const cluster = await openCluster(options, { ignoresLimit: true });
+  const cluster = await openCluster({ ...options, limit: undefined });
+  const outsideNames = await findOutsideNames(cluster, options.limit);
   const snapshot = await readCluster(cluster);
+  let outside: readonly HostSnapshot[] = [];
   try {
-    const destroyPlan = buildDestroyPlan(snapshot, options.limit === undefined ? null : cluster.isSelected);
-    const { plans, failures, only } = destroyPlan;
-    for (const { message, hints } of failures) output.error([message, ...hints].join('\n  '));
-    const isBlocked = failures.length > 0 && !options.partial;
-    if (options.check || isBlocked || isClean(plans)) return printPlanOnly(snapshot, destroyPlan, options, output);
-    if (only !== null) requireHostsUnused(snapshot, listHostsWithChanges(plans));
-    output.styledNote(formatPlan(plans, output.messageStyle, false));
-    if (!options.yes) await confirmDestroy(output, cluster.config.cluster, only);
-    const outcomes = failures.map(({ kind }): Outcome => kind);
-    return toExitCode([...outcomes, ...(await executeDestroy(snapshot, plans, { lockWaitMs, only }, output))]);
+    const selection = await selectHosts(cluster, snapshot, options.limit, outsideNames);
+    outside = selection.outside;
+    return await destroySelection(snapshot, selection, { ...options, lockWaitMs }, output);
   } finally {
-    await closeHostConnections(snapshot.hostSnapshots);
+    await closeHostConnections([...snapshot.hostSnapshots, ...outside]);
+  }
+}
+
+async function destroySelection(
+  members: RefreshableSnapshot,
+  { isSelected, outside }: DestroySelection,
+  options: DestroyOptions & { readonly lockWaitMs: number },
+  output: Output,
+): Promise<number> {
+  if (isSelected !== null) requireNoMembers(members, outside);
+  // A left-over host that is still unreachable must not block the removal of the whole cluster.
+  const included = isSelected === null ? outside.filter((reading) => 'facts' in reading) : outside;
+  if (isSelected === null) warnOfUnreachableHosts(members, outside, output);
+  const snapshot = { ...members, hostSnapshots: [...members.hostSnapshots, ...included] };
+  const destroyPlan = buildDestroyPlan(snapshot, isSelected);
+  const { plans, failures, only } = destroyPlan;
+  for (const { message, hints } of failures) output.error([message, ...hints].join('\n  '));
+  if (options.check || (failures.length > 0 && !options.partial))
+    return printPlanOnly(snapshot, destroyPlan, options, output);
+  const outsideNames = only === null ? [] : outside.map(({ target }) => target.wanted.host);
+  if (isClean(plans)) {
+    await forgetRemovedHosts(members, outsideNames);
+    return printPlanOnly(snapshot, destroyPlan, options, output);
+  }
+  if (only !== null) requireHostsUnused(members, listHostsWithChanges(plans));
+  output.styledNote(formatPlan(plans, output.messageStyle, false));
+  if (!options.yes) await confirmDestroy(output, snapshot.config.cluster, only);
+  const outcomes = await executeDestroy(snapshot, plans, { lockWaitMs: options.lockWaitMs, only }, output);
+  if (outcomes.every((outcome) => outcome === 'done')) await forgetRemovedHosts(members, outsideNames);
+  return toExitCode([...failures.map(({ kind }): Outcome => kind), ...outcomes]);
+}
+
+function warnOfUnreachableHosts({ shared }: ClusterSnapshot, outside: readonly HostSnapshot[], output: Output): void {
+  for (const host of shared.removed?.hosts ?? []) {
+    const reading = outside.find(({ target }) => target === host.target);
+    if (reading !== undefined && 'failure' in reading) output.warn(describeLeftOver(host, reading.failure.message));
   }
 }
 
@@ -112,7 +153,7 @@ interface DestroyPlan {
  * Computes what `lvsctl destroy` must remove from each selected host.
  * @param isSelected - tests whether a host is selected; if null, all hosts are selected
  */
-function buildDestroyPlan(snapshot: RefreshableSnapshot, isSelected: LoadedCluster['isSelected'] | null): DestroyPlan {
+function buildDestroyPlan(snapshot: RefreshableSnapshot, isSelected: DestroySelection['isSelected']): DestroyPlan {
   const { config, hostSnapshots } = snapshot;
   const selected = hostSnapshots.filter(({ target }) => isSelected?.(target.wanted.host) ?? true);
   const plans = selected.map((reading) => planHostDestroy(reading, snapshot));
@@ -132,10 +173,11 @@ function buildDestroyPlan(snapshot: RefreshableSnapshot, isSelected: LoadedClust
 }
 
 function planHostDestroy(reading: HostSnapshot, { shared }: RefreshableSnapshot): HostPlan {
-  const { host, director } = reading.target.wanted;
+  const { host, director, wasDirector } = reading.target.wanted;
+  const hasAgent = wasDirector && 'facts' in reading && reading.facts.directorOf !== null;
   return {
     host,
-    role: director === null ? 'realserver' : 'director',
+    role: director === null && !hasAgent ? 'realserver' : 'director',
     steps: [],
     files: [],
     reasons: {},

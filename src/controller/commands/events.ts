@@ -71,7 +71,7 @@ export function eventsCommand(): Command {
 async function run(options: EventsOptions): Promise<number> {
   const filter = parseEventFilter(options);
   const output = createOutput(options);
-  const { targets, connect } = await openCluster(options);
+  const { targets, connect } = await openCluster(options, { isReadOnly: true });
   const directors = targets.filter(({ wanted }) => wanted.director !== null);
   const show = (events: readonly AgentEvent[]): void => {
     for (const event of events.filter((candidate) => matchesEventFilter(candidate, filter))) {

@@ -1,12 +1,14 @@
 /**
- * Applies a plan in stages:
+ * Retires the directors that have left the topology, and then applies a plan in stages:
  * 1. Realservers get their new settings, while the agent release is uploaded to all directors.
  * 2. Directors are updated one at a time.
  * 3. Realservers get their routes for NAT replies, once a director has the gateway address.
- * 4. Old settings are removed from realservers, when no director sends traffic that needs them.
+ * 4. Old settings are removed from realservers, when no director sends traffic that needs them. Realservers that
+ * have left the topology are cleaned up.
  *
  * A failure stops the run without a rollback. The next run finds and applies the remaining changes.
  */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import type { RealserverNetwork } from '../../host/desired/desired-host.ts';
 import {
@@ -15,6 +17,8 @@ import {
   keepForwardingEnabled,
 } from '../../host/operations/realserver-update-phases.ts';
 import { removesTunnel } from '../../host/operations/tunnels.ts';
+import { cleanUpRemovedRealservers } from '../removed-hosts/clean-up-realservers.ts';
+import { retireRemovedDirectors } from '../removed-hosts/retire-directors.ts';
 import { switchDefaultRoute } from './default-route.ts';
 import { withExchangeKey } from './distribute-peer-sync-key.ts';
 import { convergeHost, type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
@@ -33,6 +37,7 @@ const POLL_MS = 1_000;
 export type RunOutcome = 'done' | 'failed' | 'stopped';
 
 export type ApplyStage =
+  | 'removed directors'
   | 'realservers'
   | 'holds'
   | 'directors'
@@ -40,7 +45,8 @@ export type ApplyStage =
   | 'return routes'
   | 'default routes'
   | 'hand-over'
-  | 'clean-up';
+  | 'clean-up'
+  | 'removed realservers';
 
 /** Limits an apply to some stages and hosts. The state of the other hosts is still taken into account. */
 export interface ApplyScope {
@@ -66,6 +72,7 @@ export async function applyHosts(initialRun: Run, scope?: ApplyScope): Promise<R
     (name) => !run.shared.pins.some(({ instance }) => instance === name),
   );
   const stages: (readonly [name: ApplyStage, work: () => Promise<boolean>])[] = [
+    ['removed directors', () => retireRemovedDirectors(run, directors)],
     ['realservers', () => prepareHosts(run, changing, others)],
     ['holds', () => pinBackups(run, directors)],
     ['directors', () => runInSequence(run, sortDirectorsForApply(changing), (host) => applyDirector(run, host))],
@@ -80,6 +87,7 @@ export async function applyHosts(initialRun: Run, scope?: ApplyScope): Promise<R
     ['default routes', () => runInParallel(others, (host) => switchDefaultRoute(run, host))],
     ['hand-over', () => moveToPreferredDirectors(run, directors, createdInstances)],
     ['clean-up', () => cleanUp(run, directors, others)],
+    ['removed realservers', () => cleanUpRemovedRealservers(run, directors)],
   ];
   for (const [name, work] of stages) {
     if (scope !== undefined && !scope.stages.includes(name)) continue;

@@ -17,7 +17,7 @@ export type ApplyPhase = 'realservers' | 'agents' | 'directors' | 'rest';
 const STAGES: Readonly<Record<ApplyPhase, readonly ApplyStage[]>> = {
   realservers: ['realservers'],
   agents: ['realservers'],
-  directors: ['holds', 'directors', 'release of holds', 'hand-over'],
+  directors: ['removed directors', 'holds', 'directors', 'release of holds', 'hand-over', 'removed realservers'],
   rest: ['return routes', 'default routes', 'clean-up'],
 };
 

@@ -51,3 +51,9 @@ function checkDirectorInUse({ director, vrrp }: AgentState): InUseReason[] {
     };
   });
 }
+
+/** Whether a director still forwards the last connections of a removed realserver that has these addresses. */
+export function hasDrainingDestination({ ipvs }: AgentState, addresses: readonly string[]): boolean {
+  const destinations = ipvs.services.flatMap((service) => service.destinations);
+  return ipvs.leaving.length > 0 && destinations.some(({ address }) => addresses.includes(address));
+}

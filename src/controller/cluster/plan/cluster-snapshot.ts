@@ -2,14 +2,16 @@
  * Combines a configuration with the current state that was read from all hosts. The result contains each host's desired
  * state and the planning inputs that apply to the whole cluster. Does no I/O.
  */
+
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
-import { buildDesiredHosts } from '../../host/desired/compute-desired-state.ts';
+import { buildDesiredHosts, listClusterAddresses } from '../../host/desired/compute-desired-state.ts';
 import { buildMixedConfig } from '../../host/desired/keepalived-peer-config.ts';
 import { isKeepalivedRunning } from '../../host/operations/keepalived-service.ts';
 import type { HostSnapshot } from '../read-hosts.ts';
+import { type ClusterPast, planRemovedHosts } from '../removed-hosts/removed-hosts-plan.ts';
 import { chooseExchangeKey } from './choose-peer-sync-key.ts';
 import { findPins } from './incompatible-vrrp.ts';
 import { type ClusterContext, chooseGeneration } from './plan.ts';
@@ -21,11 +23,16 @@ export interface ClusterSnapshot {
   readonly shared: ClusterContext;
 }
 
-export type SnapshotInputs = Pick<ClusterContext, 'digest' | 'releases'> & { readonly nowSeconds: number };
+export type SnapshotInputs = Pick<ClusterContext, 'digest' | 'releases'> & {
+  readonly nowSeconds: number;
+  readonly past?: ClusterPast;
+};
 
-/** Returns the states of all directors whose agent responded. */
+/** Returns the states of all directors of the topology whose agent responded. */
 export function collectAgentStates(readings: readonly HostSnapshot[]): AgentState[] {
-  return readings.flatMap((snapshot) => ('facts' in snapshot ? (snapshot.facts.agent?.state ?? []) : []));
+  return readings.flatMap((snapshot) =>
+    'facts' in snapshot && !snapshot.target.wanted.wasDirector ? (snapshot.facts.agent?.state ?? []) : [],
+  );
 }
 
 /**
@@ -60,15 +67,20 @@ export function buildClusterSnapshot(
   topology: Config,
   keepalived: readonly string[],
   read: readonly HostSnapshot[],
-  { digest, releases, nowSeconds }: SnapshotInputs,
+  { digest, releases, nowSeconds, past }: SnapshotInputs,
 ): ClusterSnapshot {
   const config = buildMixedConfig(topology, keepalived);
-  const wanted = new Map(buildDesiredHosts(config).map((item) => [item.host, item]));
+  const running = past?.running ?? [];
+  const identity = {
+    formerName: past?.formerName ?? null,
+    addresses: [topology, ...running].flatMap(listClusterAddresses),
+  };
+  const wanted = new Map(buildDesiredHosts(config).map((item) => [item.host, { ...item, identity }]));
   // Only directors with an agent get the configuration that is adjusted for keepalived peers. A director that runs
   // keepalived keeps the desired state from the original topology.
   const readings = read.map((snapshot) => {
-    const { host } = snapshot.target.wanted;
-    const mixed = keepalived.includes(host) ? undefined : wanted.get(host);
+    const { host, wasDirector } = snapshot.target.wanted;
+    const mixed = keepalived.includes(host) || wasDirector ? undefined : wanted.get(host);
     return mixed === undefined ? snapshot : { ...snapshot, target: { ...snapshot.target, wanted: mixed } };
   });
   const configHash = digest(serializeConfigForHash(config));
@@ -83,9 +95,15 @@ export function buildClusterSnapshot(
     pins: findPins(
       readings.filter(({ target }) => !keepalived.includes(target.wanted.host)),
       (name) => listInstanceDirectors(topology, name).filter((director) => keepalived.includes(director)),
+      running.flatMap(listDirectorNames).filter((name) => !listDirectorNames(topology).includes(name)),
     ),
+    ...(past === undefined ? {} : { removed: planRemovedHosts(topology, readings, identity, past) }),
   };
   return { config: topology, hostSnapshots: readings, shared };
+}
+
+function listDirectorNames({ directors }: Config): string[] {
+  return directors.map(({ name }) => name);
 }
 
 function listInstanceDirectors({ instances }: Config, name: string): string[] {

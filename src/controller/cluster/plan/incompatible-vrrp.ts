@@ -24,18 +24,20 @@ export interface Pin {
  * Finds the VRRP instances whose new settings are incompatible with the running ones, such as a new password. Their
  * BACKUPs must be forced to stay BACKUP during the update, or there would be two MASTERs.
  * @param unmanaged - returns the directors of an instance that run keepalived
+ * @param removed - directors that have left the topology; an apply retires them before it updates the others
  */
 export function findPins(
   snapshots: readonly HostSnapshot[],
   unmanaged: (instance: string) => readonly string[] = () => [],
+  removed: readonly string[] = [],
 ): Pin[] {
   const contacted = new Set(snapshots.map(({ target }) => target.wanted.host));
   const wanted = snapshots.flatMap(({ target }) => target.wanted.director?.instances ?? []);
   const instances = [...new Map(wanted.map((item) => [item.name, item])).values()];
   return instances.flatMap((instance): Pin[] => {
-    const running = snapshots.flatMap((snapshot) =>
-      'facts' in snapshot ? getRunningParameters(snapshot.facts, instance) : [],
-    );
+    const running = snapshots
+      .flatMap((snapshot) => ('facts' in snapshot ? getRunningParameters(snapshot.facts, instance) : []))
+      .map((before) => omitSpeakers(before, removed));
     const keepalivedDirectors = unmanaged(instance.name);
     const keepalivedConflicts = running.flatMap((before) => findKeepalivedConflicts(before, instance.speech));
     if (keepalivedDirectors.length > 0 && keepalivedConflicts.length > 0)
@@ -54,6 +56,11 @@ export function findPins(
       { instance: instance.name, why, leftOut: [...routers].filter((name) => !contacted.has(name)), unmanaged: [] },
     ];
   });
+}
+
+function omitSpeakers(parameters: VrrpParameters, names: readonly string[]): VrrpParameters {
+  const speakers = Object.entries(parameters.speakers).filter(([name]) => !names.includes(name));
+  return { ...parameters, speakers: Object.fromEntries(speakers) };
 }
 
 /**
@@ -100,7 +107,7 @@ export function listPinProblems(pins: readonly Pin[]): string[] {
       ...(leftOut.length === 0
         ? []
         : [
-            `the change to VRRP ${instance} (${what}) must be applied to all its current directors together, but this run leaves out ${leftOut.join(', ')}; keep all of them in the topology and do not exclude any with --limit.`,
+            `the change to VRRP ${instance} (${what}) must be applied to all its current directors together, but this run leaves out ${leftOut.join(', ')}; do not exclude any director with --limit.`,
           ]),
       ...(unmanaged.length === 0
         ? []

@@ -2,6 +2,7 @@
  * Computes the changes for each host by comparing its desired state with its current state. `lvsctl apply` does this
  * before it changes any host. Does no I/O.
  */
+
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import type { ReleaseHashes } from '../../host/operations/agent-release.ts';
@@ -13,10 +14,12 @@ import type { OperationContext } from '../../host/operations/host-operation-inte
 import { isKeepalivedRunning } from '../../host/operations/keepalived-service.ts';
 import { type FileChange, listFileChanges } from '../../host/operations/managed-files.ts';
 import { checkPreconditions } from '../../host/operations/preconditions.ts';
+import { listUnnamedShareWarnings } from '../../host/operations/share-conflicts.ts';
 import { listUnpreparedServices } from '../../host/operations/unprepared-realservers.ts';
 import { listVrrpFaultWarnings } from '../../host/operations/vrrp-fault-warnings.ts';
 import type { HostFailure } from '../host-failure.ts';
 import type { HostSnapshot } from '../read-hosts.ts';
+import { listCleanUpChanges, listLeftOverWarnings, type RemovedHosts } from '../removed-hosts/removed-hosts-plan.ts';
 import { findClockSkewProblems } from './clock-skew.ts';
 import { listPinChanges, listPinProblems, type Pin } from './incompatible-vrrp.ts';
 
@@ -55,6 +58,8 @@ export interface ClusterContext {
   readonly exchange: OperationContext['exchange'];
   readonly pins: readonly Pin[];
   readonly firewall: FirewallMode;
+  /** The hosts that have left the topology. Absent if the run does not look for them. */
+  readonly removed?: RemovedHosts;
   readonly releases: Readonly<Record<'x64' | 'arm64', ReleaseHashes | { readonly problem: string }>>;
 }
 
@@ -63,9 +68,13 @@ export function planHosts(snapshots: readonly HostSnapshot[], shared: ClusterCon
     'facts' in snapshot && snapshot.target.wanted.director ? [snapshot.facts] : [],
   );
   const clocks = findClockSkewProblems(snapshots);
-  return snapshots.map((snapshot) =>
+  const plans = snapshots.map((snapshot) =>
     'failure' in snapshot ? planUnreadableHost(snapshot, directors) : planHost(snapshot, shared, clocks),
   );
+  // All directors list the same left-over hosts, so one of them reports them.
+  const reporter = plans.find(({ role, failure }) => role === 'director' && failure === null);
+  const leftOver = listLeftOverWarnings(shared.removed);
+  return plans.map((plan) => (plan === reporter ? { ...plan, warnings: [...plan.warnings, ...leftOver] } : plan));
 }
 
 function planUnreadableHost(
@@ -117,9 +126,11 @@ function planHost(
     listVrrpFaultWarnings,
     listConnectionTableWarnings,
     listFirewallWarnings,
+    listUnnamedShareWarnings,
   ].flatMap((findWarnings) => findWarnings(wanted, snapshot.facts));
   const unmanaged = wanted.director !== null && isKeepalivedRunning(snapshot.facts);
-  const marked = [...listPinChanges(shared.pins, snapshot), ...changes];
+  const cleanUps = wanted.director === null ? [] : listCleanUpChanges(shared.removed);
+  const marked = [...listPinChanges(shared.pins, snapshot), ...changes, ...cleanUps];
   return {
     host: wanted.host,
     role: getHostRole(wanted),

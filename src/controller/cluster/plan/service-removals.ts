@@ -1,7 +1,6 @@
 /**
  * Finds the services that a topology would remove or leave without realservers, so that one wrong edit cannot remove
- * all services by accident. A topology with a different cluster name is not compared with the running services, because
- * it is meant to replace the cluster. Does no I/O.
+ * all services by accident. Does no I/O.
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
@@ -22,7 +21,7 @@ const MAX_REMOVED_FRACTION = 0.1;
  * @param states - the states of the directors that will be updated
  */
 export function findRemovals(config: Config, states: readonly AgentState[]): Removals {
-  const services = states.filter(({ cluster }) => cluster === config.cluster).flatMap(listRunningListeners);
+  const services = states.flatMap(listRunningListeners);
   const running = new Map(services.map((service) => [service.name, service]));
   const removed: string[] = [];
   const emptied: string[] = [];

@@ -24,6 +24,7 @@ import { type LockedRunOptions, runUnderLock } from '../context/run-under-lock.t
 import {
   addLimitOptions,
   addLockWaitOption,
+  addRenameOption,
   listHosts,
   parseLockWait,
   type SelectionOptions,
@@ -63,7 +64,7 @@ export function applyCommand(): Command {
     )
     .argument('[topology]', 'topology file (same as -t), or a plan saved with `plan -o`')
     .option('--service <name>', 'apply only the changes to this service');
-  return addApplyOptions(command)
+  return addRenameOption(addApplyOptions(command))
     .addHelpText('after', EXAMPLES)
     .action(async (topology: string | undefined, _options, actionCommand: Command) => {
       const globals = actionCommand.optsWithGlobals<ApplyOptions>();

@@ -3,8 +3,7 @@
  * OpenSSH's defaults.
  */
 import type { Config } from '../../../model/config/config.ts';
-import type { Host } from '../../inventory/host.ts';
-import { resolveHosts } from '../../inventory/resolve-hosts.ts';
+import type { Host, Inventory } from '../../inventory/host.ts';
 import type { GlobalOptions } from '../../output/output.ts';
 import type { HostConnection } from '../../transport/ssh/connection.ts';
 import { resolveHost } from '../../transport/ssh/resolve-host.ts';
@@ -17,12 +16,12 @@ export interface InventoryOptions extends GlobalOptions {
 }
 
 /**
- * Returns the hosts of the cluster, with their settings from the inventory if there is one.
+ * Returns the inventory of the cluster, or null if it has none.
  * @throws Failure (bad input) if the inventory is unreadable or invalid
  */
-export async function loadClusterHosts(config: Config, options: InventoryOptions): Promise<Host[]> {
+export async function loadClusterInventory(config: Config, options: InventoryOptions): Promise<Inventory | null> {
   const file = options.inventory ?? config.inventory;
-  return resolveHosts(config, file === null ? null : await readInventory(file, options));
+  return file === null ? null : readInventory(file, options);
 }
 
 /**

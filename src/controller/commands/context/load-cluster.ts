@@ -6,23 +6,35 @@
 import { createHash } from 'node:crypto';
 import type { Config } from '../../../model/config/config.ts';
 import {
+  type ExpectedOwner,
+  getExpectedOwner,
+  refuseOtherCluster,
+  requireOwnDirectors,
+  withOwnerCheck,
+} from '../../cluster/cluster-ownership.ts';
+import {
   buildClusterSnapshot,
   type ClusterSnapshot,
   findKeepalivedDirectors,
 } from '../../cluster/plan/cluster-snapshot.ts';
 import { closeHostConnections, type HostSnapshot, readHosts, type Target } from '../../cluster/read-hosts.ts';
 import { buildRelease, ReleaseMissingError } from '../../cluster/release/build-agent-release.ts';
+import type { HostLocator } from '../../cluster/removed-hosts/removed-hosts-plan.ts';
+import { readFormerConfigs } from '../../cluster/removed-hosts/removed-hosts-store.ts';
 import { findLastFailedHosts } from '../../cluster/run-history.ts';
+import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
 import { buildDesiredHosts } from '../../host/desired/compute-desired-state.ts';
 import type { ReleaseHashes } from '../../host/operations/agent-release.ts';
 import type { Host } from '../../inventory/host.ts';
 import { indexHostsByGroup, matchHosts } from '../../inventory/host-pattern.ts';
+import { resolveHosts } from '../../inventory/resolve-hosts.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput } from '../../output/output.ts';
 import { canPrompt, promptSecret } from '../../output/prompt.ts';
 import type { Connect, HostConnection } from '../../transport/ssh/connection.ts';
-import { createConnectionResolver, loadClusterHosts } from './host-connections.ts';
+import { createConnectionResolver, loadClusterInventory } from './host-connections.ts';
+import { createHostLocator } from './host-locator.ts';
 import { readForService } from './load-single-service.ts';
 import { readTopologySource, type TopologyOptions, type TopologySource } from './load-topology.ts';
 import { resolveSecrets } from './resolve-secrets.ts';
@@ -30,6 +42,8 @@ import { resolveSecrets } from './resolve-secrets.ts';
 export interface ClusterOptions extends TopologyOptions {
   readonly inventory?: string | undefined;
   readonly limit?: string | undefined;
+  /** The name that the cluster had before. */
+  readonly renameFrom?: string | undefined;
 }
 
 export interface LoadedCluster {
@@ -42,7 +56,14 @@ export interface LoadedCluster {
   readonly excludedDirectors: readonly HostConnection[];
   /** Whether --limit selects the host. */
   readonly isSelected: (host: string) => boolean;
+  /** Connects to a host, and rejects a director of another cluster. */
   readonly connect: Connect;
+  readonly expectedOwner: ExpectedOwner;
+  /** All hosts of the topology. */
+  readonly hosts: readonly Host[];
+  /** The names of all hosts in the inventory. */
+  readonly inventoryNames: readonly string[];
+  readonly locate: HostLocator;
 }
 
 export interface RefreshableSnapshot extends ClusterSnapshot {
@@ -55,6 +76,8 @@ interface OpenOptions {
   readonly ignoresLimit?: boolean;
   /** The topology to use instead of the file that the options name. */
   readonly topology?: TopologySource;
+  /** Whether the command only shows the directors. A director of another cluster then causes only a warning. */
+  readonly isReadOnly?: boolean;
 }
 
 /**
@@ -63,11 +86,12 @@ interface OpenOptions {
  */
 export async function openCluster(
   options: ClusterOptions,
-  { ignoresLimit = false, topology }: OpenOptions = {},
+  { ignoresLimit = false, isReadOnly = false, topology }: OpenOptions = {},
 ): Promise<LoadedCluster> {
   const source = topology ?? (await readTopologySource(options));
   const config = await resolveSecrets(source.config);
-  const hosts = await loadClusterHosts(config, options);
+  const inventory = await loadClusterInventory(config, options);
+  const hosts = resolveHosts(config, inventory);
   const isSelected = await parseLimit(config.cluster, hosts, options.limit);
   const connectionTo = createConnectionResolver(config);
   const connections = new Map(hosts.map((host) => [host.name, connectionTo(host)] as const));
@@ -80,11 +104,25 @@ export async function openCluster(
   const excludedDirectors = config.directors.flatMap(({ name }) =>
     ignoresLimit || isSelected(name) ? [] : (connections.get(name) ?? []),
   );
-  const isInteractive = canPrompt(createOutput(options));
-  const connect = createConnect(
-    isInteractive ? { askPassphrase: (file) => promptSecret(`Passphrase for ${file}: `) } : {},
+  const output = createOutput(options);
+  const expectedOwner = getExpectedOwner(config, options.renameFrom ?? null);
+  const connect = withOwnerCheck(
+    createConnect(canPrompt(output) ? { askPassphrase: (file) => promptSecret(`Passphrase for ${file}: `) } : {}),
+    expectedOwner,
+    isReadOnly ? ({ message }) => output.warn(message) : refuseOtherCluster,
   );
-  return { config, topologyText: source.text, targets, excludedDirectors, isSelected, connect };
+  return {
+    config,
+    topologyText: source.text,
+    targets,
+    excludedDirectors,
+    isSelected,
+    connect,
+    expectedOwner,
+    hosts,
+    inventoryNames: inventory?.hosts.map(({ name }) => name) ?? [],
+    locate: createHostLocator(config, inventory, options),
+  };
 }
 
 export interface ReadClusterOptions {
@@ -97,9 +135,12 @@ export interface ReadClusterOptions {
   readonly nowSeconds?: number | undefined;
 }
 
-/** Reads the current state of all hosts in parallel, and returns a snapshot of the cluster. */
+/**
+ * Reads the current state of all hosts in parallel, and returns a snapshot of the cluster.
+ * @throws FatalHostError (policy) if a director serves another cluster
+ */
 export async function readCluster(
-  { config, targets, connect }: LoadedCluster,
+  { config, targets, connect, expectedOwner, locate }: LoadedCluster,
   options: ReadClusterOptions = {},
 ): Promise<RefreshableSnapshot> {
   // Hash the agent releases while the state of the hosts is being read.
@@ -109,12 +150,18 @@ export async function readCluster(
   release.catch(() => undefined);
   const readings = await readHosts(targets, { connect, release });
   try {
+    requireOwnDirectors(readings, expectedOwner);
     const [x64, arm64] = await hashing;
     const nowSeconds = options.nowSeconds ?? Math.floor(Date.now() / 1000);
-    const environment = { digest: sha256Hex, releases: { x64, arm64 }, nowSeconds };
+    const running = await readFormerConfigs(readings, sha256Hex(serializeConfigForHash(config)), sha256Hex);
+    const past = { formerName: expectedOwner.formerName, running, locate };
+    const environment = { digest: sha256Hex, releases: { x64, arm64 }, nowSeconds, past };
     if (options.service !== undefined) return await readForService(config, options.service, readings, environment);
-    const rebuild = (readings: readonly HostSnapshot[]) =>
-      buildClusterSnapshot(config, findKeepalivedDirectors(config, readings), readings, environment);
+    const rebuild = (readings: readonly HostSnapshot[]) => {
+      // Another cluster may have taken a director while this run waited for the lock.
+      requireOwnDirectors(readings, expectedOwner);
+      return buildClusterSnapshot(config, findKeepalivedDirectors(config, readings), readings, environment);
+    };
     return { ...rebuild(readings), rebuild };
   } catch (error) {
     await closeHostConnections(readings);
@@ -140,9 +187,9 @@ async function hashRelease(architecture: 'x64' | 'arm64'): Promise<ReleaseHashes
  * Returns a predicate for the hosts that --limit selects.
  * @throws Failure (bad input) if a name is unknown or no host matches
  */
-async function parseLimit(
+export async function parseLimit(
   cluster: string,
-  hosts: readonly Host[],
+  hosts: readonly Pick<Host, 'name' | 'groups'>[],
   limit: string | undefined,
 ): Promise<(name: string) => boolean> {
   if (limit === undefined) return () => true;

@@ -1,5 +1,6 @@
 /** Extends the cluster lock to the directors that `--limit` excludes: the lock always covers the whole cluster. */
-import { toHostFailure } from '../../cluster/host-failure.ts';
+import { rethrowOwnerConflict } from '../../cluster/cluster-ownership.ts';
+import { type HostFailure, toHostFailure } from '../../cluster/host-failure.ts';
 import type { Lock } from '../../cluster/lock.ts';
 import type { Connect, Connection, HostConnection } from '../../transport/ssh/connection.ts';
 
@@ -25,9 +26,10 @@ export async function lockWithExcludedDirectors(
   printLine: (line: string) => void,
   acquire: (others: readonly Connection[]) => Promise<Lock>,
 ): Promise<Lock> {
+  const failures: HostFailure[] = [];
   const tryConnect = async (host: HostConnection): Promise<Connection | undefined> =>
     connect?.(host, { connectTimeoutMs: CONNECT_TIMEOUT_MS }).catch((error: unknown) => {
-      printLine(`continuing without the lock on an excluded director: ${toHostFailure(host.name, error).message}`);
+      failures.push(toHostFailure(host.name, error));
       return undefined;
     });
   const others = (await Promise.all(excludedDirectors.map(tryConnect))).filter(
@@ -35,6 +37,8 @@ export async function lockWithExcludedDirectors(
   );
   const close = () => Promise.allSettled(others.map((connection) => connection.close()));
   try {
+    failures.forEach(rethrowOwnerConflict);
+    for (const { message } of failures) printLine(`continuing without the lock on an excluded director: ${message}`);
     const lock = await acquire(others);
     return { release: () => lock.release().finally(close) };
   } catch (error) {

@@ -80,6 +80,7 @@ export async function runUnderLock<Result>(
   const hosts = hostSnapshots.map(({ target }) => target.wanted.host);
   const journal = openRunHistory({ cluster: config.cluster, why, who: holder.who, hosts });
   const mask = createRedactor(config);
+  const warnings: string[] = [];
   let ended = 'done';
   try {
     recordUnreadableHosts(hostSnapshots, journal);
@@ -100,6 +101,7 @@ export async function runUnderLock<Result>(
         const masked = event.type === 'failed' ? { ...event, message: mask(event.message) } : event;
         if (event.type === 'failed') ended = 'failed';
         journal.write(masked);
+        if (event.type === 'warning') warnings.push(mask(event.message));
         showRunEvent(masked, progress, output);
       },
       signal: interrupt.signal,
@@ -109,6 +111,8 @@ export async function runUnderLock<Result>(
     journal.write({ type: 'end', ended: interrupt.stopping() ? 'stopped' : ended });
     journal.close();
     progress.end();
+    // Warnings are printed last, so that the progress lines do not push them off the screen.
+    for (const warning of warnings) output.warn(warning);
     endInterrupt();
     await lock.release();
   }

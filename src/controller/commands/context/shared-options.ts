@@ -1,6 +1,6 @@
 /** Command-line options that several commands share: host selection, service selection and the lock timeout. */
 
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { parseDuration } from '../../../model/config/duration.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
@@ -21,6 +21,15 @@ export function addLimitOptions(command: Command): Command {
       'select hosts by name, group, glob or @failed; combine them as a,b (in a or b), a,&b (in both) or a,!b (in a but not in b)',
     )
     .option('--list-hosts', 'list the selected hosts and do nothing else');
+}
+
+export function addRenameOption(command: Command): Command {
+  return command.addOption(
+    new Option(
+      '--rename-from <cluster>',
+      'take over the hosts of the cluster with this name, to give it the name in the topology',
+    ).conflicts('service'),
+  );
 }
 
 export function addLockWaitOption(command: Command): Command {

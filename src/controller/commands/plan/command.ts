@@ -6,7 +6,7 @@ import { type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { openCluster, readCluster } from '../context/load-cluster.ts';
 import { findLargeRemovals } from '../context/removal-guards.ts';
-import { addLimitOptions, listHosts, type SelectionOptions } from '../context/shared-options.ts';
+import { addLimitOptions, addRenameOption, listHosts, type SelectionOptions } from '../context/shared-options.ts';
 import { describePlan } from './describe-plan.ts';
 import { savePlan } from './plan-file.ts';
 import { buildPlanDocument, formatPlan } from './render.ts';
@@ -47,7 +47,7 @@ export function planCommand(): Command {
     )
     .option('--diff', 'also show the changed lines of each file (-v does this too)')
     .option('--service <name>', 'show only the changes to this service');
-  return addLimitOptions(command)
+  return addRenameOption(addLimitOptions(command))
     .addHelpText('after', LEGEND + EXAMPLES)
     .action(async (topology: string | undefined, _options, actionCommand: Command) => {
       const globals = actionCommand.optsWithGlobals<PlanOptions>();
@@ -75,7 +75,8 @@ async function plan(options: PlanOptions): Promise<number> {
     const isApplicable = outcomes.every((outcome) => outcome === 'done' || outcome === 'differences');
     if (options.out !== undefined && isApplicable) {
       await savePlan(options.out, { cluster, plans, configHash: shared.configHash, nowSeconds }, options);
-      output.note(`plan saved; to apply it, run lvsctl apply ${options.out}`);
+      const rename = options.renameFrom === undefined ? '' : ` --rename-from ${options.renameFrom}`;
+      output.note(`plan saved; to apply it, run lvsctl apply ${options.out}${rename}`);
     } else if (options.out !== undefined)
       output.error(`${options.out} was not written: fix the errors above before saving the plan`);
     return toExitCode(outcomes);

@@ -8,7 +8,8 @@ import type { HostRun, Run } from '../../cluster/apply/execute-host-commands.ts'
 import type { ApplyPhase } from '../../cluster/apply/phases.ts';
 import { applyPhase, findPhaseBlocker, listPhaseChanges } from '../../cluster/apply/phases.ts';
 import { findAbsentDirectors, isApplyBlocked } from '../../cluster/apply/unavailable-directors.ts';
-import { destroyHosts, planDestroy } from '../../cluster/destroy/destroy.ts';
+import { destroyHosts } from '../../cluster/destroy/destroy.ts';
+import { planDestroy } from '../../cluster/destroy/destroy-host.ts';
 import { findInUseReasons } from '../../cluster/destroy/hosts-in-use.ts';
 import { withHistory } from '../../cluster/history/record-history.ts';
 import { type ClusterSnapshot, collectAgentStates } from '../../cluster/plan/cluster-snapshot.ts';

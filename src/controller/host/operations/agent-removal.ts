@@ -29,6 +29,21 @@ export const STOP_AGENT: Command = {
   ok: [0, NO_SUCH_UNIT],
 };
 
+/**
+ * The script that removes the firewall marks of a stopped agent: its nftables table, or its iptables-legacy chains. The
+ * names are those in agent/kernel/nftables-rules.ts and iptables-rules.ts. iptables-legacy runs only if the mangle
+ * table is in use, because any call would create that table.
+ */
+export const REMOVE_AGENT_RULES_SCRIPT = `if nft list table inet lvs_agent >/dev/null 2>&1; then nft delete table inet lvs_agent || return; fi
+for family in ip ip6; do
+  grep -qsx mangle "/proc/net/\${family}_tables_names" || continue
+  set -- "\${family}tables-legacy" -w 5 -t mangle
+  "$@" -F LVS-AGENT 2>/dev/null || continue
+  while "$@" -D PREROUTING -j LVS-AGENT 2>/dev/null; do :; done
+  "$@" -X LVS-AGENT || return
+done
+:`;
+
 /** The exit code of userdel(8) for a user that does not exist. */
 const NO_SUCH_USER = 6;
 

@@ -2,7 +2,8 @@
  * Tests destroy against simulated hosts: what remains, the order of removal, and invariants that must hold throughout.
  */
 import { describe, expect, it } from 'vitest';
-import { destroyHosts, planDestroy } from '../../../../src/controller/cluster/destroy/destroy.ts';
+import { destroyHosts } from '../../../../src/controller/cluster/destroy/destroy.ts';
+import { planDestroy } from '../../../../src/controller/cluster/destroy/destroy-host.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { SimulatedCluster } from '../simulated-cluster.ts';
 

@@ -80,7 +80,7 @@ describe('findRemovals', () => {
     });
   });
 
-  it('does not compare with a different cluster', () => {
-    expect(findRemovals(loadExampleTopology('nat'), [running(many(3))]).isLarge).toBe(false);
+  it('compares with the running services when the cluster is renamed', () => {
+    expect(findRemovals({ ...loadExampleTopology('nat'), cluster: 'renamed' }, [running(many(3))]).isLarge).toBe(true);
   });
 });

@@ -1,0 +1,78 @@
+/**
+ * The last stage of an apply: cleans up the realservers that have left the topology, after their connections have
+ * ended. A realserver that cannot be cleaned up does not fail the apply, but is reported as left over.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import { type HostRun, type Run, reportActivity } from '../apply/execute-host-commands.ts';
+import { refreshAgent } from '../apply/update-directors.ts';
+import { destroyHost, planDestroy } from '../destroy/destroy-host.ts';
+import { hasDrainingDestination } from '../destroy/hosts-in-use.ts';
+import { type ClusterMember, isStillMember } from './removed-host-records.ts';
+import { describeMachine, type RemovedHostSession, recordCleanUp, withRemovedHosts } from './removed-host-session.ts';
+import type { RemovedHost } from './removed-hosts-plan.ts';
+
+/** Slightly longer than the default `drain.timeout`, after which the directors delete a destination anyway. */
+const DRAIN_TIMEOUT_MS = 630_000;
+const POLL_MS = 1_000;
+
+export async function cleanUpRemovedRealservers(run: Run, directors: readonly HostRun[]): Promise<boolean> {
+  const { hosts = [], members = [] } = run.shared.removed ?? {};
+  const pending = hosts.filter(({ role, isLeftOver }) => role === 'realserver' && !isLeftOver);
+  if (pending.length === 0) return true;
+  const outdated = listOutdatedDirectors(run, directors, members);
+  if (outdated.length > 0) {
+    const names = pending.map(({ name }) => name).join(', ');
+    const message = `${names} cannot be cleaned up yet, because ${outdated.join(', ')} may still send traffic there. Run lvsctl apply for all directors.`;
+    run.emit({ type: 'warning', message });
+    return true;
+  }
+  const deadline = Date.now() + DRAIN_TIMEOUT_MS;
+  return withRemovedHosts(run, pending, async (sessions) => {
+    for (const session of sessions) {
+      const cause = await cleanUpRealserver(run, directors, session, { members, deadline });
+      if (run.stopping() || directors.some(({ failure }) => failure !== null)) return false;
+      if (!(await recordCleanUp(run, directors, session.removed, cause))) return false;
+    }
+    return true;
+  });
+}
+
+function listOutdatedDirectors(run: Run, directors: readonly HostRun[], members: readonly ClusterMember[]): string[] {
+  const updated = directors
+    .filter(({ facts }) => facts.agent?.state?.config.hash === run.shared.configHash)
+    .map(({ target }) => target.wanted.host);
+  return members.filter(({ name, role }) => role === 'director' && !updated.includes(name)).map(({ name }) => name);
+}
+
+/** Returns why the realserver is left over, or null if nothing of the cluster remains on it. */
+async function cleanUpRealserver(
+  run: Run,
+  directors: readonly HostRun[],
+  session: RemovedHostSession,
+  { members, deadline }: { readonly members: readonly ClusterMember[]; readonly deadline: number },
+): Promise<string | null> {
+  if ('failure' in session) return session.failure.message;
+  const { host, removed } = session;
+  if (isStillMember(members, describeMachine(session)) || planDestroy(host, run.shared).length === 0) return null;
+  reportActivity(run, host, 'removed from the topology; waiting for its connections to end');
+  if (!(await waitUntilDrained(run, directors, removed, deadline))) return 'it still has connections';
+  // The warning reports a failure, and the run history must not count the apply as failed.
+  const emit: Run['emit'] = (event) => (event.type === 'failed' ? undefined : run.emit(event));
+  await destroyHost({ ...run, emit }, host);
+  return host.failure?.message ?? null;
+}
+
+async function waitUntilDrained(
+  run: Run,
+  directors: readonly HostRun[],
+  { addresses }: RemovedHost,
+  deadline: number,
+): Promise<boolean> {
+  for (;;) {
+    for (const director of directors) if (run.stopping() || !(await refreshAgent(run, director))) return false;
+    const states = directors.map(({ facts }) => facts.agent?.state);
+    if (states.every((state) => state && !hasDrainingDestination(state, addresses))) return true;
+    if (Date.now() > deadline) return false;
+    await pause(POLL_MS, undefined, run.signal ? { signal: run.signal } : {}).catch(() => undefined);
+  }
+}

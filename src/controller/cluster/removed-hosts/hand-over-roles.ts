@@ -1,0 +1,93 @@
+/** Moves the MASTER roles of a removed director to the remaining directors, with planned failovers. */
+import type { Config } from '../../../model/config/config.ts';
+import type { InstanceState } from '../../../model/status/agent-state.ts';
+import { failHost, type HostRun, type Run, reportActivity } from '../apply/execute-host-commands.ts';
+import { refreshAgent } from '../apply/update-directors.ts';
+import { createDirectorAgent } from '../director-agent.ts';
+import { handOver } from '../failover/failover.ts';
+import { type FailoverMove, FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
+import { readRecords } from '../history/director-records.ts';
+import { HostError, toHostFailure } from '../host-failure.ts';
+
+/** How long the removed director serves the connections that are not yet synced to its successor. */
+const CONNECTIONS_TIMEOUT_MS = 60_000;
+const SUCCESSOR_HINT =
+  'repair the remaining directors, or add the new director first and remove the old one afterwards';
+
+export function listMasterInstances({ facts }: HostRun): InstanceState[] {
+  return facts.agent?.state?.vrrp.instances.filter(({ state }) => state === 'MASTER') ?? [];
+}
+
+/** Returns false, and fails the host, if a VIP that the topology still needs cannot move. */
+export async function handOverRoles(run: Run, directors: readonly HostRun[], removed: HostRun): Promise<boolean> {
+  for (const { name } of listMasterInstances(removed)) {
+    // The instances of a sync group move together, so the state is read again for each instance.
+    for (const host of [removed, ...directors]) if (!(await refreshAgent(run, host))) return false;
+    const instance = listMasterInstances(removed).find((candidate) => candidate.name === name);
+    if (instance === undefined || !needsSuccessor(instance, directors)) continue;
+    try {
+      await handOverInstance(run, directors, removed, name);
+    } catch (error) {
+      return failHost(run, removed, toHostFailure(removed.target.wanted.host, error));
+    }
+  }
+  for (const host of directors) if (!(await refreshAgent(run, host))) return false;
+  return true;
+}
+
+/** Whether the topology keeps a VIP of the instance, and no remaining director holds it yet. */
+function needsSuccessor({ vips }: InstanceState, directors: readonly HostRun[]): boolean {
+  const wanted = directors.flatMap(({ target }) => target.wanted.director?.vips ?? []);
+  const held = directors.flatMap(listMasterInstances).flatMap((instance) => instance.vips);
+  return wanted.some(({ address }) => vips.includes(address) && !held.includes(address));
+}
+
+/** @throws HostError, ConnectionFailure */
+async function handOverInstance(run: Run, directors: readonly HostRun[], removed: HostRun, instance: string) {
+  const { host: name } = removed.target.wanted;
+  const { running } = await readRecords(name, removed.connection, run.shared.digest);
+  if (running === null) throw new HostError(name, `cannot hand over ${instance}: the configuration is unreadable`);
+  const hosts = new Map([removed, ...directors].map((host) => [host.target.wanted.host, host]));
+  const move = chooseMove(running.config, hosts, name, instance);
+  const result = await handOver({
+    move,
+    directors: new Map([...hosts].map(([host, { connection }]) => [host, createDirectorAgent(host, connection)])),
+    oldAddresses: running.config.directors.flatMap((director) =>
+      director.name === name ? director.dips.map(({ address }) => address) : [],
+    ),
+    waitMs: CONNECTIONS_TIMEOUT_MS,
+    mayLose: async () => true,
+    doing: (host, what) => reportActivity(run, hosts.get(host) ?? removed, what),
+    stopping: run.stopping,
+  });
+  if (result.outcome === 'failed') throw new HostError(name, result.message, [SUCCESSOR_HINT]);
+  run.emit({ type: 'changed', host: move.to, what: `became MASTER of ${move.instances.join(' and ')}`, changes: [] });
+  const lost = (result.lost ?? 0) + (result.outcome === 'done' ? (result.left ?? 0) : 0);
+  if (lost > 0)
+    run.emit({
+      type: 'warning',
+      message: `${lost} connections of ${name} were not synced to ${move.to}, and may break`,
+    });
+}
+
+/** Plans the failover to the most preferred of the remaining directors that can take over. */
+function chooseMove(config: Config, hosts: ReadonlyMap<string, HostRun>, from: string, instance: string): FailoverMove {
+  const views = [...hosts].flatMap(([director, { facts }]) =>
+    facts.agent?.state ? [{ director, state: facts.agent.state, silence: null }] : [],
+  );
+  const candidates = (config.instances.find(({ name }) => name === instance)?.speakers ?? [])
+    .map(({ director }) => director)
+    .filter((director) => director !== from && hosts.has(director));
+  const refusals: string[] = [];
+  for (const to of candidates) {
+    try {
+      const [move] = planFailover(config, views, { instance, to, back: false }).moves;
+      if (move !== undefined) return move;
+    } catch (error) {
+      if (!(error instanceof FailoverRefusedError)) throw error;
+      refusals.push(error.message);
+    }
+  }
+  const why = refusals.join('; ') || 'no remaining director runs this instance';
+  throw new HostError(from, `cannot remove this director, which is MASTER of ${instance}: ${why}`, [SUCCESSOR_HINT]);
+}

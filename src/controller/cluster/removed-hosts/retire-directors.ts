@@ -1,0 +1,97 @@
+/**
+ * The first stage of an apply: takes the directors that have left the topology out of service. This must happen before
+ * the others are updated. They then stop sending advertisements to a removed director, which would become a second
+ * MASTER.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import type { AgentState } from '../../../model/status/agent-state.ts';
+import { failHost, type HostRun, type Run } from '../apply/execute-host-commands.ts';
+import { refreshAgent } from '../apply/update-directors.ts';
+import { destroyDirector, uninstallAgent } from '../destroy/destroy-host.ts';
+import { createHostFailure, type HostFailure } from '../host-failure.ts';
+import { handOverRoles, listMasterInstances } from './hand-over-roles.ts';
+import { type ClusterMember, findSameMachine, isStillMember } from './removed-host-records.ts';
+import {
+  describeMachine,
+  type RemovedHostSession,
+  recordCleanUp,
+  saveRemovedHosts,
+  withRemovedHosts,
+} from './removed-host-session.ts';
+import type { RemovedHost } from './removed-hosts-plan.ts';
+
+/** Agents send one peer sync message per second, so a director that is silent for this long has stopped. */
+const SILENCE_MS = 4_000;
+/** How long to wait for the others to notice that a director has just been switched off. */
+const SILENCE_TIMEOUT_MS = 10_000;
+const POLL_MS = 500;
+
+/** Stores the list of all removed hosts on the directors, and retires the removed directors. */
+export async function retireRemovedDirectors(run: Run, directors: readonly HostRun[]): Promise<boolean> {
+  if (run.shared.removed === undefined) return true;
+  const { hosts, members } = run.shared.removed;
+  if (!(await saveRemovedHosts(run, directors, hosts))) return false;
+  const pending = hosts.filter(({ role, isLeftOver }) => role === 'director' && !isLeftOver);
+  return withRemovedHosts(run, pending, async (sessions) => {
+    // BACKUPs go first, so that no VIP moves to a director that is about to stop.
+    for (const session of sessions.toSorted((a, b) => countMasterRoles(a) - countMasterRoles(b))) {
+      if (run.stopping()) return false;
+      const isRetired =
+        'host' in session
+          ? await retireDirector(run, directors, session, members)
+          : await requireSilence(run, directors, session.removed, session.failure);
+      const cause = 'failure' in session ? session.failure.message : null;
+      if (!isRetired || !(await recordCleanUp(run, directors, session.removed, cause))) return false;
+    }
+    return true;
+  });
+}
+
+function countMasterRoles(session: RemovedHostSession): number {
+  return 'host' in session ? listMasterInstances(session.host).length : 0;
+}
+
+async function retireDirector(
+  run: Run,
+  directors: readonly HostRun[],
+  session: Extract<RemovedHostSession, { host: unknown }>,
+  members: readonly ClusterMember[],
+): Promise<boolean> {
+  const { host, removed } = session;
+  const machine = describeMachine(session);
+  if (isStillMember(members, machine)) return true;
+  const isOurs = [removed.cluster, host.target.wanted.cluster].includes(host.facts.directorOf ?? '');
+  if (isOurs && !(await handOverRoles(run, directors, host))) return false;
+  // A director that stays as a realserver keeps its other settings. The following stages update them.
+  return findSameMachine(members, machine).length > 0 ? uninstallAgent(run, host) : destroyDirector(run, host);
+}
+
+/** Fails if a removed director that SSH cannot reach still runs, because nothing would keep it from being MASTER. */
+async function requireSilence(
+  run: Run,
+  directors: readonly HostRun[],
+  removed: RemovedHost,
+  { message }: HostFailure,
+): Promise<boolean> {
+  const deadline = Date.now() + SILENCE_TIMEOUT_MS;
+  for (;;) {
+    for (const director of directors) if (run.stopping() || !(await refreshAgent(run, director))) return false;
+    const listener = directors.find(({ facts }) => facts.agent?.state && hearsDirector(facts.agent.state, removed));
+    if (listener === undefined) return true;
+    if (Date.now() > deadline) {
+      const { name } = removed;
+      const why = `cannot remove director ${name}: it still runs and would become a second MASTER, but SSH cannot reach it (${message})`;
+      const hint = `add ${name} to the inventory, or stop lvs-agent on it, or switch it off; then apply again`;
+      return failHost(run, listener, createHostFailure(listener.target.wanted.host, why, [hint]));
+    }
+    await pause(POLL_MS);
+  }
+}
+
+function hearsDirector({ at, exchange, vrrp }: AgentState, { name, addresses }: RemovedHost): boolean {
+  const heardAt = exchange?.peers.find(({ director }) => director === name)?.heardAt ?? null;
+  const isMaster = vrrp.instances.some(
+    ({ state, master }) => state === 'BACKUP' && addresses.some((address) => address === master),
+  );
+  return isMaster || (heardAt !== null && at - heardAt < SILENCE_MS);
+}
