@@ -15,6 +15,7 @@ import { isKeepalivedRunning } from '../../host/operations/keepalived-service.ts
 import { type FileChange, listFileChanges } from '../../host/operations/managed-files.ts';
 import { checkPreconditions } from '../../host/operations/preconditions.ts';
 import { listUnnamedShareWarnings } from '../../host/operations/share-conflicts.ts';
+import { listSysctlFileWarnings } from '../../host/operations/sysctl-conflicts.ts';
 import { listUnpreparedServices } from '../../host/operations/unprepared-realservers.ts';
 import { listVrrpFaultWarnings } from '../../host/operations/vrrp-fault-warnings.ts';
 import type { HostFailure } from '../host-failure.ts';
@@ -126,6 +127,7 @@ function planHost(
     listVrrpFaultWarnings,
     listConnectionTableWarnings,
     listFirewallWarnings,
+    listSysctlFileWarnings,
     listUnnamedShareWarnings,
   ].flatMap((findWarnings) => findWarnings(wanted, snapshot.facts));
   const unmanaged = wanted.director !== null && isKeepalivedRunning(snapshot.facts);
