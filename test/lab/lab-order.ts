@@ -21,6 +21,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['two-nodes'],
   ['operations'],
   ['via-vip'],
+  ['data-path'],
   ['tunnels', 'connection-table'],
   ['ipv6'],
   ['migrate'],
