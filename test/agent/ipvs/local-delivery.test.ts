@@ -36,6 +36,7 @@ cluster: test
 directors: { lb1: { dip: { eth1: 10.77.1.11 } }, lb2: { dip: { eth1: 10.77.1.12 } } }
 realservers: { lb1: { rip: 10.77.1.11 }, lb2: { rip: 10.77.1.12 } }
 vrrp: { public: { vrid: 51, vips: [10.77.1.100], prefer: [lb1, lb2] } }
+sync: { threshold: [2, 50] }
 services: { http: { listen: 10.77.1.100:80, ${keys} } }`;
   generation += 1;
   return agent.request('PUT', '/v1/config', storedConfig(topology, { generation, hash: `hash-${generation}` }));
