@@ -160,7 +160,9 @@ export class TableReconciler {
   /** Deletes all services that the agent manages, even if they have connections (`on_stop: flush`). */
   async clear(): Promise<void> {
     const entries = await this.#options.ipvs.read();
-    const owned = entries.filter(({ service }) => serviceKey(service.id) in this.#owned);
+    const owned = entries.filter(
+      ({ service: { id } }) => serviceKey(id) in this.#owned || this.#options.isInternal(id),
+    );
     await this.#options.ipvs.apply(owned.map(({ service }) => ({ op: 'delete-service', id: service.id })));
   }
 

@@ -1,4 +1,5 @@
 /** `lvsctl events`: prints the events of all directors in time order. With --follow it keeps printing new events. */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import { Command, Option } from 'commander';
 import { parseDuration } from '../../model/config/duration.ts';
@@ -12,7 +13,7 @@ import {
 } from '../../model/status/filter-and-sort-events.ts';
 import { withConnectDeadline } from '../cluster/connect-deadline.ts';
 import { fetchStoredEvents, followEvents } from '../cluster/event-stream.ts';
-import { toHostFailure } from '../cluster/host-failure.ts';
+import { type HostFailure, toHostFailure } from '../cluster/host-failure.ts';
 import type { Target } from '../cluster/read-hosts.ts';
 import { escapeControlChars } from '../output/escape-control-characters.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
@@ -21,6 +22,7 @@ import { createOutput, type Output } from '../output/output.ts';
 import type { Connect } from '../transport/ssh/connection.ts';
 import { runUntilInterrupted } from './context/interrupt-handler.ts';
 import { type ClusterOptions, openCluster } from './context/load-cluster.ts';
+import { requireKnownNames } from './event-filter-names.ts';
 
 interface EventsOptions extends ClusterOptions {
   readonly follow?: boolean;
@@ -40,7 +42,7 @@ Examples:
   lvsctl events topology.yaml --follow --level warning
   lvsctl events topology.yaml --since all --json | jq 'select(.kind == "vrrp")'
 
-Exit codes: 0 success; 4 no director is reachable; 130 stopped with Ctrl-C.`;
+Exit codes: 0 success; 4 no director is reachable; 5 unknown name; 130 stopped with Ctrl-C.`;
 
 export function eventsCommand(): Command {
   return new Command('events')
@@ -71,8 +73,13 @@ export function eventsCommand(): Command {
 async function run(options: EventsOptions): Promise<number> {
   const filter = parseEventFilter(options);
   const output = createOutput(options);
-  const { targets, connect } = await openCluster(options, { isReadOnly: true });
+  const { config, targets, connect } = await openCluster(options, { isReadOnly: true });
   const directors = targets.filter(({ wanted }) => wanted.director !== null);
+  await requireKnownNames(config, filter, async () =>
+    (await fetchAllEvents(directors, withConnectDeadline(connect))).flatMap((result) =>
+      Array.isArray(result) ? result : [],
+    ),
+  );
   const show = (events: readonly AgentEvent[]): void => {
     for (const event of events.filter((candidate) => matchesEventFilter(candidate, filter))) {
       output.event(toEventDocument(event));
@@ -97,6 +104,15 @@ function parseEventFilter({ since, instance, service, realserver, level }: Event
   };
 }
 
+function fetchAllEvents(directors: readonly Target[], connect: Connect): Promise<(AgentEvent[] | HostFailure)[]> {
+  const { signal } = new AbortController();
+  return Promise.all(
+    directors.map((target) =>
+      fetchStoredEvents(target, connect, signal).catch((error: unknown) => toHostFailure(target.wanted.host, error)),
+    ),
+  );
+}
+
 /** Prints the stored events. An unreachable director causes a warning; the events of the others are still shown. */
 async function printStoredEvents(
   directors: readonly Target[],
@@ -104,12 +120,7 @@ async function printStoredEvents(
   show: (events: readonly AgentEvent[]) => void,
   output: Output,
 ): Promise<number> {
-  const { signal } = new AbortController();
-  const results = await Promise.all(
-    directors.map((target) =>
-      fetchStoredEvents(target, connect, signal).catch((error: unknown) => toHostFailure(target.wanted.host, error)),
-    ),
-  );
+  const results = await fetchAllEvents(directors, connect);
   show(sortEvents(results.flatMap((result) => (Array.isArray(result) ? result : []))));
   const failures = results.flatMap((result) => (Array.isArray(result) ? [] : [result]));
   for (const { message, hints } of failures) output.warn([message, ...hints].join('\n  '));

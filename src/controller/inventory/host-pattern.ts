@@ -21,7 +21,12 @@ export interface PatternProblem {
   readonly suggestion: string | null;
 }
 
-export const EMPTY_PATTERN_MESSAGE = 'the host pattern is empty; name a host or a group, or use all';
+export const EMPTY_PATTERN_MESSAGE = 'the host pattern is empty; name a host or a group';
+
+/** Whether a pattern has only blanks and separators. */
+export function isEmptyPattern(pattern: string): boolean {
+  return /^[\s,:]*$/.test(pattern);
+}
 
 export type HostMatch = { readonly hosts: readonly string[] } | { readonly problems: readonly PatternProblem[] };
 
@@ -35,7 +40,7 @@ export function matchHosts(pattern: string, groups: Groups, sets: Groups = new M
   const known: KnownNames = { groups, hosts: groups.get('all') ?? [], sets };
   const parts = splitPattern(pattern, known).map((part) => ({ ...part, found: findHosts(part.text, known) }));
   // An unset shell variable leaves `""` or `",!web3"`, which must not select all hosts.
-  if (parts.length === 0 || (/^\s*[,:]/.test(pattern) && parts.every(({ sign }) => sign !== '')))
+  if (isEmptyPattern(pattern) || (/^\s*[,:]/.test(pattern) && parts.every(({ sign }) => sign !== '')))
     return { problems: [{ part: '', message: EMPTY_PATTERN_MESSAGE, suggestion: null }] };
   const problems = parts.flatMap(({ text, sign, found }) =>
     'message' in found && !(sign === '!' && found.isGlob) ? [{ part: text, ...omitGlobFlag(found) }] : [],

@@ -1,7 +1,13 @@
 /** Selects the hosts for a maintenance run, orders them and splits them into batches. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { indexHostsByGroup, matchHosts, type PatternProblem } from '../../inventory/host-pattern.ts';
+import {
+  EMPTY_PATTERN_MESSAGE,
+  indexHostsByGroup,
+  isEmptyPattern,
+  matchHosts,
+  type PatternProblem,
+} from '../../inventory/host-pattern.ts';
 import { type BatchSize, getBatchSize } from '../batch-size.ts';
 import { type DrainTarget, findDrainObjections, resolveDrainTargets, UnknownNamesError } from '../drain/drain-plan.ts';
 import { findMaintenanceDrains } from '../drain/maintenance-drains.ts';
@@ -28,6 +34,7 @@ export function selectMaintenanceHosts(
     ...config.realservers.map(({ name, groups }) => ({ name, groups: ['realservers', ...groups] })),
     ...directors.map((name) => ({ name, groups: ['directors'] })),
   ];
+  if (names.some(isEmptyPattern)) throw new UnknownNamesError([EMPTY_PATTERN_MESSAGE], []);
   const matched = matchHosts(names.join(','), indexHostsByGroup(hosts));
   if ('problems' in matched) throw createUnknownNamesError(matched.problems, hosts);
   const realservers = matched.hosts.filter((host) => config.realservers.some(({ name }) => name === host));

@@ -2,6 +2,7 @@
  * Connects to all directors for `lvsctl drain` and `lvsctl undrain`, and records which directors are unavailable. These
  * commands do not acquire the cluster lock, so that they work in an emergency.
  */
+
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
@@ -12,6 +13,7 @@ import { type DrainTarget, resolveDrainTargets, UnknownNamesError } from '../../
 import { findFormerRealservers } from '../../cluster/drain/removed-realservers.ts';
 import { createHostFailure } from '../../cluster/host-failure.ts';
 import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../../cluster/poll-directors.ts';
+import { EMPTY_PATTERN_MESSAGE, isEmptyPattern } from '../../inventory/host-pattern.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { type ClusterOptions, openCluster } from './load-cluster.ts';
@@ -42,6 +44,8 @@ export async function withDirectors<Result>(
   work: (session: DirectorSession) => Promise<Result>,
   signal?: AbortSignal,
 ): Promise<Result> {
+  if (names.names.some(isEmptyPattern))
+    throw new Failure(EXIT.badInput, `cannot ${names.verb}: ${EMPTY_PATTERN_MESSAGE}`);
   const { config, targets, connect } = await openCluster(options);
   // `lvsctl undrain` may name a realserver that was removed from the topology. Such names are checked later, against
   // the realservers that the directors report as drained.

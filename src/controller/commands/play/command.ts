@@ -23,6 +23,7 @@ import { loadPlaybookHosts, type PlaybookHosts } from './load-hosts.ts';
 import { createPlayReporter, logHostResults } from './render.ts';
 import { openPlayHistory } from './run-history.ts';
 import { checkHosts, matchPlayHosts } from './validate-hosts.ts';
+import { checkDirectorOwners } from './validate-owner.ts';
 import { checkTags } from './validate-tags.ts';
 
 interface PlayCommandOptions extends ClusterOptions {
@@ -130,6 +131,10 @@ async function executePlaybook(
 ): Promise<number> {
   const { createConnect } = await import('../../transport/ssh/connect.ts');
   const isInteractive = canPrompt(output);
+  const connect = createConnect(
+    isInteractive ? { askPassphrase: (file) => promptSecret(`Passphrase for ${file}: `) } : {},
+  );
+  await checkDirectorOwners(playbook, playHosts, settings.extraVars, connect);
   const reporter = createPlayReporter(output, settings.diff);
   const interrupt = handleInterrupts(() => reporter.note(STOPPING_MESSAGE));
   const drainedHosts = new Set<string>();
@@ -141,9 +146,7 @@ async function executePlaybook(
   try {
     end = await runPlaybook(playbook, playHosts, {
       ...settings,
-      connect: createConnect(
-        isInteractive ? { askPassphrase: (file) => promptSecret(`Passphrase for ${file}: `) } : {},
-      ),
+      connect,
       verbosity: output.verbosity,
       signal: interrupt.signal,
       stopping: interrupt.stopping,

@@ -67,9 +67,7 @@ describe('plan', () => {
     ]);
     const [plan] = planHosts(snapshots, { ...shared, pins });
     expect(plan?.problems).toContainEqual(
-      expect.stringMatching(
-        /^the change to VRRP public .* but this run leaves out lb1; keep all of them in the topology/,
-      ),
+      expect.stringMatching(/^the change to VRRP public .* but this run leaves out lb1; do not exclude any director/),
     );
   });
 
