@@ -47,12 +47,15 @@ export interface RoutingFacts {
 /** A host with a full BGP table has about a million routes. */
 const MAX_ROUTES = 500;
 
+/** The status of `read` is ignored: dash reads one byte at a time, and a sysctl file then ends before its newline. */
 export const routingFact: Fact<null, RoutingFacts> = {
   name: 'routing',
   script: () => `ip -o addr show 2>/dev/null
 { ip -4 route show; ip -6 route show; } 2>/dev/null | head -n ${MAX_ROUTES}
 for f in /proc/sys/net/ipv4/conf/*/forwarding /proc/sys/net/ipv6/conf/all/forwarding; do
-  if read -r v 2>/dev/null <"$f" && [ "$v" != 0 ]; then echo "forwards $f"; fi
+  v=0
+  read -r v 2>/dev/null <"$f"
+  [ "$v" = 0 ] || echo "forwards $f"
 done
 :`,
   parse(printed) {
