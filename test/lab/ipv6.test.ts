@@ -106,7 +106,7 @@ describe('IPv6 services', () => {
 
   it('work in NAT mode, with responses routed back through the director', async () => {
     expect(await sendRequests(lab(), NAT, 20)).toEqual({ web3: 20 });
-    expect(await sh(lab(), 'web3', 'ip -6 rule')).toContain('from fd77:2::23 lookup 19542');
+    expect(await sh(lab(), 'web3', 'ip -6 rule')).toMatch(/from fd77:2::23 ipproto \S+ sport 80 lookup 19542/);
     expect(await sh(lab(), 'web3', `ip -6 route get ${getAddress6('client', 'front')} from fd77:2::23`)).toContain(
       `via ${GATEWAY}`,
     );

@@ -1,11 +1,11 @@
 /** Set operations on the VIPs and tunnels of a realserver. */
-import type { RealserverNetwork, RealserverVip } from './desired-host.ts';
+import type { RealserverNetwork, RealserverVip, ReturnRoute } from './desired-host.ts';
 
 export function isSameVip(a: RealserverVip, b: RealserverVip): boolean {
   return a.device === b.device && a.address === b.address;
 }
 
-/** Returns the VIPs and tunnels of both networks. The GRE device and the return route of `first` take precedence. */
+/** Returns the VIPs and tunnels of both networks. The GRE device and the gateway of `first` take precedence. */
 export function mergeNetworks(first: RealserverNetwork, second: RealserverNetwork): RealserverNetwork {
   const key = (vip: RealserverVip) => `${vip.device} ${vip.address}`;
   const added = second.vips.filter((vip) => !first.vips.some((other) => isSameVip(vip, other)));
@@ -15,8 +15,15 @@ export function mergeNetworks(first: RealserverNetwork, second: RealserverNetwor
     tunnel6: first.tunnel6 || second.tunnel6,
     guePorts: [...new Set([...first.guePorts, ...second.guePorts])].sort((a, b) => a - b),
     gre: first.gre ?? second.gre,
-    returnRoute: first.returnRoute ?? second.returnRoute,
+    returnRoute: first.returnRoute ? addReturnPorts(first.returnRoute, second.returnRoute) : second.returnRoute,
   };
+}
+
+/** Returns `route`, extended to the source ports of `other`. A route without `ports` covers all of them. */
+export function addReturnPorts(route: ReturnRoute, other: ReturnRoute | null): ReturnRoute {
+  const { ports, ...allPorts } = route;
+  if (other === null || ports === undefined) return route;
+  return other.ports === undefined ? allPorts : { ...route, ports: [...new Set([...ports, ...other.ports])].sort() };
 }
 
 /** Returns `network` without the VIPs, fallback tunnel devices and GUE ports of `excluded`. */

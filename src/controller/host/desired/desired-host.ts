@@ -125,17 +125,19 @@ export interface RealserverVip {
 }
 
 /**
- * The route for NAT replies. Packets from the address `rip` use a separate routing table whose default gateway is
- * `via`. Packets that are addressed to a director do not use this table.
+ * The route for NAT replies. Packets from `ports` of the address `rip` use a separate routing table whose default
+ * gateway is `via`. Packets to the addresses in `direct` do not use this table.
  */
 export interface ReturnRoute {
   readonly rip: Address;
   readonly via: Address;
   /**
-   * Director addresses that are reached without the gateway. A health check reply must go directly to the director that
-   * sent the check, even if that director is a BACKUP.
+   * Addresses that are reached without the gateway. A health check reply must go directly to the director that
+   * sent the check, even if that director is a BACKUP. The list also has the other realservers of the same services.
    */
   readonly direct: readonly Address[];
+  /** The source ports of the replies, sorted, such as `tcp/80`. If absent, all packets from `rip` use the table. */
+  readonly ports?: readonly string[];
   /** Set if all other off-link traffic of the host also uses `via`. */
   readonly hostWide?: true;
 }

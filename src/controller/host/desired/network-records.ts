@@ -16,9 +16,10 @@ export function listNetworkRecords({ vips, tunnel, tunnel6, guePorts, gre, retur
   ];
 }
 
-function listRouteRecords({ rip, via, direct, hostWide }: ReturnRoute): string[] {
+function listRouteRecords({ rip, via, direct, ports, hostWide }: ReturnRoute): string[] {
   return [
     `return ${rip} via ${via}${direct.length === 0 ? '' : ` direct ${direct.join(' ')}`}`,
+    ...(ports ? [`return ports ${ports.join(' ')}`] : []),
     ...(hostWide ? ['return of the whole host'] : []),
   ];
 }

@@ -17,6 +17,7 @@ import {
 } from './desired-host.ts';
 import { MANAGED_PATHS, RECORD_MARK } from './managed-file.ts';
 import { listNetworkRecords } from './network-records.ts';
+import { toPortSelector } from './return-route.ts';
 import { buildGreArguments, GRE_DEVICE, getTunnelOverhead, IPV6_DEVICE } from './tunnels.ts';
 import { getVipAddressOptions } from './vip-address-options.ts';
 
@@ -50,7 +51,7 @@ ${getTunnelOverhead(placed) > 0 ? TUNNEL_FUNCTIONS : ''}${hostWide ? renderHostR
   shift 2
   case "$(ip "$family" rule)" in *"from $*"*) ;; *) ip "$family" rule add from "$@" priority "$priority" ;; esac
 }
-
+${placed.returnRoute?.ports ? PORT_RULE_FUNCTION : ''}
 start() {
 ${indent(renderStartLines(placed, sysctls))}
 }
@@ -68,6 +69,13 @@ case \${1:-} in
 esac
 `;
 }
+
+/** Linux or iproute2 before 4.17, and busybox, cannot match ports. The function then fails. */
+const PORT_RULE_FUNCTION = `replies() { # FAMILY RIP ipproto NUMBER sport PORT: adds the policy rule for one port, unless it exists
+  ip "$1" rule add from "$2" "$3" "$4" "$5" "$6" lookup ${RETURN_TABLE} priority ${RETURN_TABLE} 2>/dev/null ||
+    case "$(ip "$1" rule)" in *"from $2 ipproto "*" sport $6 lookup "*) ;; *) return 1 ;; esac
+}
+`;
 
 /**
  * The shell functions that set up tunnels. They are included in the boot script only if the realserver has an IPv4
@@ -146,11 +154,12 @@ function renderTunnelLines({ tunnel, tunnel6, guePorts, gre }: Tunnels): string[
  * Returns the boot script lines that add the policy rules and the route for NAT replies. The script retries adding the
  * route for a minute, because the RIP's interface may come up after the script starts.
  */
-function renderRouteLines({ rip, via, direct, hostWide }: ReturnRoute): string[] {
+function renderRouteLines({ rip, via, direct, ports, hostWide }: ReturnRoute): string[] {
   const family = getFamilyOption(rip);
+  const allPorts = `rule ${family} ${RETURN_TABLE} ${rip} lookup ${RETURN_TABLE} || return 1`;
   return [
     ...direct.map((address) => `rule ${family} ${RETURN_TABLE - 1} ${rip} to ${address} lookup main || return 1`),
-    `rule ${family} ${RETURN_TABLE} ${rip} lookup ${RETURN_TABLE} || return 1`,
+    ...(ports?.map((port) => `replies ${family} ${rip} ${toPortSelector(port).join(' ')} || ${allPorts}`) ?? [allPorts]),
     'tries=0',
     `until ip ${family} route replace default via ${via} table ${RETURN_TABLE} 2>/dev/null; do`,
     '  tries=$((tries + 1))',

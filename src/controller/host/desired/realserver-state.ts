@@ -13,6 +13,7 @@ import type {
   RealserverVip,
   ServedListener,
 } from './desired-host.ts';
+import { buildReturnRoute } from './return-route.ts';
 import {
   buildTunnelSysctls,
   buildTunnels,
@@ -81,16 +82,6 @@ function listServiceVips({ listen }: ServiceConfig, device: RealserverVip['devic
   return listen.map(({ address }) => ({ device, address, prefixLength: getHostPrefix(address) }));
 }
 
-function buildReturnRoute(config: Config, { gateway, rips }: RealserverConfig, services: readonly ServiceConfig[]) {
-  const rip = rips.find((address) => gateway !== null && getFamily(address) === getFamily(gateway.via));
-  if (gateway === null || rip === undefined || !services.some(({ mode }) => mode === 'nat')) return null;
-  const direct = config.directors
-    .flatMap(({ dips }) => dips.map(({ address }) => address))
-    .filter((address) => getFamily(address) === getFamily(rip))
-    .sort();
-  return { rip, via: gateway.via, direct, ...(gateway.scope === 'host' ? { hostWide: true as const } : {}) };
-}
-
 /**
  * Lists the service addresses whose traffic the directors send to this realserver. Omits services in which the
  * realserver has weight 0 and gets no traffic. Also omits NAT services if lvsctl does not manage the realserver's route
@@ -110,13 +101,16 @@ function listServedListeners(
 
 function listInboundTraffic(services: readonly ServiceConfig[], realserver: RealserverConfig): InboundTraffic[] {
   const entries = services.flatMap((service) =>
-    service.listen.flatMap((listener): InboundTraffic[] => {
-      const destination = service.realservers.find(({ name }) => name === realserver.name);
-      const port = service.mode === 'nat' ? (destination?.port ?? listener.port) : listener.port;
-      const purpose = `service ${service.name}`;
-      const family = getFamily(listener.address);
-      return [{ family, protocol: listener.protocol, port: port === 0 ? null : port, purpose }];
-    }),
+    service.listen.flatMap((listener) =>
+      service.realservers
+        .filter(({ name }) => name === realserver.name)
+        .map((destination): InboundTraffic => {
+          const port = service.mode === 'nat' ? (destination.port ?? listener.port) : listener.port;
+          const purpose = `service ${service.name}`;
+          const family = getFamily(listener.address);
+          return { family, protocol: listener.protocol, port: port === 0 ? null : port, purpose };
+        }),
+    ),
   );
   return [...entries, ...services.filter(({ mode }) => mode === 'tun').map(getTunnelInboundTraffic)];
 }

@@ -17,6 +17,8 @@ export interface PolicyRule {
   readonly priority: number;
   readonly from: string;
   readonly to: string | null;
+  /** The protocol and source port that the rule matches, such as `tcp/80`. Absent if it matches all. */
+  readonly port?: string;
   readonly table: string;
 }
 
@@ -45,14 +47,21 @@ export interface NetworkFacts {
   readonly ways: Readonly<Record<Address, RouteLookup>>;
   /** The queried interfaces that are up (IFF_UP). */
   readonly up: readonly string[];
+  /** Set if the `ip` program is known to be unable to match source ports in rules, as in busybox. */
+  readonly lacksPortRules?: true;
 }
+
+const NO_PORT_RULES = 'no port rules';
 
 export interface NetworkQuery {
   /** The ID of the routing table for NAT replies. */
   readonly table: number;
   readonly destinations: readonly Address[];
   readonly interfaces: readonly string[];
-  /** Whether to read IPv6 rules and routes. With `ifFileExists`, they are read only if that file exists on the host. */
+  /**
+   * Whether to read what only a return route needs: IPv6 rules and routes, and whether rules can match ports. With
+   * `ifFileExists`, they are read only if that file exists on the host.
+   */
   readonly ipv6: boolean | { readonly ifFileExists: string };
 }
 
@@ -82,6 +91,7 @@ else
 ${commands.map((command) => `ip -o ${command} 2>/dev/null`).join('\n')}
 fi
 if ${typeof ipv6 === 'boolean' ? ipv6 : `[ -e ${quote(ipv6.ifFileExists)} ]`}; then
+case $(ip rule help 2>&1) in *sport*) ;; *) echo '${NO_PORT_RULES}' ;; esac
 if [ -z "$alone" ]; then ip -6 -o -force -batch - 2>/dev/null <<ASKED
 ${familyCommands('::/1').join('\n')}
 ASKED
@@ -102,6 +112,7 @@ fi
       halfVias: lines.flatMap((line) => parseAddress(/^(?:0\.0\.0\.0|::)\/1 via (\S+)/.exec(line)?.[1] ?? '') ?? []),
       ways: Object.fromEntries(lines.flatMap(parseRouteLookup)),
       up: lines.filter((line) => line.startsWith('up ')).map((line) => line.slice(3)),
+      ...(lines.includes(NO_PORT_RULES) ? { lacksPortRules: true } : {}),
     };
   },
 };
@@ -116,7 +127,12 @@ function parseAddressLine(line: string): HostAddress[] {
 function parseRuleLine(line: string): PolicyRule[] {
   const [, priority, from = '', to, table = ''] =
     /^(\d+):\s+from (\S+)(?: to (\S+))?.*? lookup (\S+)/.exec(line.replaceAll('\t', ' ')) ?? [];
-  return priority === undefined ? [] : [{ priority: Number(priority), from, to: to ?? null, table }];
+  if (priority === undefined) return [];
+  // Without /etc/protocols, `ip` prints a protocol as `ipproto-6`.
+  const [, protocol = '', sourcePort] = / ipproto (?:ipproto-)?(\w+) sport (\d+) /.exec(line) ?? [];
+  const name = { 6: 'tcp', 17: 'udp' }[protocol] ?? protocol;
+  const port = sourcePort === undefined ? {} : { port: `${name}/${sourcePort}` };
+  return [{ priority: Number(priority), from, to: to ?? null, ...port, table }];
 }
 
 function parseRouteLookup(line: string): [Address, RouteLookup][] {

@@ -18,6 +18,7 @@ export interface RecordedNetwork {
     readonly rip: Address;
     readonly via: Address;
     readonly direct: readonly Address[];
+    readonly ports?: readonly string[];
     readonly hostWide?: true;
   } | null;
 }
@@ -25,13 +26,16 @@ export interface RecordedNetwork {
 export function parseNetworkRecords(records: readonly string[]): RecordedNetwork {
   const route = records.map(parseRouteRecord).find((candidate) => candidate !== null) ?? null;
   const hostWide = records.includes('return of the whole host') ? { hostWide: true as const } : {};
+  const ports = selectRecords(records, 'return ports')
+    .flatMap((text) => text.split(' '))
+    .filter((word) => /^(?:tcp|udp)\/\d{1,5}$/.test(word));
   return {
     vips: records.flatMap(parseVipRecord),
     tunnel: records.includes('tunnel tunl0'),
     tunnel6: records.includes('tunnel ip6tnl0'),
     guePorts: records.flatMap((record) => Number(/^tunnel gue (\d{1,5})$/.exec(record)?.[1] ?? 0) || []),
     gre: records.map(parseGreRecord).find((device) => device !== null) ?? null,
-    returnRoute: route && { ...route, ...hostWide },
+    returnRoute: route && { ...route, ...(ports.length > 0 ? { ports } : {}), ...hostWide },
   };
 }
 

@@ -3,7 +3,7 @@
  * the share of its own cluster, and configures the host for the union of all shares.
  */
 import type { Address } from '../../../model/address.ts';
-import { mergeNetworks } from '../desired/combine-networks.ts';
+import { addReturnPorts, mergeNetworks } from '../desired/combine-networks.ts';
 import {
   type ClusterShare,
   type DesiredHost,
@@ -116,10 +116,9 @@ function mergeShares(
 /** Merges return routes that have the same gateway. share-conflicts.ts rejects different gateways. */
 function mergeReturnRoutes(networks: readonly RealserverNetwork[]): ReturnRoute | null {
   const routes = networks.flatMap(({ returnRoute }) => returnRoute ?? []);
-  const [first] = routes;
-  if (first === undefined) return null;
+  if (routes.length === 0) return null;
   return {
-    ...first,
+    ...routes.reduce(addReturnPorts),
     direct: [...new Set(routes.flatMap(({ direct }) => direct))].sort(),
     ...(routes.some(({ hostWide }) => hostWide) ? { hostWide: true } : {}),
   };

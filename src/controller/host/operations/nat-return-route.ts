@@ -2,28 +2,29 @@
 import { type Address, type Family, getFamily } from '../../../model/address.ts';
 import type { Command } from '../../transport/shell/command.ts';
 import { RETURN_TABLE, type ReturnRoute } from '../desired/desired-host.ts';
+import { toPortSelector } from '../desired/return-route.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
+import type { PolicyRule } from '../facts/network.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
 
 const TABLE = String(RETURN_TABLE);
 
-interface RoutingRule {
-  readonly priority: number;
-  readonly from: string;
-  readonly to: string | null;
-  readonly table: string;
-}
+/** The first release of Linux whose policy rules can match ports. An older kernel ignores such a selector. */
+const PORT_RULES_KERNEL = { major: 4, minor: 17 };
 
 /**
- * For NAT, routes packets from the RIP through the director with a policy rule and a separate table. Existing routes
- * are unchanged.
+ * For NAT, routes the replies through the director with policy rules and a separate table. Existing routes are
+ * unchanged. New rules are added before the rules that they replace are deleted, so that no reply misses the table.
  */
 export const addReturnRoute: Operation = {
   name: 'return route',
   decide({ placed: { returnRoute } }, facts) {
     if (returnRoute === null) return { nothing: 'no NAT service uses this host' };
-    const rules = buildRules(returnRoute).filter((rule) => !hasRule(facts, rule));
+    const desired = buildRules(returnRoute, facts);
+    const rules = desired.filter((rule) => !hasRule(facts.network.rules, rule));
     const family = getFamily(returnRoute.rip);
+    const replaced = listOwnRules(facts).filter((rule) => getRuleFamily(rule) === family && !hasRule(desired, rule));
+    const why = returnRoute.ports === undefined || canMatchPorts(facts) ? 'missing' : NO_PORT_RULES_REASON;
     const via = findReturnGateway(facts, family);
     const routeDiffers = via !== returnRoute.via;
     const changes: Change[] = [
@@ -36,35 +37,37 @@ export const addReturnRoute: Operation = {
             } as const,
           ]
         : []),
-      ...rules.map((rule): Change => ({ sign: '+', what: `rule ${formatRule(rule)}`, why: 'missing' })),
+      ...rules.map((rule): Change => ({ sign: '+', what: `rule ${formatRule(rule)}`, why })),
+      ...replaced.map(describeRemoval),
     ];
     const commands: Command[] = [
       ...(routeDiffers
         ? [ipCommand(family, 'route', 'replace', 'default', 'via', returnRoute.via, 'table', TABLE)]
         : []),
       ...rules.map((rule) => ipCommand(family, 'rule', 'add', ...toRuleArguments(rule))),
+      ...replaced.map(buildDeleteCommand),
     ];
     return toOperationResult(changes, commands, 'the rules and the route are present');
   },
 };
 
-/** Removes our obsolete policy rules, and flushes the table of each family that no longer has a return route. */
+const NO_PORT_RULES_REASON =
+  'missing; all packets from the RIP will use the gateway, because matching ports needs Linux and iproute2 4.17';
+
+/** Removes our policy rules, and flushes the table, of each family that no longer has a return route. */
 export const removeReturnRoute: Operation = {
   name: 'former return route',
   decide({ placed: { returnRoute } }, facts) {
-    const { network, placed } = facts;
-    if (placed.returnRoute === null) return { nothing: 'no return route was configured' };
-    const desired = returnRoute === null ? [] : buildRules(returnRoute).map(formatRule);
-    const obsolete = network.rules
-      .filter(({ priority }) => priority === RETURN_TABLE || priority === RETURN_TABLE - 1)
-      .filter((rule) => !desired.includes(formatRule(rule)));
+    if (facts.placed.returnRoute === null) return { nothing: 'no return route was configured' };
+    const kept = returnRoute && getFamily(returnRoute.rip);
+    const obsolete = listOwnRules(facts).filter((rule) => getRuleFamily(rule) !== kept);
     const emptied = ([4, 6] satisfies Family[]).filter(
       (family) =>
-        findReturnGateway(facts, family) !== null && (returnRoute === null || getFamily(returnRoute.rip) !== family),
+        findReturnGateway(facts, family) !== null && family !== kept,
     );
     return toOperationResult(
       [
-        ...obsolete.map((rule): Change => ({ sign: '-', what: `rule ${formatRule(rule)}`, why: 'no longer needed' })),
+        ...obsolete.map(describeRemoval),
         ...emptied.map(
           (family): Change => ({
             sign: '-',
@@ -74,13 +77,37 @@ export const removeReturnRoute: Operation = {
         ),
       ],
       [
-        ...obsolete.map((rule) => ipCommand(getFamily(rule.from as Address), 'rule', 'del', ...toRuleArguments(rule))),
+        ...obsolete.map(buildDeleteCommand),
         ...emptied.map((family) => ipCommand(family, 'route', 'flush', 'table', TABLE)),
       ],
       'no obsolete rules',
     );
   },
 };
+
+/** Lists the rules that lvsctl has added. Without a record of a return route, rules of these priorities are not ours. */
+function listOwnRules({ network, placed }: HostFacts): PolicyRule[] {
+  if (placed.returnRoute === null) return [];
+  return network.rules.filter(({ priority }) => priority === RETURN_TABLE || priority === RETURN_TABLE - 1);
+}
+
+function getRuleFamily({ from }: PolicyRule): Family {
+  return getFamily(from as Address);
+}
+
+function describeRemoval(rule: PolicyRule): Change {
+  return { sign: '-', what: `rule ${formatRule(rule)}`, why: 'no longer needed' };
+}
+
+function buildDeleteCommand(rule: PolicyRule): Command {
+  return ipCommand(getRuleFamily(rule), 'rule', 'del', ...toRuleArguments(rule));
+}
+
+function canMatchPorts({ network, system }: HostFacts): boolean {
+  const [major = 0, minor = 0] = system.kernel.split('.').map((part) => Number.parseInt(part, 10));
+  const isOld = major < PORT_RULES_KERNEL.major || (major === PORT_RULES_KERNEL.major && minor < PORT_RULES_KERNEL.minor);
+  return !isOld && network.lacksPortRules === undefined;
+}
 
 function findReturnGateway({ network }: HostFacts, family: Family): Address | null {
   return network.returnVias.find((via) => getFamily(via) === family) ?? null;
@@ -99,21 +126,23 @@ function ipCommand(family: Family, ...args: readonly string[]): Command {
  * Replies to health checks are exempt. They use the main routing table, so that they go straight to the director that
  * sent the check.
  */
-function buildRules({ rip, direct }: ReturnRoute): RoutingRule[] {
+function buildRules({ rip, direct, ports }: ReturnRoute, facts: HostFacts): PolicyRule[] {
+  const rule = { priority: RETURN_TABLE, from: rip, to: null, table: TABLE };
   return [
     ...direct.map((to) => ({ priority: RETURN_TABLE - 1, from: rip, to, table: 'main' })),
-    { priority: RETURN_TABLE, from: rip, to: null, table: TABLE },
+    ...(ports !== undefined && canMatchPorts(facts) ? ports.map((port) => ({ ...rule, port })) : [rule]),
   ];
 }
 
-function hasRule({ network }: HostFacts, rule: RoutingRule): boolean {
-  return network.rules.some((other) => formatRule(other) === formatRule(rule));
+function hasRule(rules: readonly PolicyRule[], rule: PolicyRule): boolean {
+  return rules.some((other) => formatRule(other) === formatRule(rule));
 }
 
-function formatRule({ priority, from, to, table }: RoutingRule): string {
-  return `${priority}: from ${from}${to === null ? '' : ` to ${to}`} lookup ${table}`;
+function formatRule({ priority, from, to, port, table }: PolicyRule): string {
+  return `${priority}: from ${from}${to === null ? '' : ` to ${to}`}${port === undefined ? '' : ` port ${port}`} lookup ${table}`;
 }
 
-function toRuleArguments({ priority, from, to, table }: RoutingRule): string[] {
-  return ['from', from, ...(to === null ? [] : ['to', to]), 'lookup', table, 'priority', String(priority)];
+function toRuleArguments({ priority, from, to, port, table }: PolicyRule): string[] {
+  const selectors = [...(to === null ? [] : ['to', to]), ...(port === undefined ? [] : toPortSelector(port))];
+  return ['from', from, ...selectors, 'lookup', table, 'priority', String(priority)];
 }

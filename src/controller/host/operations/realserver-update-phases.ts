@@ -5,7 +5,7 @@
  * 3. Obsolete settings are removed, when no director sends traffic that needs them.
  */
 
-import { mergeNetworks } from '../desired/combine-networks.ts';
+import { addReturnPorts, mergeNetworks } from '../desired/combine-networks.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';
 import { FORWARDING_SYSCTLS } from '../desired/director-state.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
@@ -13,7 +13,7 @@ import { omitOtherShares } from './cluster-shares.ts';
 
 /**
  * Returns a realserver's target state for the first phase of `lvsctl apply`, before the directors are updated. New
- * settings are added, but nothing is removed. The route for NAT replies stays as it is.
+ * settings are added, but nothing is removed. The route for NAT replies keeps its gateway, and gains the new ports.
  */
 export function buildAddOnlyState(desired: DesiredHost, facts: HostFacts): DesiredHost {
   const { placed, opened } = omitOtherShares(desired, facts);
@@ -21,7 +21,7 @@ export function buildAddOnlyState(desired: DesiredHost, facts: HostFacts): Desir
     ...desired,
     stillOpen: opened,
     sysctls: { ...getObsoleteSysctls(desired, facts), ...desired.sysctls },
-    placed: { ...mergeNetworks(desired.placed, placed), returnRoute: placed.returnRoute },
+    placed: { ...mergeNetworks(desired.placed, placed), returnRoute: placed.returnRoute && addReturnPorts(placed.returnRoute, desired.placed.returnRoute) },
   };
 }
 

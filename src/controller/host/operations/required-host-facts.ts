@@ -1,6 +1,5 @@
 /** Specifies which information must be read from a host before its changes can be planned. */
 
-import { getFamily } from '../../../model/address.ts';
 import { AGENT_PATHS, AGENT_UNIT, SCRIPT_USER, VRRP_UNIT } from '../desired/agent-units.ts';
 import { type DesiredHost, RETURN_TABLE } from '../desired/desired-host.ts';
 import { FORWARDING_SYSCTLS } from '../desired/director-state.ts';
@@ -67,7 +66,7 @@ export function buildHostQuery(desired: DesiredHost, release: string | null): Ho
     table: RETURN_TABLE,
     destinations: [...desired.onLink, ...listIpv6Destinations(desired)],
     ipv6:
-      desired.placed.returnRoute && getFamily(desired.placed.returnRoute.rip) === 6
+      desired.placed.returnRoute
         ? true
         : { ifFileExists: MANAGED_PATHS.realserverScript },
     interfaces: ['tunl0', IPV6_DEVICE, ...(desired.director?.interfaces.map(({ name }) => name) ?? [])],

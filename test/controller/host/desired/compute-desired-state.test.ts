@@ -70,7 +70,8 @@ describe('desired host state', () => {
       returnRoute: {
         rip: '10.77.2.22',
         via: '10.77.2.1',
-        direct: ['10.77.1.11', '10.77.1.12', '10.77.2.11', '10.77.2.12'],
+        direct: ['10.77.1.11', '10.77.1.12', '10.77.2.11', '10.77.2.12', '10.77.2.21'],
+        ports: ['tcp/80'],
       },
     });
     expect(web2.sysctls).toEqual({});
@@ -133,6 +134,7 @@ describe('desired host state', () => {
       rip: 'fd77:2::23',
       via: 'fd77:2::1',
       direct: ['fd77:1::11', 'fd77:1::12', 'fd77:2::11', 'fd77:2::12'],
+      ports: ['tcp/80'],
     });
     const lb1 = host('lb1', config);
     expect(Object.entries(lb1.sysctls)[0]).toEqual(['net.ipv6.conf.all.forwarding', '1']);
@@ -189,7 +191,7 @@ services:
       tunnel6: true,
       guePorts: [],
       gre: null,
-      returnRoute: { rip: '2001:db8::2', via: '2001:db8::9', direct: ['2001:db8::1'] },
+      returnRoute: { rip: '2001:db8::2', via: '2001:db8::9', direct: ['2001:db8::1'], ports: [expect.stringMatching(/^tcp\//)] },
     });
     expect(web1.serves.map(({ service, rip }) => `${service} ${rip}`)).toEqual([
       'four 10.0.0.2',

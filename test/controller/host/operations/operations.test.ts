@@ -209,7 +209,7 @@ const CASES: readonly Case[] = [
     expected: [
       'ip route replace default via 10.77.2.1 table 19542',
       'ip rule add from 10.77.2.21 to 10.77.2.11 lookup main priority 19541',
-      'ip rule add from 10.77.2.21 lookup 19542 priority 19542',
+      'ip rule add from 10.77.2.21 ipproto 6 sport 80 lookup 19542 priority 19542',
     ],
   },
   {
@@ -257,7 +257,7 @@ const CASES: readonly Case[] = [
       ...['fd77:1::11', 'fd77:1::12', 'fd77:2::11', 'fd77:2::12'].map(
         (to) => `ip -6 rule add from fd77:2::23 to ${to} lookup main priority 19541`,
       ),
-      'ip -6 rule add from fd77:2::23 lookup 19542 priority 19542',
+      'ip -6 rule add from fd77:2::23 ipproto 6 sport 80 lookup 19542 priority 19542',
     ],
   },
   {
