@@ -168,13 +168,6 @@ describe('two directors that are also realservers', { timeout: 600_000 }, () => 
     await expectServed(EVEN);
     await expectNoLoop();
   });
-
-  it('lose no request while maintain stops the application on each host in turn', async () => {
-    const command = `! ip -o address show dev eth1 | grep -q ${VIP} && systemctl stop nginx && sleep 2 && systemctl start nginx`;
-    await expectNoFailedRequest(() => succeed('maintain', 'all', '-t', PLAIN, '--run', command, '--timeout', '60s'));
-    await expectServed(EVEN);
-    await expectNoLoop();
-  });
 });
 
 describe('other kinds of service on directors that are also realservers', { timeout: 600_000 }, () => {
@@ -202,5 +195,15 @@ describe('other kinds of service on directors that are also realservers', { time
     expect(await sh(lab(), 'client', 'ip -6 neigh show fd77:1::100')).toContain(getMacAddress('lb2', 'front'));
     await expectNoLoop();
     await succeed('doctor', MIXED);
+  });
+
+  // This comes last, because the drain waits for two minutes: a director sees its own replies, so its closed connections
+  // are in TIME_WAIT, whose timeout cannot be set.
+  it('lose no request while maintain stops the application on the MASTER', async () => {
+    const { master } = await findRoles();
+    const command = `! ip -o address show dev eth1 | grep -q ${VIP} && systemctl stop nginx && sleep 2 && systemctl start nginx`;
+    await expectNoFailedRequest(() => succeed('maintain', master, '-t', MIXED, '--run', command, '--timeout', '200s'));
+    await expectServed({ lb1: 4, lb2: 4, web1: 4 });
+    await expectNoLoop();
   });
 });

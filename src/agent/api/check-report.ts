@@ -20,7 +20,7 @@ export interface CheckSnapshot {
 /** One check of one realserver in one service. */
 interface Row {
   readonly key: string;
-  readonly identity: Pick<CheckState, 'service' | 'realserver' | 'check'>;
+  readonly identity: Pick<CheckState, 'service' | 'realserver' | 'port' | 'check'>;
   state: CheckState | undefined;
 }
 
@@ -45,11 +45,11 @@ export class CheckReport {
 }
 
 function buildRows({ destinations, probes }: ProbePlan): Row[] {
-  return destinations.flatMap(({ service, realserver, probes: keys }) =>
+  return destinations.flatMap(({ probes: keys, ...destination }) =>
     keys.flatMap((key): Row[] => {
       const spec = probes.get(key);
       if (spec === undefined) return [];
-      return [{ key, identity: { service, realserver, check: describeProbe(spec) }, state: undefined }];
+      return [{ key, identity: { ...destination, check: describeProbe(spec) }, state: undefined }];
     }),
   );
 }

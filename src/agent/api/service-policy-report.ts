@@ -2,6 +2,7 @@
  * Builds the section of `GET /v1/state` that shows quorum, fail-open, sorry server and slow start for each service.
  * Does no I/O.
  */
+import { getDestinationLabel } from '../../model/config/destination-label.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { PolicyState } from '../../model/status/agent-state.ts';
 import type { HealthStatus } from '../checks/health/check-state.ts';
@@ -43,7 +44,9 @@ function listSlowStarts(
   toEpochMs: (monotonicMs: number) => number,
 ): PolicyState['rising'] {
   if (slowStartMs === 0) return [];
-  return realservers.flatMap(({ name: realserver, weight }) => {
+  return realservers.flatMap((destination) => {
+    const { weight } = destination;
+    const realserver = getDestinationLabel({ realservers }, destination);
     const untilMs = (servingSince.get(realserver) ?? Number.NEGATIVE_INFINITY) + slowStartMs;
     return weight > 1 && untilMs > nowMs ? [{ realserver, weight, until: toEpochMs(untilMs) }] : [];
   });

@@ -3,6 +3,7 @@
  * weights, and an active sorry server means that the quorum was lost. Does no I/O.
  */
 
+import { getDestinationLabel } from '../../model/config/destination-label.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { buildDesiredTable, type DesiredService, type ServicePolicy } from '../ipvs/table/desired-table.ts';
 import { estimateServedMs } from '../ipvs/table/slow-start.ts';
@@ -89,12 +90,13 @@ interface ServingRealserver {
 
 function findServingRealservers(service: ServiceConfig, weights: KernelWeights): ServingRealserver[] {
   const table = buildFullTable(service, false);
-  return service.realservers.flatMap(({ name, weight, checks }, index) => {
+  return service.realservers.flatMap((destination, index) => {
+    const { weight, checks } = destination;
     const lowestWeight = Math.min(...table.flatMap((desired) => getKernelWeight(desired, index, weights) ?? []));
     if (!Number.isFinite(lowestWeight) || lowestWeight === 0) return [];
     return [
       {
-        name,
+        name: getDestinationLabel(service, destination),
         lowestWeight,
         weight,
         hasCheckWeight: checks.some((check) => check.kind === 'script' && check.setsWeight),

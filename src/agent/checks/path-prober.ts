@@ -3,6 +3,7 @@
  * services and sysctls exist only while they run. After a crash, the next agent process removes both. The results change
  * no weight and no health state.
  */
+import { getDestinationLabel } from '../../model/config/destination-label.ts';
 import { selectProbeSource } from '../../model/config/via-vip-probes.ts';
 import { createSemaphore } from '../../model/semaphore.ts';
 import type { PathProbeResult } from '../../model/status/path-probe-report.ts';
@@ -65,7 +66,9 @@ export class PathProber {
   async run(stored: StoredConfig, selection: PathSelection): Promise<PathProbeResult[]> {
     const { clock, temporarySysctls, withProbePaths, isDown } = this.#options;
     const planned = planPathProbes(stored.config, stored.self, selection);
-    const down = new Set(planned.filter(({ service, destination }) => isDown(service.name, destination.name)));
+    const down = new Set(
+      planned.filter(({ service, destination }) => isDown(service.name, getDestinationLabel(service, destination))),
+    );
     const specs = planned.flatMap((probe) => (down.has(probe) || 'skipReason' in probe.spec ? [] : [probe.spec]));
     const timeLimit = new AbortController();
     const slots = createSemaphore(MAX_PARALLEL_PROBES);

@@ -4,6 +4,7 @@
  * rebuilt only when a check, an override or the configuration changes.
  */
 
+import { formatDestinationLabel, getDestinationLabel } from '../../model/config/destination-label.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { findOverride, type Override } from '../ipvs/table/weight-override.ts';
 import type { Clock } from '../kernel/clock.ts';
@@ -60,14 +61,14 @@ export class RealserverStateCache {
     this.#options = options;
   }
 
-  /** Returns the keys of the probes that check a realserver, or the sorry server, in a service. */
+  /** Returns the keys of the probes that check a destination (by its label) or the sorry server in a service. */
   getProbeKeys(service: string, realserver: string): readonly string[] {
     const { plan } = this.#options.prober;
     if (plan !== this.#plan) {
       this.#plan = plan;
       this.#probes = new Map(
         plan.destinations.map((destination) => [
-          `${destination.service}\n${destination.realserver}`,
+          `${destination.service}\n${formatDestinationLabel(destination)}`,
           destination.probes,
         ]),
       );
@@ -95,15 +96,17 @@ export class RealserverStateCache {
       enabledCount: members.filter(({ weight }) => weight > 0).length,
       sorry: this.getSorryHealth(service),
     };
-    const names = [...service.realservers.map(({ name }) => name), SORRY_SERVER_NAME];
+    const names = [...members.map(({ name }) => name), SORRY_SERVER_NAME];
     const keys = [...new Set(names.flatMap((name) => this.getProbeKeys(service.name, name)))];
     this.#cache.set(service, { snapshot, keys, summaries: keys.map((key) => prober.getState(key)) });
     return snapshot;
   }
 
-  #buildMember(service: ServiceConfig, { name, weight }: ServiceConfig['realservers'][number]): ServiceMember {
+  #buildMember(service: ServiceConfig, destination: ServiceConfig['realservers'][number]): ServiceMember {
+    const { name, weight } = destination;
+    const label = getDestinationLabel(service, destination);
     const { prober } = this.#options;
-    const probes = this.getProbeKeys(service.name, name);
+    const probes = this.getProbeKeys(service.name, label);
     const { verdict, sinceMs, weight: checkWeight } = prober.getCombinedHealth(probes);
     const down = verdict === 'down' ? probes.filter((key) => prober.getState(key)?.verdict === 'down') : [];
     const error = down.map((key) => prober.getState(key)?.lastError ?? null).find((text) => text !== null) ?? null;
@@ -111,7 +114,7 @@ export class RealserverStateCache {
     const override = findOverride(this.#overrideIndex.byRealserver.get(name) ?? [], name, service.name, this.#wallMs);
     const isPresumed = verdict === 'down' && error === null;
     return {
-      name,
+      name: label,
       verdict,
       sinceMs,
       isPresumed,

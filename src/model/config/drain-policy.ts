@@ -3,6 +3,7 @@
  * lose its quorum. The scheduler rules are based on the kernel source (ip_vs_sh.c, ip_vs_mh.c, ip_vs_dh.c) and were
  * confirmed in tests.
  */
+import { getDestinationLabel } from './destination-label.ts';
 import type { ServiceConfig } from './virtual-service.ts';
 
 /**
@@ -26,7 +27,7 @@ interface PersistenceSettings {
  * Returns one message for each reason why a drain is unsafe: the scheduler would refuse clients, or the service would
  * lose its quorum. An empty list means that the drain is safe.
  * @param draining - names of the realservers that will get weight 0
- * @param serving - names of the realservers whose weight is now above 0, including those to be drained
+ * @param serving - labels of the destinations whose weight is now above 0, including those to be drained
  */
 export function findDrainObjections(
   service: ServiceConfig,
@@ -55,7 +56,7 @@ function findQuorumObjections(
   draining: ReadonlySet<string>,
   serving: ReadonlySet<string>,
 ): string[] {
-  const current = realservers.filter((realserver) => serving.has(realserver.name));
+  const current = realservers.filter((realserver) => serving.has(getDestinationLabel({ realservers }, realserver)));
   const remaining = current.filter((config) => !draining.has(config.name));
   if (remaining.length === current.length) return [];
   const [before, after] = [sumWeights(current), sumWeights(remaining)];

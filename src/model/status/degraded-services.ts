@@ -1,4 +1,5 @@
 /** Formats alarms for services that have lost most of their realservers, which may overload the remaining ones. */
+import { formatDestinationLabel } from '../config/destination-label.ts';
 import type { CheckState } from './agent-state.ts';
 
 /**
@@ -14,9 +15,8 @@ const MIN_HEALTHY_FRACTION = 0.5;
 export function formatDegradedServiceAlarms(checks: readonly CheckState[]): string[] {
   const services = Map.groupBy(checks, ({ service }) => service);
   return [...services].flatMap(([service, serviceChecks]) => {
-    const all = new Set(serviceChecks.map(({ realserver }) => realserver)).size;
-    const down = new Set(serviceChecks.filter(({ verdict }) => verdict === 'down').map(({ realserver }) => realserver))
-      .size;
+    const all = new Set(serviceChecks.map(formatDestinationLabel)).size;
+    const down = new Set(serviceChecks.filter(({ verdict }) => verdict === 'down').map(formatDestinationLabel)).size;
     const healthy = all - down;
     return healthy === 0 || healthy >= all * MIN_HEALTHY_FRACTION
       ? []

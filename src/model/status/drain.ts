@@ -1,4 +1,5 @@
 /** Reads drains and remaining connections from an agent's state, and formats them for `lvsctl status`. */
+import { formatDestinationLabel } from '../config/destination-label.ts';
 import type { AgentState, DestinationState, OverrideState } from './agent-state.ts';
 
 /**
@@ -32,10 +33,14 @@ export function countConnections(
   };
 }
 
-/** Returns the realservers that have a non-zero weight in a service on one director. */
+/** Returns the realservers that have a non-zero weight in a service on one director, as `web1` and as `web1:80`. */
 export function findServingRealservers({ ipvs }: AgentState, service: string): Set<string> {
   const found = ipvs.services.filter(({ name }) => name === service).flatMap(({ destinations }) => destinations);
-  return new Set(found.flatMap(({ name, weight }) => (name !== null && weight > 0 ? [name] : [])));
+  return new Set(
+    found.flatMap(({ name, port, weight }) =>
+      name !== null && weight > 0 ? [name, formatDestinationLabel({ realserver: name, port })] : [],
+    ),
+  );
 }
 
 /**

@@ -3,6 +3,7 @@
  * no I/O.
  */
 
+import { formatDestinationLabel } from '../config/destination-label.ts';
 import type { AgentState } from './agent-state.ts';
 import { formatUtcTime } from './drain.ts';
 
@@ -22,14 +23,21 @@ export function buildFailingCheckRows(views: readonly View[]): string[][] {
   const failing = responding.flatMap(({ director, checks }) =>
     checks.filter(({ verdict }) => verdict === 'down').map((check) => ({ director, check })),
   );
-  const groups = Map.groupBy(failing, ({ check: { realserver, service, check } }) =>
-    JSON.stringify([realserver, service, check]),
+  const groups = Map.groupBy(failing, ({ check: { realserver, port, service, check } }) =>
+    JSON.stringify([realserver, port, service, check]),
   );
   const rows = [...groups.values()].map((entries) => {
     const { check } = entries.reduce((first, item) => (item.check.since < first.check.since ? item : first));
     const at =
       entries.length === responding.length ? 'all directors' : entries.map(({ director }) => director).join(', ');
-    return [check.realserver, check.service, at, formatUtcTime(check.since), check.check, check.lastError ?? ''];
+    return [
+      formatDestinationLabel(check),
+      check.service,
+      at,
+      formatUtcTime(check.since),
+      check.check,
+      check.lastError ?? '',
+    ];
   });
   return [['Realserver', 'Service', 'Down on', 'Since (UTC)', 'Check', 'Last error'], ...rows];
 }

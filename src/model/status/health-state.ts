@@ -5,6 +5,8 @@ import { openEnum } from './open-enum.ts';
 export const checkState = z.object({
   service: z.string(),
   realserver: z.string(),
+  /** The port of the destination. Present only if the realserver is in the service with several ports. */
+  port: z.number().int().optional(),
   /** A readable description of the health check, such as `http 10.77.1.21:80 /index.html`. */
   check: z.string(),
   verdict: openEnum(['up', 'down', 'unknown']),

@@ -246,21 +246,26 @@ function buildHmacFamilies(instances: readonly InstanceState[]): MetricFamily[] 
 
 const VERDICTS = ['up', 'down', 'unknown'] as const;
 
+/** The label `port` exists only for a realserver that is in the service with several ports. */
+function buildRealserverLabels({ service, realserver, port }: CheckState): Sample['labels'] {
+  return { service, realserver, ...(port === undefined ? {} : { port: String(port) }) };
+}
+
 function buildCheckFamilies(checks: readonly CheckState[]): MetricFamily[] {
-  const realservers = Map.groupBy(checks, ({ service, realserver }) => `${service}\n${realserver}`);
-  const verdicts = [...realservers.values()].flatMap((all) => {
-    const { service = '', realserver = '' } = all[0] ?? {};
-    return buildStateSamples(VERDICTS, combineVerdicts(all), 'verdict', { service, realserver });
-  });
-  const flapping = checks.flatMap(({ service, realserver, check, flapping: flaps }) =>
-    flaps === undefined ? [] : [{ labels: { service, realserver, check }, value: flaps.falls }],
+  const realservers = Map.groupBy(checks, ({ service, realserver, port }) => `${service}\n${realserver}\n${port}`);
+  const verdicts = [...realservers.values()].flatMap((all) =>
+    all[0] === undefined
+      ? []
+      : buildStateSamples(VERDICTS, combineVerdicts(all), 'verdict', buildRealserverLabels(all[0])),
   );
-  const latencies = checks.flatMap(({ service, realserver, check, latencyMs }) =>
-    latencyMs === null ? [] : [{ labels: { service, realserver, check }, value: latencyMs / 1000 }],
-  );
-  const certificates = checks.flatMap(({ service, realserver, check, certificateUntil }) =>
-    certificateUntil === undefined ? [] : [{ labels: { service, realserver, check }, value: certificateUntil / 1000 }],
-  );
+  const buildSamples = (read: (check: CheckState) => number | undefined): Sample[] =>
+    checks.flatMap((item) => {
+      const value = read(item);
+      return value === undefined ? [] : [{ labels: { ...buildRealserverLabels(item), check: item.check }, value }];
+    });
+  const flapping = buildSamples((check) => check.flapping?.falls);
+  const latencies = buildSamples(({ latencyMs }) => (latencyMs === null ? undefined : latencyMs / 1000));
+  const certificates = buildSamples(({ certificateUntil }) => certificateUntil && certificateUntil / 1000);
   return [
     gauge(
       'lvs_realserver_verdict',

@@ -2,9 +2,11 @@
  * Lists the probes that a configuration needs. Checks with the same request, target and timing share one probe, so a
  * realserver behind forty services is probed once.
  */
+
 import { formatEndpoint } from '../../../model/address.ts';
 import { describeCheck, usesPort } from '../../../model/config/check-kinds.ts';
 import type { Config } from '../../../model/config/config.ts';
+import { getDistinguishingPort } from '../../../model/config/destination-label.ts';
 import type { CheckConfig, CheckTiming } from '../../../model/config/health-check.ts';
 import { buildProbePath, listProbeEndpoints, type ProbePath } from '../../../model/config/via-vip-probes.ts';
 import type { DestinationConfig, Mode, ServiceConfig } from '../../../model/config/virtual-service.ts';
@@ -32,6 +34,8 @@ export interface CheckedDestination {
   readonly service: string;
   /** The realserver's name, or {@link SORRY_SERVER_NAME}. */
   readonly realserver: string;
+  /** Present only if the realserver is in the service with several ports. */
+  readonly port?: number;
   readonly probes: readonly string[];
 }
 
@@ -56,9 +60,11 @@ export function buildProbePlan(config: Config, self: string): ProbePlan {
         buildSpecs(withDefaultHelo(check, self), destination, service),
       );
       for (const spec of specs) if (!probes.has(spec.key)) probes.set(spec.key, spec);
+      const port = getDistinguishingPort(service, destination);
       return {
         service: service.name,
         realserver: destination.name,
+        ...(port === undefined ? {} : { port }),
         probes: [...new Set(specs.map(({ key }) => key))],
       };
     }),

@@ -5,6 +5,7 @@
 
 import { getFamily } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
+import { getDestinationLabel } from '../../../model/config/destination-label.ts';
 import { waitsForPersistentClients } from '../../../model/config/drain-policy.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
@@ -51,6 +52,7 @@ export interface ServicePolicy {
   readonly isSorryActive: boolean;
 }
 
+/** Health and policies identify a destination by its label (see destination-label.ts), and overrides by its name. */
 export interface TableInputs {
   readonly getHealth: (service: string, realserver: string) => RealserverHealth;
   /**
@@ -77,8 +79,9 @@ export function isTimeDependent(service: ServiceConfig, { getHealth, policy }: T
   const { slowStartMs, onFail, realservers } = service;
   const waitMs = onFail.action === 'remove' ? onFail.afterMs : 0;
   const { servedMs } = policy?.(service.name) ?? DEFAULT_POLICY;
-  return realservers.some(
-    ({ name }) =>
+  const labels = realservers.map((destination) => getDestinationLabel(service, destination));
+  return labels.some(
+    (name) =>
       (slowStartMs > 0 && servedMs(name) < slowStartMs) || (waitMs > 0 && getHealth(service.name, name).forMs < waitMs),
   );
 }
@@ -179,9 +182,10 @@ function computeWeight(
   { isFailOpen, servedMs, isSorryActive }: ServicePolicy,
   isSticky: boolean,
 ): number | 'removed' | 'leaving' {
-  const { name, weight: configured } = destination;
+  const { weight: configured } = destination;
+  const name = getDestinationLabel(service, destination);
   const { verdict, forMs, weight } = getHealth(service.name, name);
-  const overrideWeight = findOverride(overrides, name, service.name, wallMs)?.weight;
+  const overrideWeight = findOverride(overrides, destination.name, service.name, wallMs)?.weight;
   const isAlive = verdict === 'up' || (verdict === 'unknown' && service.start === 'up') || isFailOpen(name);
   const { action, afterMs } = service.onFail;
   const shouldRemove = verdict === 'down' && (action === 'remove' ? forMs >= afterMs : isSticky);

@@ -20,7 +20,7 @@
 import { type Address, commonPrefixLength, getFamily, getHostPrefix } from '../../../model/address.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
-import { LOCAL_DELIVERY_MARK } from '../../../model/config/local-realservers.ts';
+import { LOCAL_DELIVERY_MARK, listPeerForwardedServices } from '../../../model/config/local-realservers.ts';
 import { getReservedMarks } from '../../../model/config/via-vip-probes.ts';
 import type { InstanceConfig, VipConfig } from '../../../model/config/vrrp-instance.ts';
 import { type ServiceEntry, type ServiceId, serviceKey } from '../../wire/ipvs.ts';
@@ -125,7 +125,8 @@ function buildServicesForRelay(config: Config, request: RelayRequest): DesiredSe
   const destinations = listRelayedListeners(config, instance).flatMap(({ vip }) => findDipForVip(director, vip) ?? []);
   const firsts = new Map(destinations.toReversed().map((address) => [getFamily(address), address]));
   const mark = getRelayMark(config, instance);
-  return [...firsts].map(([family, address]) => buildRelayService({ kind: 'mark', mark, family }, address));
+  const drainMs = listPeerForwardedServices(config, director.name).length > 0 ? REALSERVER_DRAIN_MS : DRAIN_MS;
+  return [...firsts].map(([family, address]) => buildRelayService({ kind: 'mark', mark, family }, address, drainMs));
 }
 
 function listRelayedListeners(config: Config, { vips, extraVips }: InstanceConfig): RelayedListener[] {
@@ -164,8 +165,13 @@ const PERSISTENCE_MS = 60_000;
  * which no longer accepts it.
  */
 const DRAIN_MS = 0;
+/**
+ * The drain timeout if the old MASTER is also a realserver. Connection sync does not replace a relayed entry that
+ * already has the right destination (ip_vs_proc_conn), so the entry needs this service until its connection ends.
+ */
+const REALSERVER_DRAIN_MS = 86_400_000;
 
-function buildRelayService(id: ServiceId, destination: Address): DesiredService {
+function buildRelayService(id: ServiceId, destination: Address, drainMs: number): DesiredService {
   return {
     name: `relay to ${destination}`,
     service: {
@@ -180,6 +186,6 @@ function buildRelayService(id: ServiceId, destination: Address): DesiredService 
       { address: destination, port: 0, forward: 'dr', weight: 1, upperThreshold: 0, lowerThreshold: 0, tunnel: null },
     ],
     removed: [],
-    drain: { timeoutMs: DRAIN_MS, waitForPersistent: false },
+    drain: { timeoutMs: drainMs, waitForPersistent: false },
   };
 }

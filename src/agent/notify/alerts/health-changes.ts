@@ -1,5 +1,6 @@
 /** Compares two health snapshots to find the realservers and services that went down or came up. Does no I/O. */
 
+import { formatDestinationLabel } from '../../../model/config/destination-label.ts';
 import type { CheckState, HealthStatus } from '../../checks/health/check-state.ts';
 import { combineStatuses } from '../../checks/health/check-state.ts';
 import { type ProbePlan, SORRY_SERVER_NAME } from '../../checks/health/probes-from-config.ts';
@@ -26,12 +27,12 @@ export function buildHealthSnapshot(
   { destinations }: ProbePlan,
   getState: (key: string) => CheckState | undefined,
 ): HealthSnapshot {
-  const realservers = destinations.map(({ realserver, service, probes }): HealthEntry => {
+  const realservers = destinations.map(({ service, probes, ...destination }): HealthEntry => {
     const states = probes.flatMap((key) => getState(key) ?? []);
     const verdict = combineStatuses(states.map((state) => state.verdict));
     const failed = states.find((state) => state.verdict === 'down')?.lastError;
     return {
-      realserver,
+      realserver: formatDestinationLabel(destination),
       service,
       verdict,
       cause: verdict === 'down' ? (failed ?? 'a check failed') : 'its checks pass',

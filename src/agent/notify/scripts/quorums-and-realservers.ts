@@ -2,8 +2,10 @@
  * Describes the service quorums and realservers that can have notify commands. The code calls them subjects. Does no
  * I/O.
  */
+
 import type { Config } from '../../../model/config/config.ts';
-import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { getDestinationLabel } from '../../../model/config/destination-label.ts';
+import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { Argv } from '../../../model/config/vrrp-instance.ts';
 
 export interface ServiceSubject {
@@ -30,7 +32,7 @@ export interface ServiceSubject {
  */
 export function listServiceSubjects({ services }: Pick<Config, 'services'>): ServiceSubject[] {
   return services.flatMap((service) => {
-    const realservers = service.realservers.map(({ name }) => buildRealserverSubject(service, name));
+    const realservers = service.realservers.map((destination) => buildRealserverSubject(service, destination));
     return [buildQuorumSubject(service), ...realservers].filter(
       ({ commands }) => commands.up !== null || commands.down !== null,
     );
@@ -52,12 +54,12 @@ function buildQuorumSubject(service: ServiceConfig): ServiceSubject {
   };
 }
 
-function buildRealserverSubject(service: ServiceConfig, realserver: string): ServiceSubject {
+function buildRealserverSubject(service: ServiceConfig, destination: DestinationConfig): ServiceSubject {
   const { up, down } = service.notify;
   return {
     type: 'REALSERVER',
-    name: formatRealserverName(service.name, realserver),
-    realserver,
+    name: formatRealserverName(service.name, getDestinationLabel(service, destination)),
+    realserver: destination.name,
     ...getCommonFields(service),
     commands: { up, down, stop: null },
   };

@@ -4,6 +4,7 @@
  */
 
 import type { Address } from '../../../model/address.ts';
+import { TUNNEL_DEVICES } from '../../../model/config/local-realservers.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
 import type { ClusterEvidence, HostEvidence } from './diagnostic-data.ts';
 import type { Finding } from './finding.ts';
@@ -70,8 +71,11 @@ export function diagnoseVipOwnership(evidence: ClusterEvidence): Finding[] {
 
 function diagnoseMissingVips(instance: string, master: string, directors: readonly ReachableHost[]): Finding[] {
   const { read, wanted } = directors.find(({ host }) => host === master) ?? {};
+  const placed = wanted?.placed.vips ?? [];
   const vips = wanted?.director?.instances.find(({ name }) => name === instance)?.vips ?? [];
-  const assigned = read?.facts.network.addresses.map(({ address }) => address) ?? [];
+  const assigned = (read?.facts.network.addresses ?? [])
+    .filter(({ address, device }) => !placed.some((vip) => vip.address === address && vip.device === device))
+    .map(({ address }) => address);
   return vips
     .filter((vip) => !assigned.includes(vip))
     .map((vip) => ({
@@ -124,10 +128,13 @@ function isVirtualMac(mac: string): boolean {
   return mac.startsWith('00:00:5e:00:0');
 }
 
+/** A director that is also a realserver has the VIP on one of these devices in every VRRP state. */
+const REALSERVER_DEVICES: readonly string[] = ['lo', ...Object.values(TUNNEL_DEVICES)];
+
 export function hasAddress({ read }: HostEvidence, address: Address): boolean {
   return (
     read?.facts.network.addresses.some(
-      (hostAddress) => hostAddress.address === address && hostAddress.device !== 'lo',
+      (hostAddress) => hostAddress.address === address && !REALSERVER_DEVICES.includes(hostAddress.device),
     ) ?? false
   );
 }

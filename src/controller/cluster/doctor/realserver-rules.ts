@@ -17,7 +17,7 @@ export function diagnoseChecks({ config, hosts }: ClusterEvidence): Finding[] {
     return state ? [{ host, state }] : [];
   });
   return config.services.flatMap((service) =>
-    service.realservers.flatMap(({ name }) => {
+    [...new Set(service.realservers.map(({ name }) => name))].flatMap((name) => {
       const failing = directors.flatMap(({ host, state }) =>
         state.checks
           .filter((check) => check.service === service.name && check.realserver === name && check.verdict === 'down')
@@ -89,13 +89,15 @@ function diagnoseListeningSocket(
   services: readonly ServiceConfig[],
 ): Finding[] {
   const service = services.find(({ name }) => name === served.service);
-  const own = service?.realservers.find(({ name }) => name === host);
+  const own = service?.realservers.filter(({ name }) => name === host) ?? [];
   if (read === null || service === undefined) return [];
   const at = served.forward === 'nat' ? served.rip : served.address;
   return service.listen
     .filter(({ address, protocol }) => address === served.address && protocol !== 'sctp')
-    .flatMap(({ port: listened, protocol }): Finding[] => {
-      const port = served.forward === 'nat' ? own?.port || listened : listened;
+    .flatMap((listener) =>
+      own.map(({ port }) => ({ ...listener, port: (served.forward === 'nat' && port) || listener.port })),
+    )
+    .flatMap(({ port, protocol }): Finding[] => {
       const isListening = read.vitals.listening.some(
         (listening) =>
           listening.port === port &&

@@ -30,7 +30,9 @@ function findServiceHealthProblem(
   realserver: string,
   backAtMs: number,
 ): string | null {
-  const checks = service.realservers.find(({ name }) => name === realserver)?.checks ?? [];
+  const checks = service.realservers
+    .filter(({ name }) => name === realserver)
+    .flatMap((destination) => destination.checks);
   const probeMs = Math.max(0, ...checks.map(({ timing }) => timing.intervalMs + timing.timeoutMs));
   const found = state.checks.filter((check) => check.service === service.name && check.realserver === realserver);
   if (found.length < checks.length) return `${state.director} has not started checking it yet`;

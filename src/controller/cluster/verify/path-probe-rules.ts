@@ -23,7 +23,8 @@ export async function judgeProbes(context: PathContext, outcome: ProbeOutcome): 
   const services = new Map(context.services.map((service) => [service.name, service]));
   const doubtful = results.flatMap((result): JudgedProbe[] => {
     const service = services.get(result.service);
-    const destination = service?.realservers.find(({ name }) => name === result.realserver);
+    const own = service?.realservers.filter(({ name }) => name === result.realserver) ?? [];
+    const destination = own.find(({ port }) => port === result.realserverPort) ?? own[0];
     return result.outcome === 'passed' || !service || !destination ? [] : [{ result, service, destination }];
   });
   const problems = await Promise.all(doubtful.map((probe) => judgeProbe(context, probe, results)));

@@ -1,6 +1,7 @@
 /** Verifies that a director has programmed its IPVS table, and that each service has a healthy realserver. Does no I/O. */
 
 import type { Config } from '../../../model/config/config.ts';
+import { formatDestinationLabel } from '../../../model/config/destination-label.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState, CheckState, PolicyState, ServiceState } from '../../../model/status/agent-state.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
@@ -97,11 +98,11 @@ function verifyHealth(
       createStateFinding(
         'state.realserver_down',
         { ...subject, realserver: check.realserver },
-        `${check.realserver} fails its check for service ${service} on ${director}: ${describeCause(check)}`,
+        `${formatDestinationLabel(check)} fails its check for service ${service} on ${director}: ${describeCause(check)}`,
       ),
     ),
     ...[...pending.values()]
-      .filter(({ realserver }) => !failing.has(realserver))
+      .filter((check) => !failing.has(formatDestinationLabel(check)))
       .map(({ realserver, check }) =>
         createStateFinding(
           'state.check_pending',
@@ -129,7 +130,7 @@ function isPending({ verdict, latencyMs, lastError }: CheckState): boolean {
 }
 
 function pickOnePerRealserver(checks: readonly CheckState[]): Map<string, CheckState> {
-  return new Map(checks.map((check) => [check.realserver, check]));
+  return new Map(checks.map((check) => [formatDestinationLabel(check), check]));
 }
 
 /** The error of a probe names its target. */

@@ -159,7 +159,9 @@ function renderRouteLines({ rip, via, direct, ports, hostWide }: ReturnRoute): s
   const allPorts = `rule ${family} ${RETURN_TABLE} ${rip} lookup ${RETURN_TABLE} || return 1`;
   return [
     ...direct.map((address) => `rule ${family} ${RETURN_TABLE - 1} ${rip} to ${address} lookup main || return 1`),
-    ...(ports?.map((port) => `replies ${family} ${rip} ${toPortSelector(port).join(' ')} || ${allPorts}`) ?? [allPorts]),
+    ...(ports?.map((port) => `replies ${family} ${rip} ${toPortSelector(port).join(' ')} || ${allPorts}`) ?? [
+      allPorts,
+    ]),
     'tries=0',
     `until ip ${family} route replace default via ${via} table ${RETURN_TABLE} 2>/dev/null; do`,
     '  tries=$((tries + 1))',

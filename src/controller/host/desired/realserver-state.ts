@@ -95,6 +95,7 @@ function listServedListeners(
   return prepared.flatMap(({ name: service, mode: forward, listen, realservers }) =>
     realservers
       .filter((realserver) => realserver.name === name && realserver.weight > 0)
+      .slice(0, 1)
       .flatMap(({ address: rip }) => listen.map(({ address }) => ({ service, address, rip, forward }))),
   );
 }

@@ -66,7 +66,8 @@ export function toKernelAddress(address: Address): string {
 /**
  * Returns the connections of the old MASTER that IPVS connection sync has not yet copied to the new MASTER. After a
  * planned failover, the new MASTER passes packets of unknown connections back to the old MASTER. An entry that points
- * to one of the old MASTER's `addresses` therefore does not count as copied.
+ * to one of the old MASTER's `addresses` therefore does not count as copied, unless the old MASTER is itself the
+ * realserver of that connection.
  */
 export function findUnsyncedConnections(
   successor: EstablishedConnections,
@@ -76,6 +77,6 @@ export function findUnsyncedConnections(
   const relayed = new Set(addresses.map(toKernelAddress));
   return [...old.connections.keys()].filter((key) => {
     const destination = successor.connections.get(key);
-    return destination === undefined || relayed.has(destination);
+    return destination === undefined || (relayed.has(destination) && old.connections.get(key) !== destination);
   });
 }

@@ -62,8 +62,7 @@ export const removeReturnRoute: Operation = {
     const kept = returnRoute && getFamily(returnRoute.rip);
     const obsolete = listOwnRules(facts).filter((rule) => getRuleFamily(rule) !== kept);
     const emptied = ([4, 6] satisfies Family[]).filter(
-      (family) =>
-        findReturnGateway(facts, family) !== null && family !== kept,
+      (family) => findReturnGateway(facts, family) !== null && family !== kept,
     );
     return toOperationResult(
       [
@@ -105,7 +104,8 @@ function buildDeleteCommand(rule: PolicyRule): Command {
 
 function canMatchPorts({ network, system }: HostFacts): boolean {
   const [major = 0, minor = 0] = system.kernel.split('.').map((part) => Number.parseInt(part, 10));
-  const isOld = major < PORT_RULES_KERNEL.major || (major === PORT_RULES_KERNEL.major && minor < PORT_RULES_KERNEL.minor);
+  const isOld =
+    major < PORT_RULES_KERNEL.major || (major === PORT_RULES_KERNEL.major && minor < PORT_RULES_KERNEL.minor);
   return !isOld && network.lacksPortRules === undefined;
 }
 

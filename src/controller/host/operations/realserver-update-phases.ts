@@ -21,7 +21,10 @@ export function buildAddOnlyState(desired: DesiredHost, facts: HostFacts): Desir
     ...desired,
     stillOpen: opened,
     sysctls: { ...getObsoleteSysctls(desired, facts), ...desired.sysctls },
-    placed: { ...mergeNetworks(desired.placed, placed), returnRoute: placed.returnRoute && addReturnPorts(placed.returnRoute, desired.placed.returnRoute) },
+    placed: {
+      ...mergeNetworks(desired.placed, placed),
+      returnRoute: placed.returnRoute && addReturnPorts(placed.returnRoute, desired.placed.returnRoute),
+    },
   };
 }
 

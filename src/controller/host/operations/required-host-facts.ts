@@ -65,10 +65,7 @@ export function buildHostQuery(desired: DesiredHost, release: string | null): Ho
     ].slice(0, hasAgent ? undefined : -2),
     table: RETURN_TABLE,
     destinations: [...desired.onLink, ...listIpv6Destinations(desired)],
-    ipv6:
-      desired.placed.returnRoute
-        ? true
-        : { ifFileExists: MANAGED_PATHS.realserverScript },
+    ipv6: desired.placed.returnRoute ? true : { ifFileExists: MANAGED_PATHS.realserverScript },
     interfaces: ['tunl0', IPV6_DEVICE, ...(desired.director?.interfaces.map(({ name }) => name) ?? [])],
     greDevice: GRE_DEVICE,
     tunnelled: getTunnelOverhead(desired.placed) > 0,

@@ -10,18 +10,21 @@ const checkIndexes = new WeakMap<readonly CheckState[], ReadonlyMap<string, read
 /**
  * Returns the health checks of a realserver in a service. For fast lookups, an index is built once for each list of
  * checks.
+ * @param port - selects one destination of a realserver that has several
  */
 export function findChecks(
   { checks }: AgentState,
   service: string | null,
   realserver: string | null,
+  port?: number,
 ): readonly CheckState[] {
   let index = checkIndexes.get(checks);
   if (index === undefined) {
     index = Map.groupBy(checks, (item) => `${item.service}${KEY_SEPARATOR}${item.realserver}`);
     checkIndexes.set(checks, index);
   }
-  return index.get(`${service}${KEY_SEPARATOR}${realserver}`) ?? [];
+  const found = index.get(`${service}${KEY_SEPARATOR}${realserver}`) ?? [];
+  return port === undefined || found[0]?.port === undefined ? found : found.filter((check) => check.port === port);
 }
 
 export interface HealthLabel {
@@ -35,11 +38,15 @@ export interface HealthLabel {
  */
 export function getRealserverHealth(
   state: AgentState | null,
-  { service, realserver }: { readonly service: string | null; readonly realserver: string | null },
+  {
+    service,
+    realserver,
+    port,
+  }: { readonly service: string | null; readonly realserver: string | null; readonly port?: number },
   symbols: Symbols,
 ): HealthLabel {
   if (state === null || realserver === null) return { word: '', tone: 'plain' };
-  const checks = findChecks(state, service, realserver);
+  const checks = findChecks(state, service, realserver, port);
   const failed = checks.find(({ verdict }) => verdict === 'down');
   const down: HealthLabel = { word: `${symbols.fault} down`, tone: 'bad' };
   const drained = findDrain(state, service, realserver);
@@ -62,7 +69,9 @@ export function getServiceHealth(
   symbols: Symbols,
 ): HealthLabel {
   const all = destinations
-    .map((destination) => getRealserverHealth(state, { service: name, realserver: destination.name }, symbols))
+    .map((destination) =>
+      getRealserverHealth(state, { service: name, realserver: destination.name, port: destination.port }, symbols),
+    )
     .filter(({ word }) => word !== '');
   if (all.length === 0) return { word: '', tone: 'plain' };
   const up = all.filter(({ tone }) => tone === 'good').length;

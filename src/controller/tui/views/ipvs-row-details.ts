@@ -71,9 +71,11 @@ function describeOnDirector({ director, service }: DirectorService, row: TableRo
             `drained since ${formatDateTime(drained.since)} UTC by ${drained.owner}${drained.reason === null ? '' : `: ${drained.reason}`}`,
           ] as [string, string],
         ]),
-    ...findChecks(state, service.name, realserver).map(({ check, verdict, since, lastError }): [string, string] => [
-      '',
-      `${check}: ${verdict} for ${formatAge(state.at - since)}${lastError === null ? '' : `, last error: ${lastError}`}`,
-    ]),
+    ...findChecks(state, service.name, realserver, destination.port).map(
+      ({ check, verdict, since, lastError }): [string, string] => [
+        '',
+        `${check}: ${verdict} for ${formatAge(state.at - since)}${lastError === null ? '' : `, last error: ${lastError}`}`,
+      ],
+    ),
   ];
 }

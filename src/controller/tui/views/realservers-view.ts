@@ -130,7 +130,7 @@ function buildRows({ cluster: { directors }, perspective, scope }: ViewContext):
     const totals = sumByRealserver(state.ipvs.services);
     const buildRow = ({ service, realserver }: Pick<Row, 'service' | 'realserver'>, check: CheckState | null): Row => {
       const found = totals.get(`${service} ${realserver}`);
-      const key = `${director.name} ${service} ${realserver} ${check?.check ?? ''}`;
+      const key = `${director.name} ${service} ${realserver} ${check?.check ?? ''}${check?.port ?? ''}`;
       return { key, director, service, realserver, check, left: found?.left ?? 0, weight: found?.weight ?? null };
     };
     const unchecked = [...totals.values()].filter(

@@ -80,7 +80,11 @@ export function getRowHealth(row: TableRow, symbols: ViewContext['symbols']) {
   const health =
     row.kind === 'service'
       ? getServiceHealth(director.state, service, symbols)
-      : getRealserverHealth(director.state, { service: service.name, realserver: row.destination.name }, symbols);
+      : getRealserverHealth(
+          director.state,
+          { service: service.name, realserver: row.destination.name, port: row.destination.port },
+          symbols,
+        );
   return isStale ? markStale(health, symbols) : health;
 }
 

@@ -92,19 +92,40 @@ function resolvePersistence(raw: RawService): ServiceConfig['persistence'] {
   return { timeoutMs: persistence.timeout, netmask: persistence.netmask ?? hostBits };
 }
 
+interface ExpandedEntry {
+  /** The realserver or group that the topology names. */
+  readonly source: string;
+  readonly entry: RawRealserverEntry;
+}
+
 /**
- * Returns one entry for each realserver of a service, with groups expanded to their members. If a realserver appears
- * more than once, the keys that the later entry sets override those of the earlier entry.
+ * Returns one entry for each destination of a service, with groups expanded to their members. A later entry either
+ * overrides the keys of earlier ones (see {@link findOverridden}) or adds a destination.
  */
-function expandRealserverEntries(raw: RawService, { rawTopology, groups }: Lookups): Map<string, RawRealserverEntry> {
-  const entries = new Map<string, RawRealserverEntry>();
+function expandRealserverEntries(raw: RawService, { rawTopology, groups }: Lookups): RawRealserverEntry[] {
+  const byMember = new Map<string, ExpandedEntry[]>();
   for (const entry of listRealserverEntries(raw, rawTopology)) {
-    for (const member of groups.get(entry.name) ?? [entry.name]) {
-      const before = entries.get(member);
-      entries.set(member, before === undefined ? { ...entry, name: member } : mergeEntries(before, entry));
+    for (const member of new Set(groups.get(entry.name) ?? [entry.name])) {
+      const earlier = byMember.get(member) ?? [];
+      const overridden = findOverridden(earlier, entry, member);
+      const merged = earlier.map((other) =>
+        overridden.includes(other) ? { source: entry.name, entry: mergeEntries(other.entry, entry) } : other,
+      );
+      const added = overridden.length > 0 ? [] : [{ source: entry.name, entry: { ...entry, name: member } }];
+      byMember.set(member, [...merged, ...added]);
     }
   }
-  return entries;
+  return [...byMember.values()].flat().map(({ entry }) => entry);
+}
+
+/**
+ * Finds the earlier entries of a realserver that `entry` overrides. A repeated name overrides nothing, so that
+ * validation sees duplicates. Two different ports stay apart, unless a realserver's entry changes the port of its group.
+ */
+function findOverridden(earlier: readonly ExpandedEntry[], entry: RawRealserverEntry, member: string): ExpandedEntry[] {
+  const others = earlier.filter(({ source }) => source !== entry.name);
+  if (entry.port === undefined || (entry.name === member && earlier.length === 1)) return others;
+  return others.filter((other) => (other.entry.port ?? entry.port) === entry.port);
 }
 
 function listRealserverEntries(raw: RawService, rawTopology: RawTopology): readonly RawRealserverEntry[] {
@@ -133,7 +154,7 @@ function mergeEntries(before: RawRealserverEntry, after: RawRealserverEntry): Ra
 function resolveDestinations(raw: RawService, mark: number | null, lookups: Lookups): DestinationConfig[] {
   const { rawTopology, realservers } = lookups;
   const markPort = getMarkProbePort(raw, mark);
-  return [...expandRealserverEntries(raw, lookups).values()].flatMap((entry) => {
+  return expandRealserverEntries(raw, lookups).flatMap((entry) => {
     const realserver = realservers.get(entry.name);
     // Prefer the realserver's address in the address family of the service. If there is no such address, a validation
     // rule reports the error.

@@ -12,15 +12,21 @@ import type { Rule, RuleContext } from './rule.ts';
  * Returns the place in the topology file, as a key path, at which to report a problem with a realserver of a service.
  * This is the last entry under `realservers` that includes the realserver, by name or through a group. If there is no
  * such entry, it is the service itself.
+ * @param port - selects the entry if the realserver is listed with several ports
  */
 export function findRealserverEntryPath(
   { rawTopology }: RuleContext,
   service: string,
   realserver: string,
+  port: number | null = null,
 ): readonly PathStep[] {
   const entries = rawTopology.services.find(([name]) => name === service)?.[1].realservers ?? [];
   const groups = new Map(rawTopology.groups);
-  const index = entries.findLastIndex(({ name }) => name === realserver || groups.get(name)?.includes(realserver));
+  const index = entries.findLastIndex(
+    (entry) =>
+      (entry.name === realserver || groups.get(entry.name)?.includes(realserver)) &&
+      (!port || (entry.port ?? port) === port),
+  );
   return index === -1 ? ['services', service] : ['services', service, 'realservers', index];
 }
 
@@ -38,11 +44,25 @@ function checkDestinations(context: RuleContext): void {
         severity: 'warning',
       });
     }
+    checkRepeatedRealservers(service, context);
     for (const destination of realservers) {
       checkDestinationPort(service, destination, context);
       checkDestinationFamily(service, destination, context);
       checkThresholds(service, destination, context);
     }
+  }
+}
+
+function checkRepeatedRealservers({ name: service, mode, realservers }: ServiceConfig, context: RuleContext): void {
+  for (const [name, all] of Map.groupBy(realservers, (destination) => destination.name)) {
+    const ports = new Set(all.flatMap(({ port }) => port || []));
+    if (all.length === 1 || (mode === 'nat' && ports.size === all.length)) continue;
+    context.report(findRealserverEntryPath(context, service, name), `realserver ${name} is listed more than once`, {
+      expected:
+        mode === 'nat'
+          ? 'one entry, or a different `port` in each entry'
+          : 'one entry; only mode nat can use several ports',
+    });
   }
 }
 
@@ -88,7 +108,7 @@ function checkThresholds({ name }: ServiceConfig, destination: DestinationConfig
     upperThreshold === 0
       ? '`lower_threshold` requires `upper_threshold`'
       : `\`lower_threshold\` (${lowerThreshold}) must be less than \`upper_threshold\` (${upperThreshold})`;
-  context.report([...findRealserverEntryPath(context, name, realserver), 'lower_threshold'], message);
+  context.report([...findRealserverEntryPath(context, name, realserver, destination.port), 'lower_threshold'], message);
 }
 
 interface LocatedCheck {
@@ -109,7 +129,11 @@ export function listLocatedChecks(context: RuleContext, { name, realservers }: S
       steps:
         index < serviceCheckCount
           ? ['services', name, 'checks', index]
-          : [...findRealserverEntryPath(context, name, destination.name), 'checks', index - serviceCheckCount],
+          : [
+              ...findRealserverEntryPath(context, name, destination.name, destination.port),
+              'checks',
+              index - serviceCheckCount,
+            ],
     })),
   );
 }

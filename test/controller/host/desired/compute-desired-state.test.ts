@@ -191,7 +191,12 @@ services:
       tunnel6: true,
       guePorts: [],
       gre: null,
-      returnRoute: { rip: '2001:db8::2', via: '2001:db8::9', direct: ['2001:db8::1'], ports: [expect.stringMatching(/^tcp\//)] },
+      returnRoute: {
+        rip: '2001:db8::2',
+        via: '2001:db8::9',
+        direct: ['2001:db8::1'],
+        ports: [expect.stringMatching(/^tcp\//)],
+      },
     });
     expect(web1.serves.map(({ service, rip }) => `${service} ${rip}`)).toEqual([
       'four 10.0.0.2',

@@ -102,7 +102,13 @@ export function convergedFacts(desired: DesiredHost): HostFacts {
       rules: route
         ? [
             ...route.direct.map((to) => ({ priority: 19_541, from: route.rip, to, table: 'main' })),
-            ...(route.ports?.map((port) => ({ port })) ?? [{}]).map((selector) => ({ priority: 19_542, from: route.rip, to: null, ...selector, table: '19542' })),
+            ...(route.ports?.map((port) => ({ port })) ?? [{}]).map((selector) => ({
+              priority: 19_542,
+              from: route.rip,
+              to: null,
+              ...selector,
+              table: '19542',
+            })),
           ]
         : [],
       returnVias: route ? [route.via] : [],

@@ -82,10 +82,19 @@ function parseDirectorFiles({ files, include }: ImportRequest, notes: ImportNote
   });
 }
 
+/** Maps the known addresses of the directors to their names. A realserver at such an address is that director. */
+function findDirectorNames(directors: readonly ImportedDirector[], given: readonly DirectorAddress[]): RealserverNames {
+  const sources = directors.flatMap(({ name, keepalived }) =>
+    keepalived.instances.flatMap(({ source }) => (source === null ? [] : [[source, name] as const])),
+  );
+  return new Map([...sources, ...given.map(({ address, director }) => [address, director] as const)]);
+}
+
 function buildDraft(directors: readonly ImportedDirector[], request: ImportRequest, notes: ImportNotes): Draft {
   const { names: given, cluster, secrets = 'reference' } = request;
   const routers = mergeVirtualRouters(directors);
-  const names = assignRealserverNames(directors, given);
+  const known = new Map([...findDirectorNames(directors, request.addresses), ...given]);
+  const names = assignRealserverNames(directors, known);
   const services = mergeServices(directors, names, notes).filter(
     (candidate) => !reportIfFwmarkService(candidate, notes),
   );
@@ -98,7 +107,7 @@ function buildDraft(directors: readonly ImportedDirector[], request: ImportReque
       ? null
       : entry(
           'realservers',
-          buildRealserversSection(names, given, guessNatGateways(directors, routers)),
+          buildRealserversSection(names, known, guessNatGateways(directors, routers)),
           null,
           REALSERVERS_COMMENT,
         ),

@@ -36,6 +36,8 @@ export interface ParentServiceState {
   readonly timing: Timing;
   readonly virtualhost: Entry | null;
   readonly mode: string;
+  /** All real_server blocks of the virtual_server. */
+  readonly servers: readonly Statement[];
 }
 
 export function parseRealServer(
@@ -52,7 +54,9 @@ export function parseRealServer(
   }
   const serverPort = words[2] === undefined ? null : (parseInteger(server, notes, 2) ?? null);
   // Only NAT can forward to a different port. DR and TUN cannot (see ipvs_cmd in keepalived's source).
-  const translatesPort = service.mode === 'nat' && serverPort !== null && serverPort !== servicePort;
+  // A realserver with several ports needs the port in each of its entries.
+  const isRepeated = service.servers.some((other) => other !== server && other.words[1] === words[1]);
+  const translatesPort = service.mode === 'nat' && serverPort !== null && (serverPort !== servicePort || isRepeated);
   const parts: Entry[] = translatesPort ? [entry('port', serverPort, at)] : [];
   const inherited = { timing: service.timing, virtualhost: service.virtualhost };
   const checkers: Statement[] = [];

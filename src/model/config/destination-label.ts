@@ -1,0 +1,31 @@
+/** Tells apart the destinations of a realserver that serves one service on several ports. */
+import type { DestinationConfig, ServiceConfig } from './virtual-service.ts';
+
+type Destinations = Pick<ServiceConfig, 'realservers'>;
+type Destination = Pick<DestinationConfig, 'name' | 'port'>;
+
+/** The repeated names of each list. They are cached, because the agent asks for every destination of a large table. */
+const repeatedNames = new WeakMap<Destinations['realservers'], ReadonlySet<string>>();
+
+/** Returns the destination's port if its realserver has other destinations in the service, otherwise undefined. */
+export function getDistinguishingPort({ realservers }: Destinations, { name, port }: Destination): number | undefined {
+  let repeated = repeatedNames.get(realservers);
+  if (repeated === undefined) {
+    const byName = Map.groupBy(realservers, (destination) => destination.name);
+    repeated = new Set([...byName].flatMap(([key, all]) => (all.length > 1 ? [key] : [])));
+    repeatedNames.set(realservers, repeated);
+  }
+  return repeated.has(name) ? (port ?? 0) : undefined;
+}
+
+/** Returns a name that is unique within the service: `web1`, or `web1:8081` for one of several ports. */
+export function getDestinationLabel(service: Destinations, destination: Destination): string {
+  return formatDestinationLabel({ realserver: destination.name, port: getDistinguishingPort(service, destination) });
+}
+
+export function formatDestinationLabel(of: {
+  readonly realserver: string;
+  readonly port?: number | undefined;
+}): string {
+  return of.port === undefined ? of.realserver : `${of.realserver}:${of.port}`;
+}
