@@ -51,7 +51,7 @@ describe("a realserver's connections", () => {
 
   it('can be new only if it has a non-zero weight', () => {
     const found = state(service('http', destination('web1'), destination('web2', { weight: 0 }), destination(null)));
-    expect([...findServingRealservers(found, 'http')]).toEqual(['web1']);
+    expect([...findServingRealservers(found, 'http')]).toEqual(['web1', 'web1:80']);
     expect([...findServingRealservers(found, 'https')]).toEqual([]);
   });
 });

@@ -309,14 +309,14 @@ services:
     expect(lb1.director?.usesIpvs).toBe(false);
   });
 
-  it('merges a director and a realserver with the same name, and puts no VIP on its lo', () => {
+  it('merges a director and a realserver with the same name, and puts the VIP on its lo', () => {
     const config = loadExampleTopology('dr');
     const both = host('web1', {
       ...config,
       directors: [...config.directors, { ...config.directors[0]!, name: 'web1' }],
     });
     expect(both.director).not.toBeNull();
-    expect(both.placed.vips).toEqual([]);
+    expect(both.placed.vips).toEqual([{ device: 'lo', address: '10.77.1.100', prefixLength: 32 }]);
   });
 
   it.each(['dr', 'dual-master', 'fwmark', 'nat', 'one-director', 'tun', 'vrrp-only'])(

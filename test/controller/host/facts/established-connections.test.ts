@@ -90,4 +90,9 @@ describe('established connections', () => {
     expect(findUnsyncedConnections(successor, old, [address('10.77.1.11'), address('10.77.2.11')])).toEqual(['b', 'c']);
     expect(findUnsyncedConnections(old, old, [address('10.77.1.11')])).toEqual([]);
   });
+
+  it('counts a connection as synced if the old MASTER is its realserver', () => {
+    const both = toConnections({ a: '0A4D010B' });
+    expect(findUnsyncedConnections(both, both, [address('10.77.1.11')])).toEqual([]);
+  });
 });
