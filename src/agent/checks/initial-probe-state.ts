@@ -5,6 +5,7 @@
  */
 
 import type { Config } from '../../model/config/config.ts';
+import { formatDestinationLabel, getDestinationLabel } from '../../model/config/destination-label.ts';
 import { getNewName, NO_RENAMES } from '../../model/config/renames.ts';
 import { buildDesiredTable } from '../ipvs/table/desired-table.ts';
 import { destinationKey, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
@@ -33,7 +34,9 @@ export function snapshotHealth(
       const service = getNewName(renames.services, destination.service);
       const realserver = getNewName(renames.realservers, destination.realserver);
       if (service === null || realserver === null) return [];
-      return [[toRealserverKey(service, realserver), destination.probes] as const];
+      return [
+        [toRealserverKey(service, formatDestinationLabel({ ...destination, realserver })), destination.probes] as const,
+      ];
     }),
   );
   return (service, realserver) => {
@@ -60,7 +63,8 @@ export function buildInitialStates(
   const afterMs = new Map(config.services.map(({ name, onFail }) => [name, onFail.afterMs]));
   const getMissingMs = (service: string): number | null => (getPrevious === null ? (afterMs.get(service) ?? 0) : null);
   const initialStates = new Map<string, InitialProbeState>();
-  for (const { service, realserver, probes } of destinations) {
+  for (const { service, probes, ...destination } of destinations) {
+    const realserver = formatDestinationLabel(destination);
     const weight = weights.get(toRealserverKey(service, realserver));
     const initial =
       inferFromPrevious(getPrevious?.(service, realserver), weight) ?? inferFromWeight(weight, getMissingMs(service));
@@ -111,7 +115,12 @@ function getKernelWeights(config: Config, kernel: readonly ServiceEntry[]): Read
   const entries = new Map(kernel.map((entry) => [serviceKey(entry.service.id), entry]));
   const highestWeights = new Map<string, number | 'missing'>();
   const getHealth = () => ({ verdict: 'up', forMs: 0 }) as const;
-  const names = new Map(config.services.map(({ name, realservers }) => [name, realservers]));
+  const names = new Map(
+    config.services.map((service) => [
+      service.name,
+      service.realservers.map((own) => getDestinationLabel(service, own)),
+    ]),
+  );
   for (const { name, service, destinations } of buildDesiredTable(config, {
     getHealth,
     overrides: [],
@@ -121,7 +130,7 @@ function getKernelWeights(config: Config, kernel: readonly ServiceEntry[]): Read
     if (entry === undefined) continue;
     const weights = getDestinationWeights(entry);
     for (const [index, destination] of destinations.entries()) {
-      const key = toRealserverKey(name, names.get(name)?.[index]?.name ?? '');
+      const key = toRealserverKey(name, names.get(name)?.[index] ?? '');
       const before = highestWeights.get(key);
       const weight = weights.get(destinationKey(destination)) ?? 'missing';
       if (before === undefined || before === 'missing') highestWeights.set(key, weight);

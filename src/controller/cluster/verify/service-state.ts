@@ -1,7 +1,7 @@
 /** Verifies that a director has programmed its IPVS table, and that each service has a healthy realserver. Does no I/O. */
 
 import type { Config } from '../../../model/config/config.ts';
-import { formatDestinationLabel } from '../../../model/config/destination-label.ts';
+import { formatDestinationLabel, getDestinationLabel } from '../../../model/config/destination-label.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState, CheckState, PolicyState, ServiceState } from '../../../model/status/agent-state.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
@@ -62,7 +62,11 @@ function verifyService(
     return [createStateFinding('state.table_not_programmed', subject, message, [formatJournalHint(director)])];
   }
   const destinations = entries.flatMap((entry) => entry.destinations);
-  const weighted = new Set(destinations.flatMap((entry) => (entry.weight > 0 ? (entry.name ?? []) : [])));
+  const weighted = new Set(
+    destinations.flatMap(({ name, port, weight }) =>
+      weight > 0 && name !== null ? getDestinationLabel({ realservers }, { name, port }) : [],
+    ),
+  );
   weighted.delete(SORRY_SERVER);
   if (weighted.size === 0 && realservers.every(({ weight }) => weight === 0)) {
     const message = `the topology gives no realserver of service ${name} a weight, so ${director} sends them no clients`;

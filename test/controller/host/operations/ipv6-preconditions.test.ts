@@ -22,7 +22,8 @@ describe('IPv6 preconditions', () => {
       const { sysctls, destinations, ipv6 } = buildHostQuery(desired, null);
       const queried = sysctls.filter((key) => key.includes('ipv6') && key !== FORWARDING_SYSCTLS[6]); // The forwarding sysctl is always read, because it may need to be restored.
       expect([...queried, ...destinations]).toEqual([]);
-      expect(ipv6).toEqual({ ifFileExists: '/usr/local/lib/lvsctl/realserver' });
+      // A return route of either family needs the second part of the network facts.
+      expect(ipv6).toEqual(desired.placed.returnRoute ? true : { ifFileExists: '/usr/local/lib/lvsctl/realserver' });
     }
   });
 
