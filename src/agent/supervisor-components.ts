@@ -110,6 +110,7 @@ export class Components {
       send,
       stored: () => this.activeConfig.stored,
       getReachability: () => this.ipvsController.policies.getReachability(),
+      hasTableErrors: () => this.ipvsController.view.errors.length > 0,
       findHealthierPeer: (query) => this.holdManager.peerSync.findHealthierPeer(query),
       reports: () => this.vrrpClient.instances,
       onReachabilityChange: () => this.holdManager.peerSync.broadcast(),

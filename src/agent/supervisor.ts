@@ -5,6 +5,7 @@
 
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { findRenamedInstances } from '../model/config/renamed-instances.ts';
 import type { AgentState } from '../model/status/agent-state.ts';
 import { StateCollector } from './api/state-collector.ts';
 import { type StateStreamOptions, streamState } from './api/state-stream.ts';
@@ -17,6 +18,7 @@ import type { OverrideManager } from './overrides/override-manager.ts';
 import type { RunningRelease } from './runtime/running-release.ts';
 import { Components, type ComponentsOptions } from './supervisor-components.ts';
 import type { ToVrrp } from './vrrp/protocol/supervisor-messages.ts';
+import { FIRST_RESULTS_TIMEOUT_MS } from './vrrp/protocol/timer-intervals.ts';
 
 /**
  * How long the supervisor waits for the VRRP process when both are being stopped. The VRRP process needs up to 5 s to
@@ -36,6 +38,10 @@ export class Supervisor {
   readonly #components: Components;
   readonly #stateCollector: StateCollector;
   #isReady = false;
+  /** Since when the IPVS table has been programmed without errors, in monotonic ms. Not updated once ready. */
+  #programmedSinceMs: number | null = null;
+  /** The configuration that the components were last given. */
+  #configured: StoredConfig | null = null;
 
   constructor(options: SupervisorOptions) {
     this.#options = options;
@@ -118,7 +124,9 @@ export class Supervisor {
   }
 
   #configureComponents(stored: StoredConfig | null): void {
-    const { keyRotation, trackers, notifications } = this.#components;
+    const { handOvers, keyRotation, trackers, notifications } = this.#components;
+    handOvers.rename(findRenamedInstances(this.#configured?.config, stored?.config));
+    this.#configured = stored;
     this.#options.journal.director = stored?.self ?? '';
     keyRotation.configure(stored);
     trackers.configure(stored);
@@ -169,7 +177,7 @@ export class Supervisor {
    * instances to become MASTER once IPVS is programmed and every health check has a first result.
    */
   #onReconciled(): void {
-    const { vrrpClient, overrides, holdManager, handOvers, ipvsController, stepDown } = this.#components;
+    const { vrrpClient, overrides, holdManager, handOvers, stepDown } = this.#components;
     vrrpClient.checkLiveness();
     overrides.expire();
     holdManager.expire();
@@ -177,9 +185,18 @@ export class Supervisor {
     handOvers.onReconciled();
     stepDown.evaluate();
     this.#components.sysctlMonitor.check();
-    if (this.#isReady || !ipvsController.isReady) return;
+    if (this.#isReady || !this.#checkReadiness()) return;
     this.#isReady = true;
     vrrpClient.send({ type: 'ready' });
+  }
+
+  /** The wait for the first health check results is limited. The wait for the IPVS table is not. */
+  #checkReadiness(): boolean {
+    const { ipvsController } = this.#components;
+    const nowMs = this.#options.clock.now();
+    const isProgrammed = this.stored !== null && ipvsController.view.errors.length === 0;
+    this.#programmedSinceMs = isProgrammed ? (this.#programmedSinceMs ?? nowMs) : null;
+    return ipvsController.isReady || nowMs - (this.#programmedSinceMs ?? nowMs) >= FIRST_RESULTS_TIMEOUT_MS;
   }
 
   /**

@@ -76,8 +76,8 @@ it.each([
   // The MASTER goes first, so that the BACKUP must tell the MASTER's replies from those of the other host.
   for (const agent of [a, b]) {
     reconfigure(agent, instance({ ...TIMING, extraVips: [vip(taken), vip(free)] }));
-    const owners = await waitUntil('the owner is reported', () => agent.instance()?.owners?.length && agent.instance());
-    expect(owners).toMatchObject({
+    await waitUntil('the owner is reported', () => agent.instance()?.owners?.[0]);
+    expect(agent.instance()).toMatchObject({
       owners: [{ address: taken, interface: 'eth1', mac: FOREIGN_MAC }],
       probingVips: [taken],
     });

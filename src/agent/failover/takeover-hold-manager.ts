@@ -4,6 +4,7 @@
  * changes and whenever the supervisor connects to that process.
  */
 
+import { findRenamedInstances } from '../../model/config/renamed-instances.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { AGENT_HOLD_OWNER, JOIN_HOLD_OWNER } from '../../model/status/master-role-blocked-alarm.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
@@ -61,6 +62,7 @@ export class HoldManager {
   }
 
   configure(stored: StoredConfig | null): void {
+    this.#store.rename(findRenamedInstances(this.#stored?.config, stored?.config));
     this.#stored = stored;
     this.peerSync.configure(stored);
   }

@@ -18,14 +18,15 @@ import type { Clock } from '../kernel/clock.ts';
 import type { Datagrams } from '../kernel/peer-udp-sockets.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
-import { encodePeerMessage, type PeerOverrideEntry } from '../wire/peer-message.ts';
+import { encodePeerMessage, type PeerOverrideEntry, type PeerSyncMessage } from '../wire/peer-message.ts';
+import { FormerPeers } from './former-peers.ts';
 import { findHealthierPeer, type HealthierPeerQuery } from './healthier-peer.ts';
-import { buildOutdatedHolds } from './outdated-config-hold.ts';
+import { buildOutdatedHolds, findRemovingPeer } from './outdated-config-hold.ts';
 import { OverrideDigests, type SyncedOverrides } from './override-digests.ts';
 import { batchEntries, toEntries, toOverrideSet } from './override-encoding.ts';
 import { type PeerMasterStatus, PeerMasters } from './peer-masters.ts';
 import { PeerMonitor, type SyncTimes } from './peer-monitor.ts';
-import { PeerReceiver } from './peer-receiver.ts';
+import { PeerReceiver, parseMessage } from './peer-receiver.ts';
 import { getPeerAlarms, isInSync, isSilent, type LocalState, type Peer } from './peer-state.ts';
 import { SignedTransport } from './signed-transport.ts';
 
@@ -75,6 +76,7 @@ export class PeerSync {
   readonly #monitor: PeerMonitor;
   readonly #digests: OverrideDigests;
   readonly #peerMasters = new PeerMasters();
+  readonly #formerPeers = new FormerPeers();
   readonly #startedAt: number;
   /** For each peer: when it was last sent a message, and the index of the next batch of overrides. */
   readonly #sendState = new Map<string, { atMs: number; next: number }>();
@@ -116,6 +118,7 @@ export class PeerSync {
   configure(stored: StoredConfig | null): void {
     const endpoints = stored === null ? [] : listPeerSyncEndpoints(stored.config);
     this.#stored = stored;
+    this.#formerPeers.clear();
     this.#self = endpoints.find(({ director }) => director === stored?.self);
     this.#receiver.setPeers(this.#self === undefined ? [] : endpoints.filter((endpoint) => endpoint !== this.#self));
     this.broadcast();
@@ -124,7 +127,8 @@ export class PeerSync {
   /** Sends the current state to all peers immediately. */
   broadcast(): void {
     if (this.#startMs === null) return;
-    this.#transport.bind(this.#receiver.peers.length > 0 ? this.#self?.address : undefined);
+    // A director without peers listens too if it has a key, because it had peers once (former-peers.ts).
+    this.#transport.bind(this.#self?.address);
     for (const peer of this.#receiver.peers) this.#sendToPeer(peer);
     this.#evaluate();
   }
@@ -147,7 +151,9 @@ export class PeerSync {
     const { config, self } = this.#stored ?? {};
     if (outdatedConfig === null || config === undefined) return [];
     const instances = config.instances.filter(({ speakers }) => speakers.some(({ director }) => director === self));
-    return buildOutdatedHolds({ ...outdatedConfig, ...this.#getTimes(), instances, peers: this.#receiver.peers });
+    const { peers } = this.#receiver;
+    const removedBy = findRemovingPeer(this.#stored?.generation ?? 0, peers)?.director;
+    return buildOutdatedHolds({ ...outdatedConfig, ...this.#getTimes(), removedBy, instances, peers });
   }
 
   /** Returns whether a peer is MASTER of a virtual router with one of these VIPs. */
@@ -213,10 +219,11 @@ export class PeerSync {
   }
 
   alarms(): string[] {
-    if (this.#receiver.peers.length === 0) return [];
-    if (this.#transport.problem !== null) return [`cannot sync with the other directors: ${this.#transport.problem}`];
     const { nowMs, sinceMs } = this.#getTimes();
-    return getPeerAlarms(this.#receiver.peers, this.#getLocalState(), sinceMs, nowMs);
+    const removed = this.#formerPeers.alarms(nowMs);
+    if (this.#receiver.peers.length === 0) return removed;
+    if (this.#transport.problem !== null) return [`cannot sync with the other directors: ${this.#transport.problem}`];
+    return [...getPeerAlarms(this.#receiver.peers, this.#getLocalState(), sinceMs, nowMs), ...removed];
   }
 
   #tick(): void {
@@ -280,10 +287,10 @@ export class PeerSync {
     const first = sendState.next < batches.length ? sendState.next : 0;
     const chosen = batches.slice(first, first + MAX_BATCHES);
     this.#sendState.set(peer.director, { atMs: this.#options.clock.now(), next: first + chosen.length });
-    for (const entries of chosen.length > 0 ? chosen : [[]]) this.#send(peer, entries, namesOf);
+    for (const entries of chosen.length > 0 ? chosen : [[]]) this.#send(peer.address, { entries }, namesOf);
   }
 
-  #send({ address }: Peer, entries: readonly PeerOverrideEntry[], namesOf: string): void {
+  #send(address: Address, content: Pick<PeerSyncMessage, 'entries' | 'isRecipientRemoved'>, namesOf: string): void {
     const local = this.#getLocalState();
     const bytes = encodePeerMessage({
       ...local,
@@ -292,19 +299,31 @@ export class PeerSync {
       startedAt: this.#startedAt,
       counter: ++this.#counter,
       sentAt: this.#options.clock.wall(),
-      entries,
+      ...content,
     });
     this.#transport.send(bytes, address);
   }
 
   #receive(bytes: Uint8Array | undefined, source: Address): void {
     if (this.#startMs === null) return;
+    if (!this.#receiver.peers.some(({ address }) => address === source)) {
+      this.#replyToFormerPeer(bytes, source);
+      return;
+    }
     const received = this.#receiver.receive(bytes, source, this.#getLocalState());
     if (received === undefined) return;
     this.#peerMasters.update(received.peer);
     if (received.entries.length > 0) this.#collect(received.peer, received.entries);
     this.#reply(received.peer, received.hasRestarted);
     this.#evaluate();
+  }
+
+  #replyToFormerPeer(bytes: Uint8Array | undefined, source: Address): void {
+    const message = bytes === undefined ? undefined : parseMessage(bytes);
+    if (typeof message !== 'object' || this.#stored === null) return;
+    const sender = this.#formerPeers.receive(message, source, this.#stored, this.#options.clock.now());
+    if (sender === undefined) return;
+    this.#send(source, { entries: [], ...(sender.isRemoved ? { isRecipientRemoved: true } : {}) }, this.#stored.hash);
   }
 
   #collect({ director, lastMessage }: Peer, entries: readonly PeerOverrideEntry[]): void {

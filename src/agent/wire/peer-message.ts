@@ -13,7 +13,7 @@
  * ```
  * A string is a length (2) followed by UTF-8. Older releases skip optional parts that they do not know. Type 1 lists
  * the virtual routers with degraded reachability, one address each. Type 2 has the hash of the configuration whose
- * names the digest and the entries use.
+ * names the digest and the entries use. Type 3 is empty and means that the recipient has been removed from the cluster.
  *
  * The HMAC is added and verified in src/agent/peer-sync. This module handles only the bytes before it.
  */
@@ -61,6 +61,8 @@ export interface PeerSyncMessage {
    * is the sender's own configuration. After a rename, the sender uses the names that the receiver still has.
    */
   readonly namesOf?: string;
+  /** Set if the sender's configuration no longer lists the recipient as a director. */
+  readonly isRecipientRemoved?: true;
   readonly entries: readonly PeerOverrideEntry[];
 }
 
@@ -71,6 +73,8 @@ const FIXED_BYTES = 40;
 const PART_DEGRADED = 1;
 /** The type code of the optional message part that carries `namesOf`. */
 const PART_NAMES_OF = 2;
+/** The type code of the optional message part that stands for `isRecipientRemoved`. */
+const PART_REMOVED = 3;
 /** The flags of a weight override entry. If a flag is not set, the corresponding field of the entry is null. */
 const [HAS_SERVICE, HAS_WEIGHT, HAS_REASON, HAS_UNTIL] = [1, 2, 4, 8] as const;
 
@@ -86,6 +90,7 @@ export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
   for (const entry of message.entries) writer.bytes(encodeEntry(entry));
   if (message.degradedVips !== null) writePart(writer, PART_DEGRADED, message.degradedVips);
   if (message.namesOf !== undefined) writePart(writer, PART_NAMES_OF, [message.namesOf]);
+  if (message.isRecipientRemoved) writePart(writer, PART_REMOVED, []);
   return writer.done();
 }
 
@@ -146,7 +151,7 @@ export function decodePeerMessage(bytes: Uint8Array): PeerSyncMessage {
   };
 }
 
-function readOptionalParts(reader: Reader): Pick<PeerSyncMessage, 'degradedVips' | 'namesOf'> {
+function readOptionalParts(reader: Reader): Pick<PeerSyncMessage, 'degradedVips' | 'namesOf' | 'isRecipientRemoved'> {
   const parts = new Map<number, Uint8Array>();
   while (reader.remaining >= 3) {
     const [type, length] = [reader.u8(), reader.u16()];
@@ -155,7 +160,11 @@ function readOptionalParts(reader: Reader): Pick<PeerSyncMessage, 'degradedVips'
     if (!parts.has(type)) parts.set(type, bytes);
   }
   const [namesOf] = readTexts(parts.get(PART_NAMES_OF)) ?? [];
-  return { degradedVips: readTexts(parts.get(PART_DEGRADED)), ...(namesOf === undefined ? {} : { namesOf }) };
+  return {
+    degradedVips: readTexts(parts.get(PART_DEGRADED)),
+    ...(namesOf === undefined ? {} : { namesOf }),
+    ...(parts.has(PART_REMOVED) ? { isRecipientRemoved: true } : {}),
+  };
 }
 
 function readTexts(part: Uint8Array | undefined): string[] | null {

@@ -1,0 +1,105 @@
+/** Tests that clients are served through configuration changes and events that used to move or lose the VIP. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { agentState } from '../../src/model/status/agent-state.ts';
+import { powerOff, powerOn } from '../../vm-lab/faults.ts';
+import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
+import { startRequests } from '../../vm-lab/traffic.ts';
+import { findArpResponders, findVipOwners, lvsctl, sendRequests, sh, situationPath } from './cluster-commands.ts';
+import { eventually, labForTests } from './lab-for-tests.ts';
+
+const lab = labForTests();
+const VIP = '10.77.1.100';
+const URL = `http://${VIP}/`;
+const BASE = situationPath('cluster/base');
+const folder = mkdtempSync(join(tmpdir(), 'lvsctl-vrrp-changes-'));
+
+beforeAll(() => applyFile(BASE), 600_000);
+afterAll(() => rmSync(folder, { recursive: true }));
+
+async function applyFile(path: string, ...flags: string[]): Promise<void> {
+  const { exitCode, stdout, stderr } = await lvsctl(lab(), ['apply', path, '--yes', ...flags]);
+  expect(exitCode, `${stdout}\n${stderr}`).toBe(0);
+}
+
+/** Writes the base topology with other VIPs, and returns its path. */
+function withVips(vips: string): string {
+  const path = join(folder, 'topology.yaml');
+  writeFileSync(path, readFileSync(BASE, 'utf8').replace(`vips: [${VIP}]`, `vips: [${vips}]`));
+  return path;
+}
+
+async function readState(director: Machine) {
+  const answer = await sh(lab(), director, "printf 'GET /v1/state HTTP/1.0\\r\\n\\r\\n' | lvs-agent stdio");
+  return agentState.parse(JSON.parse(answer.slice(answer.indexOf('{'))));
+}
+
+/** Returns each director's state and its number of transitions. */
+async function readRoles(): Promise<string[]> {
+  const states = await Promise.all([readState('lb1'), readState('lb2')]);
+  return states.flatMap(({ vrrp }) => vrrp.instances.map(({ state, transitions }) => `${state} ${transitions}`));
+}
+
+async function expectBothServe(): Promise<void> {
+  expect(Object.keys(await sendRequests(lab(), URL, 12)).sort()).toEqual(['web1', 'web2']);
+}
+
+it('renames an instance under load without a failed request or a change of role', async () => {
+  const roles = await readRoles();
+  const traffic = startRequests(lab(), URL, { timeoutMs: 2_000, freshSource: true });
+  await traffic.until(({ succeeded }) => succeeded > 20, 10_000);
+  await applyFile(situationPath('cluster/instance-renamed'));
+  await applyFile(BASE);
+  expect((await traffic.stop()).failed).toBe(0);
+  expect(await readRoles()).toEqual(roles);
+});
+
+it('stops an apply that adds the address of another host as a VIP, and names that host', async () => {
+  await sh(lab(), 'web3', 'ip address add 10.77.1.150/32 dev eth1');
+  try {
+    const mac = (await sh(lab(), 'web3', 'cat /sys/class/net/eth1/address')).trim();
+    const { exitCode, stdout, stderr } = await lvsctl(lab(), ['apply', withVips(`${VIP}, 10.77.1.150`), '--yes']);
+    expect(exitCode, `${stdout}\n${stderr}`).not.toBe(0);
+    expect(stdout + stderr).toContain(mac);
+    expect(await findArpResponders(lab(), '10.77.1.150')).toEqual([mac]);
+    await expectBothServe();
+  } finally {
+    await sh(lab(), 'web3', 'ip address del 10.77.1.150/32 dev eth1');
+  }
+});
+
+it('checks from the DIP if the VIP has a longer prefix than its network', async () => {
+  const roles = await readRoles();
+  await applyFile(withVips(`${VIP}/25`));
+  const [master] = await findVipOwners(lab(), VIP);
+  expect(await sh(lab(), master, 'ip route get 10.77.1.21')).toMatch(/ src 10\.77\.1\.1[12] /);
+  await sh(lab(), 'web2', 'systemctl stop nginx');
+  try {
+    const readVerdicts = async () => (await readState(master)).checks.map(({ verdict }) => verdict).join();
+    await eventually(readVerdicts, (verdicts) => verdicts === 'up,down', 40_000);
+    expect(await readRoles()).toEqual(roles);
+  } finally {
+    await sh(lab(), 'web2', 'systemctl start nginx');
+  }
+  const readHealth = async () => (await readState(master)).checks.every(({ verdict }) => verdict === 'up');
+  await eventually(readHealth, Boolean, 40_000);
+});
+
+it('keeps the VIP from a director that was removed while it was powered off', async () => {
+  await sh(lab(), 'lb2', 'sync');
+  await powerOff(lab(), 'lb2');
+  await applyFile(situationPath('cluster/without-lb2'));
+  await powerOn(lab(), 'lb2');
+  const readCause = () => readState('lb2').then(({ vrrp }) => vrrp.instances[0]?.cause, String);
+  await eventually(
+    readCause,
+    (cause) => cause === 'this director was removed from the configuration that lb1 runs',
+    60_000,
+  );
+  expect(await findVipOwners(lab(), VIP)).toEqual(['lb1']);
+  expect((await readState('lb1')).alarms.join('\n')).toContain('lb2 (10.77.1.12) was removed from the topology');
+  await expectBothServe();
+  await applyFile(BASE);
+});
