@@ -28,6 +28,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['hostile', 'hostile-apply'],
   ['policy'],
   ['history'],
+  ['ownership'],
   ['sync'],
   ['quiet-connections'],
   ['ipvs-changes'],
