@@ -88,6 +88,10 @@ export function parseHostFacts({ wanted }: Target, { steps, failed }: ScriptResu
   return parseFacts(steps, buildHostQuery(wanted, null));
 }
 
+export function listConnections(snapshots: readonly HostSnapshot[]): Connection[] {
+  return snapshots.flatMap((snapshot) => ('connection' in snapshot ? [snapshot.connection] : []));
+}
+
 export async function closeHostConnections(snapshots: readonly HostSnapshot[]): Promise<void> {
   await Promise.all(
     snapshots.map((snapshot) =>

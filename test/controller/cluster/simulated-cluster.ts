@@ -1,12 +1,14 @@
 /** A cluster of four simulated hosts that is read, planned and applied in the same way as by the commands. */
 
 import { applyHosts } from '../../../src/controller/cluster/apply/apply.ts';
+import { ApplyVerifier } from '../../../src/controller/cluster/apply/apply-verifier.ts';
 import type { HostRun, Run } from '../../../src/controller/cluster/apply/execute-host-commands.ts';
 import { chooseExchangeKey } from '../../../src/controller/cluster/plan/choose-peer-sync-key.ts';
 import { findPins } from '../../../src/controller/cluster/plan/incompatible-vrrp.ts';
 import { type ClusterContext, chooseGeneration, planHosts } from '../../../src/controller/cluster/plan/plan.ts';
 import { buildReadSteps, type HostSnapshot, parseHostFacts } from '../../../src/controller/cluster/read-hosts.ts';
 import type { ReleaseBuilder } from '../../../src/controller/cluster/release/build-agent-release.ts';
+import type { ClusterAccess } from '../../../src/controller/cluster/verify/verify-cluster.ts';
 import { serializeConfigForHash } from '../../../src/controller/host/desired/agent-config.ts';
 import { buildDesiredHosts } from '../../../src/controller/host/desired/compute-desired-state.ts';
 import type { Config } from '../../../src/model/config/config.ts';
@@ -40,6 +42,10 @@ function toUnreachableSnapshot(host: SimulatedHost, config: Config): HostSnapsho
   return { target: createTarget(host, wanted), failure };
 }
 
+function findInstance({ state }: SimulatedHost, name: string) {
+  return state?.vrrp.instances.find((instance) => instance.name === name);
+}
+
 export class SimulatedCluster {
   readonly log: string[] = [];
   /** The Unix time that applies see. It advances by one for each run. */
@@ -47,6 +53,35 @@ export class SimulatedCluster {
   readonly hosts = new Map(
     ['lb1', 'lb2', 'web1', 'web2'].map((name) => [name, new SimulatedHost(name, this.log, assertNoArpForVips)]),
   );
+
+  /** Replaces the path verification, which needs a kernel. */
+  testPaths: NonNullable<ClusterAccess['testPaths']> = async () => [];
+  #nowMs = 0;
+
+  constructor() {
+    for (const host of this.hosts.values()) {
+      host.role = (instance) => (this.#findMaster(instance, host) === undefined ? 'MASTER' : 'BACKUP');
+      host.onYield = (instance) => {
+        const successor = [...this.hosts.values()].find((other) => other !== host && findInstance(other, instance));
+        Object.assign(findInstance(host, instance)!, { state: 'BACKUP' });
+        Object.assign(findInstance(successor!, instance)!, { state: 'MASTER' });
+      };
+    }
+  }
+
+  #findMaster(instance: string, except: SimulatedHost): SimulatedHost | undefined {
+    return [...this.hosts.values()].find((host) => host !== except && findInstance(host, instance)?.state === 'MASTER');
+  }
+
+  /** Creates a verifier whose waits take no real time. */
+  verifier(config: Config, hosts: readonly HostRun[], force = false): ApplyVerifier {
+    const connections = new Map(hosts.map(({ target, connection }) => [target.wanted.host, connection]));
+    const pause = async (ms: number) => {
+      this.#nowMs += ms;
+    };
+    const time = { now: () => this.#nowMs, pause };
+    return new ApplyVerifier({ config, connections, time, testPaths: this.testPaths }, force);
+  }
 
   host(name: string): SimulatedHost {
     return this.hosts.get(name)!;
@@ -77,11 +112,12 @@ export class SimulatedCluster {
     return { hosts: read, shared: { ...shared, generation, exchange: chooseExchangeKey(read, length), pins } };
   }
 
-  async apply(config: Config, options: Partial<Pick<Run, 'stopping' | 'emit' | 'absent'>> = {}) {
+  async apply(config: Config, options: Partial<Pick<Run, 'stopping' | 'emit' | 'absent'> & { force: boolean }> = {}) {
     const { stopping = () => false, emit = () => {}, absent = [] } = options;
     const { hosts, shared } = await this.runs(config, absent);
     const run: Run = { hosts, absent, shared, emit, stopping, releaseBuilder: fakeReleaseBuilder };
-    return { ended: await applyHosts(run), hosts };
+    const verifier = this.verifier(config, hosts, options.force);
+    return { ended: await applyHosts(run, verifier), hosts, verification: verifier.result };
   }
 
   /** Returns the changes that a plan would show now. */

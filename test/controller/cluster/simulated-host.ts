@@ -180,7 +180,8 @@ export class SimulatedHost {
     if (head.startsWith('PUT')) {
       const { generation } = JSON.parse(body);
       const before = this.state?.config.generation ?? 0;
-      if (generation < before) return `HTTP/1.1 409 Conflict\r\n\r\n{"error":"${generation} is older than ${before}"}`;
+      if (generation < before && !head.startsWith('PUT /v1/config/restore'))
+        return `HTTP/1.1 409 Conflict\r\n\r\n{"error":"${generation} is older than ${before}"}`;
       this.#configure(body);
     } else this.#handlePost(head.split(' ')[1] ?? '', JSON.parse(body));
     return 'HTTP/1.1 200 OK\r\n\r\n{}';
@@ -198,6 +199,7 @@ export class SimulatedHost {
 
   #configure(text: string): void {
     const { generation, hash, config, self } = JSON.parse(text);
+    this.files.set('/var/lib/lvs-agent/config.json', text);
     const instances = (config as Config).instances.flatMap((instance) => {
       const { name, vrid, version, vips, speakers } = instance;
       const speaker = speakers.find(({ director }) => director === self);
@@ -258,6 +260,7 @@ export class SimulatedHost {
           ...[...this.active].map((unit) => `active ${unit}\n`),
           ...[...this.enabled].map((unit) => `enabled ${unit}\n`),
         ].join(''),
+      configuration: () => this.prints.get(name) ?? this.files.get('/var/lib/lvs-agent/config.json') ?? '',
       'exchange key': () => this.#keyFile,
       agent: () =>
         [...this.releases].map((item) => `release ${item} 22 b0\n`).join('') +

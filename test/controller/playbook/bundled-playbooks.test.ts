@@ -69,6 +69,7 @@ describe('playbooks/', () => {
         expect(
           await applyPhase(
             quiet,
+            inParts.verifier(config, run.hosts),
             part,
             run.hosts.map(({ target }) => target.wanted.host),
           ),

@@ -67,7 +67,10 @@ export function startVrrpProcess(
   ): void => {
     if (message.type === 'config') reply({ type: 'configured', error: reloadConfig() });
     else if (message.type === 'protections') loadKeyRotations(loop, paths, dependencies);
-    else if (message.type !== 'record') loop.handleMessage(message);
+    else if (message.type === 'holds') {
+      loop.handleMessage(message);
+      reply(loop.report()); // The state must not show a released hold until the next periodic report.
+    } else if (message.type !== 'record') loop.handleMessage(message);
     else if (message.on) reply(recording.start());
     else void recording.end('asked').then(reply);
   };

@@ -6,31 +6,34 @@
  * 4. Old settings are removed from realservers, when no director sends traffic that needs them. Realservers that
  * have left the topology are cleaned up.
  *
- * A failure stops the run without a rollback. The next run finds and applies the remaining changes.
+ * A change that makes things worse on a director is undone (see apply-verifier.ts). Any other failure stops the run
+ * without a rollback. The next run finds and applies the remaining changes.
  */
 
-import { setTimeout as pause } from 'node:timers/promises';
 import type { RealserverNetwork } from '../../host/desired/desired-host.ts';
+import { planHostChanges } from '../../host/operations/host-changes.ts';
 import {
   buildAddOnlyState,
   buildReturnRouteState,
   keepForwardingEnabled,
 } from '../../host/operations/realserver-update-phases.ts';
 import { removesTunnel } from '../../host/operations/tunnels.ts';
+import { createHostFailure } from '../host-failure.ts';
+import { buildHostContext } from '../plan/plan.ts';
+import { type PollClock, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import { cleanUpRemovedRealservers } from '../removed-hosts/clean-up-realservers.ts';
 import { retireRemovedDirectors } from '../removed-hosts/retire-directors.ts';
+import type { ApplyVerifier } from './apply-verifier.ts';
 import { switchDefaultRoute } from './default-route.ts';
 import { withExchangeKey } from './distribute-peer-sync-key.ts';
-import { convergeHost, type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
+import { convergeHost, failHost, type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
 import { pinBackups, unpinBackups } from './force-backup-state.ts';
+import { prepareJoins } from './join-instances.ts';
 import { findNewInstances, moveToPreferredDirectors } from './move-to-preferred-master.ts';
 import { applyDirector, refreshAgent, sortDirectorsForApply } from './update-directors.ts';
 import { stageReleases } from './upload-agent-release.ts';
 
-/**
- * How long to wait for the connections of removed realservers to end. After this time, the clean-up runs even if
- * connections remain.
- */
+/** How long to wait for the connections of removed realservers to end: the default `drain.timeout`, and a margin. */
 const REMOVAL_DRAIN_TIMEOUT_MS = 630_000;
 const POLL_MS = 1_000;
 
@@ -38,6 +41,7 @@ export type RunOutcome = 'done' | 'failed' | 'stopped';
 
 export type ApplyStage =
   | 'removed directors'
+  | 'baseline'
   | 'realservers'
   | 'holds'
   | 'directors'
@@ -46,7 +50,8 @@ export type ApplyStage =
   | 'default routes'
   | 'hand-over'
   | 'clean-up'
-  | 'removed realservers';
+  | 'removed realservers'
+  | 'verification';
 
 /** Limits an apply to some stages and hosts. The state of the other hosts is still taken into account. */
 export interface ApplyScope {
@@ -58,7 +63,7 @@ export interface ApplyScope {
  * Applies the planned changes to the hosts, one stage after another.
  * @param scope - the stages and hosts to include; if absent, all stages run on all hosts
  */
-export async function applyHosts(initialRun: Run, scope?: ApplyScope): Promise<RunOutcome> {
+export async function applyHosts(initialRun: Run, verifier: ApplyVerifier, scope?: ApplyScope): Promise<RunOutcome> {
   const directors = initialRun.hosts.filter(({ target }) => target.wanted.director !== null);
   const selected = initialRun.hosts.filter(({ target }) => scope?.hosts.includes(target.wanted.host) ?? true);
   const changing = selected.filter((host) => directors.includes(host));
@@ -73,9 +78,20 @@ export async function applyHosts(initialRun: Run, scope?: ApplyScope): Promise<R
   );
   const stages: (readonly [name: ApplyStage, work: () => Promise<boolean>])[] = [
     ['removed directors', () => retireRemovedDirectors(run, directors)],
+    [
+      'baseline',
+      () =>
+        verifier.takeBaseline(
+          run,
+          changing.filter((host) => hasPendingChanges(run, host)),
+        ),
+    ],
     ['realservers', () => prepareHosts(run, changing, others)],
     ['holds', () => pinBackups(run, directors)],
-    ['directors', () => runInSequence(run, sortDirectorsForApply(changing), (host) => applyDirector(run, host))],
+    [
+      'directors',
+      () => runInSequence(run, sortDirectorsForApply(changing), (host) => updateDirector(run, host, verifier)),
+    ],
     ['release of holds', () => unpinBackups(run, directors)],
     [
       'return routes',
@@ -86,8 +102,9 @@ export async function applyHosts(initialRun: Run, scope?: ApplyScope): Promise<R
     ],
     ['default routes', () => runInParallel(others, (host) => switchDefaultRoute(run, host))],
     ['hand-over', () => moveToPreferredDirectors(run, directors, createdInstances)],
-    ['clean-up', () => cleanUp(run, directors, others)],
+    ['clean-up', () => cleanUp(run, directors, others, verifier.access.time ?? SYSTEM_POLL_CLOCK)],
     ['removed realservers', () => cleanUpRemovedRealservers(run, directors)],
+    ['verification', () => verifier.verifyResult(run, selected, scope !== undefined)],
   ];
   for (const [name, work] of stages) {
     if (scope !== undefined && !scope.stages.includes(name)) continue;
@@ -96,6 +113,19 @@ export async function applyHosts(initialRun: Run, scope?: ApplyScope): Promise<R
     if (!(await work())) return run.stopping() ? 'stopped' : 'failed';
   }
   return 'done';
+}
+
+function hasPendingChanges({ shared }: Run, { target, facts }: HostRun): boolean {
+  return planHostChanges(target.wanted, facts, buildHostContext(facts, shared)).changes.length > 0;
+}
+
+async function updateDirector(run: Run, host: HostRun, verifier: ApplyVerifier): Promise<boolean> {
+  if (!(await prepareJoins(run, host, verifier.access))) return false;
+  const isReady = await applyDirector(run, host);
+  // The new configuration may be the reason why the director is not ready. It must then be undone.
+  const runsNewConfig =
+    host.failure?.kind === 'failed' && host.facts.agent?.state?.config.hash === run.shared.configHash;
+  return (isReady || runsNewConfig) && (await verifier.verifyCanary(run, host)) && isReady;
 }
 
 /**
@@ -133,7 +163,12 @@ async function runInSequence(
  * Removes old settings from the hosts. The removal is skipped while a director is unavailable, because that director
  * may still send traffic according to the old configuration.
  */
-async function cleanUp(run: Run, directors: readonly HostRun[], others: readonly HostRun[]): Promise<boolean> {
+async function cleanUp(
+  run: Run,
+  directors: readonly HostRun[],
+  others: readonly HostRun[],
+  time: PollClock,
+): Promise<boolean> {
   if (run.absent.length > 0) return true;
   const hostsWithRemovals = others.filter(({ target, facts }) =>
     removesActiveResource(target.wanted.placed, facts.placed),
@@ -141,7 +176,7 @@ async function cleanUp(run: Run, directors: readonly HostRun[], others: readonly
   const forwarded = directors.filter(
     ({ target: { wanted }, facts }) => keepForwardingEnabled(wanted, facts) !== wanted,
   );
-  if (hostsWithRemovals.length + forwarded.length > 0 && !(await waitForRemovedRealservers(run, directors)))
+  if (hostsWithRemovals.length + forwarded.length > 0 && !(await waitForRemovedRealservers(run, directors, time)))
     return false;
   return runInParallel([...others, ...forwarded], (host) => convergeHost(run, host, host.target.wanted, 'clean-up'));
 }
@@ -156,14 +191,20 @@ function removesActiveResource(wanted: RealserverNetwork, placed: RealserverNetw
  * Waits until the connections of removed realservers have ended. Until then, the directors still forward those
  * connections.
  */
-async function waitForRemovedRealservers(run: Run, directors: readonly HostRun[]): Promise<boolean> {
-  const deadline = Date.now() + REMOVAL_DRAIN_TIMEOUT_MS;
+async function waitForRemovedRealservers(run: Run, directors: readonly HostRun[], time: PollClock): Promise<boolean> {
+  const deadline = time.now() + REMOVAL_DRAIN_TIMEOUT_MS;
   for (;;) {
     for (const host of directors) if (run.stopping() || !(await refreshAgent(run, host))) return false;
     const leaving = directors.filter(({ facts }) => (facts.agent?.state?.ipvs.leaving.length ?? 0) > 0);
-    if (leaving.length === 0 || Date.now() > deadline) return true;
+    const [first] = leaving;
+    if (first === undefined) return true;
+    if (time.now() > deadline) {
+      const message = `removed realservers still have connections, so their old settings were kept: ${first.facts.agent?.state?.ipvs.leaving.join(', ')}`;
+      const hint = 'run lvsctl apply again when lvsctl status no longer shows them as draining';
+      return failHost(run, first, createHostFailure(first.target.wanted.host, message, [hint]));
+    }
     for (const host of leaving)
       reportActivity(run, host, `draining removed realservers: ${host.facts.agent?.state?.ipvs.leaving.join(', ')}`);
-    await pause(POLL_MS, undefined, run.signal ? { signal: run.signal } : {}).catch(() => undefined);
+    await time.pause(POLL_MS);
   }
 }

@@ -1,9 +1,12 @@
 /** Decides whether an updated director is ready, so that the apply can continue with the next one. */
 
+import { PEER_SYNC_PORT } from '../../../model/config/peer-sync-settings.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { AgentFacts } from '../../host/facts/agent-status.ts';
 import type { OperationContext } from '../../host/operations/host-operation-interface.ts';
+import { ALLOW_VRRP_HINT } from '../verify/vrrp-state.ts';
+import { listJoiningInstances } from './join-instances.ts';
 
 export type Readiness =
   | { readonly ready: true }
@@ -14,12 +17,15 @@ export type Readiness =
  * Checks whether an updated director is ready, so that the apply can continue with the next director.
  * @param pinned - instances that are forced to stay BACKUP because their new VRRP settings are incompatible with those
  * of the MASTER. They cannot receive advertisements until the MASTER is updated too.
+ * @param faulty - instances that did not work before the update either. The update may be what repairs them, once it has
+ * reached the other directors.
  */
 export function checkReadiness(
   wanted: DesiredHost,
   agent: AgentFacts | null,
   context: OperationContext,
   pinned: readonly string[] = [],
+  faulty: readonly string[] = [],
 ): Readiness {
   const { configHash, release } = context;
   const state = agent?.state;
@@ -39,7 +45,7 @@ export function checkReadiness(
     return notReady(`the IPVS table is not up to date yet${ipvs.error ? `: ${ipvs.error}` : ''}`);
   const old = findOutdatedVrrpRelease(state, agent, context);
   if (old !== null) return notReady(`the VRRP process still runs release ${old.slice(0, 12)}`);
-  const vrrp = checkVrrpReadiness(wanted, state, pinned);
+  const vrrp = checkVrrpReadiness(wanted, state, pinned, faulty);
   return vrrp.ready ? checkFirstResults(state) : vrrp;
 }
 
@@ -85,20 +91,56 @@ function checkAddressConflict({ name, state, cause, since, owners = [] }: Instan
   return { ready: false, why, final: at - since >= ADDRESS_CONFLICT_TIMEOUT_MS, hints: [ADDRESS_CONFLICT_HINT] };
 }
 
-function checkVrrpReadiness(wanted: DesiredHost, { vrrp, at }: AgentState, pinned: readonly string[]): Readiness {
+/** How long a joining director may take to hear the MASTER, in addition to the master-down interval. */
+const JOIN_TIMEOUT_MS = 10_000;
+
+/** Reports the director as not ready while a joining instance is held because it has not heard the MASTER. */
+function checkJoin(instance: InstanceState, agent: AgentState): Readiness | null {
+  const { name, state, since, advertIntervalMs, owners = [] } = instance;
+  const isHeld = listJoiningInstances(agent).includes(name);
+  // A director that does not hear the MASTER takes it for a foreign owner of the VIPs, and goes to FAULT.
+  if (!isHeld || (state === 'FAULT' && owners.length === 0)) return null;
+  return {
+    ready: false,
+    why: `VRRP instance ${name} receives no advertisements (IP protocol 112) from the MASTER, so this director does not take the VIPs`,
+    final: instance.advertsReceived === 0 && agent.at - since >= JOIN_TIMEOUT_MS + 4 * advertIntervalMs,
+    hints: [`${ALLOW_VRRP_HINT}, and also peer sync (UDP port ${PEER_SYNC_PORT})`],
+  };
+}
+
+function checkVrrpReadiness(
+  wanted: DesiredHost,
+  state: AgentState,
+  pinned: readonly string[],
+  faulty: readonly string[],
+): Readiness {
   const instances = wanted.director?.instances ?? [];
-  if (instances.length > 0 && !vrrp.alive) return notReady('the VRRP process is not responding');
+  if (instances.length > 0 && !state.vrrp.alive) return notReady('the VRRP process is not responding');
   for (const { name } of instances) {
-    const instance = vrrp.instances.find((candidate) => candidate.name === name);
+    const instance = state.vrrp.instances.find((candidate) => candidate.name === name);
     if (instance === undefined || instance.state === 'INIT') return notReady(`VRRP instance ${name} has not started`);
-    const conflict = checkAddressConflict(instance, at);
-    if (conflict !== null) return conflict;
-    if (instance.state === 'BACKUP' && instance.master === null && !pinned.includes(name)) {
-      const gate = instance.waitingFor ? ` and is waiting for ${instance.waitingFor}` : '';
-      return notReady(`VRRP instance ${name} receives no advertisements from a MASTER${gate}`);
-    }
+    const problem = faulty.includes(name) ? null : checkInstance(instance, state, pinned.includes(name));
+    if (problem !== null) return problem;
   }
   return { ready: true };
+}
+
+function checkInstance(instance: InstanceState, state: AgentState, isPinned: boolean): Readiness | null {
+  if (isPinned) return checkAddressConflict(instance, state.at);
+  const problem = checkJoin(instance, state) ?? checkAddressConflict(instance, state.at);
+  if (problem !== null || instance.state !== 'BACKUP' || instance.master !== null) return problem;
+  const gate = instance.waitingFor ? ` and is waiting for ${instance.waitingFor}` : '';
+  return notReady(`VRRP instance ${instance.name} receives no advertisements from a MASTER${gate}`);
+}
+
+/** Lists the instances that do not hear the MASTER that they are held for, or whose VIPs another host uses. */
+export function listFaultyInstances(agent: AgentFacts | null): string[] {
+  const state = agent?.state;
+  if (!state) return [];
+  const joining = listJoiningInstances(state);
+  return state.vrrp.instances.flatMap(({ name, owners = [] }) =>
+    joining.includes(name) || owners.length > 0 ? [name] : [],
+  );
 }
 
 function notReady(why: string): Readiness {

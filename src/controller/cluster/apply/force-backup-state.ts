@@ -7,6 +7,7 @@
  * If the apply fails, the holds stay in place as long as the MASTER reports that it is still MASTER. The next apply
  * resumes the rollout.
  */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
@@ -20,6 +21,7 @@ import {
 } from '../../host/operations/vrrp-holds.ts';
 import { createHostFailure } from '../host-failure.ts';
 import { findInstancesSharingVips, type Pin } from '../plan/incompatible-vrrp.ts';
+import { ALLOW_VRRP_HINT } from '../verify/vrrp-state.ts';
 import { failHost, type HostRun, type Run, reportActivity, runSteps } from './execute-host-commands.ts';
 import { refreshAgent } from './update-directors.ts';
 
@@ -136,7 +138,7 @@ async function waitForAdverts(run: Run, host: HostRun, withMaster: readonly stri
         run,
         host,
         createHostFailure(host.target.wanted.host, `${why}; this director is still forced to stay BACKUP.`, [
-          'check the firewalls and the VRRP interface on both directors, then apply again',
+          `${ALLOW_VRRP_HINT}, and check the VRRP interface on both; then apply again`,
         ]),
       );
     }

@@ -2,6 +2,7 @@
  * Splits an apply into phases, so that playbooks can run tasks between the phases. The phases run the same stages in
  * the same order as a normal apply: additions on realservers, then directors, then routes and clean-up on realservers.
  */
+
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
 import type { Change } from '../../host/operations/host-operation-interface.ts';
@@ -9,6 +10,7 @@ import { buildAddOnlyState } from '../../host/operations/realserver-update-phase
 import { buildHostContext, type ClusterContext } from '../plan/plan.ts';
 import type { Target } from '../read-hosts.ts';
 import { type ApplyStage, applyHosts, type RunOutcome } from './apply.ts';
+import type { ApplyVerifier } from './apply-verifier.ts';
 import type { Run } from './execute-host-commands.ts';
 
 /** The phases of an apply, in order. */
@@ -17,12 +19,26 @@ export type ApplyPhase = 'realservers' | 'agents' | 'directors' | 'rest';
 const STAGES: Readonly<Record<ApplyPhase, readonly ApplyStage[]>> = {
   realservers: ['realservers'],
   agents: ['realservers'],
-  directors: ['removed directors', 'holds', 'directors', 'release of holds', 'hand-over', 'removed realservers'],
-  rest: ['return routes', 'default routes', 'clean-up'],
+  directors: [
+    'removed directors',
+    'baseline',
+    'holds',
+    'directors',
+    'release of holds',
+    'hand-over',
+    'removed realservers',
+    'verification',
+  ],
+  rest: ['baseline', 'return routes', 'default routes', 'clean-up', 'verification'],
 };
 
-export function applyPhase(run: Run, phase: ApplyPhase, hosts: readonly string[]): Promise<RunOutcome> {
-  return applyHosts(run, { stages: STAGES[phase], hosts });
+export function applyPhase(
+  run: Run,
+  verifier: ApplyVerifier,
+  phase: ApplyPhase,
+  hosts: readonly string[],
+): Promise<RunOutcome> {
+  return applyHosts(run, verifier, { stages: STAGES[phase], hosts });
 }
 
 /** Returns why the phase cannot run without the `missing` hosts, or null if it can. */

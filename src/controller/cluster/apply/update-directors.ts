@@ -2,14 +2,16 @@
  * Updates directors one at a time: kernel modules, sysctls, systemd units, agent release and configuration. Each
  * director must be ready before the update of the next one starts.
  */
+
 import { setTimeout as pause } from 'node:timers/promises';
-import { agentFact } from '../../host/facts/agent-status.ts';
+import { VRRP_UNIT } from '../../host/desired/agent-units.ts';
+import { agentFact, getAgentCore } from '../../host/facts/agent-status.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
 import { keepForwardingEnabled } from '../../host/operations/realserver-update-phases.ts';
 import { AGENT_QUERY } from '../../host/operations/required-host-facts.ts';
 import { createHostFailure, toHostFailure } from '../host-failure.ts';
 import { buildHostContext } from '../plan/plan.ts';
-import { checkReadiness } from './director-readiness.ts';
+import { checkReadiness, listFaultyInstances } from './director-readiness.ts';
 import { convergeHost, failHost, type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
 
 /**
@@ -25,8 +27,10 @@ const JOURNAL_HINT = 'for details, run on the director: journalctl -u lvs-agent 
  * On a new cluster, the preferred director comes first.
  */
 export function sortDirectorsForApply(hosts: readonly HostRun[]): HostRun[] {
-  const masters = (host: HostRun) =>
-    host.facts.agent?.state?.vrrp.instances.filter(({ state }) => state === 'MASTER').length ?? 0;
+  // A director whose VRRP process runs without a responding agent may be MASTER, so it follows the known BACKUPs.
+  const masters = ({ facts }: HostRun) =>
+    getAgentCore(facts.agent)?.vrrp.instances.filter(({ state }) => state === 'MASTER').length ??
+    (facts.units[VRRP_UNIT]?.active ? 0.5 : 0);
   const priority = (host: HostRun) =>
     (host.target.wanted.director?.instances ?? []).reduce((sum, instance) => sum + instance.priority, 0);
   return [...hosts].sort((a, b) => masters(a) - masters(b) || priority(b) - priority(a));
@@ -36,17 +40,21 @@ export async function applyDirector(run: Run, host: HostRun): Promise<boolean> {
   const wanted = keepForwardingEnabled(host.target.wanted, host.facts);
   const before = planHostChanges(wanted, host.facts, buildHostContext(host.facts, run.shared));
   if (before.steps.length === 0 && before.changes.length === 0) return true;
+  const faulty = listFaultyInstances(host.facts.agent);
   if (!(await convergeHost(run, host, wanted, 'director'))) return false;
-  return await waitUntilReady(run, host);
+  return await waitUntilReady(run, host, faulty);
 }
 
-/** Waits until the agent runs the new release and configuration and is ready. */
-export async function waitUntilReady(run: Run, host: HostRun): Promise<boolean> {
+/**
+ * Waits until the agent runs the new release and configuration and is ready.
+ * @param faulty - the instances that did not work before the update either
+ */
+export async function waitUntilReady(run: Run, host: HostRun, faulty: readonly string[] = []): Promise<boolean> {
   const { wanted } = host.target;
   const deadline = Date.now() + READY_TIMEOUT_MS;
   for (;;) {
     const pinned = run.shared.pins.map(({ instance }) => instance);
-    const state = checkReadiness(wanted, host.facts.agent, buildHostContext(host.facts, run.shared), pinned);
+    const state = checkReadiness(wanted, host.facts.agent, buildHostContext(host.facts, run.shared), pinned, faulty);
     if (state.ready) return true;
     if (run.signal?.aborted)
       return failHost(run, host, {

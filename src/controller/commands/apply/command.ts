@@ -2,6 +2,7 @@
 
 import { Command } from 'commander';
 import { applyHosts } from '../../cluster/apply/apply.ts';
+import { type ApplyVerification, ApplyVerifier } from '../../cluster/apply/apply-verifier.ts';
 import type { HostRun, Run } from '../../cluster/apply/execute-host-commands.ts';
 import { findAbsentDirectors, isApplyBlocked, needsPartialFlag } from '../../cluster/apply/unavailable-directors.ts';
 import { type HistoryRequest, withHistory } from '../../cluster/history/record-history.ts';
@@ -10,12 +11,14 @@ import { removeStaleLocks } from '../../cluster/lock.ts';
 import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
 import type { SavedPlan } from '../../cluster/plan/saved-plan.ts';
-import { closeHostConnections } from '../../cluster/read-hosts.ts';
+import { closeHostConnections, listConnections } from '../../cluster/read-hosts.ts';
+import type { ClusterAccess } from '../../cluster/verify/verify-cluster.ts';
 import { EXIT, getRunOutcome, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { formatRecap } from '../../output/play-recap.ts';
 import { createHostsProgress } from '../../tui/host-progress-table.ts';
+import { requireNoNewerAgent } from '../context/downgrade-guard.ts';
 import { createHistoryRequest } from '../context/history-request.ts';
 import { type LoadedCluster, openCluster, type RefreshableSnapshot, readCluster } from '../context/load-cluster.ts';
 import { requireConfirmation } from '../context/operator-identity-and-prompt.ts';
@@ -29,11 +32,13 @@ import {
   parseLockWait,
   type SelectionOptions,
 } from '../context/shared-options.ts';
+import { printVerification, withMoreConnections } from '../context/verification.ts';
 import { getPlanOutcome, printPlanProblems } from '../plan/command.ts';
 import { describePlan, type PlanDetails } from '../plan/describe-plan.ts';
 import { readSavedPlan, requireCurrentPlan, requireUnchangedPlan } from '../plan/plan-file.ts';
 import { buildPlanDocument, formatPlan } from '../plan/render.ts';
 import { buildHostRecap, formatFinalNotes, formatPartialHint, formatRemainingHosts } from './render.ts';
+import { verifyUnchangedCluster } from './verify-unchanged.ts';
 
 export interface ApplyOptions extends SelectionOptions {
   readonly yes?: boolean;
@@ -41,6 +46,8 @@ export interface ApplyOptions extends SelectionOptions {
   readonly diff?: boolean;
   readonly partial?: boolean;
   readonly allowRemovals?: string;
+  readonly allowDowngrade?: boolean;
+  readonly force?: boolean;
 }
 
 const EXAMPLES = `
@@ -60,7 +67,7 @@ Run apply again to continue.`;
 export function applyCommand(): Command {
   const command = new Command('apply')
     .description(
-      'Applies the topology to the realservers, then to one director at a time. Verifies each host after changing it.',
+      'Applies the topology to the realservers, then to one director at a time. Undoes a change that makes things worse on a director, and verifies the cluster at the end.',
     )
     .argument('[topology]', 'topology file (same as -t), or a plan saved with `plan -o`')
     .option('--service <name>', 'apply only the changes to this service');
@@ -82,6 +89,8 @@ export function addApplyOptions(command: Command): Command {
       '--partial',
       'skip unreachable directors; a skipped director that comes back stays BACKUP until you run `lvsctl apply` again',
     )
+    .option('--force', 'continue even if the change makes things worse on a director, instead of undoing it')
+    .option('--allow-downgrade', 'replace agents that are newer than this lvsctl, or whose state it cannot read')
     .option('--allow-removals <count>', 'how many services this run may remove or leave without a realserver');
   return addLockWaitOption(addLimitOptions(command));
 }
@@ -117,26 +126,38 @@ export async function applyCluster(
     // Remove a stale cluster lock that a crashed lvsctl process may have left. Normally that happens when the lock is
     // acquired, but an apply without changes does not acquire the lock.
     if (isDone && !options.check) await removeStaleLocks(snapshot.hostSnapshots);
-    if (options.check || isDone || isApplyBlocked(plans, options.partial === true))
-      return printPlanOnly(plans, details, output, options);
+    if (options.check || isApplyBlocked(plans, options.partial === true))
+      return printPlanOnly(plans, details, null, output, options);
+    if (isDone) return printPlanOnly(plans, details, await verifyUnchangedCluster(cluster, snapshot), output, options);
     output.styledNote(formatPlan(plans, output.messageStyle, output.verbosity > 0, details));
-    const recheck = (view: ClusterSnapshot) => requireRemovalsAllowed(view, options.allowRemovals);
+    const recheck = (view: ClusterSnapshot) => requireSafeChange(view, options);
     recheck(snapshot);
     if (saved === null && !options.yes) await requireConfirmation(output, 'apply', 'Apply these changes?');
     // If the operator has reviewed the plan, the plan must still be the same after the lock has been acquired.
     const approvedPlans = saved !== null || !options.yes ? plans : null;
     const { connect, excludedDirectors } = cluster;
     const command = nameApplyRun(restores);
-    return await applyPlans(
-      { ...snapshot, connect, excludedDirectors, recheck, lockWaitMs },
-      plans,
-      approvedPlans,
-      { ...createHistoryRequest(cluster, command, options, output), restores },
-      output,
+    return await withMoreConnections(
+      listConnections(snapshot.hostSnapshots),
+      excludedDirectors,
+      connect,
+      (connections) =>
+        applyPlans(
+          { ...snapshot, connect, excludedDirectors, recheck, lockWaitMs, connections, force: options.force ?? false },
+          plans,
+          approvedPlans,
+          { ...createHistoryRequest(cluster, command, options, output), restores },
+          output,
+        ),
     );
   } finally {
     await closeHostConnections(snapshot.hostSnapshots);
   }
+}
+
+function requireSafeChange(view: ClusterSnapshot, { allowDowngrade, allowRemovals }: ApplyOptions): void {
+  if (!allowDowngrade) requireNoNewerAgent(view, 'add --allow-downgrade');
+  requireRemovalsAllowed(view, allowRemovals);
 }
 
 /**
@@ -162,8 +183,15 @@ function mergeSavedPlanOptions(
   };
 }
 
+interface ApplyRequest
+  extends RefreshableSnapshot,
+    Pick<LockedRunOptions, 'connect' | 'excludedDirectors' | 'recheck' | 'lockWaitMs'>,
+    Pick<ClusterAccess, 'connections'> {
+  readonly force: boolean;
+}
+
 async function applyPlans(
-  snapshot: RefreshableSnapshot & Pick<LockedRunOptions, 'connect' | 'excludedDirectors' | 'recheck' | 'lockWaitMs'>,
+  snapshot: ApplyRequest,
   plans: readonly HostPlan[],
   approvedPlans: readonly HostPlan[] | null,
   history: HistoryRequest,
@@ -173,18 +201,28 @@ async function applyPlans(
   const absent = skippedDirectors.map(({ host }) => host);
   const { cluster } = snapshot.config;
   const why = `${nameApplyRun(history.restores)} of ${cluster}`;
-  const { run, ended } = await runUnderLock(
+  const { run, ended, verification } = await runUnderLock(
     { ...snapshot, why, absent, live: createHostsProgress },
     output,
     async (lockedRun) => {
       if (approvedPlans !== null) requireUnchangedPlan(approvedPlans, planRemainingChanges(lockedRun));
-      return { run: lockedRun, ended: await withHistory(lockedRun, history, () => applyHosts(lockedRun)) };
+      const { config, connections, force } = snapshot;
+      const verifier = new ApplyVerifier({ config, connections, signal: lockedRun.signal }, force);
+      const outcome = await withHistory(lockedRun, history, () => applyHosts(lockedRun, verifier));
+      return { run: lockedRun, ended: outcome, verification: verifier.result };
     },
   );
   const { hosts, shared } = run;
-  output.document({ schema: 1, cluster, ended, hosts: buildRecaps(plans, hosts) });
+  output.document({ schema: 1, cluster, ended, hosts: buildRecaps(plans, hosts), verification });
   output.text(formatRecap(buildRecaps(plans, hosts), output.style));
-  for (const note of formatFinalNotes({ ended, hosts, skipped: skippedDirectors, generation: shared.generation }))
+  if (verification !== null) printVerification(verification, output);
+  for (const note of formatFinalNotes({
+    ended,
+    hosts,
+    skipped: skippedDirectors,
+    generation: shared.generation,
+    verification,
+  }))
     output.note(note);
   if (ended !== 'done') for (const note of formatRemainingHosts(planRemainingChanges(run))) output.note(note);
   printPlanProblems(plans, output);
@@ -207,15 +245,21 @@ function planRemainingChanges({ hosts, shared }: Run): HostPlan[] {
 function printPlanOnly(
   plans: readonly HostPlan[],
   details: PlanDetails,
+  verification: ApplyVerification | null,
   output: Output,
   { check = false, partial = false }: ApplyOptions,
 ): number {
-  output.document({ ...buildPlanDocument(details.cluster.cluster, plans, details), ended: 'nothing done' });
+  output.document({
+    ...buildPlanDocument(details.cluster.cluster, plans, details),
+    ended: 'nothing done',
+    verification,
+  });
   output.text(formatPlan(plans, output.style, output.verbosity > 0, details));
   if (!check) output.text(formatRecap(buildRecaps(plans, []), output.style));
   printPlanProblems(plans, output);
   if (!partial && needsPartialFlag(plans)) output.note(formatPartialHint(plans));
-  const outcomes = plans.map(getPlanOutcome);
+  if (verification !== null) printVerification(verification, output);
+  const outcomes: Outcome[] = [...plans.map(getPlanOutcome), verification?.passed === false ? 'failed' : 'done'];
   return toExitCode(check ? outcomes : outcomes.filter((outcome) => outcome !== 'differences'));
 }
 

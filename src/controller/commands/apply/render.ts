@@ -4,6 +4,7 @@
  */
 
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
+import type { ApplyVerification } from '../../cluster/apply/apply-verifier.ts';
 import type { HostRun } from '../../cluster/apply/execute-host-commands.ts';
 import { findAbsentDirectors } from '../../cluster/apply/unavailable-directors.ts';
 import type { HostPlan } from '../../cluster/plan/plan.ts';
@@ -24,16 +25,25 @@ export interface ApplySummary {
   /** Directors that the apply skipped. */
   readonly skipped: readonly HostPlan[];
   readonly generation: number;
+  readonly verification: ApplyVerification | null;
 }
 
-export function formatFinalNotes({ ended, hosts, skipped, generation }: ApplySummary): string[] {
+export function formatFinalNotes({ ended, hosts, skipped, generation, verification }: ApplySummary): string[] {
   const absent = skipped.filter(({ unmanaged }) => !unmanaged).map(({ host }) => host);
   return [
     ...(absent.length === 0 ? [] : [formatAbsentDirectors(absent, generation)]),
     ...skipped.filter(({ unmanaged }) => unmanaged).map(formatUnmanagedDirector),
     ...(ended === 'done' ? [] : hosts.flatMap(formatHeldInstances)),
-    ...(ended === 'done' ? [] : [`apply ${ended}: completed changes are kept; run lvsctl apply again to continue`]),
+    ...(ended === 'done' ? [] : [formatIncompleteApply(ended, verification)]),
   ];
+}
+
+function formatIncompleteApply(ended: RunOutcome, verification: ApplyVerification | null): string {
+  if (verification === null || verification.passed)
+    return `apply ${ended}: completed changes are kept; run lvsctl apply again to continue`;
+  if (verification.restored.length === 0)
+    return 'apply failed its verification: completed changes are kept; fix the cause, or undo the change with lvsctl rollback';
+  return `apply refused: the change made things worse, and was undone on ${verification.restored.join(' and ')}. Correct the topology, or add --force to apply it anyway.`;
 }
 
 function formatAbsentDirectors(absent: readonly string[], generation: number): string {
@@ -77,7 +87,7 @@ export function buildHostRecap(plan: HostPlan, run: HostRun | undefined): HostRe
     ok: run?.ok ?? (plan.failure === null ? 1 : 0),
     changed: run?.changed ?? 0,
     unreachable: unreachable ? 1 : 0,
-    failed: failure?.kind === 'failed' || (failure === null && plan.problems.length > 0) ? 1 : 0,
+    failed: (failure === null ? plan.problems.length > 0 : !unreachable) ? 1 : 0,
     skipped: Object.keys(plan.reasons).length,
     rescued: 0,
     ignored: 0,

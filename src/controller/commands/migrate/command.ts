@@ -17,7 +17,7 @@ import {
   findKeepalivedDirectors,
 } from '../../cluster/plan/cluster-snapshot.ts';
 import { planHosts } from '../../cluster/plan/plan.ts';
-import { closeHostConnections, type HostSnapshot } from '../../cluster/read-hosts.ts';
+import { closeHostConnections, type HostSnapshot, listConnections } from '../../cluster/read-hosts.ts';
 import { verifyOutcome } from '../../cluster/verify/verify-cluster.ts';
 import { checkKeepalivedCompatibility, type KeepalivedCompatibility } from '../../convert/keepalived/compatibility.ts';
 import type { IncludeResolver } from '../../convert/keepalived/import/statement-parser.ts';
@@ -137,7 +137,7 @@ function verifyMigration(
   { config, targets, connect }: LoadedCluster,
   { hostSnapshots }: ClusterSnapshot,
 ): Promise<VerificationReport> {
-  const open = hostSnapshots.flatMap((reading) => ('connection' in reading ? [reading.connection] : []));
+  const open = listConnections(hostSnapshots);
   const realservers = targets.flatMap(({ wanted, connection }) => (wanted.director === null ? [connection] : []));
   return withMoreConnections(open, realservers, connect, (connections) => verifyOutcome({ config, connections }));
 }

@@ -4,6 +4,7 @@
  */
 
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
+import { ApplyVerifier } from '../../cluster/apply/apply-verifier.ts';
 import type { HostRun, Run } from '../../cluster/apply/execute-host-commands.ts';
 import type { ApplyPhase } from '../../cluster/apply/phases.ts';
 import { applyPhase, findPhaseBlocker, listPhaseChanges } from '../../cluster/apply/phases.ts';
@@ -14,19 +15,29 @@ import { findInUseReasons } from '../../cluster/destroy/hosts-in-use.ts';
 import { withHistory } from '../../cluster/history/record-history.ts';
 import { type ClusterSnapshot, collectAgentStates } from '../../cluster/plan/cluster-snapshot.ts';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
-import { closeHostConnections, type HostSnapshot } from '../../cluster/read-hosts.ts';
+import { closeHostConnections, type HostSnapshot, listConnections } from '../../cluster/read-hosts.ts';
 import type { Change } from '../../host/operations/host-operation-interface.ts';
 import type { Output } from '../../output/output.ts';
 import type {
+  ApplyOverrides,
   ClusterOperations as PlaybookCluster,
   ResultsByHost,
 } from '../../playbook/definition/cluster-operations.ts';
 import type { ModuleResult } from '../../playbook/definition/module-result.ts';
+import { verifyUnchangedCluster } from '../apply/verify-unchanged.ts';
+import { requireNoNewerAgent } from '../context/downgrade-guard.ts';
 import { createHistoryRequest } from '../context/history-request.ts';
 import type { Interrupt } from '../context/interrupt-handler.ts';
-import { type ClusterOptions, openCluster, type RefreshableSnapshot, readCluster } from '../context/load-cluster.ts';
+import {
+  type ClusterOptions,
+  type LoadedCluster,
+  openCluster,
+  type RefreshableSnapshot,
+  readCluster,
+} from '../context/load-cluster.ts';
 import { requireHostsUnused, requireRemovalsAllowed } from '../context/removal-guards.ts';
 import { type LockedRunOptions, runUnderLock } from '../context/run-under-lock.ts';
+import { describeFailures, printVerification } from '../context/verification.ts';
 import {
   createFailedResult,
   drainHosts,
@@ -51,8 +62,8 @@ export function createPlaybookCluster(
   // A running task, such as a drain or failover, may finish after the first Ctrl-C. Only the second Ctrl-C aborts it.
   const context: TrafficContext = { ...sharedContext, options, signal, stopping: () => signal.aborted };
   return {
-    apply: (part, hosts, check, removals = 0) =>
-      runApplyTask(options, output, part, { hosts, check, interrupt, removals }),
+    apply: (part, hosts, check, overrides = NO_OVERRIDES) =>
+      runApplyTask(options, output, part, { hosts, check, interrupt, ...overrides }),
     undo: (hosts, check) => removeHosts(options, output, { hosts, check, interrupt }),
     drain: (realservers, request) => drainHosts(context, realservers, request),
     undrain: (realservers, request) => undrainHosts(context, realservers, request),
@@ -60,6 +71,8 @@ export function createPlaybookCluster(
     waitUntilHealthy: (hosts, timeoutMs) => waitUntilHealthy(context, hosts, timeoutMs),
   };
 }
+
+const NO_OVERRIDES: ApplyOverrides = { removals: 0, allowsDowngrade: false, force: false };
 
 type ReachableReading = Extract<HostSnapshot, { readonly facts: unknown }>;
 
@@ -73,19 +86,22 @@ async function runApplyTask(
   options: ClusterOptions,
   output: Output,
   part: ApplyPhase,
-  { hosts, check, interrupt, removals }: TaskRequest & { readonly removals: number },
+  { hosts, check, interrupt, removals, allowsDowngrade, force }: TaskRequest & ApplyOverrides,
 ): Promise<ResultsByHost> {
   const cluster = await openCluster(options);
   const snapshot = await readCluster(cluster);
   try {
     const plans = planHosts(snapshot.hostSnapshots, snapshot.shared);
     const recheck = (view: ClusterSnapshot): void => {
-      if (part === 'directors') requireRemovalsAllowed(view, String(removals), 'allow_removals=');
+      if (part !== 'directors') return;
+      if (!allowsDowngrade) requireNoNewerAgent(view, 'set allow_downgrade=true');
+      requireRemovalsAllowed(view, String(removals), 'allow_removals=');
     };
     if (!check && plans.some(({ changes }) => changes.length > 0)) recheck(snapshot);
     const predicted = new Map(hosts.map((host) => [host, predictResult(snapshot, plans, part, host)] as const));
     const hasChanges = [...predicted.values()].some(({ changed }) => changed);
-    if (check || !hasChanges) return predicted;
+    if (check) return predicted;
+    if (!hasChanges) return part === 'directors' ? await verifyUnchanged(cluster, snapshot, predicted) : predicted;
     const directors = cluster.config.directors.map(({ name }) => name);
     const missing = directors.filter((name) => !hosts.includes(name));
     const objection = isApplyBlocked(plans, false)
@@ -101,13 +117,30 @@ async function runApplyTask(
       connect: cluster.connect,
     };
     const history = createHistoryRequest(cluster, 'play', null, output);
-    return await runLockedTask(lockRequest, output, predicted, (run) => {
-      const work = () => applyPhase(run, part, hosts);
+    const connections = new Map(
+      listConnections(snapshot.hostSnapshots).map((connection) => [connection.host.name, connection]),
+    );
+    const verifier = new ApplyVerifier({ config: snapshot.config, connections, signal: interrupt.signal }, force);
+    const results = await runLockedTask(lockRequest, output, predicted, (run) => {
+      const work = () => applyPhase(run, verifier, part, hosts);
       return part === 'directors' ? withHistory(run, history, work) : work();
     });
+    if (verifier.result !== null) printVerification(verifier.result, output);
+    return results;
   } finally {
     await closeHostConnections(snapshot.hostSnapshots);
   }
+}
+
+/** Fails a task that has nothing to change if the cluster does not serve its clients. */
+async function verifyUnchanged(
+  cluster: LoadedCluster,
+  snapshot: ClusterSnapshot,
+  predicted: ResultsByHost,
+): Promise<ResultsByHost> {
+  const report = await verifyUnchangedCluster(cluster, snapshot);
+  const failure = createFailedResult(`the cluster fails its verification: ${describeFailures(report)}`);
+  return new Map([...predicted].map(([host, result]) => [host, report.passed || result.failed ? result : failure]));
 }
 
 /** Removes everything that lvsctl installed on the given hosts, like `lvsctl destroy --limit`. */

@@ -20,6 +20,7 @@ export const AGENT_PATHS = {
   replacedConfig: '/var/lib/lvs-agent/replaced-config.json',
   exchangeKey: '/var/lib/lvs-agent/exchange.key',
   holds: '/var/lib/lvs-agent/holds.json',
+  joining: '/var/lib/lvs-agent/joining.json',
   controlSocket: '/run/lvs-agent/control.sock',
   vrrpSocket: '/run/lvs-agent/vrrp.sock',
   /** The file in which the agent lists the sysctls that it has changed temporarily. */

@@ -46,16 +46,20 @@ export interface FailoverTaskOptions extends CheckModeOption {
   readonly waitMs: number;
 }
 
+/** The equivalents of the options `--allow-removals`, `--allow-downgrade` and `--force` of `lvsctl apply`. */
+export interface ApplyOverrides {
+  readonly removals: number;
+  readonly allowsDowngrade: boolean;
+  readonly force: boolean;
+}
+
 export interface ClusterOperations {
-  /**
-   * Runs one part of `lvsctl apply`, such as configuring the directors, on the given hosts.
-   * @param removals the value of the `--allow-removals` option
-   */
+  /** Runs one part of `lvsctl apply`, such as configuring the directors, on the given hosts. */
   readonly apply: (
     part: ApplyPhase,
     hosts: readonly string[],
     check: boolean,
-    removals?: number,
+    overrides?: ApplyOverrides,
   ) => Promise<ResultsByHost>;
   /** Removes what `lvsctl apply` installed on these hosts, while the other hosts keep serving. */
   readonly undo: (hosts: readonly string[], check: boolean) => Promise<ResultsByHost>;

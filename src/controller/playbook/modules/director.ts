@@ -8,6 +8,11 @@ export const director = defineClusterModule({
   arguments: {
     /** The equivalent of `lvsctl apply --allow-removals`. */
     allow_removals: { type: 'int', default: 0 },
+    /** The equivalent of `lvsctl apply --allow-downgrade`. */
+    allow_downgrade: { type: 'bool', default: false },
+    /** The equivalent of `lvsctl apply --force`. */
+    force: { type: 'bool', default: false },
   },
-  run: ({ allow_removals }, { check, hosts, cluster }) => cluster.apply('directors', hosts, check, allow_removals),
+  run: ({ allow_removals, allow_downgrade, force }, { check, hosts, cluster }) =>
+    cluster.apply('directors', hosts, check, { removals: allow_removals, allowsDowngrade: allow_downgrade, force }),
 });

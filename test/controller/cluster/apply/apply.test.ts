@@ -56,6 +56,7 @@ describe('apply', { timeout: 60_000 }, () => {
 
   it('adds return routes after updating directors, and removes old VIPs and sysctls last', async () => {
     const cluster = new SimulatedCluster();
+    cluster.host('lb2').role = () => 'BACKUP';
     await cluster.apply(loadExampleTopology('dr'));
     cluster.log.length = 0;
     await cluster.apply(loadExampleTopology('nat'));
@@ -127,12 +128,10 @@ describe('apply', { timeout: 60_000 }, () => {
     const [lb1, lb2] = [cluster.host('lb1'), cluster.host('lb2')];
     lb2.role = () => 'BACKUP';
     const yielded: string[] = [];
+    const { onYield } = lb1;
     lb1.onYield = (instance) => {
       yielded.push(instance);
-      const states = lb2.state!.vrrp.instances.map((item) =>
-        item.name === instance ? { ...item, state: 'MASTER' as const } : item,
-      );
-      lb2.state = { ...lb2.state!, vrrp: { ...lb2.state!.vrrp, instances: states } };
+      onYield(instance);
     };
     expect((await cluster.apply(loadExampleTopology('dual-master'))).ended).toBe('done');
     expect(yielded).toEqual(['green']);
@@ -145,10 +144,10 @@ describe('apply', { timeout: 60_000 }, () => {
     const [lb1, lb2] = [cluster.host('lb1'), cluster.host('lb2')];
     lb1.role = () => 'BACKUP';
     const yielded: string[] = [];
+    const { onYield } = lb2;
     lb2.onYield = (instance) => {
       yielded.push(instance);
-      const [one] = lb1.state!.vrrp.instances;
-      lb1.state = { ...lb1.state!, vrrp: { ...lb1.state!.vrrp, instances: [{ ...one!, state: 'MASTER' }] } };
+      onYield(instance);
     };
     // This topology prefers lb2, and the next one prefers lb1.
     await cluster.apply(loadExampleTopology('tun'));
@@ -188,7 +187,7 @@ describe('apply', { timeout: 60_000 }, () => {
   it('restores the previous topology after a failed apply left the directors inconsistent', async () => {
     const cluster = new SimulatedCluster();
     await cluster.apply(loadExampleTopology('dr'));
-    cluster.host('lb2').failing = 'kernel modules';
+    cluster.host('lb1').failing = 'kernel modules';
     expect((await cluster.apply(loadExampleTopology('fwmark'))).ended).toBe('failed');
     expect((await cluster.apply(loadExampleTopology('dr'))).ended).toBe('done');
     expect(await cluster.pendingChanges(loadExampleTopology('dr'))).toEqual([]);

@@ -33,8 +33,8 @@ describe('destroy', () => {
 
   it('removes the MASTER after the BACKUP, and realservers after all directors', async () => {
     const cluster = new SimulatedCluster();
-    cluster.host('lb1').role = () => 'BACKUP';
     await cluster.apply(loadExampleTopology('dr'));
+    cluster.host('lb1').onYield('public');
     cluster.log.length = 0;
     await destroy(cluster, 'dr');
     const hosts = cluster.log.map((line) => line.split(':')[0]);

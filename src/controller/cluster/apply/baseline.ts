@@ -1,0 +1,93 @@
+/** Finds the configuration that serves the clients before an apply, and verifies the cluster with it. */
+import type { Config } from '../../../model/config/config.ts';
+import type { AgentState } from '../../../model/status/agent-state.ts';
+import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
+import { quote } from '../../transport/shell/quote.ts';
+import type { ClusterContext } from '../plan/plan.ts';
+import { parseRunningConfig } from '../plan/plan-single-service.ts';
+import type { Baseline } from '../verify/regressions.ts';
+import { type Verification, verifyState } from '../verify/state-verification.ts';
+import { type ClusterAccess, verifyClusterPaths } from '../verify/verify-cluster.ts';
+
+/** A configuration to which a director can return. */
+export interface PreviousConfig {
+  readonly config: Config;
+  readonly hash: string;
+  readonly generation: number;
+}
+
+export interface ApplyBaseline extends Baseline {
+  /** null if the configuration file could not be read. `config` is then only an approximation. */
+  readonly previous: PreviousConfig | null;
+}
+
+/**
+ * Returns the baseline, or null if there is nothing to protect: no director runs yet, or the new configuration already
+ * serves the clients.
+ */
+export async function takeBaseline(
+  access: ClusterAccess,
+  views: Verification['views'],
+  shared: ClusterContext,
+): Promise<ApplyBaseline | null> {
+  const running = views.flatMap(({ director, state }) => (state?.config.hash ? [{ director, state }] : []));
+  const reference = chooseReference(running, shared.configHash);
+  if (reference === undefined) return null;
+  const { hash, generation } = reference.state.config;
+  const exact = hash === shared.configHash ? access.config : await readConfig(access, reference.director, shared);
+  const config = exact ?? keepRunningServices(access.config, reference.state);
+  const newReleases = Object.values(shared.releases).flatMap((release) => ('hash' in release ? [release.hash] : []));
+  const isAhead = ({ release }: AgentState): boolean =>
+    newReleases.includes(release) && !newReleases.includes(reference.state.release);
+  const witnesses = running.flatMap(({ director, state }) =>
+    state.config.hash === hash && !isAhead(state) ? [director] : [],
+  );
+  const paths = config.services.length === 0 ? [] : await verifyClusterPaths(access, { directors: witnesses });
+  return {
+    config,
+    previous: exact === null ? null : { config, hash, generation },
+    views,
+    witnesses,
+    findings: [...verifyState(config, views), ...paths],
+  };
+}
+
+interface RunningDirector {
+  readonly director: string;
+  readonly state: AgentState;
+}
+
+/**
+ * Chooses the director whose configuration counts as the previous one. It is the one with the most MASTER roles. Among
+ * equals the oldest generation wins, because a newer one comes from an apply that did not finish.
+ */
+function chooseReference(running: readonly RunningDirector[], configHash: string): RunningDirector | undefined {
+  const outdated = running.filter(({ state }) => state.config.hash !== configHash);
+  const [reference] = (outdated.length > 0 ? outdated : running).toSorted(
+    (a, b) => countMasterRoles(b) - countMasterRoles(a) || a.state.config.generation - b.state.config.generation,
+  );
+  const isOnlyCatchingUp =
+    reference !== undefined &&
+    countMasterRoles(reference) === 0 &&
+    running.some((other) => countMasterRoles(other) > 0 && other.state.config.hash === configHash);
+  return isOnlyCatchingUp ? undefined : reference;
+}
+
+function countMasterRoles({ state }: RunningDirector): number {
+  return state.vrrp.instances.filter((instance) => instance.state === 'MASTER').length;
+}
+
+async function readConfig(
+  { connections, signal }: ClusterAccess,
+  director: string,
+  { digest }: ClusterContext,
+): Promise<Config | null> {
+  const step = { name: 'configuration', text: `cat ${quote(AGENT_PATHS.config)}` };
+  const result = await connections.get(director)?.runScript([step], signal ? { signal } : {});
+  return parseRunningConfig(result?.steps[0]?.stdout ?? '', digest);
+}
+
+function keepRunningServices(config: Config, { ipvs }: AgentState): Config {
+  const running = new Set(ipvs.services.map(({ name }) => name));
+  return { ...config, services: config.services.filter(({ name }) => running.has(name)) };
+}

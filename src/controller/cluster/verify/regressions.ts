@@ -1,0 +1,156 @@
+/**
+ * Finds the faults that a new configuration has caused on a director, as opposed to those that were there before. Does
+ * no I/O.
+ */
+
+import type { Config } from '../../../model/config/config.ts';
+import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { hasCode } from './state-finding.ts';
+import type { Verification } from './state-verification.ts';
+import { showsMissingApplication } from './verdict.ts';
+
+/** The verification before a change. */
+export interface Baseline extends Verification {
+  /** The configuration that served the clients. */
+  readonly config: Config;
+  /**
+   * The directors that ran this configuration. The faults of any other director prove nothing, because they may come
+   * from an apply that was interrupted before it could restore that director.
+   */
+  readonly witnesses: readonly string[];
+}
+
+export interface UpdatedDirector {
+  readonly director: string;
+  /** The new configuration. */
+  readonly config: Config;
+  /** The directors that still run the previous configuration. A fault that they have too is a coincidence. */
+  readonly unchanged: readonly string[];
+  /** The instances that are not expected to hear their MASTER yet. */
+  readonly heldInstances: readonly string[];
+}
+
+/** @param findings - all findings after the update of the director */
+export function findRegressions(
+  baseline: Baseline,
+  update: UpdatedDirector,
+  findings: readonly VerificationFinding[],
+): VerificationFinding[] {
+  const coincidences = new Set(
+    findings.flatMap((finding) =>
+      finding.service !== null && update.unchanged.includes(finding.director ?? '') ? [toSubjectKey(finding)] : [],
+    ),
+  );
+  return findings.filter((finding) => {
+    if (finding.director !== null && finding.director !== update.director) return false;
+    if (finding.severity !== 'failure' && !hasCode(finding, 'state.realserver_down')) return false;
+    // Peer sync may need both directors to be updated, for example for a new address.
+    if (hasCode(finding, 'state.peer_not_heard') || coincidences.has(toSubjectKey(finding))) return false;
+    return finding.service === null
+      ? isNewDirectorFault(baseline, update, finding)
+      : isNewServiceFault(baseline, update, finding);
+  });
+}
+
+function toSubjectKey({ code, service, realserver }: VerificationFinding): string {
+  return JSON.stringify([code, service, realserver]);
+}
+
+function isNewDirectorFault(baseline: Baseline, update: UpdatedDirector, finding: VerificationFinding): boolean {
+  const { director, config, heldInstances } = update;
+  const responding = baseline.views.flatMap((view) => (view.state === null ? [] : [view.director]));
+  const isAboutHearing = hasCode(finding, 'state.master_not_heard', 'state.no_master', 'state.multiple_masters');
+  if (isAboutHearing && heldInstances.includes(finding.instance ?? '')) return false;
+  // Nothing is known about the trackers and links of a director whose agent did not run.
+  if (!responding.includes(director) && !hasCode(finding, 'state.address_conflict')) return false;
+  const instance = finding.instance === null ? null : findPreviousInstance(baseline.config, config, finding.instance);
+  const witnesses = baseline.witnesses.includes(director) ? [director] : baseline.witnesses;
+  const wasUniform = responding.every((name) => baseline.witnesses.includes(name));
+  return !baseline.findings.some(
+    (before) =>
+      before.code === finding.code &&
+      before.instance === instance &&
+      (before.director === null ? wasUniform : witnesses.includes(before.director)),
+  );
+}
+
+function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding: VerificationFinding): boolean {
+  const service = update.config.services.find(({ name }) => name === finding.service);
+  if (service === undefined) return false;
+  const previous = findPreviousService(baseline.config, service);
+  if (previous === undefined) return isFaultOfNewService(service, finding);
+  const witnesses = findServiceWitnesses(baseline, update.director, previous.name);
+  const before = baseline.findings.filter(({ director }) => witnesses.includes(director ?? ''));
+  const inService = before.filter((earlier) => earlier.service === previous.name);
+  const wasUnusable = inService.some((earlier) =>
+    hasCode(earlier, 'state.no_healthy_realserver', 'state.table_not_programmed'),
+  );
+  if (witnesses.length === 0 || wasUnusable) return false;
+  if (hasCode(finding, 'state.no_healthy_realserver', 'state.table_not_programmed')) return true;
+  const realserver = findPreviousRealserver(previous, service, finding.realserver);
+  const ofRealserver = inService.filter((earlier) => earlier.realserver === null || earlier.realserver === realserver);
+  // A new realserver that fails its check gets no traffic, so it makes nothing worse.
+  if (hasCode(finding, 'state.realserver_down'))
+    return realserver !== undefined && !ofRealserver.some((earlier) => hasCode(earlier, 'state.realserver_down'));
+  if (ofRealserver.some(({ code, severity }) => code.startsWith('path.') && severity === 'failure')) return false;
+  // An old agent could not probe the path. An unchanged path was then as broken before as it is now.
+  const wasUntested = before.some(({ code }) => code === 'path.probe_unsupported');
+  return !wasUntested || describePath(previous, realserver) !== describePath(service, finding.realserver);
+}
+
+/** A new service may fail because its application is not running yet. A path that fails while the checks pass may not. */
+function isFaultOfNewService({ realservers }: ServiceConfig, finding: VerificationFinding): boolean {
+  if (hasCode(finding, 'state.no_healthy_realserver', 'state.realserver_down')) return false;
+  return !showsMissingApplication(finding) || realservers.some(({ checks }) => checks.length > 0);
+}
+
+/** Prefers the director's own earlier results. With `only_when_master`, only the MASTER had any. */
+function findServiceWitnesses({ witnesses, views }: Baseline, director: string, service: string): string[] {
+  const active = witnesses.filter(
+    (name) => !views.find((view) => view.director === name)?.state?.waiting?.includes(service),
+  );
+  return active.includes(director) ? [director] : active;
+}
+
+/** Finds a service by its name or, if it was renamed, by an address and port on which it listens. */
+export function findPreviousService(
+  { services }: Pick<Config, 'services'>,
+  service: ServiceConfig,
+): ServiceConfig | undefined {
+  const listListeners = ({ listen }: ServiceConfig): string[] =>
+    listen.map(({ protocol, address, port }) => `${protocol} ${address} ${port}`);
+  const listeners = new Set(listListeners(service));
+  return (
+    services.find(({ name }) => name === service.name) ??
+    services.find((other) => listListeners(other).some((listener) => listeners.has(listener)))
+  );
+}
+
+function findPreviousRealserver(
+  previous: ServiceConfig,
+  service: ServiceConfig,
+  name: string | null,
+): string | undefined {
+  const address = service.realservers.find((realserver) => realserver.name === name)?.address;
+  const found =
+    previous.realservers.find((realserver) => realserver.name === name) ??
+    previous.realservers.find((realserver) => realserver.address === address);
+  return found?.name;
+}
+
+function findPreviousInstance(previous: Config, { instances }: Config, name: string): string {
+  const vips = instances.find((instance) => instance.name === name)?.vips.map(({ address }) => address) ?? [];
+  return (
+    previous.instances.find((instance) => instance.vips.some(({ address }) => vips.includes(address)))?.name ?? name
+  );
+}
+
+function describePath({ mode, listen, realservers }: ServiceConfig, realserver: string | null | undefined): string {
+  const destinations = realservers.filter(({ name }) => name === realserver);
+  return JSON.stringify([
+    mode,
+    listen.map(({ protocol, address, port }) => [protocol, address, port]),
+    destinations.map(({ address, port }) => [address, port]),
+  ]);
+}

@@ -1,0 +1,216 @@
+/** Tests that apply undoes a change that makes a director worse, and that it succeeds only if clients are served. */
+import { describe, expect, it } from 'vitest';
+import { describeNewerAgents } from '../../../../src/controller/cluster/plan/newer-agents.ts';
+import { planHosts } from '../../../../src/controller/cluster/plan/plan.ts';
+import { buildHostRecap } from '../../../../src/controller/commands/apply/render.ts';
+import type { Config } from '../../../../src/model/config/config.ts';
+import { SimulatedCluster } from '../simulated-cluster.ts';
+import type { SimulatedHost } from '../simulated-host.ts';
+import { buildServiceState, loadConfig, NOT_FOUND, SHOP } from '../verify/director-views.ts';
+
+const TYPO = SHOP.replace('/index.html', '/idnex.html');
+const REWEIGHTED = SHOP.replace('10.77.1.21', '10.77.1.21, weight: 2');
+const JOINING = '/var/lib/lvs-agent/joining.json';
+
+/** Reports the checks of a director. They pass for /index.html, unless the realserver is in `dead`. */
+function reportChecks(host: SimulatedHost, config: Config, dead: ReadonlySet<string>): void {
+  const state = host.state!;
+  const isMaster = state.vrrp.instances.some((instance) => instance.state === 'MASTER');
+  const active = config.services.filter(({ onlyWhenMaster }) => isMaster || !onlyWhenMaster);
+  const reports = active.map(({ name, realservers }) =>
+    buildServiceState(
+      name,
+      realservers.map(({ name: realserver, checks }) => {
+        const passes = JSON.stringify(checks).includes('/index.html') && !dead.has(`${host.name} ${realserver}`);
+        return { realserver, ...(passes ? {} : NOT_FOUND) };
+      }),
+    ),
+  );
+  for (const { service } of reports) for (const destination of service.destinations) destination.connections = 1;
+  host.state = {
+    ...state,
+    ipvs: { ...state.ipvs, services: reports.map(({ service }) => service) },
+    checks: reports.flatMap(({ checks }) => checks),
+    waiting: config.services.filter((service) => !active.includes(service)).map(({ name }) => name),
+  };
+}
+
+async function startCluster(topology = SHOP, dead: readonly string[] = []) {
+  const cluster = new SimulatedCluster();
+  const [lb1, lb2] = [cluster.host('lb1'), cluster.host('lb2')];
+  const running = new Map<string, Config>();
+  for (const host of [lb1, lb2])
+    host.onConfig = (config) => {
+      running.set(host.name, config);
+      reportChecks(host, config, new Set(dead));
+    };
+  await cluster.apply(loadConfig(topology));
+  cluster.log.length = 0;
+  const apply = (text: string, options = {}) => cluster.apply(loadConfig(text), options);
+  return { cluster, lb1, lb2, running, apply, before: lb1.state!.config };
+}
+
+const getFailures = ({ hosts }: Awaited<ReturnType<SimulatedCluster['apply']>>) =>
+  hosts.flatMap(({ failure }) => failure ?? []);
+
+describe('a change that breaks a check', { timeout: 60_000 }, () => {
+  it('is undone on the BACKUP with its old generation, and never reaches the MASTER', async () => {
+    const { cluster, lb2, apply, before } = await startCluster();
+    const result = await apply(TYPO);
+    expect(getFailures(result)).toMatchObject([
+      { host: 'lb2', kind: 'policy', message: expect.stringContaining('404') },
+    ]);
+    expect(result.verification).toMatchObject({ passed: false, restored: ['lb2'] });
+    expect(lb2.state?.config).toEqual(before);
+    expect(cluster.log.filter((line) => line.startsWith('lb1'))).toEqual([]);
+    expect(await cluster.pendingChanges(loadConfig())).toEqual([]);
+  });
+
+  it('removes nothing from the realservers', async () => {
+    const { cluster, apply } = await startCluster();
+    await apply(TYPO.replace('[web1, web2]', '[web1]'));
+    expect([...cluster.host('web2').addresses]).toEqual(['10.77.1.100/32 dev lo']);
+  });
+
+  it.each([
+    ['the same topology', TYPO],
+    ['another topology with the same mistake', TYPO.replace('scheduler: rr', 'scheduler: wrr')],
+  ])('is undone by an apply of %s after a killed apply has left it on the BACKUP', async (_what, second) => {
+    const { lb1, lb2, apply, before } = await startCluster();
+    await apply(TYPO, { force: true, stopping: () => lb2.state?.config.hash !== before.hash });
+    expect(lb2.state?.config.hash).not.toBe(before.hash);
+    expect(getFailures(await apply(second))).toMatchObject([{ host: 'lb2', kind: 'policy' }]);
+    expect([lb1.state?.config, lb2.state?.config]).toEqual([before, before]);
+  });
+
+  it('is undone on both directors if only the MASTER runs the checks', async () => {
+    const masterOnly = (text: string) => text.replace('mode: dr', 'mode: dr, only_when_master: true');
+    const { lb1, lb2, apply, before } = await startCluster(masterOnly(SHOP));
+    expect((await apply(masterOnly(TYPO))).verification?.restored).toEqual(['lb1', 'lb2']);
+    expect([lb1.state?.config, lb2.state?.config]).toEqual([before, before]);
+  });
+
+  it('is undone on a single director', async () => {
+    const single = (text: string) => text.replace(/ {2}lb2.*\n/, '').replace('[lb1, lb2]', '[lb1]');
+    const { lb1, apply, before } = await startCluster(single(SHOP));
+    expect((await apply(single(TYPO))).verification?.restored).toEqual(['lb1']);
+    expect(lb1.state?.config).toEqual(before);
+  });
+
+  it('is recognised although the service and the instance are renamed with it', async () => {
+    const { apply } = await startCluster();
+    const renamed = TYPO.replace('  http: {', '  www: {').replace('public:', 'front:');
+    expect((await apply(renamed)).verification?.restored).toEqual(['lb2']);
+  });
+
+  it('reaches all directors if forced, but the apply fails, and the repair is accepted', async () => {
+    const { lb1, apply, before } = await startCluster();
+    expect(getFailures(await apply(TYPO, { force: true }))).toMatchObject([{ host: 'lb1', kind: 'failed' }]);
+    expect(lb1.state?.config.hash).not.toBe(before.hash);
+    expect((await apply(SHOP)).ended).toBe('done');
+  });
+});
+
+describe('the verification of an apply', { timeout: 60_000 }, () => {
+  it('undoes a change after which a path fails, such as a wrong RIP', async () => {
+    const { cluster, running, apply } = await startCluster();
+    const finding = { code: 'path.probe_failed', instance: null, service: 'http', realserver: 'web2', hints: [] };
+    cluster.testPaths = async ({ directors }) =>
+      directors
+        .filter((director) => JSON.stringify(running.get(director)).includes('10.77.1.23'))
+        .map((director) => ({ ...finding, severity: 'failure', director, message: 'no response from 10.77.1.23' }));
+    const result = await apply(SHOP.replace('10.77.1.22', '10.77.1.23'));
+    expect(getFailures(result)).toMatchObject([{ kind: 'policy', message: expect.stringContaining('10.77.1.23') }]);
+  });
+
+  it('tests the paths three times: before, and once through each updated director', async () => {
+    const { cluster, apply } = await startCluster();
+    const tested: string[] = [];
+    cluster.testPaths = async ({ directors }) => {
+      tested.push(directors.join('+'));
+      return [];
+    };
+    await apply(REWEIGHTED);
+    expect(tested).toEqual(['lb1+lb2', 'lb2', 'lb1']);
+  });
+
+  it('only warns about a new service whose application is not running', async () => {
+    const { apply } = await startCluster();
+    const api =
+      '  api: { listen: 10.77.1.100:81, mode: dr, scheduler: rr, realservers: [web1], checks: [{ http: /api }] }\n';
+    const { ended, verification } = await apply(SHOP + api);
+    expect(ended).toBe('done');
+    expect(verification?.findings).toContainEqual(
+      expect.objectContaining({ code: 'state.no_healthy_realserver', severity: 'warning', service: 'api' }),
+    );
+  });
+
+  it('is not blocked by a fault that only the BACKUP had before', async () => {
+    const { apply } = await startCluster(SHOP, ['lb2 web1', 'lb2 web2']);
+    expect((await apply(REWEIGHTED)).ended).toBe('done');
+  });
+
+  it('applies a change to a service that was dead before, and then fails', async () => {
+    const { cluster, apply } = await startCluster(SHOP, ['lb1 web1', 'lb1 web2', 'lb2 web1', 'lb2 web2']);
+    expect(getFailures(await apply(REWEIGHTED))).toMatchObject([{ kind: 'failed' }]);
+    expect(await cluster.pendingChanges(loadConfig(REWEIGHTED))).toEqual([]);
+  });
+
+  it('fails if both directors are MASTER at the end', async () => {
+    const cluster = new SimulatedCluster();
+    cluster.host('lb2').role = () => 'MASTER';
+    expect(getFailures(await cluster.apply(loadConfig()))[0]?.message).toContain('public has 2 MASTERs');
+  });
+
+  it('holds the second director of a first apply before its agent starts, and not the first', async () => {
+    const cluster = new SimulatedCluster();
+    await cluster.apply(loadConfig());
+    expect(cluster.host('lb1').files.has(JOINING)).toBe(false);
+    expect(JSON.parse(cluster.host('lb2').files.get(JOINING)!)).toMatchObject([{ instance: 'public' }]);
+    expect(cluster.log.indexOf('lb2: joining')).toBeLessThan(cluster.log.indexOf('lb2: agent'));
+  });
+
+  it('fails and keeps the old settings if a removed realserver does not finish draining', async () => {
+    const { cluster, lb1, apply } = await startCluster();
+    lb1.onConfig = () => lb1.state?.ipvs.leaving.push('web2');
+    const result = await apply(SHOP.replace('[web1, web2]', '[web1]'));
+    expect(getFailures(result)[0]?.message).toContain('removed realservers still have connections');
+    expect(cluster.host('web2').addresses.size).toBe(1);
+  });
+
+  it('counts an interrupted host as failed in the recap', async () => {
+    const { hosts, shared } = await new SimulatedCluster().runs(loadConfig());
+    const { target, connection, facts } = hosts[0]!;
+    const failure = { host: 'lb1', kind: 'interrupted', message: '', hints: [] } as const;
+    const [plan] = planHosts([{ target, connection, facts }], shared);
+    expect(buildHostRecap(plan!, { ...hosts[0]!, failure }).failed).toBe(1);
+  });
+});
+
+describe('an agent that lvsctl may not replace', { timeout: 60_000 }, () => {
+  const describeAgents = async (change: object) => {
+    const { cluster, lb1 } = await startCluster();
+    Object.assign(lb1.state!, change);
+    const { hosts } = await cluster.runs(loadConfig());
+    return describeNewerAgents(
+      hosts.map(({ target, connection, facts }) => ({ target, connection, facts })),
+      '0.3.0',
+    );
+  };
+
+  it.each([
+    [{ version: '0.3.0' }, []],
+    [{ version: '0.10.0' }, ['lb1 runs lvs-agent 0.10.0, and this lvsctl would downgrade it to 0.3.0']],
+    [{ version: '9.0.0', schema: 2 }, [expect.stringContaining('lb1 runs lvs-agent 9.0.0')]],
+    [{ checks: 'moved' }, [expect.stringContaining('cannot read the state of the agent on lb1')]],
+  ])('is recognised from %j', async (change, reasons) => {
+    expect(await describeAgents(change)).toEqual(reasons);
+  });
+
+  it('is still updated last if it is MASTER and only the core of its state is readable', async () => {
+    const { cluster, lb1, apply } = await startCluster();
+    Object.assign(lb1.state!, { schema: 2 });
+    await apply(REWEIGHTED);
+    expect(cluster.log.filter((line) => line.endsWith(': agent'))).toEqual(['lb2: agent', 'lb1: agent']);
+  });
+});
