@@ -10,7 +10,7 @@ const WEB2 = 'web2: { rip: 10.77.1.22, sysctl: { net.core.somaxconn: 5000 } }';
 const SOMAXCONN = 'cat /proc/sys/net/core/somaxconn';
 const LIST_FILES = 'ls -d /etc/sysctl.d/*lvsctl* /usr/local/lib/lvsctl /var/lib/lvs-agent 2>/dev/null || :';
 
-let cluster;
+let cluster: SystemdCluster;
 let folder = '';
 let original = '';
 
