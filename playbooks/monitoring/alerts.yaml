@@ -107,3 +107,51 @@ groups:
         annotations:
           summary: 'realserver {{ $labels.realserver }} has been drained for more than a day'
           runbook: docs/runbooks.md#lvsforgottendrain
+      - alert: LvsNoAgents
+        expr: >-
+          absent(lvs_agent_info)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Prometheus has no metrics from any director'
+          runbook: docs/runbooks.md#lvsnoagents
+      - alert: LvsAgentMissing
+        expr: >-
+          max by (job, instance, cluster, director) (max_over_time(lvs_agent_info[1d])) unless max by (job, instance, cluster, director) (lvs_agent_info) unless on (job, instance, director) lvs_director_up
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'the metrics of director {{ $labels.director }} of cluster {{ $labels.cluster }} have disappeared'
+          runbook: docs/runbooks.md#lvsagentmissing
+      - alert: LvsDirectorDown
+        expr: >-
+          lvs_director_up == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'the agent on director {{ $labels.director }} does not respond to lvsctl metrics'
+          runbook: docs/runbooks.md#lvsdirectordown
+      - alert: LvsVrrpFault
+        expr: >-
+          lvs_vrrp_state{state="FAULT"} == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'VRRP instance {{ $labels.vrrp_instance }} is in state FAULT on {{ $labels.instance }} and cannot take over'
+          runbook: docs/runbooks.md#lvsvrrpfault
+      - alert: LvsAlarms
+        expr: >-
+          lvs_alarms > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the agent on {{ $labels.instance }} has {{ $value }} alarms; run lvsctl status'
+          runbook: docs/runbooks.md#lvsalarms
+      - alert: LvsMetricsStale
+        expr: >-
+          time() - lvs_state_timestamp_seconds > 300
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'the metrics on {{ $labels.instance }} are no longer updated, so the other alerts cannot fire'
+          runbook: docs/runbooks.md#lvsmetricsstale

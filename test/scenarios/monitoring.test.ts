@@ -67,7 +67,9 @@ it("metric names and help texts pass promtool's linter", async () => {
 
 it('rules and dashboard use only existing metrics, and each alert has a runbook', () => {
   const { ipvs } = createAgentState('lb1', { services: 1, realservers: 1 }, 1);
-  const known = new Set(formatMetrics({ ...state, ipvs }, processUsage).match(/^lvs_\w+/gm));
+  const exposition =
+    formatMetrics({ ...state, ipvs }, processUsage) + formatClusterMetrics([{ director: 'lb1', state }]);
+  const known = new Set(exposition.match(/^lvs_\w+/gm));
   const dashboard = readFileSync(DASHBOARD, 'utf8');
   JSON.parse(dashboard);
   const unknown = `${readFileSync(RULES, 'utf8')}${dashboard}`
@@ -104,6 +106,9 @@ function buildClusterSeries(change: Series = []): { series: string; values: stri
       [formatSeries(item, 'lvs_realserver_verdict', 'service="http",realserver="web1",verdict="down"'), '0x2880'],
       [formatSeries(item, 'lvs_ipvs_in_sync'), '1x2880'],
       [formatSeries(item, 'lvs_config_generation'), '3x2880'],
+      [formatSeries(item, 'lvs_vrrp_state', 'vrrp_instance="public",state="FAULT"'), '0x2880'],
+      [formatSeries(item, 'lvs_alarms'), '0x2880'],
+      [formatSeries(item, 'lvs_state_timestamp_seconds'), '0+60x2880'],
     ],
   );
   const merged = new Map([...healthy, ...change]);
@@ -126,6 +131,15 @@ const FAULTS_BY_ALERT: Readonly<Record<string, Series>> = {
   LvsTableDiffers: [[formatSeries('lb1', 'lvs_ipvs_in_sync'), '0x2880']],
   LvsConfigDiffers: [[formatSeries('lb1', 'lvs_config_generation'), '4x2880']],
   LvsForgottenDrain: [[formatSeries('lb1', 'lvs_override_weight', 'realserver="web2",service=""'), '0x2880']],
+  LvsNoAgents: ['lb1', 'lb2'].map((item) => [formatSeries(item, 'lvs_agent_info', 'cluster="shop"'), '_x2880']),
+  LvsAgentMissing: [[formatSeries('lb2', 'lvs_agent_info', 'cluster="shop"'), '1x10 stale']],
+  LvsDirectorDown: [
+    [formatSeries('lb2', 'lvs_agent_info', 'cluster="shop"'), '1x10 stale'],
+    [formatSeries('lb2', 'lvs_director_up'), '1x10 0x2870'],
+  ],
+  LvsVrrpFault: [[formatSeries('lb2', 'lvs_vrrp_state', 'vrrp_instance="public",state="FAULT"'), '1x2880']],
+  LvsAlarms: [[formatSeries('lb1', 'lvs_alarms'), '1x2880']],
+  LvsMetricsStale: [[formatSeries('lb1', 'lvs_state_timestamp_seconds'), '0x2880']],
 };
 
 it('each alert fires for its own fault and for no other', async () => {
@@ -142,6 +156,19 @@ it('each alert fires for its own fault and for no other', async () => {
     })),
   }));
   await expectRuleTestsPass(tests);
+});
+
+it('alerts fire when all series of all directors disappear', async () => {
+  const series = buildClusterSeries().map((item) => ({ ...item, values: item.values.replace('x2880', 'x10 stale') }));
+  const test = {
+    expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+    eval_time: '15m',
+    exp_samples: [
+      { labels: '{alertname="LvsAgentMissing"}', value: 2 },
+      { labels: '{alertname="LvsNoAgents"}', value: 1 },
+    ],
+  };
+  await expectRuleTestsPass([{ interval: '1m', input_series: series, promql_expr_test: [test] }]);
 });
 
 async function expectRuleTestsPass(tests: readonly object[]): Promise<void> {

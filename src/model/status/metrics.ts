@@ -107,6 +107,7 @@ const PEER: readonly Row<PeerState>[] = [
 // biome-ignore format: a table
 const AGENT: readonly Row<AgentState>[] = [
   ['gauge', 'lvs_agent_start_time_seconds', 'Unix time at which the agent started.', ({ startedAt }) => startedAt / 1000],
+  ['gauge', 'lvs_state_timestamp_seconds', 'Unix time at which the agent produced these metrics.', ({ at }) => at / 1000],
   ['gauge', 'lvs_config_generation', 'Generation number of the active configuration.', ({ config }) => config.generation],
   ['gauge', 'lvs_config_refused', '1 if the most recent configuration was rolled back or could not be loaded from disk, otherwise 0.', ({ config }) => Number(config.error !== null)],
   ['gauge', 'lvs_alarms', 'Number of active alarms on the agent. Run lvsctl status to see them.', ({ alarms }) => alarms.length],
