@@ -57,6 +57,21 @@ const DEAD_CONNECTION_FUNCTION = `dead_connection_pids() {
 }`;
 
 /**
+ * Defines the shell functions `write_lock_file FILE TEXT SHORT_TEXT` and `read_lock_file FILE`, which sets the variable
+ * `v` and fails if the file has no text. If the file system is full, the short text becomes the target of a symbolic
+ * link, which needs no data block (up to 127 bytes on tmpfs).
+ */
+const LOCK_FILE_FUNCTIONS = `write_lock_file() {
+  { printf '%s\\n' "$2" >"$1"; } 2>/dev/null || ln -s "$3" "$1.link"
+}
+read_lock_file() {
+  v=
+  [ ! -r "$1" ] || read -r v <"$1" || :
+  [ -n "$v" ] || [ ! -L "$1.link" ] || v=$(readlink "$1.link") || :
+  [ -n "$v" ]
+}`;
+
+/**
  * Builds a script that removes the cluster lock if it is stale. The lock is stale if the shell that holds it has exited
  * or has a dead SSH connection. In the second case, the script also kills that shell.
  *
@@ -65,15 +80,16 @@ const DEAD_CONNECTION_FUNCTION = `dead_connection_pids() {
  */
 export function buildSweepScript(folder: string): string {
   return `${START_TIME_FUNCTION}
+${LOCK_FILE_FUNCTIONS}
 ${DEAD_CONNECTION_FUNCTION}
-if [ -r ${folder}/shell ]; then
-  read -r pid since <${folder}/shell
+if read_lock_file ${folder}/shell; then
+  pid=\${v%% *} since=\${v#* }
   start_time "$pid"
   if [ "$at" = "$since" ]; then
     gone=$(dead_connection_pids "$pid")
     [ -z "$gone" ] || { kill -9 $gone "$pid" 2>/dev/null; at=; }
   fi
-  if [ "$at" != "$since" ] && mkdir "${folder}/after-$pid" && read -r v <${folder}/shell && [ "$v" = "$pid $since" ]; then
+  if [ "$at" != "$since" ] && mkdir "${folder}/after-$pid" && read_lock_file ${folder}/shell && [ "$v" = "$pid $since" ]; then
     mv -T ${folder} "${folder}.$$" && rm -rf "${folder}.$$"
   fi 2>/dev/null
 fi`;
@@ -82,18 +98,20 @@ fi`;
 /**
  * Builds a script that removes any stale lock and acquires the lock. The script prints nothing on success. Otherwise it
  * prints `held` and the line that describes the current holder.
- * @param line - describes this run as the lock holder; must not contain a single quote
+ * @param line - describes this run as the lock holder, in JSON; must not contain a single quote
  */
 export function buildAcquireScript(folder: string, line: string): string {
+  const { token, since } = JSON.parse(line) as { readonly token?: string; readonly since?: string };
+  const shortLine = JSON.stringify({ token, since });
   return `${buildSweepScript(folder)}
 start_time $$
 own=$at
 if mkdir ${folder} 2>/dev/null; then
-  printf '%s\\n' '${line}' >${folder}/holder
-  printf '%s %s\\n' "$$" "$own" >${folder}/shell
+  write_lock_file ${folder}/holder '${line}' '${shortLine}' &&
+    write_lock_file ${folder}/shell "$$ $own" "$$ $own" || { rm -rf ${folder}; false; }
 elif [ -d ${folder} ]; then
   echo held
-  [ ! -r ${folder}/holder ] || { read -r v <${folder}/holder; printf '%s\\n' "$v"; }
+  ! read_lock_file ${folder}/holder || printf '%s\\n' "$v"
 else mkdir ${folder}; fi`;
 }
 
@@ -106,11 +124,12 @@ export const HOLDER_STATES = ['lives', 'deaf', 'gone'] as const;
 /** Builds a script that prints the state and the description of the lock holder, or nothing if there is no lock. */
 export function buildInspectScript(folder: string): string {
   return `${START_TIME_FUNCTION}
+${LOCK_FILE_FUNCTIONS}
 ${DEAD_CONNECTION_FUNCTION}
 if [ -d ${folder} ]; then
   is=gone
-  if [ -r ${folder}/shell ]; then
-    read -r pid since <${folder}/shell
+  if read_lock_file ${folder}/shell; then
+    pid=\${v%% *} since=\${v#* }
     start_time "$pid"
     if [ "$at" = "$since" ]; then
       is=lives
@@ -118,7 +137,7 @@ if [ -d ${folder} ]; then
     fi
   fi
   echo "$is"
-  [ ! -r ${folder}/holder ] || { read -r v <${folder}/holder; printf '%s\\n' "$v"; }
+  ! read_lock_file ${folder}/holder || printf '%s\\n' "$v"
 fi
 :`;
 }
@@ -129,8 +148,9 @@ fi
  */
 export function buildBreakScript(folder: string): string {
   return `${START_TIME_FUNCTION}
-if [ -r ${folder}/shell ]; then
-  read -r pid since <${folder}/shell
+${LOCK_FILE_FUNCTIONS}
+if read_lock_file ${folder}/shell; then
+  pid=\${v%% *} since=\${v#* }
   start_time "$pid"
   [ "$at" != "$since" ] || kill -9 "$pid" 2>/dev/null
 fi
@@ -139,8 +159,8 @@ rm -rf ${folder}`;
 
 /** Builds a script that removes the lock if the lock belongs to the lvsctl run with this token. */
 export function buildReleaseScript(folder: string, token: string): string {
-  return `v=
-[ ! -r ${folder}/holder ] || read -r v <${folder}/holder
+  return `${LOCK_FILE_FUNCTIONS}
+read_lock_file ${folder}/holder || :
 case $v in *'"token":"${token}"'*) rm -rf ${folder} ;; esac
 :`;
 }
