@@ -3,6 +3,11 @@
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { buildDrainRows } from '../../../model/status/drain.ts';
 import { buildFailingCheckRows } from '../../../model/status/failing-checks.ts';
+import {
+  findIneffectiveOverrides,
+  formatIneffectiveOverride,
+  listServicesOf,
+} from '../../../model/status/ineffective-overrides.ts';
 import { formatPolicyNotes } from '../../../model/status/quorum-and-fallback-alarms.ts';
 import type { StatusDocument } from '../../../model/status/status-json-output.ts';
 import {
@@ -42,6 +47,7 @@ export function buildStatusDocument(
       };
     }),
     alarms: collectClusterAlarms(views),
+    ineffectiveOverrides: findIneffectiveOverrides(views.flatMap(({ state }) => state ?? [])),
     verification,
   };
 }
@@ -58,6 +64,9 @@ export function formatStatus(
 ): string {
   const rows = buildVrrpRows(views);
   const [drains, failing] = [buildDrainRows(views), buildFailingCheckRows(views)];
+  const ineffective = findIneffectiveOverrides(views.flatMap(({ state }) => state ?? [])).map(
+    formatIneffectiveOverride,
+  );
   const alarms = [...new Set([...collectClusterAlarms(views), ...listFindingAlarms(verification)])];
   // Print no table for a director whose state could not be read. That director is listed in the alarms instead.
   const tables = views.flatMap(({ director, state }) => {
@@ -74,7 +83,7 @@ export function formatStatus(
     ...(rows.length > 1 ? [formatTable(rows)] : []),
     ...tables,
     ...foreign,
-    ...(drains.length > 1 ? [formatTable(drains)] : []),
+    ...(drains.length > 1 ? [[formatTable(drains), ...ineffective.map(sanitize)].join('\n')] : []),
     ...(failing.length > 1 ? [formatTable(failing.map((row) => row.map(sanitize)))] : []),
     ...(alarms.length > 0 ? [alarms.map((alarm) => `${style.bad('!')} ${sanitize(alarm)}`).join('\n')] : []),
   ].join('\n\n');
@@ -99,12 +108,17 @@ function sanitize(text: string): string {
 export function filterByServices(view: DirectorView, names: readonly string[]): DirectorView {
   if (view.state === null) return view;
   const has = (name: string | null): boolean => name !== null && names.includes(name);
-  const { ipvs, checks, policies, overrides } = view.state;
+  const all = view.state;
+  const { ipvs, checks, policies, overrides } = all;
+  const isShown = (realserver: string): boolean => {
+    const services = listServicesOf(all, realserver);
+    return services.length === 0 || services.some(has);
+  };
   const state: AgentState = {
-    ...view.state,
+    ...all,
     ipvs: { ...ipvs, services: ipvs.services.filter(({ name }) => has(name)) },
     checks: checks.filter(({ service }) => has(service)),
-    overrides: overrides.filter(({ service }) => service === null || has(service)),
+    overrides: overrides.filter(({ realserver, service }) => (service === null ? isShown(realserver) : has(service))),
     ...(policies === undefined ? {} : { policies: policies.filter(({ name }) => has(name)) }),
   };
   return { ...view, state };
