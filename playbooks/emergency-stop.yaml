@@ -15,5 +15,5 @@
       drain: { services: "{{ service | default(omit) }}", wait: false, force: true, reason: emergency stop }
       when: stop | default(true) | bool
     - name: undo the emergency stop
-      undrain: { services: "{{ service | default(omit) }}", reason: emergency stop }
+      undrain: { services: "{{ service | default(omit) }}", force: true, reason: emergency stop }
       when: not (stop | default(true) | bool)

@@ -27,6 +27,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['migrate'],
   ['hostile', 'hostile-apply'],
   ['policy'],
+  ['health-and-drains'],
   ['history'],
   ['ownership'],
   ['sync'],

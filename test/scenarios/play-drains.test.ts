@@ -1,6 +1,6 @@
 /** Runs playbooks and commands against two agents with fake kernels, including realservers that are already drained. */
 import { randomInt } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
@@ -97,6 +97,44 @@ describe.runIf(userInfo().uid === 0)('on a running cluster', () => {
     const services = "{{ 'http' if inventory_hostname == 'web1' else 'mail' }}";
     await play('realservers', { drain: { services, wait: false, force: true } });
     expect(await drains()).toEqual(['web1 http: playbook', 'web2 mail: playbook']);
+  });
+
+  it('a playbook replaces a weight override for its work and restores it', async () => {
+    const body = { realservers: ['web1'], services: ['http'], weight: 5, owner: 'ops' };
+    for (const { agent } of both) await agent.request('POST', '/v1/weight', body);
+    await play('web1', { drain: { services: 'http', reason: 'work', wait: false, force: true } });
+    expect(await drains()).toEqual(['web1 http: work [replaces weight 5 by "ops"]']);
+    expect(await play('web1', { undrain: { reason: 'work' } })).toMatchObject({ exitCode: 0 });
+    for (const { agent } of both)
+      expect((await agent.state()).overrides).toMatchObject([{ service: 'http', weight: 5, owner: 'ops' }]);
+  });
+
+  it('a drain that a director cannot save is in effect, with a warning and an alarm', async () => {
+    const blocker = join(lb1.agent.folder, 'overrides.json.new');
+    mkdirSync(blocker);
+    onTestFinished(() => rmSync(blocker, { recursive: true, force: true }));
+    expect(await lvsctl('drain', 'web2', '--force')).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringContaining('lb1 cannot save its drains'),
+    });
+    expect(await lb1.agent.weights()).toContain('127.0.0.22:80=0');
+    expect((await lb1.agent.state()).alarms.join()).toMatch(/cannot write \S+overrides\.json/);
+    rmSync(blocker, { recursive: true });
+    const readSaved = () => readFileSync(join(lb1.agent.folder, 'overrides.json'), 'utf8');
+    await expect.poll(readSaved, { timeout: 10_000 }).toContain('web2');
+  });
+
+  it('only the commands that send or hash a configuration fetch secrets', async () => {
+    const [, topology = '', ...inventory] = files;
+    const [withSecret, marker] = [join(lb1.agent.folder, 'secret.yaml'), join(lb1.agent.folder, 'fetched')];
+    const hmac = `prefer: [lb1, lb2], hmac: { key: "\${cmd:touch ${marker}; false}" }`;
+    writeFileSync(withSecret, readFileSync(topology, 'utf8').replace('prefer: [lb1, lb2]', hmac));
+    const run = (args: string) => startBuiltLvsctl([...args.split(' '), '-t', withSecret, ...inventory]).ended;
+    const commands = ['status', 'metrics', 'events', 'lock status', 'drain web1 --force', 'undrain web1'];
+    for (const args of commands) expect(await run(args), args).toMatchObject({ exitCode: 0 });
+    for (const args of ['maintain web1 --run true --check', 'failover --to lb9', 'destroy --check']) await run(args);
+    expect(existsSync(marker)).toBe(false);
+    expect(await run('plan')).toMatchObject({ exitCode: 5, stderr: expect.stringContaining('cannot read the secret') });
   });
 
   it('a playbook needs allow_removals to remove a service', async () => {

@@ -195,6 +195,41 @@ describe('fail-open', () => {
   });
 });
 
+describe('a rename', () => {
+  const renameAll = (text: string) =>
+    text.replaceAll(/web[12]/g, (name) => (name === 'web1' ? 'web2' : 'web1')).replace('  http:\n', '  shop:\n');
+
+  it('changes nothing in the table: drains and weight overrides follow the address', async () => {
+    const servers = await startServing(NO_FAIL_OPEN);
+    await agent.request('POST', '/v1/drain', { realservers: ['web1'], services: ['http'], owner: 'x' });
+    await agent.request('POST', '/v1/weight', { realservers: ['web3'], services: ['http'], weight: 9, owner: 'x' });
+    const before = agent.ipvs.changes.length;
+    const text = webTopology({ ports: servers.map(({ port }) => port), service: NO_FAIL_OPEN });
+    for (const [index, next] of [renameAll(text), text].entries()) {
+      const config = storedConfig(next, { generation: 2 + index, hash: `hash-${2 + index}` });
+      expect(await agent.request('PUT', '/v1/config', config)).toMatchObject({ status: 200 });
+      expect((await agent.state()).overrides[0]).toMatchObject({
+        realserver: index === 0 ? 'web2' : 'web1',
+        weight: 0,
+      });
+    }
+    expect(agent.ipvs.changes.slice(before)).toEqual([]);
+    expect(await agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=2 127.0.0.23:80=9');
+  });
+
+  it('does not end fail-open', async () => {
+    const servers = await startServing('');
+    for (const server of servers) server.behaviour = 'fail';
+    await eventually(async () => (await policy()).failOpen?.realservers.length).toBe(3);
+    const text = renameAll(webTopology({ ports: servers.map(({ port }) => port) })).replaceAll('web3', 'app3');
+    await agent.request('PUT', '/v1/config', storedConfig(text, { generation: 2, hash: 'hash-2' }));
+    expect([(await policy()).failOpen?.realservers.sort(), await agent.weights()]).toEqual([
+      ['app3', 'web1', 'web2'],
+      ALL,
+    ]);
+  });
+});
+
 describe('slow start', () => {
   const SLOW = `${NO_FAIL_OPEN}    slow_start: 3s\n`;
 

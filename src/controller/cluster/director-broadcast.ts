@@ -39,6 +39,15 @@ export class DirectorBroadcast {
     return [...this.#agents.keys()].flatMap((director) => this.#states.get(director) ?? []);
   }
 
+  /** A warning for each director that has applied the request but could not save it. */
+  get warnings(): string[] {
+    return this.states().flatMap(({ director, overridesWriteError: cause }) =>
+      cause === undefined
+        ? []
+        : `${director} cannot save its drains (${cause}). The change is in effect, but only in memory. Free disk space on ${director} before its agent restarts; the agent then saves the change`,
+    );
+  }
+
   get unresponsive(): string[] {
     return [...this.#unresponsiveSince.keys()];
   }

@@ -68,7 +68,7 @@ export function destroyCommand(): Command {
 async function destroy(options: DestroyOptions): Promise<number> {
   const output = createOutput(options);
   const lockWaitMs = parseLockWait(options);
-  const cluster = await openCluster({ ...options, limit: undefined });
+  const cluster = await openCluster({ ...options, limit: undefined }, { needsSecrets: false });
   const outsideNames = await findOutsideNames(cluster, options.limit);
   const snapshot = await readCluster(cluster);
   let outside: readonly HostSnapshot[] = [];

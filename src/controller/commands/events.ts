@@ -73,7 +73,7 @@ export function eventsCommand(): Command {
 async function run(options: EventsOptions): Promise<number> {
   const filter = parseEventFilter(options);
   const output = createOutput(options);
-  const { config, targets, connect } = await openCluster(options, { isReadOnly: true });
+  const { config, targets, connect } = await openCluster(options, { isReadOnly: true, needsSecrets: false });
   const directors = targets.filter(({ wanted }) => wanted.director !== null);
   await requireKnownNames(config, filter, async () =>
     (await fetchAllEvents(directors, withConnectDeadline(connect))).flatMap((result) =>

@@ -93,7 +93,10 @@ async function withLocks(
   resultField = 'held',
 ): Promise<number> {
   const output = createOutput(options);
-  const { config, targets, connect } = await openCluster(options, { isReadOnly: resultField === 'held' });
+  const { config, targets, connect } = await openCluster(options, {
+    isReadOnly: resultField === 'held',
+    needsSecrets: false,
+  });
   const directors = targets.filter(({ wanted }) => wanted.director !== null);
   const locks = await Promise.all(
     directors.map(async ({ wanted: { host: director }, connection: host }): Promise<DirectorLock> => {

@@ -31,7 +31,7 @@ export function metricsCommand(): Command {
 
 async function run(names: readonly string[], options: ClusterOptions): Promise<number> {
   const output = createOutput(options);
-  const { targets, connect } = await openCluster(options, { isReadOnly: true });
+  const { targets, connect } = await openCluster(options, { isReadOnly: true, needsSecrets: false });
   const directors = targets.filter(({ wanted }) => wanted.director !== null);
   const known = directors.map(({ wanted }) => wanted.host);
   const unknown = names.filter((name) => !known.includes(name));

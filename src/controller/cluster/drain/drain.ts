@@ -61,6 +61,7 @@ export interface RealserverDrainResult {
 export interface DrainResult {
   readonly realservers: readonly RealserverDrainResult[];
   readonly failures: readonly DirectorFailure[];
+  readonly warnings: readonly string[];
 }
 
 /**
@@ -97,7 +98,7 @@ export async function drain(options: DrainOptions): Promise<DrainResult> {
     pending = stillPending;
     await time.pause(POLL_MS);
   }
-  return { realservers: done, failures: broadcast.failures };
+  return { realservers: done, failures: broadcast.failures, warnings: broadcast.warnings };
 }
 
 /**

@@ -4,9 +4,10 @@
  * lock allows only one maintenance run at a time, so a new run can treat all such drains as leftovers. Does no I/O.
  */
 import type { AgentState, OverrideState } from '../../../model/status/agent-state.ts';
+import { type DrainClaim, isClaimed } from './work-drains.ts';
 
 const MAINTENANCE_REASON_PREFIX = 'lvsctl maintain: ';
-/** The maximum length of a drain's reason text that agents accept. */
+/** The maximum length of a drain's reason, as for `lvsctl drain --reason`. */
 const MAX_REASON_LENGTH = 200;
 
 export function formatMaintenanceReason(what: string): string {
@@ -15,8 +16,10 @@ export function formatMaintenanceReason(what: string): string {
   return reason.length > MAX_REASON_LENGTH ? `${reason.slice(0, MAX_REASON_LENGTH - 1)}…` : reason;
 }
 
-function isMaintenanceDrain({ reason, weight }: OverrideState): boolean {
-  return weight === 0 && (reason?.startsWith(MAINTENANCE_REASON_PREFIX) ?? false);
+export const MAINTENANCE_CLAIM: DrainClaim = (reason) => reason.startsWith(MAINTENANCE_REASON_PREFIX);
+
+function isMaintenanceDrain(override: OverrideState): boolean {
+  return isClaimed(override, MAINTENANCE_CLAIM);
 }
 
 export interface DrainOwnership {

@@ -4,6 +4,7 @@ import type { DirectorAgent } from '../director-agent.ts';
 import { DirectorBroadcast, type DirectorFailure } from '../director-broadcast.ts';
 import { type PollClock, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import type { DrainTarget } from './drain-plan.ts';
+import type { DrainRelease } from './work-drains.ts';
 
 export interface UndrainOptions {
   readonly targets: readonly DrainTarget[];
@@ -12,13 +13,8 @@ export interface UndrainOptions {
    * may still have a drain for them.
    */
   readonly also?: readonly DrainTarget[];
-  /**
-   * The services in which to remove the realservers' drains and manually set weights.
-   * - A service name removes the one for that service.
-   * - null inside the list removes the one that was set for all services at once.
-   * - null instead of a list removes all of them.
-   */
-  readonly services: readonly (string | null)[] | null;
+  /** The services in which to remove the drains and manually set weights. null removes all of them. */
+  readonly services: readonly string[] | null;
   readonly directors: ReadonlyMap<string, DirectorAgent>;
   /**
    * The clock for polling.
@@ -39,6 +35,7 @@ export interface RealserverUndrainResult {
 export interface UndrainResult {
   readonly realservers: readonly RealserverUndrainResult[];
   readonly failures: readonly DirectorFailure[];
+  readonly warnings: readonly string[];
 }
 
 /** Undrains the realservers on all directors. Failures of directors are returned, not thrown. */
@@ -60,5 +57,30 @@ export async function undrain({
       weights: Object.fromEntries(target.services.map((name) => [name, getWeight(target.realserver, name)])),
     })),
     failures: broadcast.failures,
+    warnings: broadcast.warnings,
   };
+}
+
+/**
+ * Ends the drains of a maintenance run or playbook on all directors. A restored override replaces the drain in one
+ * request, so the realserver never has its full weight in between. Failures of directors are returned, not thrown.
+ */
+export async function releaseDrains(
+  releases: readonly DrainRelease[],
+  directors: ReadonlyMap<string, DirectorAgent>,
+  time: PollClock = SYSTEM_POLL_CLOCK,
+): Promise<Pick<UndrainResult, 'failures' | 'warnings'>> {
+  const broadcast = new DirectorBroadcast(directors, time);
+  for (const { target, restored } of releases) {
+    for (const { service, weight, owner, reason, until } of restored) {
+      const body = { realservers: [target.realserver], services: service === null ? null : [service], owner, reason };
+      if (weight === 0) await broadcast.send('/v1/drain', [{ ...body, until }]);
+      else await broadcast.send('/v1/weight', [{ ...body, services: body.services ?? target.services, weight }]);
+    }
+  }
+  const removals = releases
+    .filter(({ removed }) => removed.length > 0)
+    .map(({ target, removed }) => ({ realservers: [target.realserver], services: removed }));
+  if (removals.length > 0) await broadcast.send('/v1/undrain', removals);
+  return { failures: broadcast.failures, warnings: broadcast.warnings };
 }

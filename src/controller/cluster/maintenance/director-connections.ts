@@ -6,7 +6,7 @@
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
-import type { Connect } from '../../transport/ssh/connection.ts';
+import type { Connect, Connection } from '../../transport/ssh/connection.ts';
 import { createDirectorAgent, type DirectorAgent } from '../director-agent.ts';
 import { FatalHostError, HostError } from '../host-failure.ts';
 import { acquireLock, type Lock, type LockHolder, type LockOptions } from '../lock.ts';
@@ -99,6 +99,12 @@ export class SshDirectorConnections implements DirectorConnections {
         connection === null ? [] : [[target.wanted.host, createDirectorAgent(target.wanted.host, connection)] as const],
       ),
     );
+  }
+
+  /** Returns the connections to the directors, after reopening those that were lost. */
+  async list(): Promise<Connection[]> {
+    await this.views();
+    return this.#polled.flatMap(({ connection }) => connection ?? []);
   }
 
   async close(): Promise<void> {

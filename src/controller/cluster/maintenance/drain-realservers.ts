@@ -1,10 +1,11 @@
-/** Drains and undrains realservers for maintenance. Drains that other users or commands created are not changed. */
+/** Drains and undrains realservers for maintenance. drain/work-drains.ts decides what happens to other overrides. */
 import type { Config } from '../../../model/config/config.ts';
 import { drain, type RealserverDrainResult } from '../drain/drain.ts';
-import { buildDrainBodies, type DrainTarget, findPersistentServices, getDrainTimeout } from '../drain/drain-plan.ts';
-import { formatMaintenanceReason, getDrainOwnership } from '../drain/maintenance-drains.ts';
+import { type DrainTarget, findPersistentServices, getDrainTimeout } from '../drain/drain-plan.ts';
+import { formatMaintenanceReason, MAINTENANCE_CLAIM } from '../drain/maintenance-drains.ts';
 import { formatRemaining } from '../drain/progress.ts';
-import { undrain } from '../drain/undrain.ts';
+import { releaseDrains } from '../drain/undrain.ts';
+import { planDrainRelease, planWorkDrains } from '../drain/work-drains.ts';
 import { FatalHostError } from '../host-failure.ts';
 import type { PollClock } from '../poll-clock.ts';
 import { type DirectorConnections, fetchAllStates } from './director-connections.ts';
@@ -18,6 +19,7 @@ export interface MaintenanceDrainOptions {
   /** How long to wait for connections to end. If null, the `drain.timeout` of the services is used. */
   readonly timeoutMs: number | null;
   readonly doing: (host: string, what: string) => void;
+  readonly warn: (message: string) => void;
   readonly stopping: () => boolean;
   readonly time: PollClock;
 }
@@ -36,25 +38,18 @@ export async function drainForMaintenance(
   const deadline = time.now() + waitMs;
   for (;;) {
     const states = await fetchAllStates(connections, time);
-    const own = targets.flatMap((target) => {
-      const { others } = getDrainOwnership(states, target.realserver);
-      if (others.length === 0) return target;
-      const isDrainedByOthers = (service: string) =>
-        others.some((candidate) => candidate.service === null || candidate.service === service);
-      const services = target.services.filter((service) => !isDrainedByOthers(service));
-      return services.length === 0 ? [] : { ...target, services, isWhole: false };
-    });
-    const { realservers, failures } = await drain({
+    const { realservers, failures, warnings } = await drain({
       targets,
       directors: connections.agents(),
       owner: options.owner,
       persistent: findPersistentServices(config),
-      requests: buildDrainBodies(states, own, { reason: formatMaintenanceReason(what), forMs: null }),
+      requests: planWorkDrains(states, targets, formatMaintenanceReason(what), MAINTENANCE_CLAIM),
       waitMs: Math.max(0, deadline - time.now()),
       doing: options.doing,
       stopping: options.stopping,
       time,
     });
+    for (const warning of warnings) options.warn(warning);
     const notEmpty = realservers.find(({ outcome }) => outcome !== 'empty');
     // A director that failed during the drain may still be sending traffic to the realservers, so retry until all
     // directors respond.
@@ -73,7 +68,7 @@ function describeIncompleteDrain({ realserver, outcome, left }: RealserverDrainR
 }
 
 /**
- * Removes the drains that `lvsctl maintain` created, on every director. Other drains stay.
+ * Removes the drains that `lvsctl maintain` created, on every director, and restores what they replaced.
  * @returns a note for each realserver that remains drained by another user or command
  */
 export async function undrainAfterMaintenance(
@@ -82,14 +77,10 @@ export async function undrainAfterMaintenance(
   targets: readonly DrainTarget[],
 ): Promise<string[]> {
   const states = await fetchAllStates(connections, time);
-  const notes: string[] = [];
-  for (const target of targets) {
-    const { ours, others } = getDrainOwnership(states, target.realserver);
-    if (others.length > 0) notes.push(`${target.realserver} stays drained because ${others[0]?.owner} also drained it`);
-    if (ours !== null && ours.length === 0) continue;
-    const { failures } = await undrain({ targets: [target], services: ours, directors: connections.agents(), time });
-    const [failure] = failures;
-    if (failure !== undefined) throw new FatalHostError(failure);
-  }
-  return notes;
+  const releases = targets.map((target) => planDrainRelease(states, { ...target, isWhole: true }, MAINTENANCE_CLAIM));
+  const [failure] = (await releaseDrains(releases, connections.agents(), time)).failures;
+  if (failure !== undefined) throw new FatalHostError(failure);
+  return releases.flatMap(({ target, remaining }) =>
+    remaining === null ? [] : `${target.realserver} stays drained because ${remaining.owner} also drained it`,
+  );
 }

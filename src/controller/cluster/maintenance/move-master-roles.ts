@@ -6,9 +6,15 @@
 import type { Config } from '../../../model/config/config.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { formatConnectionCount, handOver } from '../failover/failover.ts';
-import { FailoverRefusedError, findTakeoverBlocker, planFailover } from '../failover/failover-plan.ts';
+import {
+  type FailoverMove,
+  FailoverRefusedError,
+  findTakeoverBlocker,
+  planFailover,
+} from '../failover/failover-plan.ts';
 import type { PollClock } from '../poll-clock.ts';
 import { type DirectorConnections, fetchAllViews } from './director-connections.ts';
+import { type HostProblem, type MaintenanceVerifier, summarizeFailures } from './maintenance-verifier.ts';
 
 /** How long to wait for connections to be synced to the successor. */
 const CONNECTION_SYNC_TIMEOUT_MS = 120_000;
@@ -16,6 +22,7 @@ const CONNECTION_SYNC_TIMEOUT_MS = 120_000;
 export interface EvacuationOptions {
   readonly config: Config;
   readonly connections: DirectorConnections;
+  readonly verifier: MaintenanceVerifier;
   readonly director: string;
   readonly doing: (host: string, what: string) => void;
   readonly stopping: () => boolean;
@@ -27,9 +34,7 @@ export interface EvacuationOptions {
  * @returns null once the director carries no traffic; otherwise the reason why it must stay in service, with hints for
  * the operator
  */
-export async function evacuateDirector(
-  options: EvacuationOptions,
-): Promise<{ why: string; hints: readonly string[] } | null> {
+export async function evacuateDirector(options: EvacuationOptions): Promise<HostProblem | null> {
   const { config, connections, director, time } = options;
   if (config.directors.length === 1)
     return { why: `${director} is the only director, so maintenance would cause an outage`, hints: [] };
@@ -40,26 +45,35 @@ export async function evacuateDirector(
     try {
       const { moves } = planFailover(config, views, { instance: role, to: null, back: false });
       for (const move of moves) {
-        const oldAddresses = config.directors.find(({ name }) => name === move.from)?.dips ?? [];
-        const result = await handOver({
-          move,
-          directors: connections.agents(),
-          time,
-          doing: options.doing,
-          stopping: options.stopping,
-          oldAddresses: oldAddresses.map(({ address }) => address),
-          waitMs: CONNECTION_SYNC_TIMEOUT_MS,
-          mayLose: async () => false,
-        });
-        const why = describeIncompleteHandOver(result, move.to);
-        if (why !== null)
-          return { why: `cannot take ${director} out of service: ${why}`, hints: [`lvsctl failover ${role}`] };
+        const problem = await moveRole(options, move, role);
+        if (problem !== null) return problem;
       }
     } catch (error) {
       if (!(error instanceof FailoverRefusedError)) throw error;
       return { why: error.message, hints: error.hints };
     }
   }
+}
+
+async function moveRole(options: EvacuationOptions, move: FailoverMove, role: string): Promise<HostProblem | null> {
+  const { config, connections, verifier, director } = options;
+  const problem = summarizeFailures(await verifier.verifyDirector(move.to));
+  if (problem !== null) return { ...problem, why: `${move.to} cannot take over from ${director}: ${problem.why}` };
+  const oldAddresses = config.directors.find(({ name }) => name === move.from)?.dips ?? [];
+  const result = await handOver({
+    move,
+    directors: connections.agents(),
+    time: options.time,
+    doing: options.doing,
+    stopping: options.stopping,
+    oldAddresses: oldAddresses.map(({ address }) => address),
+    waitMs: CONNECTION_SYNC_TIMEOUT_MS,
+    mayLose: async () => false,
+  });
+  const why = describeIncompleteHandOver(result, move.to);
+  return why === null
+    ? null
+    : { why: `cannot take ${director} out of service: ${why}`, hints: [`lvsctl failover ${role}`] };
 }
 
 function describeIncompleteHandOver(result: Awaited<ReturnType<typeof handOver>>, to: string): string | null {

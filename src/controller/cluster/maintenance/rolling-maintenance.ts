@@ -1,35 +1,38 @@
 /**
  * Runs rolling maintenance. For each batch of hosts, lvsctl drains the hosts on every director and runs the maintenance
- * work (a command or a playbook). lvsctl then waits until every director sees the hosts as healthy, and undrains the
- * hosts.
+ * work (a command or a playbook). lvsctl then waits until every director sees the hosts as healthy and their paths
+ * work, and undrains the hosts. At the end, it verifies the cluster.
  *
  * No new batch starts once more than `maxFail` hosts have failed, for any reason. A host whose work failed stays
  * drained. A host whose work never started is undrained.
  */
 import type { Config } from '../../../model/config/config.ts';
+import type { VerificationReport } from '../../../model/status/verification.ts';
 import { type BatchSize, getBatchSize } from '../batch-size.ts';
-import { findMaintenanceDrains } from '../drain/maintenance-drains.ts';
+import { getDrainOwnership } from '../drain/maintenance-drains.ts';
 import { createHostFailure, type HostFailure, toHostFailure } from '../host-failure.ts';
 import type { PollClock } from '../poll-clock.ts';
 import { chooseNextBatch, listDrainTargets, type MaintainedHost, sortForMaintenance } from './batches.ts';
 import { type DirectorConnections, fetchAllStates } from './director-connections.ts';
 import { drainForMaintenance, undrainAfterMaintenance } from './drain-realservers.ts';
 import type { MaintenanceWork, WorkResult } from './maintenance-task.ts';
-import { evacuateDirector, findDirectorProblem } from './move-master-roles.ts';
-import { findHealthProblem } from './realserver-health.ts';
+import type { MaintenanceVerifier } from './maintenance-verifier.ts';
+import { evacuateDirector } from './move-master-roles.ts';
+import { waitUntilReady } from './wait-until-ready.ts';
 
 export interface MaintenanceOptions {
   readonly config: Config;
   readonly hosts: readonly MaintainedHost[];
   readonly connections: DirectorConnections;
   readonly work: MaintenanceWork;
+  readonly verifier: MaintenanceVerifier;
   readonly owner: string;
   readonly serial: readonly BatchSize[];
   readonly maxFail: number;
   /**
-   * The timeout for each of the three waits: for draining, for the maintenance work, and for health checks. If null,
-   * the defaults are the services' `drain.timeout` for draining, 30 minutes for the work, and 5 minutes for health
-   * checks.
+   * The timeout for each wait: for draining, the maintenance work, health checks and the paths. If null,
+   * the defaults are the services' `drain.timeout` for draining, 30 minutes for the work, 5 minutes for health
+   * checks, and 30 seconds for the paths.
    */
   readonly timeoutMs: number | null;
   readonly reporter: MaintenanceReporter;
@@ -71,10 +74,11 @@ export interface MaintenanceResult {
   /** Hosts on which no work was started. */
   readonly notBegun: readonly string[];
   readonly stop: StopReason | null;
+  /** The verification of the cluster at the end. null if no host was worked on, or if the run was interrupted. */
+  readonly verification: VerificationReport | null;
 }
 
 const DEFAULT_WORK_TIMEOUT_MS = 1_800_000;
-const DEFAULT_HEALTH_TIMEOUT_MS = 300_000;
 /**
  * How long to wait until the next batch can be drained without breaking a service's quorum. The previous batch needs
  * this time to pass its checks and get its weights back.
@@ -103,7 +107,15 @@ export async function maintain(run: MaintenanceOptions): Promise<MaintenanceResu
   }
   if (stop === null && done.every(({ outcome }) => outcome === 'done'))
     await run.work.forget(done.map(({ host }) => host));
-  return { hosts: done, notBegun: waiting.map(({ name }) => name), stop };
+  const verification = done.length === 0 || run.stopping() ? null : await verifyAtEnd(run);
+  return { hosts: done, notBegun: waiting.map(({ name }) => name), stop, verification };
+}
+
+function verifyAtEnd({ verifier, signal }: MaintenanceOptions): Promise<VerificationReport | null> {
+  return verifier.verifyCluster().catch((error: unknown) => {
+    if (signal.aborted) return null;
+    throw error;
+  });
 }
 
 function excludeFinished(hosts: readonly MaintainedHost[], done: readonly HostMaintenanceResult[]): MaintainedHost[] {
@@ -120,10 +132,9 @@ async function findAlreadyFinished({
 }: MaintenanceOptions): Promise<HostMaintenanceResult[]> {
   const finished = await work.finished(hosts.map(({ name }) => name));
   if (finished.size === 0) return [];
-  const stillDrained = new Set(
-    findMaintenanceDrains(await fetchAllStates(connections, time)).map(({ realserver }) => realserver),
-  );
-  const done = hosts.filter(({ name }) => finished.has(name) && !stillDrained.has(name));
+  const states = await fetchAllStates(connections, time);
+  const isUndrained = (name: string): boolean => getDrainOwnership(states, name).ours?.length === 0;
+  const done = hosts.filter(({ name }) => finished.has(name) && isUndrained(name));
   for (const { name } of done) reporter.done(name, 'already finished by an earlier, interrupted run', 'good');
   return done.map(({ name }) => ({ host: name, outcome: 'done', failure: null, seconds: 0 }));
 }
@@ -204,13 +215,13 @@ async function takeOutOfService(run: MaintenanceOptions, hosts: readonly Maintai
   const { config, connections, owner, timeoutMs, reporter, stopping, time } = run;
   const context = { config, connections, doing: reporter.doing, stopping, time };
   const drainProblem = await drainForMaintenance(
-    { ...context, owner, timeoutMs, what: run.work.what },
+    { ...context, owner, timeoutMs, what: run.work.what, warn: (message) => reporter.line(`warning: ${message}`) },
     listDrainTargets(hosts),
   );
   if (stopping()) return { kind: 'interrupted', why: drainProblem ?? 'interrupted', hints: [] };
   if (drainProblem !== null) return createPolicyStop(drainProblem, ['use --timeout to wait longer']);
   for (const { name } of hosts.filter(({ isDirector }) => isDirector)) {
-    const blocker = await evacuateDirector({ ...context, director: name });
+    const blocker = await evacuateDirector({ ...context, verifier: run.verifier, director: name });
     if (blocker !== null) return createPolicyStop(blocker.why, blocker.hints);
   }
   return stopping() ? { kind: 'interrupted', why: 'interrupted', hints: [] } : null;
@@ -238,37 +249,13 @@ async function returnToService(
   if (workResult.outcome === 'failed') return result('failed', workResult.failure);
   if (workResult.note !== null) run.reporter.doing(name, workResult.note);
   try {
-    const why = await waitUntilHealthy(run, host);
-    if (why !== null) return result('unhealthy', createHostFailure(name, `not healthy after maintenance: ${why}`));
+    const problem = await waitUntilReady(run, host);
+    if (problem !== null)
+      return result('unhealthy', { ...createHostFailure(name, problem.why), hints: [...problem.hints] });
     for (const note of await undrainAfterMaintenance(run.connections, run.time, listDrainTargets([host])))
       run.reporter.line(note);
     return result('done', null);
   } catch (error) {
     return result('failed', toHostFailure(name, error));
-  }
-}
-
-/**
- * Waits until the host is healthy after its maintenance.
- * @returns null once every director sees the host as healthy, or the remaining problem after a timeout or abort
- */
-async function waitUntilHealthy(run: MaintenanceOptions, host: MaintainedHost): Promise<string | null> {
-  const { config, connections, time } = run;
-  const deadline = time.now() + (run.timeoutMs ?? DEFAULT_HEALTH_TIMEOUT_MS);
-  const backAt = new Map<string, number>();
-  for (;;) {
-    const views = await connections.views();
-    const problems = views.map((view) => {
-      const { director, state, silence } = view;
-      if (state === null) return `${director} is not responding: ${silence}`;
-      backAt.set(director, backAt.get(director) ?? state.at);
-      return host.drainTarget && findHealthProblem(config, state, host.drainTarget, backAt.get(director) ?? state.at);
-    });
-    const directorProblem = host.isDirector ? findDirectorProblem(config, views, host.name) : null;
-    const why = directorProblem ?? problems.find((candidate) => candidate !== null) ?? null;
-    if (why === null) return null;
-    if (time.now() > deadline || run.signal.aborted) return why;
-    run.reporter.doing(host.name, `waiting until healthy: ${why}`);
-    await time.pause(POLL_MS);
   }
 }

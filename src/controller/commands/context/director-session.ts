@@ -12,10 +12,12 @@ import type { DirectorFailure } from '../../cluster/director-broadcast.ts';
 import { type DrainTarget, resolveDrainTargets, UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
 import { findFormerRealservers } from '../../cluster/drain/removed-realservers.ts';
 import { createHostFailure } from '../../cluster/host-failure.ts';
+import type { WithAccess } from '../../cluster/maintenance/maintenance-verifier.ts';
 import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../../cluster/poll-directors.ts';
 import { EMPTY_PATTERN_MESSAGE, isEmptyPattern } from '../../inventory/host-pattern.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
+import { createClusterAccess } from './cluster-access.ts';
 import { type ClusterOptions, openCluster } from './load-cluster.ts';
 
 export interface DirectorSession {
@@ -25,6 +27,7 @@ export interface DirectorSession {
   readonly states: readonly AgentState[];
   readonly agents: ReadonlyMap<string, DirectorAgent>;
   readonly absent: readonly DirectorFailure[];
+  readonly withAccess: WithAccess;
 }
 
 interface DrainSelection {
@@ -46,7 +49,7 @@ export async function withDirectors<Result>(
 ): Promise<Result> {
   if (names.names.some(isEmptyPattern))
     throw new Failure(EXIT.badInput, `cannot ${names.verb}: ${EMPTY_PATTERN_MESSAGE}`);
-  const { config, targets, connect } = await openCluster(options);
+  const { config, targets, connect } = await openCluster(options, { needsSecrets: false });
   // `lvsctl undrain` may name a realserver that was removed from the topology. Such names are checked later, against
   // the realservers that the directors report as drained.
   const unknownNames = names.verb === 'undrain' ? names.names.filter((name) => isUnknownRealserver(config, name)) : [];
@@ -64,7 +67,9 @@ export async function withDirectors<Result>(
     const former = findFormerRealservers(states, { ...names, names: unknownNames });
     if (former.length < unknownNames.length) requireDrainTargets(config, names);
     const subjects = [...present, ...former];
-    return await work({ config, subjects, states, agents: createAgents(watched, states, signal), absent });
+    const directors = watched.flatMap(({ connection }) => connection ?? []);
+    const withAccess = createClusterAccess({ config, targets, connect }, async () => directors, signal);
+    return await work({ config, subjects, states, agents: createAgents(watched, states, signal), absent, withAccess });
   } finally {
     await closeDirectors(watched);
   }

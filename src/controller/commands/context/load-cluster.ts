@@ -78,6 +78,12 @@ interface OpenOptions {
   readonly topology?: TopologySource;
   /** Whether the command only shows the directors. A director of another cluster then causes only a warning. */
   readonly isReadOnly?: boolean;
+  /**
+   * Whether the command sends or hashes a configuration. Otherwise, the secret references stay unresolved, so that the
+   * command works while a secret store is unavailable.
+   * @default true
+   */
+  readonly needsSecrets?: boolean;
 }
 
 /**
@@ -86,10 +92,10 @@ interface OpenOptions {
  */
 export async function openCluster(
   options: ClusterOptions,
-  { ignoresLimit = false, isReadOnly = false, topology }: OpenOptions = {},
+  { ignoresLimit = false, isReadOnly = false, needsSecrets = true, topology }: OpenOptions = {},
 ): Promise<LoadedCluster> {
   const source = topology ?? (await readTopologySource(options));
-  const config = await resolveSecrets(source.config);
+  const config = needsSecrets ? await resolveSecrets(source.config) : source.config;
   const inventory = await loadClusterInventory(config, options);
   const hosts = resolveHosts(config, inventory);
   const isSelected = await parseLimit(config.cluster, hosts, options.limit);

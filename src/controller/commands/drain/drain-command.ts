@@ -122,7 +122,7 @@ async function run(names: readonly string[], options: DrainCommandOptions): Prom
     for (const caution of findDrainWarnings(config, subjects)) output.warn(caution);
     const isWaiting = options.wait === true || durations.timeoutMs !== null;
     const waitMs = isWaiting ? (durations.timeoutMs ?? getDrainTimeout(config, subjects)) : null;
-    const { realservers, failures } = await executeDrain(
+    const { realservers, failures, warnings } = await executeDrain(
       session,
       { ...durations, reason: options.reason ?? null, waitMs },
       output,
@@ -132,8 +132,9 @@ async function run(names: readonly string[], options: DrainCommandOptions): Prom
     const unreachable = all.map(({ host }) => host);
     for (const realserver of realservers)
       printDrainResult(output, realserver, waitMs, unreachable, buildScopeArgs(options));
+    for (const warning of warnings) output.warn(warning);
     printDirectorFailures(output, all, states);
-    output.document(buildDrainDocument(config.cluster, states, { realservers, failures: all }));
+    output.document(buildDrainDocument(config.cluster, states, { realservers, failures: all, warnings }));
     return toExitCode([...all.map(({ kind }) => kind), ...realservers.map(getDrainOutcome)]);
   };
   return await withDirectors(options, request, work, abortController.signal);

@@ -116,6 +116,7 @@ export function buildDrainDocument(cluster: string, states: readonly AgentState[
     cluster,
     realservers: result.realservers,
     directors: buildDirectorResults(states, result.failures),
+    warnings: result.warnings,
   };
 }
 
@@ -132,6 +133,7 @@ export function buildUndrainDocument(
     cluster,
     realservers: [...undrained, ...others],
     directors: buildDirectorResults(states, result.failures),
+    warnings: result.warnings,
   };
 }
 

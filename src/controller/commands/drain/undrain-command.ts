@@ -62,6 +62,7 @@ async function run(names: readonly string[], options: UndrainCommandOptions): Pr
       for (const realserver of result.realservers) printUndrainResult(output, realserver);
       for (const { realserver } of idle)
         output.text(`${realserver} is not drained${absent.length > 0 ? ' on the directors that responded' : ''}`);
+      for (const warning of result.warnings) output.warn(warning);
       printDirectorFailures(output, failures, states, 'undrain');
       output.document(buildUndrainDocument(config.cluster, states, { ...result, failures }, idle));
       return toExitCode(failures.map(({ kind }) => kind));

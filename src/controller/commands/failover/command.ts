@@ -98,7 +98,7 @@ interface CompletedHandOver {
 async function failover(instance: string | null, options: FailoverOptions): Promise<number> {
   const output = createOutput(options);
   const limits = parseFailoverLimits(options);
-  const { config, targets, connect } = await openCluster(options);
+  const { config, targets, connect } = await openCluster(options, { needsSecrets: false });
   const request = { instance, to: options.to ?? null, back: options.back ?? false, force: options.force ?? false };
   await translatePlanErrors(() => validateFailoverRequest(config, request));
   const directors = targets.filter(({ wanted }) => wanted.director !== null);

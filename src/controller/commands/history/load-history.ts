@@ -26,7 +26,10 @@ export interface LoadedHistory extends ClusterHistory {
  */
 export async function loadHistory(options: ClusterOptions, output: Output): Promise<LoadedHistory> {
   const topology = await readTopologySource(options);
-  const { targets, connect } = await openCluster({ ...options, limit: undefined }, { topology, isReadOnly: true });
+  const { targets, connect } = await openCluster(
+    { ...options, limit: undefined },
+    { topology, isReadOnly: true, needsSecrets: false },
+  );
   const opened = await openDirectors(
     targets.filter(({ wanted }) => wanted.director !== null),
     withConnectDeadline(connect),

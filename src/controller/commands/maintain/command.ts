@@ -12,6 +12,7 @@ import {
   sortForMaintenance,
 } from '../../cluster/maintenance/batches.ts';
 import { fetchAllStates, SshDirectorConnections } from '../../cluster/maintenance/director-connections.ts';
+import { createMaintenanceVerifier } from '../../cluster/maintenance/maintenance-verifier.ts';
 import { type MaintenanceReporter, maintain } from '../../cluster/maintenance/rolling-maintenance.ts';
 import { SYSTEM_POLL_CLOCK } from '../../cluster/poll-clock.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
@@ -20,6 +21,7 @@ import { createOutput, type Output } from '../../output/output.ts';
 import { createProgress, isLive } from '../../output/progress.ts';
 import { throttleProgress } from '../../output/progress-throttle.ts';
 import { createHostsProgress } from '../../tui/host-progress-table.ts';
+import { createClusterAccess } from '../context/cluster-access.ts';
 import { handleInterrupts } from '../context/interrupt-handler.ts';
 import { type LoadedCluster, openCluster } from '../context/load-cluster.ts';
 import { toLockFailure } from '../context/lock-failure.ts';
@@ -47,8 +49,9 @@ const EXAMPLES = `
 HOST is a realserver, a director, a group, or an Ansible pattern such as 'web*:!web3'. For each batch, maintain:
   1. drains the hosts on every director and waits until no connections remain;
   2. runs the command on them as root (it may reboot the host);
-  3. waits until the health checks pass on every director, then undrains the hosts.
+  3. waits until the health checks pass on every director and the hosts answer for the VIP, then undrains them.
 Directors are done last, one at a time. Each hands over its MASTER roles first and returns as BACKUP.
+A weight override or timed drain is restored after the work. At the end, maintain verifies the cluster.
 A batch is never larger than the quorum of each service allows.
 
 No new batch starts after more than --max-fail hosts have failed, for any reason. A host on which the command failed
@@ -67,7 +70,7 @@ Examples:
 
 Exit codes:
   0    success
-  2    the command or playbook failed on a host
+  2    the command or playbook failed on a host, or the cluster fails its verification at the end
   3    stopped: drain timed out, host unhealthy afterwards, quorum at risk, or --max-fail exceeded
   4    a host is unreachable
   5    invalid input
@@ -96,7 +99,7 @@ export function maintainCommand(): Command {
     .option('--max-fail <hosts>', 'how many hosts may fail; if more fail, no new batch is started', '0')
     .option(
       '--timeout <duration>',
-      'the time limit for each step (default: drain.timeout for the drain, 30m for the command, 5m for the health checks)',
+      'the time limit for each step (default: drain.timeout for the drain, 30m for the command, 5m for the health checks, 30s for the paths)',
     )
     .option(
       '--service <name>',
@@ -134,7 +137,7 @@ function parseMaintainOptions({ serial, maxFail, timeout }: MaintainOptions): Ma
 async function run(names: readonly string[], options: MaintainOptions): Promise<number> {
   const output = createOutput(options);
   const settings = parseMaintainOptions(options);
-  const cluster = await openCluster(options);
+  const cluster = await openCluster(options, { needsSecrets: false });
   const hosts = translateUnknownNames(() => selectMaintenanceHosts(cluster.config, names, options.service ?? null));
   const work = await createWork(
     options,
@@ -158,11 +161,13 @@ async function run(names: readonly string[], options: MaintainOptions): Promise<
     if (options.check)
       return printDryRun(cluster, sortForMaintenance(hosts, states), states, { ...settings, what: work.what }, output);
     if (options.again) await work.forget(hosts.map(({ name }) => name));
+    const withAccess = createClusterAccess(cluster, () => directorConnections.list(), interrupt.signal);
     const end = await maintain({
       config: cluster.config,
       hosts,
       connections: directorConnections,
       work,
+      verifier: createMaintenanceVerifier(withAccess),
       owner: getOperatorId(),
       time: SYSTEM_POLL_CLOCK,
       serial: settings.serial,

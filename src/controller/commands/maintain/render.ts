@@ -6,6 +6,7 @@ import type { HostMaintenanceResult, MaintenanceResult } from '../../cluster/mai
 import type { Outcome } from '../../output/exit-code.ts';
 import type { Output } from '../../output/output.ts';
 import { formatRecap } from '../../output/play-recap.ts';
+import { printVerification } from '../context/verification.ts';
 
 export function formatDryRun({ batches, objections }: BatchPreview, command: string): string {
   const lines = batches.map((hosts, index) => `batch ${index + 1}: ${hosts.join(', ')}`);
@@ -52,7 +53,8 @@ export function printMaintenanceResult(
     output.error(failure.message);
     for (const hint of failure.hints) output.note(`hint: ${hint}`);
   }
-  const { stop, notBegun } = end;
+  const { stop, notBegun, verification } = end;
+  if (verification !== null) printVerification(verification, output);
   if (stop !== null) {
     output.error(`stopped: ${stop.why}${notBegun.length > 0 ? `; not started on ${notBegun.join(', ')}` : ''}`);
     for (const hint of stop.hints) output.note(`hint: ${hint}`);
@@ -77,24 +79,26 @@ function toSkippedRecap(host: string) {
   return { ...ZERO_COUNTS, host, skipped: 1 };
 }
 
-export function getMaintenanceOutcomes({ hosts, stop }: MaintenanceResult): Outcome[] {
+export function getMaintenanceOutcomes({ hosts, stop, verification }: MaintenanceResult): Outcome[] {
   const each = hosts.map(({ outcome, failure }): Outcome => {
     if (outcome === 'unhealthy') return 'policy';
     return failure?.kind ?? 'done';
   });
-  return stop === null ? each : [...each, stop.kind];
+  if (stop !== null) return [...each, stop.kind];
+  return verification?.passed === false && each.every((outcome) => outcome === 'done') ? ['failed'] : each;
 }
 
 export function buildMaintenanceDocument(
   cluster: string,
-  { hosts, notBegun, stop }: MaintenanceResult,
+  { hosts, notBegun, stop, verification }: MaintenanceResult,
   drained: readonly OverrideState[],
 ) {
   return {
     schema: 1,
     cluster,
-    ended: stop === null ? 'done' : stop.kind,
-    why: stop?.why ?? null,
+    ended: stop?.kind ?? (verification?.passed === false ? 'failed' : 'done'),
+    why: stop?.why ?? verification?.findings.find(({ severity }) => severity === 'failure')?.message ?? null,
+    verification,
     hosts: [
       ...hosts.map(({ host, outcome, seconds, failure }) => ({
         host,

@@ -43,9 +43,9 @@ import {
   drainHosts,
   failoverFrom,
   type TrafficContext,
-  undrainHosts,
   waitUntilHealthy,
 } from './drain-and-failover-modules.ts';
+import { undrainHosts } from './undrain-module.ts';
 
 export interface ClusterModulesContext extends Pick<TrafficContext, 'config' | 'doing' | 'drainedHosts'> {
   readonly interrupt: Interrupt;

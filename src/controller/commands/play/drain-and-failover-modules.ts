@@ -1,5 +1,5 @@
 /**
- * Implements the playbook modules `drain`, `undrain`, `failover` and `wait_healthy`. The first three behave like the
+ * Implements the playbook modules `drain`, `failover` and `wait_healthy`. The first two behave like the
  * lvsctl commands of the same name.
  */
 
@@ -7,16 +7,10 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Config } from '../../../model/config/config.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { createDirectorAgent } from '../../cluster/director-agent.ts';
-import type { DirectorFailure } from '../../cluster/director-broadcast.ts';
 import { drain, type RealserverDrainResult } from '../../cluster/drain/drain.ts';
-import {
-  buildDrainBodies,
-  findDrainObjections,
-  findPersistentServices,
-  getDrainTimeout,
-} from '../../cluster/drain/drain-plan.ts';
+import { findDrainObjections, findPersistentServices, getDrainTimeout } from '../../cluster/drain/drain-plan.ts';
 import { formatRemaining } from '../../cluster/drain/progress.ts';
-import { undrain } from '../../cluster/drain/undrain.ts';
+import { planWorkDrains } from '../../cluster/drain/work-drains.ts';
 import { formatConnectionCount, handOver } from '../../cluster/failover/failover.ts';
 import { type FailoverMove, planFailover } from '../../cluster/failover/failover-plan.ts';
 import { requireWorkingPaths, verifyFailover } from '../../cluster/failover/verify-failover.ts';
@@ -28,11 +22,9 @@ import type {
   DrainTaskOptions,
   FailoverTaskOptions,
   ResultsByHost,
-  UndrainTaskOptions,
 } from '../../playbook/definition/cluster-operations.ts';
 import type { ModuleResult } from '../../playbook/definition/module-result.ts';
 import { findHostHealthProblem } from '../../playbook/host-health.ts';
-import { decideUndrain, excludeForeignDrains, type UndrainDecision } from '../../playbook/playbook-drain-ownership.ts';
 import { type DirectorSession, requireDrainTargets, withDirectors } from '../context/director-session.ts';
 import { type ClusterOptions, type LoadedCluster, openCluster } from '../context/load-cluster.ts';
 import { toLockFailure } from '../context/lock-failure.ts';
@@ -66,7 +58,11 @@ export async function drainHosts(
  * Returns the hosts that are realservers of at least one of the services.
  * @throws Failure (bad input) if a service is unknown
  */
-function filterServingHosts(config: Config, hosts: readonly string[], wanted: readonly string[] | null): string[] {
+export function filterServingHosts(
+  config: Config,
+  hosts: readonly string[],
+  wanted: readonly string[] | null,
+): string[] {
   requireDrainTargets(config, { names: [], services: wanted });
   const selected = config.services.filter(({ name }) => wanted === null || wanted.includes(name));
   return hosts.filter((host) => selected.some(({ realservers }) => realservers.some(({ name }) => name === host)));
@@ -80,15 +76,11 @@ async function executeDrain(
 ): Promise<ResultsByHost> {
   const why = force ? [] : [...absent.map(({ message }) => message), ...findDrainObjections(config, states, subjects)];
   if (why.length > 0) return mapAllTo(names, createFailedResult(`nothing was drained: ${why.join('; ')}`));
-  const ownTargets = subjects.flatMap((subject) => excludeForeignDrains(states, subject, reason));
-  const orders = buildDrainBodies(states, ownTargets, { reason: null, forMs: null }).map((order) => ({
-    ...order,
-    reason,
-  }));
+  const orders = planWorkDrains(states, subjects, reason, (text) => text === reason);
   const isNew = (name: string) => orders.some(({ realservers }) => realservers.includes(name));
   if (check) return new Map(names.map((name) => [name, { changed: isNew(name) }]));
   for (const name of names.filter(isNew)) drainedHosts.add(name);
-  const { realservers, failures } = await drain({
+  const { realservers, failures, warnings } = await drain({
     targets: subjects,
     requests: orders,
     directors: agents,
@@ -100,8 +92,9 @@ async function executeDrain(
   });
   const [failure] = [...absent, ...failures];
   if (failure !== undefined) return mapAllTo(names, createFailedResult(failure.message));
+  const shown = warnings.length === 0 ? {} : { shown: warnings.join('; ') };
   return new Map(
-    realservers.map((realserver) => [realserver.realserver, toDrainResult(realserver, isNew(realserver.realserver))]),
+    realservers.map((result) => [result.realserver, { ...toDrainResult(result, isNew(result.realserver)), ...shown }]),
   );
 }
 
@@ -116,48 +109,7 @@ function toDrainResult({ outcome, seconds, left }: RealserverDrainResult, change
   return { ...createFailedResult(`${why[outcome]}; remaining connections: ${formatRemaining(left)}`), seconds };
 }
 
-export async function undrainHosts(
-  { options, signal, config, drainedHosts }: TrafficContext,
-  hosts: readonly string[],
-  { services, reason, check }: UndrainTaskOptions,
-): Promise<ResultsByHost> {
-  const names = filterServingHosts(config, hosts, services);
-  const others = mapAllTo(hosts, { changed: false });
-  if (names.length === 0) return others;
-  const work = async ({ subjects, states, agents, absent }: DirectorSession): Promise<ResultsByHost> => {
-    const undrainPlans = subjects.map((subject) => decideUndrain(states, subject, reason));
-    const [failure] = [...absent, ...(check ? [] : await executeUndrain(undrainPlans, agents))];
-    if (failure !== undefined) return mapAllTo(names, createFailedResult(failure.message));
-    for (const { target, isRefused } of undrainPlans) if (!check && !isRefused) drainedHosts.delete(target.realserver);
-    return new Map(undrainPlans.map((plan) => [plan.target.realserver, toUndrainResult(plan)]));
-  };
-  return new Map([...others, ...(await withDirectors(options, { verb: 'undrain', names, services }, work, signal))]);
-}
-
-/**
- * Sends the undrain requests to the directors.
- * @returns the directors that failed
- */
-async function executeUndrain(
-  undrainPlans: readonly UndrainDecision[],
-  directors: DirectorSession['agents'],
-): Promise<DirectorFailure[]> {
-  const failures: DirectorFailure[] = [];
-  for (const group of Map.groupBy(undrainPlans, ({ services }) => JSON.stringify(services)).values()) {
-    const services = group[0]?.services ?? null;
-    if (services?.length === 0) continue;
-    failures.push(...(await undrain({ targets: group.map(({ target }) => target), services, directors })).failures);
-  }
-  return failures;
-}
-
-function toUndrainResult({ services, isRefused, stillDrainedMessage }: UndrainDecision): ModuleResult {
-  if (isRefused)
-    return createFailedResult('cannot undrain only some services: the realserver is drained in all services');
-  return { changed: services?.length !== 0, ...(stillDrainedMessage === null ? {} : { shown: stillDrainedMessage }) };
-}
-
-function mapAllTo(names: readonly string[], result: ModuleResult): ResultsByHost {
+export function mapAllTo(names: readonly string[], result: ModuleResult): ResultsByHost {
   return new Map(names.map((name) => [name, result]));
 }
 
@@ -169,7 +121,7 @@ async function withDirectorConnections<Result>(
   { options }: TrafficContext,
   work: (config: Config, polledDirectors: readonly PolledDirector[], cluster: LoadedCluster) => Promise<Result>,
 ): Promise<Result> {
-  const cluster = await openCluster(options);
+  const cluster = await openCluster(options, { needsSecrets: false });
   const { config, targets, connect } = cluster;
   const polledDirectors = await openDirectors(
     targets.filter(({ wanted }) => wanted.director !== null),

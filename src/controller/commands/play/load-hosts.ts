@@ -48,7 +48,9 @@ export async function loadPlaybookHosts(playbook: Playbook, cliOptions: ClusterO
   const options = isTopology ? { ...cliOptions, topology: cliOptions.inventory, inventory: undefined } : cliOptions;
   const isNamed = options.topology !== undefined || process.env['LVSCTL_TOPOLOGY'] !== undefined;
   const shouldLoadTopology = isNamed || options.inventory === undefined || needsTopology(playbook, options);
-  const config = shouldLoadTopology ? await resolveSecrets(await readTopology(options)) : null;
+  const config = shouldLoadTopology ? await readTopology(options) : null;
+  // Report a missing secret before the first task changes a host.
+  if (config !== null && sendsConfiguration(playbook)) await resolveSecrets(config);
   const file = options.inventory ?? config?.inventory ?? null;
   const inventory = file === null ? null : await readInventory(file, options, [dirname(playbook.file)]);
   const known = config === null ? resolveInventoryHosts(inventory) : resolveAllHosts(config, inventory);
@@ -100,6 +102,10 @@ function needsTopology(playbook: Playbook, options: ClusterOptions): boolean {
 export function usesCluster({ texts }: Playbook): boolean {
   const clusterModulePattern = /^\s*(?:-\s+)?(?:realserver|director|agent|drain|undrain|failover|wait_healthy)\s*:/m;
   return texts.some((text) => clusterModulePattern.test(text));
+}
+
+function sendsConfiguration({ texts }: Playbook): boolean {
+  return texts.some((text) => /^\s*(?:-\s+)?(?:realserver|director|agent)\s*:/m.test(text));
 }
 
 async function resolveLimit(

@@ -64,7 +64,7 @@ export function statusCommand(): Command {
 
 async function status(options: StatusOptions): Promise<number> {
   const output = createOutput(options);
-  const { config, targets, connect } = await openCluster(options, { isReadOnly: true });
+  const { config, targets, connect } = await openCluster(options, { isReadOnly: true, needsSecrets: false });
   const unknown = options.service?.filter((name) => !config.services.some((service) => service.name === name)) ?? [];
   if (unknown.length > 0) {
     const known = config.services.map(({ name }) => name).join(', ');

@@ -66,7 +66,7 @@ function collectGarbage(): void {
 async function top(options: TopOptions): Promise<number> {
   checkTerminal();
   setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`);
-  const { config, targets, connect } = await openCluster(options);
+  const { config, targets, connect } = await openCluster(options, { needsSecrets: false });
   const names = config.directors.map(({ name }) => name);
   const path = getPreferencesPath(config.cluster);
   const preferences = readPreferences(path);

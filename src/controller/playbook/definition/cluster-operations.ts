@@ -33,6 +33,8 @@ export interface UndrainTaskOptions extends CheckModeOption {
    * their reason.
    */
   readonly reason: string | null;
+  /** Whether to undrain without verifying the paths. */
+  readonly force: boolean;
 }
 
 export interface FailoverTaskOptions extends CheckModeOption {

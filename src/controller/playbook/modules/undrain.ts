@@ -5,9 +5,11 @@ export const undrain = defineClusterModule({
   name: 'undrain',
   arguments: {
     services: { type: 'list' },
-    /** Remove only the drains that were created with this reason text. */
+    /** Remove only the drains that were created with this reason text, and restore the overrides that they replaced. */
     reason: { type: 'str' },
+    /** Undrain even if a request for the VIP does not reach the realserver, or its answer cannot return. */
+    force: { type: 'bool', default: false },
   },
-  run: ({ services, reason }, { check, hosts, cluster }) =>
-    cluster.undrain(hosts, { services: services ?? null, reason: reason ?? null, check }),
+  run: ({ services, reason, force }, { check, hosts, cluster }) =>
+    cluster.undrain(hosts, { services: services ?? null, reason: reason ?? null, force, check }),
 });

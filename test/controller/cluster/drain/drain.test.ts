@@ -284,7 +284,7 @@ describe('undrain', () => {
     await run({ waitMs: null });
     lb2.counts = { web1: { weight: 3 } };
     const result = await undrain({ targets: [WEB1], services: null, directors, time });
-    expect(result).toEqual({ realservers: [{ realserver: 'web1', weights: { http: 3 } }], failures: [] });
+    expect(result).toEqual({ realservers: [{ realserver: 'web1', weights: { http: 3 } }], failures: [], warnings: [] });
     expect([lb1.overrides, lb2.overrides]).toEqual([[], []]);
   });
 
@@ -296,7 +296,11 @@ describe('undrain', () => {
 
   it('sends no request if there are no realservers', async () => {
     const { lb1, directors, time } = cluster();
-    expect(await undrain({ targets: [], services: null, directors, time })).toEqual({ realservers: [], failures: [] });
+    expect(await undrain({ targets: [], services: null, directors, time })).toEqual({
+      realservers: [],
+      failures: [],
+      warnings: [],
+    });
     expect(lb1.posts).toEqual([]);
   });
 });

@@ -3,23 +3,25 @@ import type { DirectorAgent } from '../../../../src/controller/cluster/director-
 import { selectMaintenanceHosts } from '../../../../src/controller/cluster/maintenance/batches.ts';
 import type { DirectorConnections } from '../../../../src/controller/cluster/maintenance/director-connections.ts';
 import type { MaintenanceWork, WorkResult } from '../../../../src/controller/cluster/maintenance/maintenance-task.ts';
+import type { MaintenanceVerifier } from '../../../../src/controller/cluster/maintenance/maintenance-verifier.ts';
 import {
   type MaintenanceOptions,
   maintain,
 } from '../../../../src/controller/cluster/maintenance/rolling-maintenance.ts';
 import type { PollClock } from '../../../../src/controller/cluster/poll-clock.ts';
 import type { AgentState, OverrideState } from '../../../../src/model/status/agent-state.ts';
+import type { VerificationFinding } from '../../../../src/model/status/verification.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { agentState, instanceState } from '../../host/facts/agent-state-fixture.ts';
 import { buildDrainState } from '../drain/drain-state.ts';
 
 const CONFIG = loadExampleTopology('dr');
 const REALSERVERS = ['web1', 'web2'];
-const START = 1_800_000_000_000;
+export const START = 1_800_000_000_000;
 
 type DrainRequestBody = Pick<OverrideState, 'owner' | 'reason' | 'until'> & {
   readonly realservers: readonly string[];
-  readonly services: readonly string[] | null;
+  readonly services: readonly (string | null)[] | null;
 };
 
 export class FakeMaintenanceCluster {
@@ -31,6 +33,8 @@ export class FakeMaintenanceCluster {
   /** The check error of each unhealthy realserver. */
   readonly unhealthy = new Map<string, string>();
   readonly unresponsive = new Set<string>();
+  /** The failures that the verification finds, by host. The key `cluster` is for the verification at the end. */
+  readonly faults = new Map<string, string>();
   master = 'lb1';
   /** The result of the work by host. The default is success. */
   readonly ends = new Map<string, WorkResult>();
@@ -52,6 +56,7 @@ export class FakeMaintenanceCluster {
       hosts: selectMaintenanceHosts(CONFIG, names, null),
       connections: this.crew,
       work: this.work,
+      verifier: this.verifier,
       owner: 'ann@ops',
       serial: [{ count: 1 }],
       maxFail: 0,
@@ -78,6 +83,20 @@ export class FakeMaintenanceCluster {
     agents: () => new Map(['lb1', 'lb2'].map((name) => [name, this.createAgent(name)])),
   };
 
+  private findFaults(key: string): VerificationFinding[] {
+    const message = this.faults.get(key);
+    const subject = { director: null, instance: null, service: null, realserver: null };
+    return message === undefined
+      ? []
+      : [{ ...subject, code: 'path.probe_failed', severity: 'failure', message, hints: [] }];
+  }
+
+  private readonly verifier: MaintenanceVerifier = {
+    verifyRealserver: async ({ realserver }) => this.findFaults(realserver),
+    verifyDirector: async (director) => this.findFaults(director),
+    verifyCluster: async () => ({ passed: !this.faults.has('cluster'), findings: this.findFaults('cluster') }),
+  };
+
   private readonly work: MaintenanceWork = {
     what: 'reboot',
     finished: async () => this.finished,
@@ -92,7 +111,10 @@ export class FakeMaintenanceCluster {
   };
 
   out(): string[] {
-    return [...new Set(this.overrides.map(({ realserver }) => realserver))];
+    const drains = this.overrides.filter(
+      ({ weight, until }) => weight === 0 && (until ?? Infinity) > START + this.nowMs,
+    );
+    return [...new Set(drains.map(({ realserver }) => realserver))];
   }
 
   private getState(director: string): AgentState {
@@ -134,7 +156,7 @@ export class FakeMaintenanceCluster {
       state: async () => this.getState(name),
       post: async (path, body) => {
         if (path === '/v1/yield') this.master = name === 'lb1' ? 'lb2' : 'lb1';
-        if (path.endsWith('drain') && name === 'lb1') this.handleDrainRequest(path, body as DrainRequestBody);
+        if (/drain$|weight$/.test(path) && name === 'lb1') this.handleDrainRequest(path, body as DrainRequestBody);
       },
       established: async () => ({ connections: new Map(), isWhole: true }),
     };
@@ -142,12 +164,15 @@ export class FakeMaintenanceCluster {
 
   private handleDrainRequest(path: string, { realservers, services, ...rest }: DrainRequestBody): void {
     const matches = (item: OverrideState) =>
-      realservers.includes(item.realserver) && (services === null || services.includes(item.service ?? ''));
+      realservers.includes(item.realserver) &&
+      (services?.includes(item.service) ?? (path === '/v1/undrain' || item.service === null));
     this.overrides = this.overrides.filter((override) => !matches(override));
-    if (path !== '/v1/drain') return;
+    if (path === '/v1/undrain') return;
     const subjects = realservers.flatMap((realserver) =>
       (services ?? [null]).map((service) => ({ realserver, service })),
     );
-    this.overrides.push(...subjects.map((subject) => ({ ...subject, weight: 0, since: START + this.nowMs, ...rest })));
+    this.overrides.push(
+      ...subjects.map((subject) => ({ ...subject, weight: 0, until: null, since: START + this.nowMs, ...rest })),
+    );
   }
 }

@@ -2,7 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import { createHostFailure, HostError } from '../../../../src/controller/cluster/host-failure.ts';
 import type { WorkResult } from '../../../../src/controller/cluster/maintenance/maintenance-task.ts';
-import { FakeMaintenanceCluster } from './fake-cluster.ts';
+import { findOwnFailures } from '../../../../src/controller/cluster/maintenance/maintenance-verifier.ts';
+import { getMaintenanceOutcomes } from '../../../../src/controller/commands/maintain/render.ts';
+import { FakeMaintenanceCluster, START } from './fake-cluster.ts';
 
 const broken = (host: string): WorkResult => ({
   outcome: 'failed',
@@ -143,6 +145,55 @@ describe('existing drains', () => {
     expect(cluster.log).toContain('web1 stays drained because bob@ops also drained it');
   });
 
+  const earlier = { realserver: 'web1', owner: 'bob@ops', reason: 'a "slow" disk]', since: START, until: null };
+  const weight = { ...earlier, service: 'http', weight: 5 };
+  const inHttp = {
+    hosts: [
+      { name: 'web1', isDirector: false, drainTarget: { realserver: 'web1', services: ['http'], isWhole: false } },
+    ],
+  };
+
+  it.each([
+    ['all services', {}],
+    ['one service', inHttp],
+  ])('drains a realserver with a weight override in %s, and restores the override', async (_title, scope) => {
+    const cluster = new FakeMaintenanceCluster();
+    cluster.overrides.push(weight);
+    expect((await cluster.maintain(['web1'], scope)).stop).toBeNull();
+    expect(cluster.log).toEqual(['work on web1 while web1 is out', 'forget web1']);
+    expect(cluster.overrides).toEqual([{ ...weight, since: expect.any(Number) }]);
+  });
+
+  it('restores the override after a failed run is resumed', async () => {
+    const cluster = new FakeMaintenanceCluster();
+    cluster.overrides.push(weight);
+    cluster.ends.set('web1', broken('web1'));
+    for (const _run of [1, 2]) await cluster.maintain(['web1'], inHttp);
+    expect(cluster.overrides).toMatchObject([
+      { weight: 0, reason: 'lvsctl maintain: reboot [replaces weight 5 by "bob@ops" for "a \\"slow\\" disk]"]' },
+    ]);
+    cluster.ends.clear();
+    await cluster.maintain(['web1']);
+    expect(cluster.overrides).toEqual([{ ...weight, since: expect.any(Number) }]);
+  });
+
+  it.each([
+    ['ends during the work', 20_000, false],
+    ['outlasts the work', 600_000, true],
+  ])('keeps a realserver drained if its timed drain %s', async (_title, forMs, isRestored) => {
+    const cluster = new FakeMaintenanceCluster();
+    const timed = { ...earlier, service: null, weight: 0, until: START + forMs };
+    cluster.overrides.push(timed);
+    let outAfterWork: string[] = [];
+    cluster.onWork = () => {
+      cluster.nowMs += 60_000;
+      outAfterWork = cluster.out();
+    };
+    await cluster.maintain(['web1']);
+    expect(outAfterWork).toEqual(['web1']);
+    expect(cluster.overrides).toEqual(isRestored ? [{ ...timed, since: expect.any(Number) }] : []);
+  });
+
   it('resumes a killed run, starting with drained hosts and skipping finished ones', async () => {
     const cluster = new FakeMaintenanceCluster();
     cluster.drainedBy('ann@ops', 'web2', 'lvsctl maintain: reboot');
@@ -170,5 +221,48 @@ describe('maintenance of directors', () => {
     expect(stop?.why).toBe(
       new HostError('lb2', 'maintenance requires all directors, but this one is not responding: no answer').message,
     );
+  });
+});
+
+describe('the verification', () => {
+  it('keeps a realserver drained if it passes its checks but its path does not work', async () => {
+    const cluster = new FakeMaintenanceCluster();
+    cluster.onWork = () => cluster.faults.set('web1', 'nothing listens on the VIP');
+    const end = await cluster.maintain(['web1', 'web2']);
+    expect(end).toMatchObject({
+      hosts: [{ outcome: 'unhealthy', failure: { message: expect.stringContaining('nothing listens on the VIP') } }],
+      notBegun: ['web2'],
+    });
+    expect(cluster.out()).toEqual(['web1']);
+  });
+
+  it('stops after a director that cannot serve, and does not hand over to it', async () => {
+    const cluster = new FakeMaintenanceCluster();
+    cluster.onWork = () => cluster.faults.set('lb2', 'lb2 drops the requests');
+    expect(await cluster.maintain(['lb1', 'lb2'])).toMatchObject({
+      hosts: [{ outcome: 'unhealthy' }],
+      notBegun: ['lb1'],
+    });
+    expect((await cluster.maintain(['lb1'])).stop?.why).toBe('lb2 cannot take over from lb1: lb2 drops the requests');
+    expect(cluster.master).toBe('lb1');
+  });
+
+  it('fails the command if the cluster does not serve at the end', async () => {
+    const cluster = new FakeMaintenanceCluster();
+    cluster.onWork = () => cluster.faults.set('cluster', 'public has two MASTERs');
+    expect(getMaintenanceOutcomes(await cluster.maintain(['web1']))).toEqual(['failed']);
+  });
+
+  it('does not blame a director for a fault of a realserver that the other director sees too', () => {
+    const shared = { code: 'path.probe_failed', severity: 'failure' as const, instance: null, service: 'http' };
+    const fault = (director: string, realserver: string) => ({
+      ...shared,
+      director,
+      realserver,
+      message: '',
+      hints: [],
+    });
+    const findings = [fault('lb1', 'web1'), fault('lb2', 'web1'), fault('lb2', 'web2')];
+    expect([findOwnFailures(findings, 'lb1'), findOwnFailures(findings, 'lb2')]).toEqual([[], [findings[2]]]);
   });
 });

@@ -1,0 +1,70 @@
+/** Uses the cluster verification to decide whether a host may return to service after maintenance. */
+import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
+import type { DrainTarget } from '../drain/drain-plan.ts';
+import { type ClusterAccess, verifyCluster, verifyClusterPaths, verifyOutcome } from '../verify/verify-cluster.ts';
+
+export interface MaintenanceVerifier {
+  /** Tests the paths to a drained realserver through every director. */
+  verifyRealserver(target: DrainTarget): Promise<readonly VerificationFinding[]>;
+  /** Returns the failures that would affect clients if this director were MASTER. */
+  verifyDirector(director: string): Promise<readonly VerificationFinding[]>;
+  verifyCluster(): Promise<VerificationReport>;
+}
+
+/**
+ * Runs `work` with connections to the directors and to realservers.
+ * @param realservers - null for all realservers
+ */
+export type WithAccess = <Result>(
+  realservers: readonly string[] | null,
+  work: (access: ClusterAccess) => Promise<Result>,
+) => Promise<Result>;
+
+export function createMaintenanceVerifier(withAccess: WithAccess): MaintenanceVerifier {
+  return {
+    verifyRealserver: (target) => withAccess([target.realserver], (access) => verifyDrainedRealserver(access, target)),
+    verifyDirector: (director) =>
+      withAccess(null, async (access) => findOwnFailures((await verifyCluster(access)).findings, director)),
+    verifyCluster: () => withAccess(null, (access) => verifyOutcome(access)),
+  };
+}
+
+/** Tests the paths to a realserver through every director. A failure that concerns no realserver is left out. */
+export async function verifyDrainedRealserver(
+  access: ClusterAccess,
+  { realserver, services }: DrainTarget,
+): Promise<VerificationFinding[]> {
+  const directors = access.config.directors.map(({ name }) => name);
+  const findings = await verifyClusterPaths(access, { directors, services, realservers: [realserver] });
+  return findings.filter((finding) => finding.severity !== 'failure' || finding.realserver === realserver);
+}
+
+/** A failure in a service that another director has too is not the fault of this director, and is left out. */
+export function findOwnFailures(findings: readonly VerificationFinding[], director: string): VerificationFinding[] {
+  const failures = findings.filter(({ severity }) => severity === 'failure');
+  const isShared = ({ code, service, realserver }: VerificationFinding): boolean =>
+    service !== null &&
+    failures.some(
+      (other) =>
+        other.director !== director &&
+        other.code === code &&
+        other.service === service &&
+        other.realserver === realserver,
+    );
+  return failures.filter((finding) => (finding.director ?? director) === director && !isShared(finding));
+}
+
+export interface HostProblem {
+  readonly why: string;
+  readonly hints: readonly string[];
+}
+
+/** Describes the failures among the findings, or returns null if there are none. */
+export function summarizeFailures(findings: readonly VerificationFinding[]): HostProblem | null {
+  const failures = findings.filter(({ severity }) => severity === 'failure');
+  if (failures.length === 0) return null;
+  return {
+    why: [...new Set(failures.map(({ message }) => message))].join('; '),
+    hints: [...new Set(failures.flatMap(({ hints }) => hints))],
+  };
+}

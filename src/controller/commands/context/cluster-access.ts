@@ -1,0 +1,21 @@
+/** Gives a cluster verification the connections that it needs, for commands that are connected only to directors. */
+import type { WithAccess } from '../../cluster/maintenance/maintenance-verifier.ts';
+import type { Connection } from '../../transport/ssh/connection.ts';
+import type { LoadedCluster } from './load-cluster.ts';
+import { withMoreConnections } from './verification.ts';
+
+/** @param getDirectors - returns the connections to the directors that are open at the time of a verification */
+export function createClusterAccess(
+  { config, targets, connect }: Pick<LoadedCluster, 'config' | 'targets' | 'connect'>,
+  getDirectors: () => Promise<readonly Connection[]>,
+  signal: AbortSignal | undefined,
+): WithAccess {
+  return async (realservers, work) => {
+    const more = targets
+      .filter(({ wanted }) => wanted.director === null && (realservers?.includes(wanted.host) ?? true))
+      .map(({ connection }) => connection);
+    return withMoreConnections(await getDirectors(), more, connect, (connections) =>
+      work({ config, connections, signal }),
+    );
+  };
+}
