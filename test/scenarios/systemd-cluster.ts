@@ -1,10 +1,12 @@
 /** A cluster of two directors and two realservers (see systemd-host.ts), with a generator of changing topologies. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import type { Connection } from '../../src/controller/transport/ssh/connection.ts';
 import { type LvsctlProcess, startBuiltLvsctl } from './lvsctl-process.ts';
+import { type NetworkSwitch, startNetworkSwitch } from './network-switch.ts';
 import type { OverlayHost } from './overlay-host.ts';
 import { type SshProxy, startSshProxy } from './ssh-proxy.ts';
 import { startSystemdHost } from './systemd-host.ts';
@@ -22,9 +24,11 @@ interface Host {
 export class SystemdCluster {
   readonly #folder = mkdtempSync(join(tmpdir(), 'lvsctl-cluster-'));
   readonly #hosts: readonly Host[];
+  readonly #network: NetworkSwitch;
   #revision = 0;
 
-  private constructor(hosts: readonly Host[]) {
+  private constructor(hosts: readonly Host[], network: NetworkSwitch) {
+    this.#network = network;
     this.#hosts = hosts;
     writeFileSync(
       join(this.#folder, 'hosts.yaml'),
@@ -33,11 +37,12 @@ export class SystemdCluster {
   }
 
   static async start(): Promise<SystemdCluster> {
+    const network = await startNetworkSwitch();
     const hosts = Object.entries(ADDRESSES).map(async ([name, address]): Promise<Host> => {
-      const overlay = await startSystemdHost(address);
+      const overlay = await startSystemdHost(address, network);
       return { name, overlay, proxy: await startSshProxy(overlay.sshd) };
     });
-    return new SystemdCluster(await Promise.all(hosts));
+    return new SystemdCluster(await Promise.all(hosts), network);
   }
 
   /**
@@ -67,6 +72,11 @@ vrrp:
 
   lvsctl(...args: readonly string[]): LvsctlProcess {
     return startBuiltLvsctl(args, { XDG_STATE_HOME: this.#folder });
+  }
+
+  /** Blocks or allows all traffic between the two directors. */
+  isolateDirectors(isIsolated: boolean): void {
+    this.#network.isolate([ADDRESSES.lb1, ADDRESSES.lb2], isIsolated);
   }
 
   /** Cuts all SSH connections that lvsctl has open. */
@@ -99,6 +109,7 @@ vrrp:
   async stop(): Promise<void> {
     for (const { proxy } of this.#hosts) proxy.end();
     await Promise.all(this.#hosts.map(({ overlay }) => overlay.stop()));
+    this.#network.stop();
     rmSync(this.#folder, { recursive: true, force: true });
   }
 }

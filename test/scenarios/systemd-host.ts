@@ -3,7 +3,9 @@
  * network, and a fake systemctl that starts units. The installed agent really runs, but without ip_vs it cannot have
  * virtual services.
  */
+
 import { resolve } from 'node:path';
+import { getPortName, type NetworkSwitch } from './network-switch.ts';
 import { type OverlayHost, startOverlayHost } from './overlay-host.ts';
 
 const SYSTEMCTL = resolve(import.meta.dirname, 'systemctl');
@@ -30,11 +32,21 @@ addr add ${address}/24 dev eth1
 LINES
 nsenter --net="$root/run/network" ip link show eth1 >/dev/null`;
 
-/** @param address - the address of eth1, with prefix length 24 */
-export function startSystemdHost(address: string): Promise<OverlayHost> {
+/** The switch's namespace is opened first, because the host's own /proc does not show it. */
+const buildPluggedScript = (address: string, { namespace }: NetworkSwitch): string => `exec 9<${namespace}
+${buildSetupScript(address)}
+nsenter --net="$root/run/network" ip link set cable netns /proc/self/fd/9 name ${getPortName(address)}
+nsenter --net=/proc/self/fd/9 ip link set ${getPortName(address)} master switch up
+exec 9<&-`;
+
+/**
+ * @param address - the address of eth1, with prefix length 24
+ * @param network - the switch to which eth1 is connected; without one, the host hears nobody
+ */
+export function startSystemdHost(address: string, network?: NetworkSwitch): Promise<OverlayHost> {
   const config = [FORCE_COMMAND, 'Subsystem sftp /usr/lib/openssh/sftp-server'];
   return startOverlayHost({
-    setupScript: buildSetupScript(address),
+    setupScript: network === undefined ? buildSetupScript(address) : buildPluggedScript(address, network),
     unshareFlags: ['--pid', '--fork', '--kill-child'],
     config,
   });
