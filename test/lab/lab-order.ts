@@ -29,6 +29,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['policy'],
   ['health-and-drains'],
   ['history'],
+  ['canary'],
   ['ownership'],
   ['sync'],
   ['quiet-connections'],
