@@ -2,8 +2,9 @@
  * Builds the section of `GET /v1/state` that shows quorum, fail-open, sorry server and slow start for each service.
  * Does no I/O.
  */
-import { getDestinationLabel } from '../../model/config/destination-label.ts';
+
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
+import { getDestinationLabel } from '../../model/destination-label.ts';
 import type { PolicyState } from '../../model/status/agent-state.ts';
 import type { HealthStatus } from '../checks/health/check-state.ts';
 import type { ServiceHealth } from '../checks/health/service-health.ts';

@@ -5,8 +5,8 @@
  */
 
 import type { Config } from '../../model/config/config.ts';
-import { formatDestinationLabel, getDestinationLabel } from '../../model/config/destination-label.ts';
 import { getNewName, NO_RENAMES } from '../../model/config/renames.ts';
+import { formatDestinationLabel, getDestinationLabel } from '../../model/destination-label.ts';
 import { buildDesiredTable } from '../ipvs/table/desired-table.ts';
 import { destinationKey, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
 import type { ProbePlan, ProbeSpec } from './health/probes-from-config.ts';

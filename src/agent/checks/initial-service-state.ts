@@ -3,8 +3,8 @@
  * weights, and an active sorry server means that the quorum was lost. Does no I/O.
  */
 
-import { getDestinationLabel } from '../../model/config/destination-label.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
+import { getDestinationLabel } from '../../model/destination-label.ts';
 import { buildDesiredTable, type DesiredService, type ServicePolicy } from '../ipvs/table/desired-table.ts';
 import { estimateServedMs } from '../ipvs/table/slow-start.ts';
 import { destinationKey, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';

@@ -3,8 +3,9 @@
  * services and sysctls exist only while they run. After a crash, the next agent process removes both. The results change
  * no weight and no health state.
  */
-import { getDestinationLabel } from '../../model/config/destination-label.ts';
+
 import { selectProbeSource } from '../../model/config/via-vip-probes.ts';
+import { getDestinationLabel } from '../../model/destination-label.ts';
 import { createSemaphore } from '../../model/semaphore.ts';
 import type { PathProbeResult } from '../../model/status/path-probe-report.ts';
 import type { StoredConfig } from '../config/config-schema.ts';

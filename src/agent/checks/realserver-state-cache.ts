@@ -4,8 +4,8 @@
  * rebuilt only when a check, an override or the configuration changes.
  */
 
-import { formatDestinationLabel, getDestinationLabel } from '../../model/config/destination-label.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
+import { formatDestinationLabel, getDestinationLabel } from '../../model/destination-label.ts';
 import { findOverride, type Override } from '../ipvs/table/weight-override.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { CheckState, HealthStatus } from './health/check-state.ts';

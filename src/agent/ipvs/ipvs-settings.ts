@@ -5,8 +5,8 @@
  */
 
 import type { Config } from '../../model/config/config.ts';
-import { LOCAL_DELIVERY_MARK } from '../../model/config/local-realservers.ts';
 import { KERNEL_DEFAULT_TIMEOUTS } from '../../model/config/connection-sync.ts';
+import { LOCAL_DELIVERY_MARK } from '../../model/config/local-realservers.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import type { Firewall } from '../kernel/firewall.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';

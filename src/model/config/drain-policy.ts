@@ -3,7 +3,7 @@
  * lose its quorum. The scheduler rules are based on the kernel source (ip_vs_sh.c, ip_vs_mh.c, ip_vs_dh.c) and were
  * confirmed in tests.
  */
-import { getDestinationLabel } from './destination-label.ts';
+import { getDestinationLabel } from '../destination-label.ts';
 import type { ServiceConfig } from './virtual-service.ts';
 
 /**

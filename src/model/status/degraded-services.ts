@@ -1,5 +1,5 @@
 /** Formats alarms for services that have lost most of their realservers, which may overload the remaining ones. */
-import { formatDestinationLabel } from '../config/destination-label.ts';
+import { formatDestinationLabel } from '../destination-label.ts';
 import type { CheckState } from './agent-state.ts';
 
 /**

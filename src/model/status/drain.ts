@@ -1,5 +1,5 @@
 /** Reads drains and remaining connections from an agent's state, and formats them for `lvsctl status`. */
-import { formatDestinationLabel } from '../config/destination-label.ts';
+import { formatDestinationLabel } from '../destination-label.ts';
 import type { AgentState, DestinationState, OverrideState } from './agent-state.ts';
 
 /**

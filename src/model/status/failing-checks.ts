@@ -3,7 +3,7 @@
  * no I/O.
  */
 
-import { formatDestinationLabel } from '../config/destination-label.ts';
+import { formatDestinationLabel } from '../destination-label.ts';
 import type { AgentState } from './agent-state.ts';
 import { formatUtcTime } from './drain.ts';
 

@@ -81,8 +81,9 @@ describe('two clusters on one realserver', () => {
 
   it('lose no record if both have read the host before either changes it', async () => {
     const cluster = new SimulatedCluster();
-    for (const run of [await startRun(cluster, SHOP), await startRun(cluster, INTRANET)])
-      expect(await applyHosts(run)).toBe('done');
+    const [shop, intranet] = [await startRun(cluster, SHOP), await startRun(cluster, INTRANET)];
+    expect(await applyHosts(shop, cluster.verifier(SHOP, shop.hosts))).toBe('done');
+    expect(await applyHosts(intranet, cluster.verifier(INTRANET, intranet.hosts))).toBe('done');
     await destroy(cluster, INTRANET);
     expect([...cluster.host('web1').addresses]).toEqual([SHOP_VIP]);
     expect(await cluster.pendingChanges(SHOP)).toEqual([]);

@@ -6,10 +6,10 @@
 import { formatEndpoint } from '../../../model/address.ts';
 import { describeCheck, usesPort } from '../../../model/config/check-kinds.ts';
 import type { Config } from '../../../model/config/config.ts';
-import { getDistinguishingPort } from '../../../model/config/destination-label.ts';
 import type { CheckConfig, CheckTiming } from '../../../model/config/health-check.ts';
 import { buildProbePath, listProbeEndpoints, type ProbePath } from '../../../model/config/via-vip-probes.ts';
 import type { DestinationConfig, Mode, ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { getDistinguishingPort } from '../../../model/destination-label.ts';
 
 /** A health check together with the address and port to probe. */
 export interface ProbeSpec {

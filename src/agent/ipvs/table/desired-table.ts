@@ -5,10 +5,10 @@
 
 import { getFamily } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
-import { getDestinationLabel } from '../../../model/config/destination-label.ts';
 import { waitsForPersistentClients } from '../../../model/config/drain-policy.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { getDestinationLabel } from '../../../model/destination-label.ts';
 import type { IpvsDestination, IpvsService, ServiceId, Tunnel } from '../../wire/ipvs.ts';
 import { computeRampedWeight } from './slow-start.ts';
 import { buildSorryDestinations, quiescesRealservers } from './sorry-server.ts';

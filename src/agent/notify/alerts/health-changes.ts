@@ -1,6 +1,6 @@
 /** Compares two health snapshots to find the realservers and services that went down or came up. Does no I/O. */
 
-import { formatDestinationLabel } from '../../../model/config/destination-label.ts';
+import { formatDestinationLabel } from '../../../model/destination-label.ts';
 import type { CheckState, HealthStatus } from '../../checks/health/check-state.ts';
 import { combineStatuses } from '../../checks/health/check-state.ts';
 import { type ProbePlan, SORRY_SERVER_NAME } from '../../checks/health/probes-from-config.ts';

@@ -4,9 +4,9 @@
  */
 
 import type { Config } from '../../../model/config/config.ts';
-import { getDestinationLabel } from '../../../model/config/destination-label.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { Argv } from '../../../model/config/vrrp-instance.ts';
+import { getDestinationLabel } from '../../../model/destination-label.ts';
 
 export interface ServiceSubject {
   readonly type: 'QUORUM' | 'REALSERVER';

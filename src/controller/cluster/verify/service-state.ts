@@ -1,8 +1,8 @@
 /** Verifies that a director has programmed its IPVS table, and that each service has a healthy realserver. Does no I/O. */
 
 import type { Config } from '../../../model/config/config.ts';
-import { formatDestinationLabel, getDestinationLabel } from '../../../model/config/destination-label.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { formatDestinationLabel, getDestinationLabel } from '../../../model/destination-label.ts';
 import type { AgentState, CheckState, PolicyState, ServiceState } from '../../../model/status/agent-state.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { createStateFinding } from './state-finding.ts';

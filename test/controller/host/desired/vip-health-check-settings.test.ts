@@ -61,8 +61,10 @@ describe('director settings for in-path probes', () => {
     const result = setSysctls.decide(lb1(`mode: dr, realservers: [near], ${VIA}`), facts, {} as OperationContext);
     expect('changes' in result && result.changes).toEqual([
       {
+        code: 'sysctl',
         sign: '~',
         what: 'sysctl net.ipv4.conf.eth1.accept_local = 1',
+        shortWhy: 'currently 0',
         why: 'currently 0; replies to checks with via: vip come from the VIP, so eth1 must accept packets with a local source address',
       },
     ]);

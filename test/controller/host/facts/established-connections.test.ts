@@ -13,6 +13,11 @@ import type { Address } from '../../../../src/model/address.ts';
 
 const address = (text: string): Address => text as Address;
 
+const toConnections = (connections: Record<string, string>) => ({
+  connections: new Map(Object.entries(connections)),
+  isWhole: true,
+});
+
 /** Output from Linux 6.1. */
 const TABLE = `Pro FromIP   FPrt ToIP     TPrt DestIP   DPrt State       Expires PEName PEData
 TCP 0A4D01FE 8F3C 0A4D0164 0050 0A4D0115 0050 ESTABLISHED     899
@@ -81,10 +86,6 @@ describe('established connections', () => {
   });
 
   it('count as unsynced if the new MASTER lacks them or relays them to the old MASTER', () => {
-    const toConnections = (connections: Record<string, string>) => ({
-      connections: new Map(Object.entries(connections)),
-      isWhole: true,
-    });
     const old = toConnections({ a: '0A4D0115', b: '0A4D0115', c: '0A4D0116' });
     const successor = toConnections({ a: '0A4D0115', b: '0A4D010B', d: '0A4D0115' });
     expect(findUnsyncedConnections(successor, old, [address('10.77.1.11'), address('10.77.2.11')])).toEqual(['b', 'c']);

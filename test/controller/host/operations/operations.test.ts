@@ -24,6 +24,8 @@ import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { agentState } from '../facts/agent-state-fixture.ts';
 import { address, CONTEXT, convergedFacts, freshFacts, runningAgent } from './host-facts-fixture.ts';
 
+const KEEP_REPLACED_CONFIG = `sh -c '[ ! -f "$1" ] || [ -e "$2" ] || ln "$1" "$2"' sh /var/lib/lvs-agent/config.json /var/lib/lvs-agent/replaced-config.json`;
+
 const host = (cluster: string, name: string): DesiredHost =>
   buildDesiredHosts(loadExampleTopology(cluster)).find((desired) => desired.host === name)!;
 const dr = host('dr', 'web1');
@@ -399,6 +401,7 @@ const CASES: readonly Case[] = [
     desired: director,
     facts: freshFacts({ agent: runningAgent({ state: null, silence: 'it is not running' }) }),
     expected: [
+      KEEP_REPLACED_CONFIG,
       'write /var/lib/lvs-agent/config.json (mode 0600, ***)',
       'systemctl enable --quiet lvs-agent.service',
       'systemctl start lvs-agent.service',
@@ -453,7 +456,11 @@ const CASES: readonly Case[] = [
     operation: agentOperation,
     desired: director,
     facts: { ...converged, agent: runningAgent({ state: null, silence: 'the request failed' }) },
-    expected: ['write /var/lib/lvs-agent/config.json (mode 0600, ***)', 'systemctl restart lvs-agent.service'],
+    expected: [
+      KEEP_REPLACED_CONFIG,
+      'write /var/lib/lvs-agent/config.json (mode 0600, ***)',
+      'systemctl restart lvs-agent.service',
+    ],
   },
   {
     title: 'restarts only the unit whose file is newer than its process',

@@ -26,7 +26,7 @@ const system = (change: Partial<HostFacts['system']>): HostFacts => ({
 
 /** A director whose script runs as root. */
 const withRootScript = (): typeof lb1 => {
-  const text = `cluster: a
+  const text = `cluster: shop
 directors: { lb1: { dip: { eth1: 10.77.1.11 } } }
 scripts: { own: { run: [/bin/sh, /opt/check.sh], user: root }, other: { run: [/bin/sh, /opt/other.sh] } }
 vrrp: { public: { vrid: 51, vips: [10.77.1.100], prefer: [lb1], track: { scripts: [own, other] } } }

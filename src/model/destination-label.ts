@@ -1,8 +1,13 @@
 /** Tells apart the destinations of a realserver that serves one service on several ports. */
-import type { DestinationConfig, ServiceConfig } from './virtual-service.ts';
 
-type Destinations = Pick<ServiceConfig, 'realservers'>;
-type Destination = Pick<DestinationConfig, 'name' | 'port'>;
+interface Destination {
+  readonly name: string;
+  readonly port: number | null;
+}
+
+interface Destinations {
+  readonly realservers: readonly Destination[];
+}
 
 /** The repeated names of each list. They are cached, because the agent asks for every destination of a large table. */
 const repeatedNames = new WeakMap<Destinations['realservers'], ReadonlySet<string>>();
