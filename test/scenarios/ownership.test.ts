@@ -51,6 +51,7 @@ describe.runIf(userInfo().uid === 0)('ownership', { timeout: 300_000 }, () => {
     const paths = [topology('shop', 'lb1', [WEB1, WEB2]), topology('intranet', 'lb2', [WEB1])];
     await Promise.all(paths.map((path) => lvsctl(0, 'apply', path, '--yes')));
     for (const path of paths) await lvsctl(0, 'plan', path);
+    expect(await cluster.sh('web1', 'cat /usr/local/lib/lvsctl/clusters')).toMatch(/for intranet .*for shop /s);
   });
 
   it('a sysctl with two values is refused', async () => {
