@@ -4,6 +4,7 @@
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { Command } from 'commander';
+import type { VerificationFinding } from '../../model/status/verification.ts';
 import { withConnectDeadline } from '../cluster/connect-deadline.ts';
 import { collectEvidence } from '../cluster/doctor/collect-diagnostic-data.ts';
 import { diagnose } from '../cluster/doctor/diagnose.ts';
@@ -24,8 +25,9 @@ interface DoctorOptions extends ClusterOptions {
 
 const EXAMPLES = `
 doctor follows the path of a request: DNS, the director that holds the VIP, ARP, the IPVS table, health checks,
-the realserver (VIP on lo, arp_ignore, listening socket, rp_filter, firewall, MTU), and the response.
-It then checks clocks, full tables, and differences from the topology. It changes nothing.
+the realserver and the response. It sends one probe through IPVS to each realserver, and asks each host how it
+routes a client on another network. It then checks clocks, full disks and tables, and differences from the
+topology. It lists what it could not verify, and leaves the hosts unchanged.
 
 Examples:
   lvsctl doctor topology.yaml
@@ -58,7 +60,7 @@ async function run(options: DoctorOptions): Promise<number> {
     ]);
   const snapshot = await readCluster({ ...cluster, connect: withConnectDeadline(cluster.connect) });
   try {
-    const evidence = await collectEvidence(config, snapshot);
+    const evidence = await collectEvidence(config, snapshot, options.service ?? null);
     const findings = diagnose(evidence, options.service ?? null);
     if (options.bundle !== undefined) {
       const text = await readFile(getTopologyPath(options), 'utf8');
@@ -70,15 +72,20 @@ async function run(options: DoctorOptions): Promise<number> {
       });
       output.note(`wrote the collected data to ${options.bundle}, with secrets masked`);
     }
-    output.document({ schema: 1, cluster: config.cluster, findings });
-    printFindings(findings, config.cluster, output);
+    output.document({ schema: 1, cluster: config.cluster, findings, verification: evidence.verification });
+    printFindings(findings, evidence.verification, config.cluster, output);
     return toExitCode([findings.some(({ severity }) => severity === 'problem') ? 'differences' : 'done']);
   } finally {
     await closeHostConnections(snapshot.hostSnapshots);
   }
 }
 
-function printFindings(findings: readonly Finding[], cluster: string, output: Output): void {
+function printFindings(
+  findings: readonly Finding[],
+  verification: readonly VerificationFinding[],
+  cluster: string,
+  output: Output,
+): void {
   const { style } = output;
   for (const { severity, step, what, seen: evidence, mend: fixes } of findings) {
     const sign = severity === 'problem' ? style.bad('✗') : style.attention('·');
@@ -87,6 +94,13 @@ function printFindings(findings: readonly Finding[], cluster: string, output: Ou
       `    ${style.dim('evidence:')} ${escapeControlChars(evidence)}`,
     ];
     output.text([...lines, ...fixes.map((line) => `    ${style.good('fix:')} ${escapeControlChars(line)}`)].join('\n'));
+  }
+  const unverified = new Map(
+    verification.filter(({ severity }) => severity === 'not-verified').map(({ message, hints }) => [message, hints]),
+  );
+  for (const [message, hints] of unverified) {
+    const lines = hints.map((line) => `    ${style.good('fix:')} ${escapeControlChars(line)}`);
+    output.text([`${style.attention('?')} not verified: ${escapeControlChars(message)}`, ...lines].join('\n'));
   }
   const problems = findings.filter(({ severity }) => severity === 'problem').length;
   const count = `${problems} problem${problems === 1 ? '' : 's'} found in ${cluster}`;

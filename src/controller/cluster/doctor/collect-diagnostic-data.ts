@@ -4,15 +4,22 @@
  */
 import { resolve4, resolve6 } from 'node:dns/promises';
 import { connect as dial } from 'node:net';
+import { posix } from 'node:path';
 import { type Address, formatEndpoint } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { type AgentEvent, agentEvent } from '../../../model/status/event.ts';
+import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import { diagnosticsFact } from '../../host/facts/diagnostics.ts';
 import { listOperationDiffs } from '../../host/operations/host-changes.ts';
 import { createAgentClient, createDialer } from '../../transport/agent-client/client.ts';
 import type { ClusterSnapshot } from '../plan/cluster-snapshot.ts';
+import { listPathWarnings } from '../plan/path-warnings.ts';
 import { buildHostContext, type HostPlan, planHosts } from '../plan/plan.ts';
 import type { HostSnapshot } from '../read-hosts.ts';
+import { toFinding } from '../verify/path-finding.ts';
+import { verifyPaths } from '../verify/path-verification.ts';
+import { verifyState } from '../verify/state-verification.ts';
 import type { ClusterEvidence, HostEvidence, ListenerProbe } from './diagnostic-data.ts';
 
 const TIMEOUT_MS = 20_000;
@@ -22,10 +29,18 @@ const TIMEOUT_MS = 20_000;
  */
 const RECENT_MS = 600_000;
 
-export async function collectEvidence(config: Config, view: ClusterSnapshot): Promise<ClusterEvidence> {
+/** The folders in which the agent stores its state. */
+const AGENT_FOLDERS = [AGENT_PATHS.config, AGENT_PATHS.controlSocket].map((path) => posix.dirname(path));
+
+/** @param service - the only service whose paths are verified, or null for all services */
+export async function collectEvidence(
+  config: Config,
+  view: ClusterSnapshot,
+  service: string | null,
+): Promise<ClusterEvidence> {
   const { hostSnapshots, shared } = view;
   const plans = new Map(planHosts(hostSnapshots, shared).map((plan) => [plan.host, plan]));
-  const [hosts, names, answers] = await Promise.all([
+  const [hosts, names, answers, verification] = await Promise.all([
     Promise.all(
       hostSnapshots.flatMap((snapshot) => {
         const plan = plans.get(snapshot.target.wanted.host);
@@ -34,16 +49,45 @@ export async function collectEvidence(config: Config, view: ClusterSnapshot): Pr
     ),
     resolveDnsNames(config),
     probeListeners(config),
+    verify(config, view, service),
   ]);
-  return { config, hosts, names, answers };
+  return { config, hosts, names, answers, verification };
 }
+
+async function verify(
+  config: Config,
+  { hostSnapshots }: ClusterSnapshot,
+  service: string | null,
+): Promise<VerificationFinding[]> {
+  const reachable = hostSnapshots.filter((snapshot) => 'facts' in snapshot);
+  const views = hostSnapshots
+    .filter(({ target }) => target.wanted.director !== null)
+    .map((snapshot) => ({
+      director: snapshot.target.wanted.host,
+      state: 'facts' in snapshot ? (snapshot.facts.agent?.state ?? null) : null,
+      silence: 'facts' in snapshot ? 'no agent responds there' : 'it cannot be reached',
+    }));
+  const paths = await verifyPaths({
+    connections: new Map(reachable.map(({ target, connection }) => [target.wanted.host, connection])),
+    directors: views.filter(({ state }) => state !== null).map(({ director }) => director),
+    ...(service === null ? {} : { services: [service] }),
+  });
+  const findings = [...verifyState(config, views), ...paths, ...(views.length === 0 ? [NO_DIRECTOR] : [])];
+  return findings.filter((finding) => service === null || (finding.service ?? service) === service);
+}
+
+const NO_DIRECTOR = toFinding(null, {
+  code: 'path.not_tested',
+  severity: 'not-verified',
+  message: 'the state and the paths of the cluster were not verified, because no director is selected',
+});
 
 type ReachableSnapshot = Extract<HostSnapshot, { readonly facts: unknown }>;
 
 async function collectHostEvidence(
   snapshot: HostSnapshot,
   plan: HostPlan,
-  { shared }: ClusterSnapshot,
+  { shared, hostSnapshots }: ClusterSnapshot,
 ): Promise<HostEvidence> {
   const { wanted } = snapshot.target;
   const base = { host: wanted.host, wanted, plan };
@@ -51,7 +95,8 @@ async function collectHostEvidence(
   const { facts, connection } = snapshot;
   const own = facts.network.addresses.map(({ address }) => address);
   const vips = (wanted.director?.vips ?? []).map(({ address }) => address).filter((vip) => !own.includes(vip));
-  const steps = [{ name: diagnosticsFact.name, text: diagnosticsFact.script({ vips }) }];
+  const folders = wanted.director === null ? [] : AGENT_FOLDERS;
+  const steps = [{ name: diagnosticsFact.name, text: diagnosticsFact.script({ vips, folders }) }];
   const [output, events] = await Promise.all([
     connection.runScript(steps, { timeoutMs: TIMEOUT_MS }).then(
       (result) => result.steps[0]?.stdout ?? '',
@@ -60,7 +105,17 @@ async function collectHostEvidence(
     facts.agent?.state ? fetchRecentEvents(snapshot) : [],
   ]);
   const differences = plan.unmanaged ? [] : listOperationDiffs(wanted, facts, buildHostContext(facts, shared));
-  return { ...base, read: { facts, vitals: diagnosticsFact.parse(output), differences, events } };
+  // The verification reports these faults itself, as problems.
+  const repeated = listPathWarnings(
+    snapshot,
+    hostSnapshots.filter(({ target }) => target.wanted.director !== null),
+  );
+  const warnings = plan.warnings.filter((warning) => !repeated.includes(warning));
+  return {
+    ...base,
+    plan: { ...plan, warnings },
+    read: { facts, vitals: diagnosticsFact.parse(output), differences, events },
+  };
 }
 
 async function fetchRecentEvents({ target, connection }: ReachableSnapshot): Promise<AgentEvent[]> {
@@ -104,21 +159,23 @@ async function probeListeners({ services }: Config): Promise<ListenerProbe[]> {
     listeners.slice(0, MAX_PROBED_LISTENERS).map(async ({ service, address, port }) => ({
       service,
       listener: formatEndpoint(address, port),
-      error: await tryConnect(address, port),
+      ...(await tryConnect(address, port)),
     })),
   );
 }
 
 const MAX_PROBED_LISTENERS = 50;
 
-function tryConnect(host: Address, port: number): Promise<string | null> {
+function tryConnect(host: Address, port: number): Promise<Pick<ListenerProbe, 'error' | 'isRefused'>> {
   return new Promise((resolve) => {
     const socket = dial({ host, port, timeout: 2_000 });
-    const end = (error: string | null) => (): void => {
-      socket.destroy();
-      resolve(error);
-    };
+    const end =
+      (error: string | null, isRefused = false) =>
+      (): void => {
+        socket.destroy();
+        resolve({ error, isRefused });
+      };
     socket.on('connect', end(null)).on('timeout', end('timed out after 2 s'));
-    socket.on('error', (error) => end(error.message)());
+    socket.on('error', (error: NodeJS.ErrnoException) => end(error.message, error.code === 'ECONNREFUSED')());
   });
 }

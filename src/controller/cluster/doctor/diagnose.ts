@@ -4,24 +4,26 @@
  */
 
 import type { ClusterEvidence } from './diagnostic-data.ts';
-import { diagnoseArp, diagnoseDns, diagnoseIpvsTable, diagnoseVipOwnership } from './director-rules.ts';
+import {
+  diagnoseAddressConflicts,
+  diagnoseAgents,
+  diagnoseArp,
+  diagnoseDns,
+  diagnoseMissingVips,
+} from './director-rules.ts';
 import { type Finding, sortFindings } from './finding.ts';
 import { diagnoseHosts } from './host-rules.ts';
-import {
-  diagnoseChecks,
-  diagnoseListenerProbes,
-  diagnoseListeningSockets,
-  diagnoseReversePathFilter,
-} from './realserver-rules.ts';
+import { diagnoseDrains, diagnoseListenerProbes } from './realserver-rules.ts';
+import { diagnoseVerification } from './verification-rules.ts';
 
 const RULES = [
   diagnoseDns,
-  diagnoseVipOwnership,
+  diagnoseVerification,
+  diagnoseMissingVips,
+  diagnoseAddressConflicts,
   diagnoseArp,
-  diagnoseIpvsTable,
-  diagnoseChecks,
-  diagnoseListeningSockets,
-  diagnoseReversePathFilter,
+  diagnoseAgents,
+  diagnoseDrains,
   diagnoseHosts,
   diagnoseListenerProbes,
 ];

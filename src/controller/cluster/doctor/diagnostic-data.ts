@@ -4,6 +4,7 @@
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
+import type { VerificationFinding } from '../../../model/status/verification.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { HostDiagnostics } from '../../host/facts/diagnostics.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
@@ -34,6 +35,8 @@ export interface ListenerProbe {
   readonly listener: string;
   /** The connection error, or null if the connection succeeded. */
   readonly error: string | null;
+  /** Whether the VIP answered with a reset. The controller then has a route to it. */
+  readonly isRefused?: boolean;
 }
 
 export interface ClusterEvidence {
@@ -42,4 +45,6 @@ export interface ClusterEvidence {
   /** For each DNS name, the addresses that it resolves to on the controller, or the error. */
   readonly names: Readonly<Record<string, readonly string[] | string>>;
   readonly answers: readonly ListenerProbe[];
+  /** The result of the state and path verification. */
+  readonly verification: readonly VerificationFinding[];
 }

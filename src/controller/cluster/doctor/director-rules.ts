@@ -4,8 +4,8 @@
  */
 
 import type { Address } from '../../../model/address.ts';
-import { TUNNEL_DEVICES } from '../../../model/config/local-realservers.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
+import { findHeldVip } from '../verify/path-finding.ts';
 import type { ClusterEvidence, HostEvidence } from './diagnostic-data.ts';
 import type { Finding } from './finding.ts';
 
@@ -35,92 +35,93 @@ function listReachableDirectors({ hosts }: ClusterEvidence): ReachableHost[] {
   return hosts.filter((host): host is ReachableHost => host.wanted.director !== null && host.read !== null);
 }
 
-/** Checks that each instance has exactly one MASTER and that the MASTER has the VIPs. */
-export function diagnoseVipOwnership(evidence: ClusterEvidence): Finding[] {
-  const directors = listReachableDirectors(evidence);
-  if (directors.length === 0) return [];
-  return evidence.config.instances.flatMap((instance) => {
-    const states = directors.flatMap(({ host, read }) => {
-      const own = read.facts.agent?.state?.vrrp.instances.find(({ name }) => name === instance.name);
-      return own === undefined ? [] : [{ host, ...own }];
-    });
-    const masters = states.filter(({ state }) => state === 'MASTER').map(({ host }) => host);
-    const summary = states.map(({ host, state, cause }) => `${host} is ${state} (${cause})`).join('; ');
-    const base = { step: 'owner', severity: 'problem', host: null, service: null } as const;
-    if (masters.length === 0)
-      return [
-        {
-          ...base,
-          what: `${instance.name} has no MASTER, so no director has its VIPs`,
-          seen: summary || 'no agent reports this instance',
-          mend: [`lvsctl events --instance ${instance.name}`, 'lvsctl apply'],
-        },
-      ];
-    if (masters.length > 1)
-      return [
-        {
-          ...base,
-          what: `split brain: ${instance.name} has several MASTERs (${masters.join(' and ')})`,
-          seen: summary,
-          mend: ['allow VRRP (IP protocol 112) between the directors in the network and in their firewalls'],
-        },
-      ];
-    return diagnoseMissingVips(instance.name, masters[0] ?? '', directors);
-  });
+/** Checks that each MASTER has the VIPs of its instance. */
+export function diagnoseMissingVips(evidence: ClusterEvidence): Finding[] {
+  return listReachableDirectors(evidence).flatMap(({ host, read: { facts } }) =>
+    (facts.agent?.state?.vrrp.instances ?? [])
+      .filter(({ state }) => state === 'MASTER')
+      .flatMap(({ name, vips, probingVips }) =>
+        listConfiguredVips(evidence, name)
+          .filter((vip) => vips.includes(vip) && !probingVips?.includes(vip))
+          .filter((vip) => findHeldVip(facts.network.addresses, vip) === undefined)
+          .map(
+            (vip): Finding => ({
+              step: 'owner',
+              severity: 'problem',
+              host,
+              service: null,
+              what: `${host} is MASTER of ${name} but does not have the VIP ${vip}`,
+              seen: 'ip address show',
+              mend: [`ssh ${host} systemctl restart lvs-vrrp`],
+            }),
+          ),
+      ),
+  );
 }
 
-function diagnoseMissingVips(instance: string, master: string, directors: readonly ReachableHost[]): Finding[] {
-  const { read, wanted } = directors.find(({ host }) => host === master) ?? {};
-  const placed = wanted?.placed.vips ?? [];
-  const vips = wanted?.director?.instances.find(({ name }) => name === instance)?.vips ?? [];
-  const assigned = (read?.facts.network.addresses ?? [])
-    .filter(({ address, device }) => !placed.some((vip) => vip.address === address && vip.device === device))
-    .map(({ address }) => address);
-  return vips
-    .filter((vip) => !assigned.includes(vip))
-    .map((vip) => ({
-      step: 'owner',
-      severity: 'problem',
-      host: master,
-      service: null,
-      what: `${master} is MASTER of ${instance} but does not have the VIP ${vip}`,
-      seen: 'ip address show',
-      mend: [`ssh ${master} systemctl restart lvs-vrrp`],
-    }));
+function listConfiguredVips({ config }: ClusterEvidence, instance: string): Address[] {
+  return config.instances.flatMap(({ name, vips }) => (name === instance ? vips.map(({ address }) => address) : []));
+}
+
+/** Reports a realserver that uses a VIP as an address of its own. No ARP setting can repair that. */
+export function diagnoseAddressConflicts({ config, hosts }: ClusterEvidence): Finding[] {
+  const vips = config.instances.flatMap((instance) => [...instance.vips, ...instance.extraVips]);
+  return hosts
+    .filter(({ wanted }) => wanted.director === null)
+    .flatMap(({ host, read }) =>
+      vips.flatMap(({ address }): Finding[] => {
+        const own = findHeldVip(read?.facts.network.addresses ?? [], address);
+        if (own === undefined) return [];
+        return [
+          {
+            step: 'arp',
+            severity: 'problem',
+            host,
+            service: null,
+            what: `the VIP ${address} is also an address of ${host}, so two hosts claim it`,
+            seen: `${host} has ${address} on ${own.device} (MAC address ${read?.vitals.interfaces[own.device]?.mac ?? 'unknown'})`,
+            mend: [`choose another VIP, or remove ${address} from ${own.device} on ${host}`],
+          },
+        ];
+      }),
+    );
 }
 
 /** Checks that only the director that has a VIP answers ARP for it. */
 export function diagnoseArp(evidence: ClusterEvidence): Finding[] {
   const directors = listReachableDirectors(evidence);
   const macs = new Map(
-    evidence.hosts.flatMap(({ host, read }) =>
-      Object.values(read?.vitals.interfaces ?? {}).map(({ mac }) => [mac, host] as const),
+    evidence.hosts.flatMap((host) =>
+      Object.values(host.read?.vitals.interfaces ?? {}).map(({ mac }) => [mac, host] as const),
     ),
   );
   return directors.flatMap(({ host, read }) =>
-    Object.entries(read.vitals.neighbours).flatMap(([vip, mac]) => {
-      const owners = directors
-        .filter((director) => hasAddress(director, vip as Address))
-        .map((director) => director.host);
+    Object.entries(read.vitals.neighbours).flatMap(([vip, mac]): Finding[] => {
+      const owners = directors.filter((director) => holdsAddress(director, vip)).map((director) => director.host);
       const responder = macs.get(mac);
-      if (owners.length === 0 || (responder !== undefined && owners.includes(responder)) || isVirtualMac(mac))
+      if (owners.length === 0 || (responder !== undefined && holdsAddress(responder, vip)) || isVirtualMac(mac))
         return [];
       return [
         {
           step: 'arp',
           severity: 'problem',
-          host: responder ?? null,
+          host: responder?.host ?? null,
           service: null,
-          what: `${responder ?? 'a host outside the topology'} answers ARP for ${vip}, which belongs to ${owners.join(', ')}`,
+          what: `${responder?.host ?? 'a host outside the topology'} answers ARP for ${vip}, which belongs to ${owners.join(', ')}`,
           seen: `${host} resolved the VIP to ${mac}`,
-          mend:
-            responder === undefined
-              ? [`find the host with MAC address ${mac} and remove ${vip} from it`]
-              : [`ssh ${responder} sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2`],
+          mend: [suggestArpFix(responder, vip, mac)],
         },
       ];
     }),
   );
+}
+
+/** `arp_ignore` helps only if the host has the VIP on another interface than the one that receives the request. */
+function suggestArpFix(responder: HostEvidence | undefined, vip: string, mac: string): string {
+  if (responder === undefined) return `find the host with MAC address ${mac} and remove ${vip} from it`;
+  return responder.read?.facts.network.addresses.some(({ address }) => address === vip)
+    ? `ssh ${responder.host} sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2`
+    : `look for proxy ARP on ${responder.host}: ip neigh show proxy; sysctl -a -r proxy_arp`;
 }
 
 /** Whether the address is a virtual router MAC address (RFC 9568 section 7.3). */
@@ -128,15 +129,8 @@ function isVirtualMac(mac: string): boolean {
   return mac.startsWith('00:00:5e:00:0');
 }
 
-/** A director that is also a realserver has the VIP on one of these devices in every VRRP state. */
-const REALSERVER_DEVICES: readonly string[] = ['lo', ...Object.values(TUNNEL_DEVICES)];
-
-export function hasAddress({ read }: HostEvidence, address: Address): boolean {
-  return (
-    read?.facts.network.addresses.some(
-      (hostAddress) => hostAddress.address === address && !REALSERVER_DEVICES.includes(hostAddress.device),
-    ) ?? false
-  );
+function holdsAddress({ read }: HostEvidence, address: string): boolean {
+  return findHeldVip(read?.facts.network.addresses ?? [], address as Address) !== undefined;
 }
 
 /**
@@ -150,10 +144,10 @@ function isExternalChange({ kind, code, message }: AgentEvent): boolean {
   return kind === 'ipvs' && message.includes(LEGACY_EXTERNAL_CHANGE_TEXT);
 }
 
-/** Reports IPVS errors from the agents, and changes to the table made by other programs. */
-export function diagnoseIpvsTable(evidence: ClusterEvidence): Finding[] {
-  if (evidence.config.services.length === 0) return [];
-  return listReachableDirectors(evidence).flatMap(({ host, read }): Finding[] => {
+/** Reports agents that do not respond, their alarms, and changes to the IPVS table made by other programs. */
+export function diagnoseAgents(evidence: ClusterEvidence): Finding[] {
+  return listReachableDirectors(evidence).flatMap(({ host, plan, read }): Finding[] => {
+    if (plan.unmanaged) return [];
     const base = { step: 'ipvs', severity: 'problem', host, service: null } as const;
     const { agent } = read.facts;
     if (!agent?.state) {
@@ -168,19 +162,18 @@ export function diagnoseIpvsTable(evidence: ClusterEvidence): Finding[] {
         },
       ];
     }
-    const { ipvs } = agent.state;
     const externalChange = read.events.findLast(isExternalChange);
     return [
-      ...(ipvs.inSync && ipvs.error === null
-        ? []
-        : [
-            {
-              ...base,
-              what: `the IPVS table on ${host} does not match the configuration`,
-              seen: ipvs.error ?? 'reported by the agent',
-              mend: [`ssh ${host} journalctl -u lvs-agent -n 20`],
-            },
-          ]),
+      ...agent.state.alarms.map(
+        (alarm): Finding => ({
+          ...base,
+          step: 'host',
+          severity: 'remark',
+          what: `${host}: ${alarm}`,
+          seen: 'an alarm of the agent',
+          mend: [],
+        }),
+      ),
       ...(externalChange === undefined
         ? []
         : [

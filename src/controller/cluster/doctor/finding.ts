@@ -7,6 +7,8 @@
 export const DIAGNOSIS_STEPS = ['dns', 'owner', 'arp', 'ipvs', 'checks', 'realserver', 'answer', 'host'] as const;
 
 export interface Finding {
+  /** The code of the finding, if it comes from the cluster verification. */
+  readonly code?: string;
   readonly step: (typeof DIAGNOSIS_STEPS)[number];
   /** The severity of the finding. A `remark` is only a notice and does not affect the exit code. */
   readonly severity: 'problem' | 'remark';

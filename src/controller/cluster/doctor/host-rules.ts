@@ -2,13 +2,19 @@
 
 import type { OperationDiff } from '../../host/operations/host-changes.ts';
 import { describeDriftedSysctls } from '../../host/operations/sysctl-conflicts.ts';
+import { quote } from '../../transport/shell/quote.ts';
 import { renderForDisplay } from '../../transport/shell/render-command.ts';
 import type { ClusterEvidence, HostEvidence } from './diagnostic-data.ts';
 import type { Finding } from './finding.ts';
 
 export function diagnoseHosts({ hosts }: ClusterEvidence): Finding[] {
   return [
-    ...hosts.flatMap((host) => [...diagnosePlanProblems(host), ...diagnoseDrift(host), ...diagnoseCapacity(host)]),
+    ...hosts.flatMap((host) => [
+      ...diagnosePlanProblems(host),
+      ...diagnoseDrift(host),
+      ...diagnoseCapacity(host),
+      ...diagnoseDisks(host),
+    ]),
     ...diagnoseMtu(hosts),
   ];
 }
@@ -84,6 +90,25 @@ function listFixCommands(host: string, { commands }: OperationDiff): string[] {
     .filter(({ kind }) => kind === 'run')
     .map((command) => `ssh ${host} ${renderForDisplay(command)}`);
   return plain.length <= 3 && plain.length === commands.length ? plain : [];
+}
+
+/** A file system counts as full if less than 1% and less than this amount is free. */
+const MIN_FREE = { KiB: 20_480, inodes: 100 } as const;
+
+function diagnoseDisks({ host, read }: HostEvidence): Finding[] {
+  return (read?.vitals.disks ?? [])
+    .filter(({ unit, total, free }) => free < Math.min(MIN_FREE[unit], total / 100))
+    .map(({ folder, mountPoint, unit, total, free }) => ({
+      step: 'host',
+      severity: 'problem',
+      host,
+      service: null,
+      what: `the disk of ${host} is full (${mountPoint}), so the agent cannot store drains or a new configuration`,
+      seen: `${free} of ${total} ${unit} are free for ${folder}`,
+      mend: [
+        `ssh ${host} du -x -h -d 2 ${unit === 'inodes' ? '--inodes ' : ''}${quote(mountPoint)}   # then free some space`,
+      ],
+    }));
 }
 
 const CONNTRACK_WARNING_FRACTION = 0.8;

@@ -30,6 +30,7 @@ export function formatSupportBundle(
     made: new Date().toISOString(),
     topology,
     findings,
+    verification: evidence.verification,
     names: evidence.names,
     answers: evidence.answers,
     hosts: evidence.hosts.map(({ host, plan, read }) => ({

@@ -6,7 +6,7 @@
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import type { ReleaseHashes } from '../../host/operations/agent-release.ts';
-import { listConflictWarnings } from '../../host/operations/conflict-warnings.ts';
+import { listConflictWarnings, listMissingRipWarnings } from '../../host/operations/conflict-warnings.ts';
 import { listConnectionTableWarnings } from '../../host/operations/connection-table-warnings.ts';
 import { listFirewallWarnings } from '../../host/operations/firewall.ts';
 import { type HostChanges, planHostChanges } from '../../host/operations/host-changes.ts';
@@ -23,6 +23,7 @@ import type { HostSnapshot } from '../read-hosts.ts';
 import { listCleanUpChanges, listLeftOverWarnings, type RemovedHosts } from '../removed-hosts/removed-hosts-plan.ts';
 import { findClockSkewProblems } from './clock-skew.ts';
 import { listPinChanges, listPinProblems, type Pin } from './incompatible-vrrp.ts';
+import { listPathWarnings } from './path-warnings.ts';
 
 export interface HostPlan {
   readonly host: string;
@@ -69,8 +70,9 @@ export function planHosts(snapshots: readonly HostSnapshot[], shared: ClusterCon
     'facts' in snapshot && snapshot.target.wanted.director ? [snapshot.facts] : [],
   );
   const clocks = findClockSkewProblems(snapshots);
+  const directorHosts = snapshots.filter(({ target }) => target.wanted.director !== null);
   const plans = snapshots.map((snapshot) =>
-    'failure' in snapshot ? planUnreadableHost(snapshot, directors) : planHost(snapshot, shared, clocks),
+    'failure' in snapshot ? planUnreadableHost(snapshot, directors) : planHost(snapshot, shared, clocks, directorHosts),
   );
   // All directors list the same left-over hosts, so one of them reports them.
   const reporter = plans.find(({ role, failure }) => role === 'director' && failure === null);
@@ -112,6 +114,7 @@ function planHost(
   snapshot: Extract<HostSnapshot, { facts: unknown }>,
   shared: ClusterContext,
   clocks: ReadonlyMap<string, string>,
+  directors: readonly HostSnapshot[],
 ): HostPlan {
   const { wanted } = snapshot.target;
   const context = buildHostContext(snapshot.facts, shared);
@@ -124,6 +127,7 @@ function planHost(
   ];
   const warnings = [
     listConflictWarnings,
+    listMissingRipWarnings,
     listVrrpFaultWarnings,
     listConnectionTableWarnings,
     listFirewallWarnings,
@@ -141,7 +145,7 @@ function planHost(
     files: listFileChanges(wanted, snapshot.facts, context),
     reasons,
     problems,
-    warnings,
+    warnings: [...warnings, ...listPathWarnings(snapshot, directors)],
     unmanaged,
     isNew: !Object.values(snapshot.facts.files).some(({ managed }) => managed !== null),
     failure: null,

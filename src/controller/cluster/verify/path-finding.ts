@@ -50,7 +50,7 @@ export interface PathProblem {
   readonly failsOffSegmentClients?: boolean;
 }
 
-export function toFinding(director: string, problem: PathProblem): VerificationFinding {
+export function toFinding(director: string | null, problem: PathProblem): VerificationFinding {
   const { code, severity, service = null, realserver = null, message, hints = [] } = problem;
   return { code, severity, director, instance: null, service, realserver, message, hints: [...hints] };
 }

@@ -213,6 +213,8 @@ export interface DesiredDirector {
   readonly interfaces: readonly { readonly name: string; readonly address: Address }[];
   /** The services as they appear in the IPVS table: `tcp 10.0.0.1:80`, `fwm 6`. */
   readonly listeners: readonly string[];
+  /** The addresses and ports of all services, including those with a fwmark. Port 0 stands for any port. */
+  readonly endpoints: readonly { readonly protocol: string; readonly address: Address; readonly port: number }[];
   /** The fwmark range reserved for the IPVS services that the agent creates for its own use. */
   readonly reservedMarks: { readonly first: number; readonly last: number };
   /** Instances that this director takes part in. */

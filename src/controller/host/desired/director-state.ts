@@ -56,6 +56,7 @@ export function buildDirectorRequirements(config: Config, director: DirectorConf
         ...config.services.flatMap(formatListeners),
         ...(localListeners.length > 0 ? [`fwm ${LOCAL_DELIVERY_MARK}`] : []),
       ],
+      endpoints: config.services.flatMap(({ listen }) => listen),
       reservedMarks: getReservedMarks(config.ipvs),
       interfaces: director.dips.map((dip) => ({ name: dip.interface, address: dip.address })),
       instances: instances.map(({ instance, speaker }) => ({

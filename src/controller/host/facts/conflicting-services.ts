@@ -14,6 +14,8 @@ export interface ConflictFacts {
   readonly networkManager: readonly string[];
   /** Whether the standalone DHCP client dhcpcd is running. */
   readonly dhcpcd: boolean;
+  /** Whether the interface kube-ipvs0 exists, which kube-proxy creates in IPVS mode. */
+  readonly kubeProxy: boolean;
   /**
    * Services in the IPVS table, such as `tcp 10.0.0.1:80` or `fwm 6`. Empty if an agent is running, because the agent's
    * state already lists them.
@@ -61,6 +63,7 @@ done
 for f in ${root}/run/dhcpcd/pid ${root}/run/dhcpcd.pid ${root}/run/dhcpcd/*.pid ${root}/run/dhcpcd-*.pid; do
   if [ -r "$f" ] && read -r n <"$f" && [ -d "/proc/$n" ]; then echo dhcpcd; fi
 done
+[ ! -e "${root}/sys/class/net/kube-ipvs0" ] || echo kube-proxy
 [ -S ${quote(socket)} ] || [ ! -r ${root}/proc/net/ip_vs ] || grep -E '^(TCP|UDP|SCTP|FWM) ' ${root}/proc/net/ip_vs
 :`,
   parse(printed) {
@@ -74,6 +77,7 @@ done
       ),
       networkManager: lines.flatMap((line) => /^networkmanager (\S+)$/.exec(line)?.[1] ?? []),
       dhcpcd: lines.includes('dhcpcd'),
+      kubeProxy: lines.includes('kube-proxy'),
       services: lines.flatMap((line) => parseIpvsService(line) ?? []),
     };
   },

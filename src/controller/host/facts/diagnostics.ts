@@ -1,19 +1,13 @@
 /**
- * Reads extra host information for `lvsctl doctor`: listening sockets, conntrack usage, interface settings, and the MAC
+ * Reads extra host information for `lvsctl doctor`: listening sockets, free space, conntrack usage, interface settings, and the MAC
  * that answers for each VIP. Each queried VIP is pinged, which updates the neighbour table. Nothing else on the host is
  * changed.
  */
 
-import { type Address, addressFromBytes, parseAddress } from '../../../model/address.ts';
+import type { Address } from '../../../model/address.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
-
-export interface ListeningSocket {
-  readonly protocol: 'tcp' | 'udp';
-  /** The address that the socket is bound to: 0.0.0.0, ::, or a local address. */
-  readonly address: Address;
-  readonly port: number;
-}
+import { type ListeningSocket, listeningSocketsFact } from './listening-sockets.ts';
 
 export interface InterfaceDiagnostics {
   readonly mac: string;
@@ -36,24 +30,30 @@ export interface HostDiagnostics {
   readonly neighbours: Readonly<Record<string, string>>;
   /** Device of the IPv4 default route. */
   readonly defaultDevice: string | null;
+  readonly disks: readonly DiskUsage[];
+}
+
+/** The space or the inodes of the file system that holds a folder. */
+export interface DiskUsage {
+  readonly folder: string;
+  readonly mountPoint: string;
+  readonly unit: 'KiB' | 'inodes';
+  readonly total: number;
+  readonly free: number;
 }
 
 export interface DiagnosticsQuery {
   /** VIPs to resolve with ARP or neighbour discovery. Empty on hosts that have the VIPs on their own interfaces. */
   readonly vips: readonly Address[];
+  /** The folders whose free space is read. Their names must not contain spaces. */
+  readonly folders: readonly string[];
 }
 
-/**
- * Reads the host information for `lvsctl doctor`. In /proc/net, a listening TCP socket has state 0A, and a UDP socket
- * has state 07 (include/net/tcp_states.h).
- */
 export const diagnosticsFact: Fact<DiagnosticsQuery, HostDiagnostics> = {
   name: 'vitals',
-  script: ({ vips }) => `for n in tcp tcp6; do
-  grep ' 0A ' "/proc/net/$n" 2>/dev/null | while read -r a b c; do echo "listens tcp $b"; done
-done
-for n in udp udp6; do
-  grep ' 07 ' "/proc/net/$n" 2>/dev/null | while read -r a b c; do echo "listens udp $b"; done
+  script: ({ vips, folders }) => `${listeningSocketsFact.script(null)}
+for d in ${folders.map((folder) => quote(folder)).join(' ')}; do
+  for n in k i; do df -P "-$n" "$d" 2>/dev/null | while read -r v; do echo "disk $n $d $v"; done; done
 done
 for f in /sys/class/net/*/address; do
   d=\${f%/address}; i=\${d##*/}; m= t= r=0 o=unknown
@@ -75,7 +75,8 @@ for a in ${vips.map((vip) => quote(vip)).join(' ')}; do ip neigh show to "$a" 2>
     const lines = splitNonEmptyLines(printed);
     const [, count, most] = /^tracked (\d+) (\d+)$/m.exec(printed) ?? [];
     return {
-      listening: lines.flatMap(parseListeningSocket),
+      listening: listeningSocketsFact.parse(printed),
+      disks: lines.flatMap(parseDiskLine),
       interfaces: Object.fromEntries(lines.flatMap(parseInterfaceLine)),
       tracked: count === undefined ? null : { count: Number(count), most: Number(most) },
       neighbours: Object.fromEntries(
@@ -89,23 +90,17 @@ for a in ${vips.map((vip) => quote(vip)).join(' ')}; do ip neigh show to "$a" 2>
   },
 };
 
+/** Parses a line of `df -P` (POSIX), after the unit and the folder. */
+function parseDiskLine(line: string): DiskUsage[] {
+  const [, unit, folder = '', total, free, mountPoint = ''] =
+    /^disk ([ki]) (\S+) .*? (\d+) +\d+ +(\d+) +\d+% +(\/.*)$/.exec(line) ?? [];
+  if (unit === undefined) return [];
+  return [{ folder, mountPoint, unit: unit === 'k' ? 'KiB' : 'inodes', total: Number(total), free: Number(free) }];
+}
+
 function parseInterfaceLine(line: string): [string, InterfaceDiagnostics][] {
   const [word, name, mac = '', mtu, filter, receive] = line.split(' ');
   if (word !== 'interface' || name === undefined) return [];
   const largeReceive = receive === 'unknown' || receive === undefined ? null : receive === 'on';
   return [[name, { mac: mac.toLowerCase(), mtu: Number(mtu), reversePathFilter: Number(filter), largeReceive }]];
-}
-
-/**
- * Parses the address and port of a listening socket. The kernel prints the address as 32-bit words in host byte order
- * (proc_net(5)), which is little-endian on all supported CPUs.
- */
-function parseListeningSocket(line: string): ListeningSocket[] {
-  const [, protocol, digits = '', port = ''] =
-    /^listens (tcp|udp) ((?:[0-9A-F]{8}){1,4}):([0-9A-F]{4})$/.exec(line) ?? [];
-  if ((protocol !== 'tcp' && protocol !== 'udp') || (digits.length !== 8 && digits.length !== 32)) return [];
-  const words = digits.match(/.{8}/g) ?? [];
-  const bytes = words.flatMap((word) => (word.match(/../g) ?? []).reverse().map((byte) => Number.parseInt(byte, 16)));
-  const address = parseAddress(addressFromBytes(Uint8Array.from(bytes)));
-  return address === undefined ? [] : [{ protocol, address, port: Number.parseInt(port, 16) }];
 }

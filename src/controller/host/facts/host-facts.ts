@@ -18,6 +18,7 @@ import {
 import { type ModuleState, modulesFact } from './kernel-modules.ts';
 import { LOCK_SHELL_FILE } from './lock-paths.ts';
 import { extractRecords, type FileFacts, type FileMarkers, parseManagedFiles } from './managed-files.ts';
+import { type NatTable, natTablesFact } from './nat-tables.ts';
 import { type NetworkFacts, type NetworkQuery, networkFact } from './network.ts';
 import { type SystemFacts, systemFact } from './os-and-architecture.ts';
 import {
@@ -29,6 +30,7 @@ import {
   selectRecords,
 } from './parse-applied-settings.ts';
 import { rootProgramsFact, type UnsafePathComponents } from './root-program-permissions.ts';
+import { type AnswerRoute, answerRoutesFact } from './route-lookup.ts';
 import { type RouteFact, routesFact } from './routes.ts';
 import { sysctlFilesFact } from './sysctl-files.ts';
 import { parseSysctls, toSysctlPath } from './sysctls.ts';
@@ -55,6 +57,10 @@ export interface HostFacts {
   readonly tunnels: TunnelFacts;
   /** The host's IPv4 routes. They are read only if the host may have tunnels; otherwise the list is empty. */
   readonly routes: readonly RouteFact[];
+  /** How a DR or TUN realserver routes its answers to clients on other networks. */
+  readonly answerRoutes: readonly AnswerRoute[];
+  /** The rules that translate incoming packets. They are read only on directors. */
+  readonly natTables: readonly NatTable[];
   readonly connectionTable: ConnectionTableFacts;
   readonly units: Readonly<Record<string, UnitFacts>>;
   readonly firewall: FirewallFacts;
@@ -82,6 +88,7 @@ export interface HostQuery {
   readonly units: readonly UnitQuery[];
   readonly table: number;
   readonly destinations: readonly Address[];
+  readonly answers: readonly { readonly vip: Address; readonly client: Address }[];
   readonly ipv6: NetworkQuery['ipv6'];
   readonly interfaces: readonly string[];
   readonly greDevice: string;
@@ -121,12 +128,14 @@ export function buildFactSteps(query: HostQuery): Step[] {
     step(networkFact, query),
     step(tunnelsFact, query),
     step(routesFact, query),
+    ...(query.answers.length > 0 ? [step(answerRoutesFact, query.answers)] : []),
     step(unitsFact, query.units),
     step(firewallFact, null),
     ...(query.rootPrograms.length > 0 ? [step(rootProgramsFact, query.rootPrograms)] : []),
     ...(agent
       ? [
           step(conflictsFact, { interfaces: query.interfaces, socket: agent.socket }),
+          step(natTablesFact, null),
           step(agentFact, agent),
           step(clockFact, null),
         ]
@@ -161,6 +170,8 @@ export function parseFacts(results: readonly StepResult[], { paths, marks, scrip
     network: read(networkFact),
     tunnels: read(tunnelsFact),
     routes: read(routesFact),
+    answerRoutes: read(answerRoutesFact),
+    natTables: read(natTablesFact),
     connectionTable: parseConnectionTable(texts),
     units: read(unitsFact),
     firewall: read(firewallFact),

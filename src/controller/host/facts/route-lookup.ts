@@ -74,3 +74,29 @@ done
     };
   },
 };
+
+/** The route of a DR or TUN realserver's answer from a VIP to a client. */
+export interface AnswerRoute extends RouteLookup {
+  readonly vip: Address;
+}
+
+/** Before the first apply, the host cannot send from the VIP, so the route is looked up without a source. */
+export const answerRoutesFact: Fact<
+  readonly { readonly vip: Address; readonly client: Address }[],
+  readonly AnswerRoute[]
+> = {
+  name: 'answer routes',
+  script: (queries) =>
+    [
+      ...queries.map(
+        ({ vip, client }) =>
+          `echo 'vip ${vip}'; ip route get ${client} from ${vip} 2>/dev/null || ip route get ${client} 2>/dev/null`,
+      ),
+      ':',
+    ].join('\n'),
+  parse: (printed) =>
+    [...printed.matchAll(/^vip (\S+)\n(?!vip )(.*)/gm)].flatMap(([, text = '', line = '']) => {
+      const [vip, route] = [parseAddress(text), routeLookupFact.parse(line)];
+      return vip === undefined || route === null ? [] : [{ vip, ...route }];
+    }),
+};

@@ -1,7 +1,8 @@
 /**
- * Warns about other software that may change a director's addresses or IPVS table. These warnings do not stop an apply.
+ * Warns about other software that may change a director's addresses or IPVS table, and about a RIP that belongs to
+ * another host. These warnings do not stop an apply.
  */
-import { formatEndpoint } from '../../../model/address.ts';
+import { formatEndpoint, getHostPrefix } from '../../../model/address.ts';
 import type { DesiredDirector, DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
@@ -39,6 +40,7 @@ export function listConflictWarnings({ director }: DesiredHost, { rivals, units,
           "dhcpcd is running. VRRP uses the director's own address, which must not change. Give the director a static address.",
         ]
       : []),
+    ...(rivals.kubeProxy && director.endpoints.length > 0 ? [describeKubeProxy(director)] : []),
     ...CLOUD_AGENT_UNITS.filter((unit) => units[unit]?.active).map(
       (unit) => `${unit} is running and may remove addresses that the cloud provider has not assigned, including VIPs.`,
     ),
@@ -48,6 +50,23 @@ export function listConflictWarnings({ director }: DesiredHost, { rivals, units,
           `IPVS has services that are not in the topology (${formatShortList(foreign)}). lvsctl does not change them. If another program created them, stop it, because it may also change lvsctl's services. Delete unused services with ipvsadm -D.`,
         ]),
   ];
+}
+
+function describeKubeProxy({ endpoints }: DesiredDirector): string {
+  const networks = [...new Set(endpoints.map(({ address }) => `${address}/${getHostPrefix(address)}`))];
+  return `kube-proxy runs in IPVS mode here (kube-ipvs0 exists). It deletes IPVS services that it does not know, which resets their connections. Make sure that ipvs.excludeCIDRs in its configuration covers ${formatShortList(networks)}.`;
+}
+
+/**
+ * Warns if a realserver lacks its RIP, which is usually a typing error. The ordinary checks then test another host. It is
+ * no error, because the address may be forwarded to the realserver.
+ */
+export function listMissingRipWarnings({ serves }: DesiredHost, { network: { addresses } }: HostFacts): string[] {
+  const missing = serves.map(({ rip }) => rip).filter((rip) => !addresses.some(({ address }) => address === rip));
+  return (addresses.length === 0 ? [] : [...new Set(missing)]).map(
+    (rip) =>
+      `this host does not have the address ${rip}, its rip in the topology. Correct the rip, unless that address is forwarded to this host.`,
+  );
 }
 
 /**

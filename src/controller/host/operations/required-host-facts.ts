@@ -1,10 +1,12 @@
 /** Specifies which information must be read from a host before its changes can be planned. */
 
+import { getFamily } from '../../../model/address.ts';
 import { AGENT_PATHS, AGENT_UNIT, SCRIPT_USER, VRRP_UNIT } from '../desired/agent-units.ts';
 import { type DesiredHost, RETURN_TABLE } from '../desired/desired-host.ts';
 import { FORWARDING_SYSCTLS } from '../desired/director-state.ts';
 import { FIREWALL_UNIT } from '../desired/firewall-unit.ts';
 import { HEADER_MARK, MANAGED_PATHS, RECORD_MARK } from '../desired/managed-file.ts';
+import { chooseOffSegmentClient } from '../desired/off-segment-client.ts';
 import { REALSERVER_UNIT } from '../desired/realserver-unit.ts';
 import { GRE_DEVICE, getTunnelOverhead, IPV6_DEVICE } from '../desired/tunnels.ts';
 import type { HostQuery } from '../facts/host-facts.ts';
@@ -30,6 +32,16 @@ export const AGENT_CONFIG_FILES = [AGENT_PATHS.config, '/var/lib/lvs-agent/last-
 
 function listArpSysctls(name: string): string[] {
   return [`net.ipv4.conf.${name}.arp_ignore`, `net.ipv4.conf.${name}.arp_announce`];
+}
+
+/** One VIP of each address family stands for all. The path verification looks up every VIP. */
+function listAnswerQueries({ serves }: DesiredHost): HostQuery['answers'] {
+  const direct = serves.filter(({ forward }) => forward !== 'nat');
+  const byFamily = new Map(direct.map((served) => [getFamily(served.address), served]));
+  return [...byFamily.values()].map(({ address, rip }) => ({
+    vip: address,
+    client: chooseOffSegmentClient(address, [rip]),
+  }));
 }
 
 export function buildHostQuery(desired: DesiredHost, release: string | null): HostQuery {
@@ -65,6 +77,7 @@ export function buildHostQuery(desired: DesiredHost, release: string | null): Ho
     ].slice(0, hasAgent ? undefined : -2),
     table: RETURN_TABLE,
     destinations: [...desired.onLink, ...listIpv6Destinations(desired)],
+    answers: listAnswerQueries(desired),
     ipv6: desired.placed.returnRoute ? true : { ifFileExists: MANAGED_PATHS.realserverScript },
     interfaces: ['tunl0', IPV6_DEVICE, ...(desired.director?.interfaces.map(({ name }) => name) ?? [])],
     greDevice: GRE_DEVICE,

@@ -121,6 +121,25 @@ function checkSctpWithNat({ config, report }: RuleContext): void {
   }
 }
 
+/** With `scope: host`, the answers of DR and TUN services also go to the director, which drops packets from its own VIP. */
+function checkHostWideGateways({ config, report }: RuleContext): void {
+  for (const { name, gateway } of config.realservers) {
+    if (gateway?.scope !== 'host') continue;
+    const direct = config.services.find(
+      ({ mode, listen, realservers }) =>
+        mode !== 'nat' &&
+        listen.some(({ address }) => getFamily(address) === 4) &&
+        realservers.some((realserver) => realserver.name === name),
+    );
+    if (direct === undefined || getFamily(gateway.via) === 6) continue;
+    report(
+      ['realservers', name, 'gateway'],
+      `\`scope: host\` makes the director the default gateway of ${name}, but a director drops answers from its own VIP, so clients on other networks get no answer from ${name} for the ${direct.mode.toUpperCase()} service ${direct.name}`,
+      { severity: 'warning', expected: 'scope: rip' },
+    );
+  }
+}
+
 export const NAT_RULES: readonly Rule[] = [
   { requires: [], check: checkSctpWithNat },
   {
@@ -129,4 +148,5 @@ export const NAT_RULES: readonly Rule[] = [
     check: checkReturnPaths,
   },
   { requires: [], check: checkNatSorryServer },
+  { requires: ['realservers', 'groups'], check: checkHostWideGateways },
 ];

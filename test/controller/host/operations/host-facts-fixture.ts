@@ -53,6 +53,8 @@ export function freshFacts(change: Partial<HostFacts> = {}): HostFacts {
     network: { addresses: [], rules: [], returnVias: [], halfVias: [], ways: {}, up: [] },
     tunnels: { guePorts: [], gre: null },
     routes: [],
+    answerRoutes: [],
+    natTables: [],
     connectionTable: { bits: null, builtIn: false },
     units: {},
     firewall: { filters: [] },

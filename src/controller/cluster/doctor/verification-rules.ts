@@ -1,0 +1,55 @@
+/** Presents the failures and warnings of the cluster verification as findings of `lvsctl doctor`. Does no I/O. */
+import type { VerificationFinding } from '../../../model/status/verification.ts';
+import type { ClusterEvidence } from './diagnostic-data.ts';
+import type { Finding } from './finding.ts';
+
+const STEPS: Readonly<Record<string, Finding['step']>> = {
+  'state.not_applied': 'host',
+  'state.peer_not_heard': 'host',
+  'state.table_not_programmed': 'ipvs',
+  'state.no_healthy_realserver': 'checks',
+  'state.realserver_down': 'checks',
+  'path.traffic_captured': 'ipvs',
+  'path.answer_dropped': 'answer',
+  'path.answer_bypasses_director': 'answer',
+  'path.handshakes_stalled': 'answer',
+};
+
+/** A broken realserver that gets no traffic does not stop a change. It is still a problem that an operator must fix. */
+const BROKEN_REALSERVER = new Set([
+  'state.realserver_down',
+  'path.probe_failed',
+  'path.not_listening',
+  'path.vip_missing',
+]);
+
+export function diagnoseVerification({ verification }: ClusterEvidence): Finding[] {
+  // Every director finds the fault of a realserver. It is reported once.
+  const groups = Map.groupBy(
+    verification.filter(({ severity }) => severity !== 'not-verified'),
+    ({ code, service, realserver, message }) => `${code} ${service} ${realserver ?? message}`,
+  );
+  return [...groups.values()].flatMap((group) => {
+    const worst = group.find(({ severity }) => severity === 'failure') ?? group[0];
+    return worst === undefined
+      ? []
+      : [toDoctorFinding(worst, [...new Set(group.flatMap(({ director }) => director ?? []))])];
+  });
+}
+
+function toDoctorFinding(finding: VerificationFinding, directors: readonly string[]): Finding {
+  const { code, severity, director, service, realserver, message, hints } = finding;
+  const isPath = code.startsWith('path.');
+  const source = isPath ? 'path verification through' : 'state of';
+  const events = realserver === null ? [] : [`lvsctl events --realserver ${realserver}`];
+  return {
+    code,
+    step: STEPS[code] ?? (isPath ? 'realserver' : 'owner'),
+    severity: severity === 'failure' || BROKEN_REALSERVER.has(code) ? 'problem' : 'remark',
+    host: realserver ?? director,
+    service,
+    what: message,
+    seen: `${source} ${directors.join(', ') || 'all directors'}`,
+    mend: hints.length > 0 ? hints : events,
+  };
+}

@@ -1,0 +1,52 @@
+/**
+ * Warns in the plan about host settings with which clients fail although every check passes. After the apply, the path
+ * verification finds the same faults. Does no I/O.
+ */
+import { type Address, getFamily } from '../../../model/address.ts';
+import { FORWARDING_SYSCTLS } from '../../host/desired/director-state.ts';
+import { CAPTURE_FIX, describeCapture, findCapture } from '../../host/operations/captured-traffic.ts';
+import type { HostSnapshot } from '../read-hosts.ts';
+
+type ReadHost = Extract<HostSnapshot, { readonly facts: unknown }>;
+
+/** The caller adds the host name to each warning. */
+export function listPathWarnings(host: ReadHost, directors: readonly HostSnapshot[]): string[] {
+  return [...listCaptureWarnings(host), ...listAnswerRouteWarnings(host, directors)];
+}
+
+/** One rule often takes the requests for several VIPs. It is named once. */
+function listCaptureWarnings({ target: { wanted }, facts }: ReadHost): string[] {
+  const captures = (wanted.director?.endpoints ?? []).flatMap((endpoint) => {
+    const device = wanted.director?.vips.find(({ address }) => address === endpoint.address)?.interface;
+    const request = { ...endpoint, device };
+    const capture = findCapture(facts.natTables, request);
+    return capture === undefined ? [] : [{ capture, request }];
+  });
+  return [...Map.groupBy(captures, ({ capture }) => capture.rule).values()].flatMap(([first, ...others]) => {
+    const more = others.length === 0 ? '' : ` It also matches ${others.length} more of the listeners.`;
+    return first === undefined ? [] : [`${describeCapture(first.capture, first.request)}.${more} ${CAPTURE_FIX}`];
+  });
+}
+
+function listAnswerRouteWarnings({ facts }: ReadHost, directors: readonly HostSnapshot[]): string[] {
+  return facts.answerRoutes.flatMap(({ vip, via, device }) => {
+    const gateway = via === null ? undefined : directors.find((director) => canHaveAddress(director, via));
+    if (gateway === undefined || forwardsOwnVip(gateway, vip)) return [];
+    return [
+      `the route via ${via} on ${device} sends the answers from ${vip} to the director ${gateway.target.wanted.host}, which drops them, so clients on other networks get no answer. Make a router that is not a director the default gateway.`,
+    ];
+  });
+}
+
+function canHaveAddress(director: HostSnapshot, wanted: Address): boolean {
+  const { interfaces = [], vips = [] } = director.target.wanted.director ?? {};
+  const current = 'facts' in director ? director.facts.network.addresses : [];
+  return [...interfaces, ...vips, ...current].some(({ address }) => address === wanted);
+}
+
+/** IPv4 needs `accept_local` to forward a packet whose source is a local address. IPv6 has no such filter. */
+function forwardsOwnVip(director: HostSnapshot, vip: Address): boolean {
+  const sysctls = { ...('facts' in director ? director.facts.sysctls : {}), ...director.target.wanted.sysctls };
+  const acceptsLocal = Object.entries(sysctls).some(([key, value]) => key.endsWith('.accept_local') && value === '1');
+  return sysctls[FORWARDING_SYSCTLS[getFamily(vip)]] === '1' && (getFamily(vip) === 6 || acceptsLocal);
+}
