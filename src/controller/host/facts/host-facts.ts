@@ -18,7 +18,8 @@ import {
 import { type ModuleState, modulesFact } from './kernel-modules.ts';
 import { LOCK_SHELL_FILE } from './lock-paths.ts';
 import { extractRecords, type FileFacts, type FileMarkers, parseManagedFiles } from './managed-files.ts';
-import { type NatTable, natTablesFact } from './nat-tables.ts';
+import type { NatTable } from './nat-rule.ts';
+import { natTablesFact } from './nat-tables.ts';
 import { type NetworkFacts, type NetworkQuery, networkFact } from './network.ts';
 import { type SystemFacts, systemFact } from './os-and-architecture.ts';
 import {

@@ -1,6 +1,6 @@
 /** Parses the output of `iptables -t nat -S` (iptables(8), iptables-extensions(8)). */
 import { type Option, parseOptions, parsePorts, splitWords } from './iptables-rules.ts';
-import type { NatCondition, NatMatch, NatRule, NatTable } from './nat-tables.ts';
+import type { NatCondition, NatMatch, NatRule, NatTable } from './nat-rule.ts';
 import { normalizeProtocol } from './packet-filter.ts';
 
 const TRANSLATING_TARGETS = new Set(['DNAT', 'REDIRECT', 'NETMAP']);

@@ -10,7 +10,7 @@ import {
   isInNetwork,
   parseAddress,
 } from '../../../model/address.ts';
-import type { NatCondition, NatRule, NatTable } from '../facts/nat-tables.ts';
+import type { NatCondition, NatRule, NatTable } from '../facts/nat-rule.ts';
 
 /** The first packet of a connection to a local address. */
 export interface IncomingRequest {

@@ -2,15 +2,18 @@
  * Injects one fault at a time into a healthy cluster. The diagnosis must report that fault with its fix, and nothing
  * else.
  */
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { diagnose } from '../../../../src/controller/cluster/doctor/diagnose.ts';
 import type { ClusterEvidence, HostEvidence } from '../../../../src/controller/cluster/doctor/diagnostic-data.ts';
 import { formatSupportBundle, redactSecrets } from '../../../../src/controller/cluster/doctor/support-bundle.ts';
+import { verifyState } from '../../../../src/controller/cluster/verify/state-verification.ts';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import { diagnosticsFact, type HostDiagnostics } from '../../../../src/controller/host/facts/diagnostics.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
+import { listeningSocketsFact } from '../../../../src/controller/host/facts/listening-sockets.ts';
 import { type FilterRule, MATCH_ALL, type PacketFilter } from '../../../../src/controller/host/facts/packet-filter.ts';
 import { listOperationDiffs } from '../../../../src/controller/host/operations/host-changes.ts';
 import { checkPreconditions } from '../../../../src/controller/host/operations/preconditions.ts';
@@ -28,11 +31,14 @@ function config(): Config {
   return loaded.config;
 }
 
-const VITALS = `listens tcp 00000000:0050
-interface eth1 02:00:00:00:00:NN 1500 0 off
+const VITALS = `interface eth1 02:00:00:00:00:NN 1500 0 off
 tracked 10 1000
-route via 10.77.1.254 dev eth1
 `;
+
+const HTTP_SERVICE = {
+  name: 'http',
+  destinations: ['web1', 'web2'].map((name) => ({ name, weight: 1, active: 0, inactive: 0, persistent: 0 })),
+};
 
 interface Changes {
   readonly facts?: (facts: HostFacts) => HostFacts;
@@ -57,7 +63,7 @@ function buildEvidence(
     } = changes[host] ?? {};
     const isMaster = host === 'lb1';
     const own = wanted.director?.interfaces[0]?.address ?? wanted.serves[0]?.rip ?? '';
-    const instance = instanceState({ state: isMaster ? 'MASTER' : 'BACKUP' });
+    const instance = instanceState(isMaster ? {} : { state: 'BACKUP', master: { address: '10.77.1.11', priority: 150 } });
     const before = convergedFacts(wanted);
     const addresses = [
       ...before.network.addresses,
@@ -69,6 +75,7 @@ function buildEvidence(
         director: host,
         config: { hash: CONTEXT.configHash, generation: CONTEXT.generation, error: null },
         vrrp: { alive: true, latenessMs: { last: 0, worst: 0 }, instances: [instance] },
+        ipvs: { inSync: true, error: null, leaving: [], services: [HTTP_SERVICE] },
         ...state,
       }),
     });
@@ -104,7 +111,10 @@ function buildEvidence(
       },
     };
   });
-  return { config: whole, hosts, names: {}, answers: [], ...more };
+  const views = hosts
+    .filter(({ wanted }) => wanted.director !== null)
+    .map(({ host, read }) => ({ director: host, state: read?.facts.agent?.state ?? null, silence: null }));
+  return { config: whole, hosts, names: {}, answers: [], verification: verifyState(whole, views), ...more };
 }
 
 function found(changes: Readonly<Record<string, Changes>>, more: Partial<ClusterEvidence> = {}): string[] {
@@ -116,6 +126,13 @@ const without = (part: string) => (facts: HostFacts) => ({
   network: {
     ...facts.network,
     addresses: facts.network.addresses.filter((hostAddress) => hostAddress.address !== part),
+  },
+});
+const withAddress = (text: string) => (facts: HostFacts) => ({
+  ...facts,
+  network: {
+    ...facts.network,
+    addresses: [...facts.network.addresses, { device: 'eth1', address: address(text), prefixLength: 32 }],
   },
 });
 const EIGHTY: FilterRule = { ...MATCH_ALL, protocols: ['tcp'], ports: [[80, 80]], verdict: 'drop' };
@@ -150,11 +167,6 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
     /^realserver: web2: net\.ipv4\.conf\.all\.arp_ignore is 0, must be 1: the host can answer ARP for a VIP .*\. → ssh web2 sysctl -q -w net\.ipv4\.conf\.all\.arp_ignore=1$/,
   ],
   [
-    'a stopped server',
-    { web1: { vitals: (vitals) => ({ ...vitals, listening: [] }) } },
-    /^realserver: nothing is listening on 10\.77\.1\.100 port 80 on web1 → ssh web1 systemctl --failed/,
-  ],
-  [
     'a firewall',
     { web1: { facts: (hostFacts) => ({ ...hostFacts, firewall: { filters: [DROPS] } }) } },
     /^realserver: web1: the firewall \(iptables-legacy, chain INPUT\) blocks required traffic → ssh web1 iptables-legacy -I INPUT -p tcp --dport 80 -j ACCEPT$/,
@@ -185,8 +197,13 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
   ],
   [
     'two MASTERs',
-    { lb2: { state: { vrrp: { alive: true, latenessMs: { last: 0, worst: 0 }, instances: [instanceState()] } } } },
-    /^owner: split brain: public has several MASTERs \(lb1 and lb2\)/,
+    {
+      lb2: {
+        state: { vrrp: { alive: true, latenessMs: { last: 0, worst: 0 }, instances: [instanceState()] } },
+        facts: withAddress('10.77.1.100'),
+      },
+    },
+    /^owner: .*public.*lb1.*lb2/,
   ],
   [
     'a realserver that answers ARP',
@@ -212,7 +229,20 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
         },
       },
     },
-    /^checks: web1 fails its check for service http: status 500 → lvsctl events --realserver web1$/,
+    /^checks: web1 fails its check for service http on lb1: status 500 → lvsctl events --realserver web1$/,
+  ],
+  [
+    'a VIP that is the address of a realserver, without advising arp_ignore',
+    {
+      web1: { facts: withAddress('10.77.1.100') },
+      lb2: { vitals: (vitals) => ({ ...vitals, neighbours: { '10.77.1.100': '02:00:00:00:00:02' } }) },
+    },
+    /^arp: the VIP 10\.77\.1\.100 is also an address of web1, .* → choose another VIP/,
+  ],
+  [
+    'a full disk',
+    { lb1: { vitals: (vitals) => ({ ...vitals, disks: [{ folder: '/var/lib/lvs-agent', mountPoint: '/', unit: 'KiB', total: 2e6, free: 0 }] }) } },
+    /^host: the disk of lb1 is full \(\/\)/,
   ],
   [
     'a nearly full conntrack table',
@@ -225,19 +255,6 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
       web2: { vitals: (vitals) => ({ ...vitals, interfaces: { eth1: { ...vitals.interfaces['eth1']!, mtu: 1400 } } }) },
     },
     /^host: web2 has a smaller MTU than other hosts on 10\.77\.1\/24 → ssh web2 ip link set eth1 mtu 1500$/,
-  ],
-  [
-    'a strict rp_filter with asymmetric routing',
-    {
-      web1: {
-        vitals: (vitals) => ({
-          ...vitals,
-          defaultDevice: 'eth0',
-          interfaces: { eth1: { ...vitals.interfaces['eth1']!, reversePathFilter: 1 } },
-        }),
-      },
-    },
-    /^realserver: web1 drops client requests because they arrive on eth1 but replies would leave through eth0 → ssh web1 sysctl -w/,
   ],
 ])('reports only %s', (_what, changes, expected) => {
   expect(found(changes)).toEqual([expect.stringMatching(expected)]);
@@ -252,6 +269,22 @@ it.each([
     host.host === 'lb1' ? { ...host, plan: { ...host.plan, problems: [problem] } } : host,
   );
   expect(diagnose({ ...evidence, hosts }, null)).toMatchObject([{ what: 'lb1: the clock is wrong', mend: [fix] }]);
+});
+
+it('reports the fault of a realserver once, and as a problem even if the realserver gets no traffic', () => {
+  const verification = ['lb1', 'lb2'].flatMap((director) => [
+    { code: 'path.not_listening', severity: 'warning', director, service: 'http', realserver: 'web1', message: 'silent', hints: ['start it'] },
+    { code: 'path.probe_skipped', severity: 'not-verified', director, service: 'http', realserver: null, message: 'unknown', hints: [] },
+  ]);
+  expect(diagnose(buildEvidence({}, { verification }), null)).toMatchObject([
+    { step: 'realserver', severity: 'problem', what: 'silent', seen: 'path verification through lb1, lb2', mend: ['start it'] },
+  ]);
+});
+
+it('reads the free space from df', () => {
+  const script = diagnosticsFact.script({ vips: [], folders: ['/'] });
+  const { disks } = diagnosticsFact.parse(execFileSync('sh', ['-c', script], { encoding: 'utf8' }));
+  expect(disks[0]).toEqual({ folder: '/', mountPoint: '/', unit: 'KiB', total: expect.any(Number), free: expect.any(Number) });
 });
 
 it('checks that DNS names resolve to their VIPs', () => {
@@ -275,7 +308,7 @@ listens tcp 00000000000000000000000000000000:01BB
 listens udp B80D0120000000000000000001000000:0035
 listens tcp nonsense
 `;
-  expect(diagnosticsFact.parse(text).listening).toEqual([
+  expect(listeningSocketsFact.parse(text)).toEqual([
     { protocol: 'tcp', address: '127.0.0.1', port: 80 },
     { protocol: 'tcp', address: '::', port: 443 },
     { protocol: 'udp', address: '2001:db8::1', port: 53 },

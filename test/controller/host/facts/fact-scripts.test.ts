@@ -192,6 +192,7 @@ describe.each(SHELLS)('%s', (shell, options) => {
     file('etc/systemd/network/dropped.network.d/10-lvs.conf', '[Network]\nKeepConfiguration=dynamic\n');
     file('run/NetworkManager/devices/5', '[device]\nmanaged=false\n');
     file('run/NetworkManager/devices/6', '[device]\nmanaged=true\nconnection-uuid=1\n');
+    file('sys/class/net/kube-ipvs0/ifindex', '9\n');
     file('run/dhcpcd/pid', `${process.pid}\n`);
     file(
       'proc/net/ip_vs',
@@ -209,6 +210,7 @@ FWM  00000006 wlc persistent 360 FFFFFFFF
       networkd: { eth0: '/etc/systemd/network/plain.network' },
       networkManager: ['eth4'],
       dhcpcd: true,
+      kubeProxy: true,
       services: ['tcp 10.77.1.100:80', 'udp [2001:db8::1]:53', 'fwm 6'],
     });
   });

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import type { ConflictFacts } from '../../../../src/controller/host/facts/conflicting-services.ts';
-import { listConflictWarnings } from '../../../../src/controller/host/operations/conflict-warnings.ts';
+import { listConflictWarnings, listMissingRipWarnings } from '../../../../src/controller/host/operations/conflict-warnings.ts';
 import { checkPreconditions } from '../../../../src/controller/host/operations/preconditions.ts';
 import { buildHostQuery } from '../../../../src/controller/host/operations/required-host-facts.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
@@ -10,7 +10,7 @@ import { agentState } from '../facts/agent-state-fixture.ts';
 import { convergedFacts, freshFacts, runningAgent } from './host-facts-fixture.ts';
 
 const [lb1, , web1] = buildDesiredHosts(loadExampleTopology('dr'));
-const NONE: ConflictFacts = { networkd: {}, networkManager: [], dhcpcd: false, services: [] };
+const NONE: ConflictFacts = { networkd: {}, networkManager: [], dhcpcd: false, kubeProxy: false, services: [] };
 const active = { active: true, enabled: true, stale: false };
 const fresh = (rivals: Partial<ConflictFacts>, units = {}) => freshFacts({ rivals: { ...NONE, ...rivals }, units });
 
@@ -37,6 +37,7 @@ describe('conflict warnings', () => {
       'NetworkManager removes the VIPs from eth1 whenever',
     ],
     ['dhcpcd', { dhcpcd: true }, {}, 'dhcpcd is running'],
+    ['kube-proxy', { kubeProxy: true }, {}, 'ipvs.excludeCIDRs in its configuration covers 10.77.1.100/32'],
     ['a cloud agent', {}, { 'google-guest-agent.service': active }, 'google-guest-agent.service is running and may'],
     [
       'other IPVS services',
@@ -48,6 +49,14 @@ describe('conflict warnings', () => {
     const warnings = listConflictWarnings(lb1!, fresh(rivals, units));
     expect(warnings).toHaveLength(1);
     expect(warnings[0]).toContain(expectedText);
+  });
+
+  it('warns about a realserver that does not have its RIP', () => {
+    const facts = freshFacts();
+    const warn = (address: string) =>
+      listMissingRipWarnings(web1!, { ...facts, network: { ...facts.network, addresses: [{ device: 'eth1', address }] } });
+    expect(warn('10.77.1.21')).toEqual([]);
+    expect(warn('10.77.1.23')).toEqual([expect.stringContaining('does not have the address 10.77.1.21')]);
   });
 
   it('treats services with a reserved fwmark as belonging to a stopped agent', () => {

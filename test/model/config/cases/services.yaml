@@ -280,3 +280,11 @@ services:
   x: { listen: "[2001:db8::9]:80", mode: tun }
   y: { listen: "[2001:db8::9]:81", mode: tun, tunnel: { type: gre } }
 #! 6:63: services.y.tunnel.type: tunnel type gre is supported only for IPv4 (expected type: ipip)
+--- # a DR realserver whose default gateway is the director
+cluster: a
+directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
+realservers: { web1: { rip: 10.0.0.2, gateway: { via: 10.0.0.1, scope: host } } }
+services:
+  x: { listen: 10.0.0.9:80, mode: dr }
+  y: { listen: 10.0.0.9:81, mode: nat }
+#! 3:48: warning: realservers.web1.gateway: `scope: host` makes the director the default gateway of web1, but a director drops answers from its own VIP, so clients on other networks get no answer from web1 for the DR service x (expected scope: rip)
