@@ -72,8 +72,8 @@ async function verify({
 }
 
 const probe = (realserver, outcome, rip = `10.77.1.2${realserver.at(-1)}`) => ({
-  ...{ service: 'http', realserver, rip, protocol: 'tcp', vip: '10.77.1.100', port: 80, realserverPort: 80 },
-  ...{ outcome, detail: outcome === 'passed' ? null : 'the cause' },
+  service: 'http', realserver, rip, protocol: 'tcp', vip: '10.77.1.100', port: 80, realserverPort: 80,
+  outcome, detail: outcome === 'passed' ? null : 'the cause',
 });
 
 async function listen(host, address) {
@@ -114,7 +114,9 @@ it.each([
   ['lb1', 'ip route del default', /^failure path.\w+_dropped: lb1 .* no default route, unlike lb2$/],
 ])('reports on %s: %s', async (host, fault, expected) => {
   on(host, fault);
-  expect([...new Set(await verify())]).toEqual([expect.stringMatching(expected)]);
+  const found = await verify();
+  expect(found).not.toEqual([]);
+  for (const line of found) expect(line).toMatch(expected);
 });
 
 it('accepts a director as the gateway if it forwards packets from its own VIP', async () => {
