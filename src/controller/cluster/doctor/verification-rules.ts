@@ -4,7 +4,9 @@ import type { ClusterEvidence } from './diagnostic-data.ts';
 import type { Finding } from './finding.ts';
 
 const STEPS: Readonly<Record<string, Finding['step']>> = {
+  'state.address_conflict': 'arp',
   'state.not_applied': 'host',
+  'state.service_disabled': 'checks',
   'state.peer_not_heard': 'host',
   'state.table_not_programmed': 'ipvs',
   'state.no_healthy_realserver': 'checks',
