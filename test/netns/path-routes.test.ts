@@ -72,8 +72,15 @@ async function verify({
 }
 
 const probe = (realserver, outcome, rip = `10.77.1.2${realserver.at(-1)}`) => ({
-  service: 'http', realserver, rip, protocol: 'tcp', vip: '10.77.1.100', port: 80, realserverPort: 80,
-  outcome, detail: outcome === 'passed' ? null : 'the cause',
+  service: 'http',
+  realserver,
+  rip,
+  protocol: 'tcp',
+  vip: '10.77.1.100',
+  port: 80,
+  realserverPort: 80,
+  outcome,
+  detail: outcome === 'passed' ? null : 'the cause',
 });
 
 async function listen(host, address) {

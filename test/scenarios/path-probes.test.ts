@@ -1,18 +1,18 @@
 /** Tests `POST /v1/probe` through the whole agent. A fake connector stands in for the forwarding of IPVS. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { destinationKey, serviceKey } from '../../src/agent/wire/ipvs.ts';
-import { AgentFixture } from '../agent/agent-fixture.ts';
+import { AgentFixture, type Realserver } from '../agent/agent-fixture.ts';
 import { FakeTcpConnector } from '../agent/kernel/fakes/fake-tcp-connector.ts';
 import { storedConfig } from '../agent/stored-config-fixture.ts';
 
 const ACCEPT_LOCAL = 'net.ipv4.conf.all.accept_local';
 const RP_FILTER = 'net.ipv4.conf.eth1.rp_filter';
 
-let agent;
+let agent: AgentFixture;
 /** The server that gets the ordinary checks, and the server that gets the requests for the VIP. */
-let onRip;
-let onVip;
-let sysctlsWhileProbing;
+let onRip: Realserver;
+let onVip: Realserver;
+let sysctlsWhileProbing: unknown;
 
 beforeEach(async () => {
   agent = new AgentFixture();

@@ -63,7 +63,9 @@ function buildEvidence(
     } = changes[host] ?? {};
     const isMaster = host === 'lb1';
     const own = wanted.director?.interfaces[0]?.address ?? wanted.serves[0]?.rip ?? '';
-    const instance = instanceState(isMaster ? {} : { state: 'BACKUP', master: { address: '10.77.1.11', priority: 150 } });
+    const instance = instanceState(
+      isMaster ? {} : { state: 'BACKUP', master: { address: '10.77.1.11', priority: 150 } },
+    );
     const before = convergedFacts(wanted);
     const addresses = [
       ...before.network.addresses,
@@ -241,7 +243,14 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
   ],
   [
     'a full disk',
-    { lb1: { vitals: (vitals) => ({ ...vitals, disks: [{ folder: '/var/lib/lvs-agent', mountPoint: '/', unit: 'KiB', total: 2e6, free: 0 }] }) } },
+    {
+      lb1: {
+        vitals: (vitals) => ({
+          ...vitals,
+          disks: [{ folder: '/var/lib/lvs-agent', mountPoint: '/', unit: 'KiB', total: 2e6, free: 0 }],
+        }),
+      },
+    },
     /^host: the disk of lb1 is full \(\/\)/,
   ],
   [
@@ -273,18 +282,46 @@ it.each([
 
 it('reports the fault of a realserver once, and as a problem even if the realserver gets no traffic', () => {
   const verification = ['lb1', 'lb2'].flatMap((director) => [
-    { code: 'path.not_listening', severity: 'warning', director, service: 'http', realserver: 'web1', message: 'silent', hints: ['start it'] },
-    { code: 'path.probe_skipped', severity: 'not-verified', director, service: 'http', realserver: null, message: 'unknown', hints: [] },
+    {
+      code: 'path.not_listening',
+      severity: 'warning',
+      director,
+      service: 'http',
+      realserver: 'web1',
+      message: 'silent',
+      hints: ['start it'],
+    },
+    {
+      code: 'path.probe_skipped',
+      severity: 'not-verified',
+      director,
+      service: 'http',
+      realserver: null,
+      message: 'unknown',
+      hints: [],
+    },
   ]);
   expect(diagnose(buildEvidence({}, { verification }), null)).toMatchObject([
-    { step: 'realserver', severity: 'problem', what: 'silent', seen: 'path verification through lb1, lb2', mend: ['start it'] },
+    {
+      step: 'realserver',
+      severity: 'problem',
+      what: 'silent',
+      seen: 'path verification through lb1, lb2',
+      mend: ['start it'],
+    },
   ]);
 });
 
 it('reads the free space from df', () => {
   const script = diagnosticsFact.script({ vips: [], folders: ['/'] });
   const { disks } = diagnosticsFact.parse(execFileSync('sh', ['-c', script], { encoding: 'utf8' }));
-  expect(disks[0]).toEqual({ folder: '/', mountPoint: '/', unit: 'KiB', total: expect.any(Number), free: expect.any(Number) });
+  expect(disks[0]).toEqual({
+    folder: '/',
+    mountPoint: '/',
+    unit: 'KiB',
+    total: expect.any(Number),
+    free: expect.any(Number),
+  });
 });
 
 it('checks that DNS names resolve to their VIPs', () => {

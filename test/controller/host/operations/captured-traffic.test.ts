@@ -34,6 +34,8 @@ it.each([
 it.each(['dr', 'fwmark'])('the plan of %s.yaml names the rule once', (name) => {
   const [wanted] = buildDesiredHosts(loadExampleTopology(name));
   expect(listPathWarnings({ target: { wanted }, facts: freshFacts({ natTables }) }, [])).toEqual([
-    expect.stringMatching(/^a NAT rule takes the requests for 10\.77\.1\.10\d:80 .*iptables-legacy: -A DOCKER ! -i docker0/),
+    expect.stringMatching(
+      /^a NAT rule takes the requests for 10\.77\.1\.10\d:80 .*iptables-legacy: -A DOCKER ! -i docker0/,
+    ),
   ]);
 });

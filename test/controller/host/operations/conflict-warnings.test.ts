@@ -2,7 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import type { ConflictFacts } from '../../../../src/controller/host/facts/conflicting-services.ts';
-import { listConflictWarnings, listMissingRipWarnings } from '../../../../src/controller/host/operations/conflict-warnings.ts';
+import {
+  listConflictWarnings,
+  listMissingRipWarnings,
+} from '../../../../src/controller/host/operations/conflict-warnings.ts';
 import { checkPreconditions } from '../../../../src/controller/host/operations/preconditions.ts';
 import { buildHostQuery } from '../../../../src/controller/host/operations/required-host-facts.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
@@ -54,7 +57,10 @@ describe('conflict warnings', () => {
   it('warns about a realserver that does not have its RIP', () => {
     const facts = freshFacts();
     const warn = (address: string) =>
-      listMissingRipWarnings(web1!, { ...facts, network: { ...facts.network, addresses: [{ device: 'eth1', address }] } });
+      listMissingRipWarnings(web1!, {
+        ...facts,
+        network: { ...facts.network, addresses: [{ device: 'eth1', address }] },
+      });
     expect(warn('10.77.1.21')).toEqual([]);
     expect(warn('10.77.1.23')).toEqual([expect.stringContaining('does not have the address 10.77.1.21')]);
   });
