@@ -1,7 +1,7 @@
 /**
  * Tests service policies through the whole agent: quorum, sorry server, fail-open and slow start, also across restarts.
  */
-import { writeFileSync } from 'node:fs';
+import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { KernelError } from '../../src/agent/kernel/kernel-error.ts';
@@ -215,6 +215,21 @@ describe('a rename', () => {
     }
     expect(agent.ipvs.changes.slice(before)).toEqual([]);
     expect(await agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=2 127.0.0.23:80=9');
+  });
+
+  it('keeps a drain if it arrives with the upgrade from a release that recorded no names', async () => {
+    const servers = await startServing(NO_FAIL_OPEN);
+    await agent.request('POST', '/v1/drain', { realservers: ['web1'], owner: 'x' });
+    await agent.stop();
+    const path = (name: string) => join(agent.folder, name);
+    const text = renameAll(webTopology({ ports: servers.map(({ port }) => port), service: NO_FAIL_OPEN }));
+    rmSync(path('names.json'));
+    renameSync(path('config.json'), path('replaced-config.json'));
+    writeFileSync(path('config.json'), JSON.stringify(storedConfig(text, { generation: 2, hash: 'hash-2' })));
+    const before = agent.ipvs.changes.length;
+    await agent.start();
+    expect((await agent.state()).overrides).toMatchObject([{ realserver: 'web2' }]);
+    expect([agent.ipvs.changes.slice(before), existsSync(path('replaced-config.json'))]).toEqual([[], false]);
   });
 
   it('does not end fail-open', async () => {
