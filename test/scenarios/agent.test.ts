@@ -372,10 +372,10 @@ describe('the link to the VRRP process', () => {
     const refusal = `refusing to run ${unsafe} as root: ${unsafe} can be modified by a non-root user`;
     expect(seen.instances[0]?.trackers.at(-1)).toEqual({ ...trackers[2], error: refusal });
     const trackerAlarms = ['service http is down', `file ${hold} exists`, `script own is down: ${refusal}`];
-    const policyAlarm = expect.stringMatching(
-      /^service http(: ALL realservers are failing.*\(fail_open\)| lost its quorum at)/,
-    );
-    expect(alarms).toEqual([expect.stringContaining('exchange.key'), policyAlarm, ...trackerAlarms]);
+    const policyAlarm = expect.stringMatching(/^service http lost its quorum at/);
+    // Fail-open starts only if the checks of both realservers fail within its time window.
+    const certain = alarms.filter((alarm) => !alarm.includes('(fail_open)'));
+    expect(certain).toEqual([expect.stringContaining('exchange.key'), policyAlarm, ...trackerAlarms]);
     expect(agent.lines.join('')).toContain(`<4>script own is down: ${refusal}`);
   });
 });
