@@ -113,13 +113,16 @@ async function readWeightAndReason(machine: Machine, realserver: string): Promis
   return `${found?.weight} ${overrides.map(({ reason }) => reason).join()}`;
 }
 
+/** The alarm about external IPVS changes is ignored: reconcile.test.ts causes it, and it lasts ten minutes. */
+const NOT_READY = /waiting for|! (?!.*another program keeps changing the IPVS table)/;
+
 async function waitForMaster(): Promise<Machine> {
   await eventually(
     async () => ({
       owners: await findVipOwners(lab(), VIP),
       status: (await lvsctl(lab(), ['status', path])).stdout,
     }),
-    ({ owners, status }) => owners.length === 1 && /BACKUP/.test(status) && !/waiting for|! /.test(status),
+    ({ owners, status }) => owners.length === 1 && /BACKUP/.test(status) && !NOT_READY.test(status),
     60_000,
   );
   const [owner = 'lb1'] = await findVipOwners(lab(), VIP);

@@ -59,7 +59,8 @@ it('dr: lists the missing firewall rules before any change, and adds them persis
   );
   expect(refused.stdout).toMatch(/^web1 +: ok=1 +changed=0/m);
   const path = await writeManagedTopology('dr');
-  const planned = await lvsctl(lab(), ['plan', path]);
+  // Without -v, the additions on a new host share lines.
+  const planned = await lvsctl(lab(), ['plan', path, '-v']);
   expect(planned.stdout).toMatch(/\+ firewall iptables-legacy INPUT: -p tcp --dport 80 -j ACCEPT/);
   const applied = await lvsctl(lab(), ['apply', path, '--yes']);
   expect(applied.exitCode, applied.stdout + applied.stderr).toBe(0);

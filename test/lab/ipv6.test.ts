@@ -12,6 +12,7 @@ import { getAddress6, getMacAddress, type Machine } from '../../vm-lab/hosts-and
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { apply, findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
+import { expectVerifiedUnderLoad } from './repeated-verification.ts';
 
 /** Needs a fresh lab: other topologies use other addresses, and apply would wait for their connections to expire. */
 const lab = labForTests({ fresh: true });
@@ -107,9 +108,10 @@ describe('IPv6 services', () => {
   it('work in NAT mode, with responses routed back through the director', async () => {
     expect(await sendRequests(lab(), NAT, 20)).toEqual({ web3: 20 });
     expect(await sh(lab(), 'web3', 'ip -6 rule')).toMatch(/from fd77:2::23 ipproto \S+ sport 80 lookup 19542/);
-    expect(await sh(lab(), 'web3', `ip -6 route get ${getAddress6('client', 'front')} from fd77:2::23`)).toContain(
-      `via ${GATEWAY}`,
-    );
+    const findRoute = (port: number) =>
+      sh(lab(), 'web3', `ip -6 route get ${getAddress6('client', 'front')} from fd77:2::23 ipproto 6 sport ${port}`);
+    expect(await findRoute(80)).toContain(`via ${GATEWAY}`);
+    expect(await findRoute(22)).not.toContain(`via ${GATEWAY}`);
     expect((await sh(lab(), 'lb1', 'sysctl -n net.ipv6.conf.all.forwarding')).trim()).toBe('1');
   });
 
@@ -123,6 +125,9 @@ describe('IPv6 services', () => {
       expect(route).toContain(`src ${getAddress6(web, 'front')} `);
     }
   });
+
+  it('pass the verification every time under load', () =>
+    expectVerifiedUnderLoad(lab(), topologyPath('ipv6'), [DR, NAT]));
 
   it('are shown as ipvsadm shows them', async () => {
     const { stdout } = await lvsctl(lab(), ['status', topologyPath('ipv6')]);

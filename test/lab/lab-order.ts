@@ -20,6 +20,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['vrrp-changes'],
   ['two-nodes'],
   ['operations'],
+  ['mixed-releases'],
   ['via-vip'],
   ['data-path'],
   ['tunnels', 'connection-table'],

@@ -103,16 +103,20 @@ describe('an incompatible VRRP change', () => {
     const path = await writeVrrpVariant('vrid: 61');
     await expectNoDisruptionDuring(async () => {
       const { stdout: plan } = await lvsctl(lab(), ['plan', path]);
-      expect(
-        plan.match(
-          /! VRRP public: VRID 51 → 61 +\(incompatible change: BACKUPs cannot take over until all directors are updated\)/g,
-        ),
-      ).toHaveLength(2);
+      expect(plan).toMatch(
+        /! VRRP public: VRID 51 → 61 +\(incompatible change: BACKUPs cannot take over until all directors are updated\)/,
+      );
+      // The text shows directors with identical changes together. The JSON output lists each one.
+      const { hosts } = JSON.parse((await lvsctl(lab(), ['plan', path, '--json'])).stdout);
+      const pin = expect.objectContaining({ sign: '!', what: 'VRRP public: VRID 51 → 61' });
+      for (const host of ['lb1', 'lb2'])
+        expect(hosts).toContainEqual(expect.objectContaining({ host, changes: expect.arrayContaining([pin]) }));
       expect(plan).toMatch(/^pinned: forced to stay BACKUP while the directors have incompatible VRRP settings; /m);
       const running = startLvsctl(lab(), ['apply', path, '--yes']);
       await running.waitForStderr(/ lb2: held as BACKUP/);
       await cutLink(lab(), 'lb1', 'mgmt'); // Keeps apply from changing lb1.
-      await running.waitForStderr(/ lb1: director/);
+      // lb2 now runs the new configuration, and its verification waits for the state of lb1.
+      await running.waitForStderr(/ lb2: verifying/);
       running.kill();
       await running.ended;
       const killedMs = Date.now();

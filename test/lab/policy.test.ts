@@ -15,6 +15,8 @@ const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 /** Checks run every second. The rest is a margin for a busy machine. */
 const SETTLE_TIMEOUT_MS = 30_000;
+/** Flap damping delays the recovery of a realserver that has failed in earlier tests too. */
+const FLAPPING_TIMEOUT_MS = 180_000;
 
 let folder = '';
 beforeAll(async () => {
@@ -99,6 +101,13 @@ it('fail-open keeps both realservers in the table when their checks fail at the 
   } finally {
     await controlNginx('start', 'web1', 'web2');
   }
+  // The weights do not show the recovery, and an apply fails while the service has no healthy realserver.
+  for (const director of ['lb1', 'lb2'] as const)
+    await eventually(
+      () => sh(lab(), director, 'lvs-agent ctl status'),
+      (state) => !state.includes('traffic is still sent to them (fail_open)'),
+      FLAPPING_TIMEOUT_MS,
+    );
 });
 
 it('slow start raises a weight in the kernel step by step', async () => {

@@ -9,6 +9,7 @@ import { run, tryRun } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { apply, findVipOwners, lvsctl, rebootAll, sendRequests, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
+import { expectVerifiedUnderLoad } from './repeated-verification.ts';
 
 interface Case {
   readonly name: string;
@@ -124,6 +125,9 @@ describe('topologies in the lab', () => {
       const actual = await sendRequests(lab(), url, 40);
       expect(matchesDistribution(expected, actual), JSON.stringify(actual)).toBe(true);
     });
+
+    it('passes the verification every time under load', () =>
+      expectVerifiedUnderLoad(lab(), topologyPath(name), Object.keys(traffic)));
 
     if (name === 'tun') {
       it('sends IPIP packets to the realserver', async () => {

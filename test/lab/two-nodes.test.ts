@@ -11,6 +11,7 @@ import { getMacAddress, type Machine } from '../../vm-lab/hosts-and-addresses.ts
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { findArpResponders, findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
+import { expectVerifiedUnderLoad } from './repeated-verification.ts';
 
 const lab = labForTests();
 const folder = mkdtempSync(join(tmpdir(), 'two-nodes-'));
@@ -115,6 +116,8 @@ describe('two directors that are also realservers', { timeout: 600_000 }, () => 
     await succeed('plan', PLAIN);
     await succeed('doctor', PLAIN);
   });
+
+  it('pass the verification every time under load', () => expectVerifiedUnderLoad(lab(), PLAIN, [URL]));
 
   it('lose no request and no connection in a planned failover and back', async () => {
     const { master, backup } = await findRoles();

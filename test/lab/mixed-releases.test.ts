@@ -1,0 +1,69 @@
+/** Tests a pair in the middle of an upgrade: lb1 still runs release 0.1.0, and lb2 runs this release. */
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { statusDocument } from '../../src/model/status/status-json-output.ts';
+import { getMacAddress } from '../../vm-lab/hosts-and-addresses.ts';
+import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
+import { findArpResponders, findVipOwners, lvsctl, topologyPath } from './cluster-commands.ts';
+import { labForTests } from './lab-for-tests.ts';
+
+const lab = labForTests({ fresh: true });
+const VIP = '10.77.1.100';
+const URL = `http://${VIP}/`;
+const REQUEST_TIMEOUT_MS = 5_000;
+const CONNECTIONS = 20;
+/** A planned failover needs the same configuration on both directors, and the releases have different sync defaults. */
+const SYNC = 'sync: { threshold: [2, 50] }';
+
+let folder = '';
+let path = '';
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'lvsctl-mixed-'));
+  path = join(folder, 'topology.yaml');
+  await writeFile(path, `${await readFile(topologyPath('dr'), 'utf8')}\n${SYNC}\n`);
+  const released = await buildReleasedLvsctl();
+  await execa(released, ['apply', '--yes', '-t', path, '-i', lab().paths.inventory], { stdin: 'ignore' });
+  await succeed('apply', '--yes', '--limit', 'lb2');
+}, 900_000);
+
+afterAll(() => rm(folder, { recursive: true, force: true }));
+
+/** Runs a command that must succeed, and returns its JSON output. */
+async function succeed(...args: string[]) {
+  const { exitCode, stdout, stderr } = await lvsctl(lab(), [...args, '-t', path, '--json']);
+  expect(exitCode, stdout + stderr).toBe(0);
+  return JSON.parse(stdout);
+}
+
+it('a pair of release 0.1.0 and this release fails over both ways without losing a request or a connection', async () => {
+  const { directors } = statusDocument.parse(await succeed('status'));
+  expect(directors).toMatchObject([
+    { director: 'lb1', state: { version: '0.1.0' } },
+    { director: 'lb2', state: { version: expect.not.stringMatching(/^0\.1\.0$/) } },
+  ]);
+  expect(await findVipOwners(lab(), VIP)).toEqual(['lb1']);
+  const requests = startRequests(lab(), URL, { timeoutMs: REQUEST_TIMEOUT_MS, intervalMs: 20, freshSource: true });
+  const held = startLongLivedConnections(lab(), URL, { connections: CONNECTIONS, freshSource: true });
+  try {
+    await requests.until(({ succeeded }) => succeeded > 50, 30_000);
+    await held.until(({ held: open }) => open.length === CONNECTIONS, 30_000);
+    for (const to of ['lb2', 'lb1'] as const) {
+      expect(await succeed('failover', '--to', to)).toMatchObject({
+        moves: [{ to, outcome: 'done', left: 0 }],
+        verification: { passed: true },
+      });
+      const movedMs = Date.now();
+      await requests.until(({ lastSuccessMs }) => lastSuccessMs > movedMs + 1_000, 30_000);
+      expect(await findVipOwners(lab(), VIP)).toEqual([to]);
+      expect(await findArpResponders(lab(), VIP)).toEqual([getMacAddress(to, 'front')]);
+    }
+  } finally {
+    const [{ causes }, { cutConnections }] = await Promise.all([requests.stop(), held.stop()]);
+    expect.soft({ causes, cutConnections }).toEqual({ causes: {}, cutConnections: 0 });
+  }
+});

@@ -1,0 +1,45 @@
+/** Tests that the cluster verification raises no false alarm on a healthy cluster under load. */
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, inject, onTestFinished } from 'vitest';
+import { verificationFinding } from '../../src/model/status/verification.ts';
+import type { Lab } from '../../vm-lab/open-running-lab.ts';
+import { startRequests } from '../../vm-lab/traffic.ts';
+import { lvsctl } from './cluster-commands.ts';
+
+const ROUNDS = inject('soak') ? 10 : 3;
+const REQUEST_TIMEOUT_MS = 5_000;
+/** The lab's machines have no default route, so the path of clients on other networks cannot be verified. */
+const UNVERIFIABLE_IN_LAB = 'path.no_off_segment_route';
+
+/** Copies a topology without its `dns` section, whose names `doctor` would look up outside the lab. */
+async function copyWithoutDns(topology: string): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), 'lvsctl-verification-'));
+  onTestFinished(() => rm(folder, { recursive: true, force: true }));
+  const path = join(folder, 'topology.yaml');
+  await writeFile(path, (await readFile(topology, 'utf8')).replace(/^dns:\n(?: .*\n)+/m, ''));
+  return path;
+}
+
+/**
+ * Runs `doctor` repeatedly while clients send requests to the URLs. No request may fail, and the verification may report
+ * nothing. A skipped probe is a finding too, so a verification that tests nothing does not pass.
+ */
+export async function expectVerifiedUnderLoad(lab: Lab, topology: string, urls: readonly string[]): Promise<void> {
+  const path = await copyWithoutDns(topology);
+  const plan = { intervalMs: 50, timeoutMs: REQUEST_TIMEOUT_MS, freshSource: true };
+  const loads = urls.map((url) => startRequests(lab, url, plan));
+  try {
+    await Promise.all(loads.map((load) => load.until(({ succeeded }) => succeeded > 20, 30_000)));
+    for (let round = 1; round <= ROUNDS; round++) {
+      const { stdout, stderr } = await lvsctl(lab, ['doctor', path, '--json']);
+      expect(stdout, stderr).not.toBe('');
+      const findings = verificationFinding.array().parse(JSON.parse(stdout).verification);
+      const unexpected = findings.filter(({ code }) => code !== UNVERIFIABLE_IN_LAB);
+      expect(unexpected, `verification ${round} of ${ROUNDS}`).toEqual([]);
+    }
+  } finally {
+    for (const { causes } of await Promise.all(loads.map((load) => load.stop()))) expect.soft(causes).toEqual({});
+  }
+}
