@@ -10,6 +10,7 @@
  * without a rollback. The next run finds and applies the remaining changes.
  */
 
+import { narrowsReturnRoute } from '../../host/desired/combine-networks.ts';
 import type { RealserverNetwork } from '../../host/desired/desired-host.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
 import {
@@ -184,7 +185,7 @@ async function cleanUp(
 /** Whether the change removes a VIP, tunnel or return route that existing connections may still need. */
 function removesActiveResource(wanted: RealserverNetwork, placed: RealserverNetwork): boolean {
   const losesVip = placed.vips.some(({ address }) => !wanted.vips.some((vip) => vip.address === address));
-  return losesVip || removesTunnel(wanted, placed) || (placed.returnRoute !== null && wanted.returnRoute === null);
+  return losesVip || removesTunnel(wanted, placed) || narrowsReturnRoute(wanted.returnRoute, placed.returnRoute);
 }
 
 /**

@@ -26,6 +26,12 @@ export function addReturnPorts(route: ReturnRoute, other: ReturnRoute | null): R
   return other.ports === undefined ? allPorts : { ...route, ports: [...new Set([...ports, ...other.ports])].sort() };
 }
 
+/** Whether some replies that use the `placed` route would no longer use the gateway with the `wanted` route. */
+export function narrowsReturnRoute(wanted: ReturnRoute | null, placed: ReturnRoute | null): boolean {
+  if (placed === null) return false;
+  return wanted === null || addReturnPorts(wanted, placed).ports?.length !== wanted.ports?.length;
+}
+
 /** Returns `network` without the VIPs, fallback tunnel devices and GUE ports of `excluded`. */
 export function subtractNetwork(network: RealserverNetwork, excluded: RealserverNetwork): RealserverNetwork {
   return {
