@@ -4,10 +4,10 @@
  * connection. Does no I/O.
  */
 import { formatEndpoint } from '../../../model/address.ts';
-import { CHECK_KINDS } from '../../../model/config/check-kinds.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { CheckConfig, CheckTiming } from '../../../model/config/health-check.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
+import { findListenerCheck, getTranslatedPort } from '../../../model/config/listener-checks.ts';
 import { buildProbePath } from '../../../model/config/via-vip-probes.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { buildProbePlan, type ProbeSpec } from './probes-from-config.ts';
@@ -61,8 +61,8 @@ function planProbe(
   configured: Listener,
   self: string,
 ): PlannedPathProbe {
-  const translatedPort = (service.mode === 'nat' && destination.port) || null;
-  const own = findOwnCheck(destination, configured, translatedPort);
+  const translatedPort = getTranslatedPort(service, destination);
+  const own = findListenerCheck(destination, configured, translatedPort);
   const listener = { ...configured, port: configured.port || (own?.target.port ?? translatedPort ?? 0) };
   const realserverPort = translatedPort ?? listener.port;
   const mayStaySilent = own?.kind === 'udp' && own.expectHex === null;
@@ -80,27 +80,6 @@ function planProbe(
   const path = buildProbePath(service.mode, service.tunnel, destination, address);
   const key = JSON.stringify(['once', protocol, address, port, path]);
   return { ...planned, spec: { key, check, address, port, timing: { ...check.timing, timeoutMs }, path } };
-}
-
-/**
- * Finds a check that tests the port to which the listener's traffic goes. A check with its own destination, source or
- * mark is not used, because it might pass only with those settings.
- */
-function findOwnCheck(
-  { checks, port: destinationPort }: DestinationConfig,
-  { protocol, port }: Listener,
-  translatedPort: number | null,
-): CheckConfig | undefined {
-  const usable = checks.filter(({ kind, target }) => {
-    const isPlain = target.address === null && target.from === null && target.mark === null;
-    const testedPort = target.via === 'vip' ? target.port : (target.port ?? (destinationPort || null));
-    const wantedPort = target.via === 'vip' ? port : (translatedPort ?? port);
-    const testsPort = wantedPort === 0 ? testedPort !== null : testedPort === null || testedPort === wantedPort;
-    return CHECK_KINDS[kind].protocol === protocol && isPlain && testsPort;
-  });
-  const examinesAnswer = (check: CheckConfig): boolean =>
-    check.kind === 'udp' ? check.expectHex !== null : check.kind !== 'tcp';
-  return usable.find(examinesAnswer) ?? usable[0];
 }
 
 /** Fills in the defaults of a check, so that the realserver gets the same request as from the ordinary check. */

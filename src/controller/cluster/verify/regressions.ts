@@ -4,6 +4,7 @@
  */
 
 import type { Config } from '../../../model/config/config.ts';
+import { checksEveryListener } from '../../../model/config/listener-checks.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { hasCode } from './state-finding.ts';
@@ -99,10 +100,10 @@ function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding:
   return !wasUntested || describePath(previous, realserver) !== describePath(service, finding.realserver);
 }
 
-/** A new service may fail because its application is not running yet. A path that fails while the checks pass may not. */
-function isFaultOfNewService({ realservers }: ServiceConfig, finding: VerificationFinding): boolean {
+/** A new service may fail because its application is not running yet. A passing check of its port rules that out. */
+function isFaultOfNewService(service: ServiceConfig, finding: VerificationFinding): boolean {
   if (hasCode(finding, 'state.no_healthy_realserver', 'state.realserver_down')) return false;
-  return !showsMissingApplication(finding) || realservers.some(({ checks }) => checks.length > 0);
+  return !showsMissingApplication(finding) || checksEveryListener(service);
 }
 
 /** Prefers the director's own earlier results. With `only_when_master`, only the MASTER had any. */

@@ -3,6 +3,7 @@
  * not hear each other. A fault of a director that serves no clients is a warning. Does no I/O.
  */
 import type { Config } from '../../../model/config/config.ts';
+import { checksEveryListener } from '../../../model/config/listener-checks.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
@@ -77,14 +78,15 @@ function servesClients({ directors }: Config, state: AgentState, { listen }: Ser
  * in later runs too, until a check has passed or a client has connected.
  */
 function isNotStarted(
-  { name, realservers }: ServiceConfig,
+  config: ServiceConfig,
   finding: VerificationFinding,
   views: readonly DirectorView[],
   { viewsBefore = [], newServices }: ChangeHistory,
 ): boolean {
+  const { name } = config;
   const isNew = newServices?.has(name) ?? false;
-  // Without checks, only the path verification notices a missing application.
-  if (realservers.every(({ checks }) => checks.length === 0)) return isNew && showsMissingApplication(finding);
+  // On a port that no check tests, only the path verification notices a missing application.
+  if (showsMissingApplication(finding)) return isNew && !checksEveryListener(config);
   if (!hasCode(finding, 'state.no_healthy_realserver')) return false;
   const checks = views.flatMap(({ state }) => state?.checks.filter(({ service }) => service === name) ?? []);
   const failing = new Set(checks.flatMap(({ realserver, verdict }) => (verdict === 'down' ? [realserver] : [])));

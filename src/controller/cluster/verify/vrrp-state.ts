@@ -1,5 +1,6 @@
 /** Verifies that a VRRP instance has exactly one MASTER, and that its BACKUPs hear that MASTER. Does no I/O. */
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
+import type { InstanceState } from '../../../model/status/agent-state.ts';
 import { formatSplitBrainAlarm, type Master } from '../../../model/status/split-brain.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
@@ -27,14 +28,24 @@ export function verifyInstance(config: InstanceConfig, views: readonly DirectorV
   ];
 }
 
-/** Finds the running instance by its name or, if it was renamed, by its VIPs. */
-function findMember({ name, vips }: InstanceConfig, { director, state }: DirectorView): Member[] {
+/**
+ * Finds the running instance by its name or, if it was renamed, by its VIPs. An instance that shares only the name is
+ * another virtual router, which an apply is about to replace.
+ */
+function findMember({ name, vrid, vips }: InstanceConfig, { director, state }: DirectorView): Member[] {
   if (state === null || !state.vrrp.alive) return [];
   const { instances } = state.vrrp;
+  const sharesVip = (running: InstanceState): boolean => vips.some(({ address }) => running.vips.includes(address));
+  const sharesElection = (running: InstanceState): boolean =>
+    running.vrid === vrid && running.vips.some(isIpv6) === vips.some(({ address }) => isIpv6(address));
   const instance =
-    instances.find((running) => running.name === name) ??
-    instances.find((running) => vips.some(({ address }) => running.vips.includes(address)));
+    instances.find((running) => running.name === name && (sharesVip(running) || sharesElection(running))) ??
+    instances.find(sharesVip);
   return instance === undefined ? [] : [{ director, at: state.at, instance }];
+}
+
+function isIpv6(address: string): boolean {
+  return address.includes(':');
 }
 
 /** In a planned failover, the old MASTER serves until the new one advertises. Only the new one counts then. */

@@ -35,6 +35,26 @@ describe('the state verification', () => {
     );
   });
 
+  it.each([
+    ['VRID', { vrid: 99, vips: ['10.77.1.200'] }],
+    ['address family', { vips: ['fd77:1::200'] }],
+  ])('does not count the MASTER of an old instance with the same name, other VIPs and another %s', (_name, old) => {
+    const views = [view('lb1', { instance: old }), view('lb2', { instance: { state: 'MASTER' } })];
+    expect(codes(views)).toEqual(['state.not_applied lb1']);
+  });
+
+  it.each([
+    ['ping', true],
+    ['{ tcp: 22 }', true],
+    ['{ tcp: 80 }', false],
+  ])('tolerates a closed port of a new service with the check %s: %s', (check, passed) => {
+    const used = loadConfig(SHOP.replace(/checks: \[.*\]/, `checks: [${check}]`));
+    const subject = { director: 'lb1', instance: null, service: 'http', realserver: 'web1' };
+    const findings = [{ ...subject, code: 'path.probe_failed', severity: 'failure', message: 'refused', hints: [] }];
+    const history = { newServices: new Set(['http']) };
+    expect(judgeVerification(used, { findings, views: [view('lb1'), view('lb2')] }, history).passed).toBe(passed);
+  });
+
   it('finds an instance without a MASTER', () => {
     const views = [view('lb1', { instance: { state: 'FAULT' } }), view('lb2', { instance: { master: null } })];
     expect(codes(views)).toEqual(['state.no_master', 'state.fault lb1']);

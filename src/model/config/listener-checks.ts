@@ -1,0 +1,40 @@
+/** Finds the health checks that test the application behind a listener, as opposed to the host or another port. */
+import { CHECK_KINDS } from './check-kinds.ts';
+import type { CheckConfig } from './health-check.ts';
+import type { Listener } from './listen-address-schema.ts';
+import type { DestinationConfig, ServiceConfig } from './virtual-service.ts';
+
+/** Returns the realserver's port if IPVS translates the listener's port to it, otherwise null. */
+export function getTranslatedPort({ mode }: ServiceConfig, { port }: DestinationConfig): number | null {
+  return (mode === 'nat' && port) || null;
+}
+
+/**
+ * Finds a check that tests the port to which the listener's traffic goes. A check with its own destination, source or
+ * mark is not used, because it might pass only with those settings.
+ */
+export function findListenerCheck(
+  { checks, port: destinationPort }: DestinationConfig,
+  { protocol, port }: Listener,
+  translatedPort: number | null,
+): CheckConfig | undefined {
+  const usable = checks.filter(({ kind, target }) => {
+    const isPlain = target.address === null && target.from === null && target.mark === null;
+    const testedPort = target.via === 'vip' ? target.port : (target.port ?? (destinationPort || null));
+    const wantedPort = target.via === 'vip' ? port : (translatedPort ?? port);
+    const testsPort = wantedPort === 0 ? testedPort !== null : testedPort === null || testedPort === wantedPort;
+    return CHECK_KINDS[kind].protocol === protocol && isPlain && testsPort;
+  });
+  const examinesAnswer = (check: CheckConfig): boolean =>
+    check.kind === 'udp' ? check.expectHex !== null : check.kind !== 'tcp';
+  return usable.find(examinesAnswer) ?? usable[0];
+}
+
+/** Whether passing checks prove that the application runs on every port of the service. */
+export function checksEveryListener(service: ServiceConfig): boolean {
+  return service.realservers.every((destination) =>
+    service.listen.every(
+      (listener) => findListenerCheck(destination, listener, getTranslatedPort(service, destination)) !== undefined,
+    ),
+  );
+}
