@@ -115,7 +115,7 @@ describe('a drain', () => {
     expect(await lb2.weights()).toBe(DRAINED);
     await lb2.stop();
     const result = await undrain({ targets: resolveTargets('web1'), services: null, directors: onlyLb1 });
-    expect(result).toEqual({ realservers: [{ realserver: 'web1', weights: { http: 1 } }], failures: [] });
+    expect(result).toEqual({ realservers: [{ realserver: 'web1', weights: { http: 1 } }], failures: [], warnings: [] });
     await lb2.start();
     await eventually(() => lb2.weights()).toBe(SERVING);
   });
