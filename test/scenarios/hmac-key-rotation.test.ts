@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { rotationStatesSchema } from '../../src/agent/config/hmac-schema.ts';
+import { ROTATIONS_FORMAT } from '../../src/agent/config/hmac-schema.ts';
 import { validate } from '../../src/agent/runtime/json-validator.ts';
 import { getSigningKey } from '../../src/agent/vrrp/protocol/key-rotation.ts';
 import type { AgentFixture } from '../agent/agent-fixture.ts';
@@ -27,7 +27,7 @@ function putConfig(agent: AgentFixture, self: string, generation: number, number
 /** Reads the signing key from hmac.json, the file that the VRRP process loads. */
 function getSigningKeyId(agent: AgentFixture): number | null {
   const rings = validate(
-    rotationStatesSchema,
+    ROTATIONS_FORMAT.schema,
     JSON.parse(readFileSync(join(agent.folder, 'hmac.json'), 'utf8')),
     'rings',
   );
