@@ -44,7 +44,10 @@ async function generateKey(path: string): Promise<void> {
 /** Writes the files needed to reach the machines over SSH: the ProxyCommand script, ssh_config and the inventory. */
 export async function writeSshFiles(paths: LabPaths, namespace: Namespace): Promise<void> {
   const enter = buildClientPrefix(namespace).join(' ');
-  await writeFile(paths.proxy, `#!/bin/sh\nexec ${enter} socat - "TCP:$1:$2,nodelay,connect-timeout=10"\n`);
+  const connect = 'socat - "TCP:$1:$2,nodelay,connect-timeout=10"';
+  // nsenter fails if the caller is already in the lab's namespaces, as under `lvsctl lab exec client`.
+  const isInside = `[ /proc/self/ns/net -ef /proc/${namespace.pid}/ns/net ]`;
+  await writeFile(paths.proxy, `#!/bin/sh\n${isInside} && exec ${connect}\nexec ${enter} ${connect}\n`);
   await chmod(paths.proxy, 0o755);
   await writeFile(paths.sshConfig, renderSshConfig(paths));
   await writeFile(paths.inventory, renderInventory(paths.folder));

@@ -4,6 +4,7 @@ import { execa } from 'execa';
 import { run, tryRun } from '../../vm-lab/exec.ts';
 import { reboot } from '../../vm-lab/faults.ts';
 import { type Host, MACHINES, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
+import { buildClientPrefix } from '../../vm-lab/namespace.ts';
 import type { Lab } from '../../vm-lab/open-running-lab.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 import { LVSCTL } from '../scenarios/lvsctl-process.ts';
@@ -35,8 +36,10 @@ export async function lvsctl(
   args: readonly string[],
   env: Record<string, string> = {},
 ): Promise<CommandResult> {
-  const fullArgs = [...withAllowRemovals(args), '-i', lab.paths.inventory];
-  const { exitCode, stdout, stderr } = await execa(LVSCTL, fullArgs, {
+  // doctor connects to the VIPs and looks up their names. That traffic must stay inside the lab.
+  const prefix = args[0] === 'doctor' ? buildClientPrefix(lab.namespace) : [];
+  const [program, ...fullArgs] = [...prefix, LVSCTL, ...withAllowRemovals(args), '-i', lab.paths.inventory];
+  const { exitCode, stdout, stderr } = await execa(program, fullArgs, {
     cwd: '/',
     reject: false,
     stdin: 'ignore',
