@@ -75,8 +75,16 @@ async function transfer(
   if (end.exitCode === 0) return;
   // If the remote side failed while data was still being sent, do not wait for the sending to finish. The remote stderr
   // output describes the cause.
-  const cause = await Promise.race([sent, Promise.resolve(undefined)]);
-  throw createConnectionFailure(session.host, 'command', { kind: 'upload', path, stderr: stderr().trim() }, cause);
+  const readError = findReadError(source);
+  const cause = readError ?? (await Promise.race([sent, Promise.resolve(undefined)]));
+  const remoteMessage = readError === undefined ? stderr().trim() : '';
+  throw createConnectionFailure(session.host, 'command', { kind: 'upload', path, stderr: remoteMessage }, cause);
+}
+
+/** Returns the error of a local file. The remote side can report only its effect, a short file. */
+function findReadError(source: Buffer | Readable): Error | undefined {
+  const error = Buffer.isBuffer(source) ? null : source.errored;
+  return error !== null && 'syscall' in error ? error : undefined;
 }
 
 async function send(
