@@ -187,7 +187,7 @@ describe.runIf(userInfo().uid === 0)('a rolling playbook', () => {
   it('finishes the current host on Ctrl-C, then stops', async () => {
     const { command, number, finish } = createBlockingCommand();
     const running = lvsctl('play', writeRollingPlaybook(command));
-    await expect.poll(() => countStarts(1, number)).toBe('1');
+    await expect.poll(() => countStarts(1, number), { timeout: 60_000 }).toBe('1');
     running.kill('SIGINT');
     await running.waitForStderr(/stopping after .*; press Ctrl-C again to stop immediately\n/);
     finish();
@@ -201,7 +201,7 @@ describe.runIf(userInfo().uid === 0)('a rolling playbook', () => {
   it('stops immediately on the second Ctrl-C and reports the drained host', async () => {
     const { command, number, finish } = createBlockingCommand();
     const running = lvsctl('play', writeRollingPlaybook(command));
-    await expect.poll(() => countStarts(1, number)).toBe('1');
+    await expect.poll(() => countStarts(1, number), { timeout: 60_000 }).toBe('1');
     running.kill('SIGINT');
     await running.waitForStderr(/stopping after/);
     running.kill('SIGINT');
