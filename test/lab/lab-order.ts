@@ -40,7 +40,7 @@ const ROWS: readonly (readonly string[])[] = [
 ];
 
 /** The files that `npm test` has time for. All others run in the soak. */
-const ALWAYS = ['machines', 'kernel-ipvs', 'operations'];
+const ALWAYS = ['operations'];
 
 const LAB_ORDER = ROWS.flat();
 
