@@ -52,7 +52,10 @@ it("delivers a peer's packets locally through a service that the state only coun
   expect(localRules()).toEqual([{ ...RULE, sourceMac: MAC }]);
   expect(await agent.weights(KEY)).toBe('10.77.1.11:0=1');
   agent.ipvs.setCounters(KEY, '10.77.1.11:0', { active: 3 });
-  await eventually(async () => (await agent.state()).ipvs).toMatchObject({ delivered: 3, services: [{ name: 'http' }] });
+  await eventually(async () => (await agent.state()).ipvs).toMatchObject({
+    delivered: 3,
+    services: [{ name: 'http' }],
+  });
 });
 
 it('installs the rules before the services', async () => {
