@@ -17,7 +17,7 @@ if (source === undefined || target === undefined) throw new Error('usage: vrrp-f
 
 const rawio = loadRawio();
 const addresses = openAddresses(rawio);
-const setup = instanceSetup({ source: target });
+const setup = instanceSetup({ source: target, neighbours: [source] });
 const { group } = setup;
 const socket = openVrrpNetwork({ rawio, addresses, clock }).open(
   { interface: 'eth1', family: 4, source, transport: 'multicast', group },

@@ -30,10 +30,12 @@ class Director {
   readonly vrrp: VrrpAgent;
   readonly lines: string[] = [];
   readonly #config: string;
+  readonly #program: string;
   #supervisor: ChildProcess | undefined;
 
   constructor(host: string, config: Config) {
     this.host = host;
+    this.#program = config.services.length > 0 ? 'test/netns/vrrp/supervisor-program.ts' : 'dist/agent.mjs';
     this.#config = join(lan.dir, host, 'config.json');
     execFileSync('mkdir', ['-p', join(lan.dir, host)]);
     writeFileSync(this.#config, JSON.stringify({ generation: 1, hash: 'x', self: host, config }));
@@ -56,7 +58,7 @@ class Director {
       handover: join(lan.dir, this.host, 'handover'),
     };
     const argv = Object.entries(paths).flatMap(([name, value]) => [`--${name}`, value]);
-    this.#supervisor = lan.spawn(this.host, [process.execPath, join(ROOT, 'dist/agent.mjs'), ...argv]);
+    this.#supervisor = lan.spawn(this.host, [process.execPath, join(ROOT, this.#program), ...argv]);
     this.#supervisor.stdout?.on('data', (text: Buffer) => this.lines.push(text.toString()));
     this.#supervisor.stderr?.on('data', (text: Buffer) => this.lines.push(text.toString()));
     await waitUntil(

@@ -166,9 +166,10 @@ function isSilencedByDiscards({ peer }: InteropCase, { isUs }: PairMember): bool
 /**
  * Another router uses our VRID with different addresses. RFC 9568 section 7.1 lets a receiver compare the lists (MAY)
  * and log a mismatch. RFC 3768 section 7.1 makes a receiver that compares them discard the packet, unless the sender is
- * the address owner. We log and accept it, because two directors whose lists differ during a change must not both
- * become MASTER. FRR, and keepalived since 2.3.3, do the same. Debian's keepalived 2.2.7 discards it in both versions
- * and becomes MASTER for its own addresses.
+ * the address owner. We log and accept it from a configured peer, because two directors whose lists differ during a
+ * change must not both become MASTER. FRR, and keepalived since 2.3.3, accept it from any router. With multicast, the
+ * other router is not our peer here, so we ignore it and become MASTER for our own addresses. Debian's keepalived 2.2.7
+ * always does that.
  */
 async function vridClash(pair: RouterPair): Promise<void> {
   const { capture, first, second, testCase } = pair;
@@ -178,6 +179,12 @@ async function vridClash(pair: RouterPair): Promise<void> {
   }
   const sinceMs = Date.now();
   await second.router.start();
+  if (second.isUs && testCase.transport === 'multicast') {
+    await expectAdverts(pair, second, 4);
+    await expectHeldVips(first, 'all');
+    await expectHeldVips(second, 'all');
+    return;
+  }
   const advert = await capture.next(first.router.source, sinceMs + getMasterDownMs(pair));
   await expectSilent(pair, second, first, advert.atMs);
   expect(capture.last(second.router.source)).toBeUndefined();

@@ -1,0 +1,41 @@
+/**
+ * A supervisor with real sockets and an IPVS table in memory. It takes the options of agent.mjs. The host's kernel may
+ * have no IPVS, and a director that cannot program its table never preempts.
+ */
+import { parseArgs } from 'node:util';
+import { createMacResolver } from '../../../src/agent/kernel/neighbours.ts';
+import { systemDatagrams } from '../../../src/agent/kernel/peer-udp-sockets.ts';
+import { openProbeSockets } from '../../../src/agent/kernel/probe-sockets.ts';
+import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
+import { createTcpConnector } from '../../../src/agent/kernel/tcp-connector.ts';
+import { runAgent } from '../../../src/agent/main.ts';
+import { FakeClosedConnections } from '../../agent/kernel/fakes/fake-closed-connections.ts';
+import { FakeFirewall } from '../../agent/kernel/fakes/fake-firewall.ts';
+import { FakeIpvs } from '../../agent/kernel/fakes/fake-ipvs.ts';
+import { FakeServiceManager } from '../../agent/kernel/fakes/fake-service-manager.ts';
+import { FakeSysctls } from '../../agent/kernel/fakes/fake-sysctls.ts';
+
+const path = { type: 'string' } as const;
+const { values } = parseArgs({ options: { config: path, socket: path, 'vrrp-socket': path, handover: path } });
+const rawio = loadRawio();
+await runAgent(
+  {
+    config: values.config,
+    socket: values.socket,
+    vrrpSocket: values['vrrp-socket'],
+    handover: values.handover,
+    sysctlFile: `${values.config}.sysctl`,
+  },
+  {
+    ipvs: new FakeIpvs(),
+    firewall: new FakeFirewall(),
+    manager: new FakeServiceManager(),
+    sysctls: new FakeSysctls(),
+    closed: new FakeClosedConnections(),
+    resolveMacs: createMacResolver(rawio),
+    datagrams: systemDatagrams,
+    peerSockets: openProbeSockets(rawio),
+    streams: createTcpConnector(rawio),
+  },
+  (line) => process.stdout.write(line),
+);
