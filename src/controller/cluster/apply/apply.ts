@@ -16,7 +16,7 @@ import { planHostChanges } from '../../host/operations/host-changes.ts';
 import {
   buildAddOnlyState,
   buildReturnRouteState,
-  keepForwardingEnabled,
+  keepDirectorSettingsInUse,
 } from '../../host/operations/realserver-update-phases.ts';
 import { removesTunnel } from '../../host/operations/tunnels.ts';
 import { createHostFailure } from '../host-failure.ts';
@@ -174,12 +174,17 @@ async function cleanUp(
   const hostsWithRemovals = others.filter(({ target, facts }) =>
     removesActiveResource(target.wanted.placed, facts.placed),
   );
-  const forwarded = directors.filter(
-    ({ target: { wanted }, facts }) => keepForwardingEnabled(wanted, facts) !== wanted,
+  const directorsWithRemovals = directors.filter(
+    ({ target: { wanted }, facts }) => keepDirectorSettingsInUse(wanted, facts) !== wanted,
   );
-  if (hostsWithRemovals.length + forwarded.length > 0 && !(await waitForRemovedRealservers(run, directors, time)))
+  if (
+    hostsWithRemovals.length + directorsWithRemovals.length > 0 &&
+    !(await waitForRemovedRealservers(run, directors, time))
+  )
     return false;
-  return runInParallel([...others, ...forwarded], (host) => convergeHost(run, host, host.target.wanted, 'clean-up'));
+  return runInParallel([...others, ...directorsWithRemovals], (host) =>
+    convergeHost(run, host, host.target.wanted, 'clean-up'),
+  );
 }
 
 /** Whether the change removes a VIP, tunnel or return route that existing connections may still need. */

@@ -7,7 +7,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { VRRP_UNIT } from '../../host/desired/agent-units.ts';
 import { agentFact, getAgentCore } from '../../host/facts/agent-status.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
-import { keepForwardingEnabled } from '../../host/operations/realserver-update-phases.ts';
+import { keepDirectorSettingsInUse } from '../../host/operations/realserver-update-phases.ts';
 import { AGENT_QUERY } from '../../host/operations/required-host-facts.ts';
 import { createHostFailure, toHostFailure } from '../host-failure.ts';
 import { buildHostContext } from '../plan/plan.ts';
@@ -37,7 +37,7 @@ export function sortDirectorsForApply(hosts: readonly HostRun[]): HostRun[] {
 }
 
 export async function applyDirector(run: Run, host: HostRun): Promise<boolean> {
-  const wanted = keepForwardingEnabled(host.target.wanted, host.facts);
+  const wanted = keepDirectorSettingsInUse(host.target.wanted, host.facts);
   const before = planHostChanges(wanted, host.facts, buildHostContext(host.facts, run.shared));
   if (before.steps.length === 0 && before.changes.length === 0) return true;
   const faulty = listFaultyInstances(host.facts.agent);

@@ -45,7 +45,7 @@ export function buildReturnRouteState(desired: DesiredHost, facts: HostFacts): D
  * it. A director that is also a realserver keeps its old VIPs and tunnels too, because the other directors still
  * forward connections to it.
  */
-export function keepForwardingEnabled(desired: DesiredHost, facts: HostFacts): DesiredHost {
+export function keepDirectorSettingsInUse(desired: DesiredHost, facts: HostFacts): DesiredHost {
   const addOnly = buildAddOnlyState(desired, facts);
   if (addOnly.placed.vips.length > desired.placed.vips.length) return addOnly;
   const keys: readonly string[] = Object.values(FORWARDING_SYSCTLS);
