@@ -1,6 +1,6 @@
 /**
  * Records in the reason of a drain which override the drain has replaced, such as `rolling maintenance [replaces weight
- * 5 by "ann@ops"]`. The directors store and sync the reason, so any later run can restore the override. Does no I/O.
+ * 5 by "ops@desk"]`. The directors store and sync the reason, so any later run can restore the override. Does no I/O.
  */
 import type { OverrideState } from '../../../model/status/agent-state.ts';
 
