@@ -1,5 +1,5 @@
 /**
- * Converts a topology to the text that the history stores, and back. The text is written anew from the parsed values.
+ * Converts a topology to the text that the history stores, and back. The text is generated from the parsed values.
  * It therefore has no comments, anchors or overridden values, any of which could contain a secret. Does no I/O.
  */
 import type { Config } from '../../../model/config/config.ts';

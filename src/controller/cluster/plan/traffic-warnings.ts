@@ -106,7 +106,7 @@ const HASHING_SCHEDULERS: readonly string[] = ['sh', 'dh', 'mh'];
 function warnOfScheduling(old: ServiceConfig, next: ServiceConfig): string[] {
   const moves = 'returning clients can reach another realserver';
   if (old.persistence !== null && old.persistence.netmask !== next.persistence?.netmask)
-    return [`persistence ${next.persistence === null ? 'ends' : 'starts anew'}: ${moves}`];
+    return [`persistence ${next.persistence === null ? 'ends' : 'restarts'}: ${moves}`];
   const describeHash = ({ scheduler, schedulerPort, realservers }: ServiceConfig): string =>
     toCanonicalJson([scheduler, schedulerPort, realservers.map(({ address, weight }) => [address, weight]).sort()]);
   const isRehashed = HASHING_SCHEDULERS.includes(old.scheduler) && describeHash(old) !== describeHash(next);
