@@ -37,6 +37,9 @@ describe('the interface of release 0.1.0', () => {
     const loaded = loadTopology(readFixture(`topologies/${name}`), `/cluster/${name}`);
     if ('problems' in loaded) expect.fail(JSON.stringify(loaded.problems));
     const released = readJsonFixture(`topologies/${name.replace('.yaml', '.json')}`);
-    expect(JSON.parse(serializeConfigForHash(loaded.config))).toMatchObject(released);
+    // only full.yaml writes out the old default of sync.threshold, which now differs from leaving the key out
+    const sync = name === 'full.yaml' ? { ...released.sync, byPackets: true } : released.sync;
+    // any other difference changes the hash, and `failover` then refuses a half-upgraded cluster
+    expect(JSON.parse(serializeConfigForHash(loaded.config))).toEqual({ ...released, sync });
   });
 });

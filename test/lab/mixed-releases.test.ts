@@ -1,9 +1,6 @@
 /** Tests a pair in the middle of an upgrade: lb1 still runs release 0.1.0, and lb2 runs this release. */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { execa } from 'execa';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { statusDocument } from '../../src/model/status/status-json-output.ts';
 import { getMacAddress } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
@@ -16,22 +13,13 @@ const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 const REQUEST_TIMEOUT_MS = 5_000;
 const CONNECTIONS = 20;
-/** A planned failover needs the same configuration on both directors, and the releases have different sync defaults. */
-const SYNC = 'sync: { threshold: [2, 50] }';
-
-let folder = '';
-let path = '';
+const path = topologyPath('dr');
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'lvsctl-mixed-'));
-  path = join(folder, 'topology.yaml');
-  await writeFile(path, `${await readFile(topologyPath('dr'), 'utf8')}\n${SYNC}\n`);
   const released = await buildReleasedLvsctl();
   await execa(released, ['apply', '--yes', '-t', path, '-i', lab().paths.inventory], { stdin: 'ignore' });
   await succeed('apply', '--yes', '--limit', 'lb2');
 }, 900_000);
-
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 /** Runs a command that must succeed, and returns its JSON output. */
 async function succeed(...args: string[]) {

@@ -86,8 +86,8 @@ const connectionSyncSchema = z.object({
    * synchronized. The second is the number of packets between later synchronizations.
    */
   threshold: unchecked<[number, number]>(),
-  /** Set if connections are synced by time, which replaces `threshold`. Read both through `getSyncThreshold`. */
-  byTime: z.optional(z.literal(true)),
+  /** Set if a threshold of [2, 50] counts packets. Otherwise that value means sync by time; see `isSyncedByTime`. */
+  byPackets: z.optional(z.literal(true)),
   /** Maximum size of a sync message, in bytes. */
   maxlen: integer(0, 65_535),
   port: portSchema,

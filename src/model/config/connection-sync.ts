@@ -6,6 +6,8 @@
  */
 import type { Config, ConnectionSyncConfig } from './config.ts';
 
+type SyncSettings = Pick<Config, 'ipvs' | 'sync' | 'services'>;
+
 /** The value of net.ipv4.vs.sync_threshold that ignores packet counts. Without a refresh period it syncs nothing. */
 const SYNC_BY_TIME = [0, 0] as const;
 /** The threshold that syncs a connection right after its handshake, for use without a refresh period. */
@@ -22,17 +24,33 @@ export const MAX_REFRESH_PERIOD_MS = 10_000;
 /** A copy can expire one refresh period before its original, so the period is a small part of the timeout. */
 const REFRESHES_PER_TIMEOUT = 6;
 
+/**
+ * Whether connections are synced by time. The default is stored as the threshold [2, 50], as in release 0.1.0, so that
+ * an upgrade does not change the configuration hash. A planned failover needs the same hash on both directors.
+ */
+export function isSyncedByTime({ threshold, byPackets }: ConnectionSyncConfig): boolean {
+  return byPackets !== true && isDefaultThreshold(threshold);
+}
+
+export function isDefaultThreshold([first, period]: readonly [number, number]): boolean {
+  return first === SYNC_BY_PACKETS[0] && period === SYNC_BY_PACKETS[1];
+}
+
 /** Returns the two values of net.ipv4.vs.sync_threshold. */
-export function getSyncThreshold({ byTime, threshold }: ConnectionSyncConfig): readonly [number, number] {
-  return byTime ? SYNC_BY_TIME : threshold;
+export function getSyncThreshold(sync: ConnectionSyncConfig): readonly [number, number] {
+  return isSyncedByTime(sync) ? SYNC_BY_TIME : sync.threshold;
 }
 
 /**
  * Returns net.ipv4.vs.sync_refresh_period, in seconds. The shortest timeout decides, because the kernel delays even the
  * first sync of an entry whose timeout is shorter than the period.
- * @param timeoutsMs - the timeouts of TCP connections, UDP flows and persistence templates
  */
-export function computeRefreshPeriod(timeoutsMs: readonly number[]): number {
+function computeRefreshPeriod({ ipvs, services }: SyncSettings): number {
+  const timeoutsMs = [
+    ipvs.timeoutsMs.tcp ?? KERNEL_DEFAULT_TIMEOUTS.tcpMs,
+    ipvs.timeoutsMs.udp ?? KERNEL_DEFAULT_TIMEOUTS.udpMs,
+    ...services.flatMap(({ persistence }) => persistence?.timeoutMs ?? []),
+  ];
   const periodMs = Math.min(MAX_REFRESH_PERIOD_MS, ...timeoutsMs.map((ms) => ms / REFRESHES_PER_TIMEOUT));
   return Math.max(1, Math.floor(periodMs / 1000));
 }
@@ -41,7 +59,15 @@ export function computeRefreshPeriod(timeoutsMs: readonly number[]): number {
  * Returns the net.ipv4.vs sysctls of the cluster, by full name. The threshold comes last, so that the refresh period is
  * already set when the kernel stops counting packets.
  */
-export function listIpvsSysctls({ ipvs, sync }: Pick<Config, 'ipvs' | 'sync'>): Record<string, string> {
-  const sysctls = { ...ipvs.sysctl, sync_threshold: getSyncThreshold(sync).join(' ') };
+export function listIpvsSysctls(config: SyncSettings): Record<string, string> {
+  const { ipvs, sync } = config;
+  const needsPeriod = sync.enabled && isSyncedByTime(sync);
+  const sysctls = {
+    ...ipvs.sysctl,
+    ...(needsPeriod
+      ? { sync_refresh_period: ipvs.sysctl['sync_refresh_period'] ?? String(computeRefreshPeriod(config)) }
+      : {}),
+    sync_threshold: getSyncThreshold(sync).join(' '),
+  };
   return Object.fromEntries(Object.entries(sysctls).map(([key, value]) => [`net.ipv4.vs.${key}`, value]));
 }

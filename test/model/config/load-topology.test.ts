@@ -70,7 +70,6 @@ describe('the Config of dr.yaml', () => {
       interface: null,
       id: 51,
       threshold: [2, 50],
-      byTime: true,
       maxlen: 64,
       port: 8848,
       ttl: 1,
@@ -83,7 +82,6 @@ describe('the Config of dr.yaml', () => {
       backup_only: '0',
       sloppy_tcp: '0',
       sync_sock_size: '4194304',
-      sync_refresh_period: '10',
     });
     expect(config).toMatchObject({ firewall: 'check', ipvs: { onStart: 'adopt', onStop: 'keep' } });
   });

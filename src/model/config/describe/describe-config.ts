@@ -23,7 +23,7 @@ export function describeConfig(config: Config): Settings {
     syncGroups: describeByName(syncGroups, (group) => ({ ...group, name: null })),
     services: describeByName(services, describeService),
     ...rest,
-    sync: { ...config.sync, threshold: getSyncThreshold(config.sync), byTime: null },
+    sync: { ...config.sync, threshold: getSyncThreshold(config.sync), byPackets: null },
     ipvs: describeIpvs(ipvs),
     alerts: describeAlerts(alerts),
     dns: toNamedSettings(Object.entries(dns)),

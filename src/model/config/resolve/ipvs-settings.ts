@@ -5,7 +5,7 @@
 
 import { type Address, type Family, getFamily } from '../../address.ts';
 import type { ConnectionSyncConfig, IpvsConfig } from '../config.ts';
-import { computeRefreshPeriod, KERNEL_DEFAULT_TIMEOUTS, SYNC_BY_PACKETS } from '../connection-sync.ts';
+import { isDefaultThreshold, SYNC_BY_PACKETS } from '../connection-sync.ts';
 import { waitsForPersistentClients } from '../drain-policy.ts';
 import type { RawTopology } from '../schema/topology.ts';
 
@@ -15,16 +15,17 @@ export function resolveConnectionSync(rawTopology: RawTopology): ConnectionSyncC
     ...rawTopology.sync,
     interface: rawTopology.sync.interface ?? null,
     id: rawTopology.sync.id ?? firstInstance?.[1].vrid ?? 1,
-    ...(isSyncedByTime(rawTopology)
-      ? { threshold: SYNC_BY_PACKETS, byTime: true }
-      : { threshold: rawTopology.sync.threshold ?? SYNC_BY_PACKETS }),
+    ...resolveThreshold(rawTopology),
     group: rawTopology.sync.group ?? DEFAULT_SYNC_GROUPS[selectSyncFamily(rawTopology)],
   };
 }
 
-function isSyncedByTime(rawTopology: RawTopology): boolean {
-  const { threshold } = rawTopology.sync;
-  return threshold === undefined ? !hasZeroRefreshPeriod(rawTopology) : threshold[1] === 0;
+function resolveThreshold(rawTopology: RawTopology): Pick<ConnectionSyncConfig, 'threshold' | 'byPackets'> {
+  const written = rawTopology.sync.threshold;
+  const isByTime = written === undefined ? !hasZeroRefreshPeriod(rawTopology) : written[1] === 0;
+  if (isByTime) return { threshold: SYNC_BY_PACKETS };
+  const threshold = written ?? SYNC_BY_PACKETS;
+  return isDefaultThreshold(threshold) ? { threshold, byPackets: true } : { threshold };
 }
 
 /** Whether the topology turns off syncing by time, for the cluster or for a director. */
@@ -32,14 +33,6 @@ export function hasZeroRefreshPeriod({ ipvs, directors }: RawTopology): boolean 
   return [...ipvs.sysctl, ...directors.flatMap(([, { sysctl }]) => sysctl)].some(
     ([key, value]) => key.replace('net.ipv4.vs.', '') === 'sync_refresh_period' && Number(value) === 0,
   );
-}
-
-function resolveRefreshPeriod({ ipvs: { timeouts }, services }: RawTopology): number {
-  return computeRefreshPeriod([
-    timeouts.tcp ?? KERNEL_DEFAULT_TIMEOUTS.tcpMs,
-    timeouts.udp ?? KERNEL_DEFAULT_TIMEOUTS.udpMs,
-    ...services.flatMap(([, { persistence }]) => persistence?.timeout ?? []),
-  ]);
 }
 
 const DEFAULT_SYNC_GROUPS: Readonly<Record<Family, Address>> = { 4: '224.0.0.81' as Address, 6: 'ff02::81' as Address };
@@ -74,7 +67,6 @@ const SYNC_SOCKET_BYTES = 4 * 1024 * 1024;
  */
 function getDefaultSysctls(rawTopology: RawTopology): Readonly<Record<string, string>> {
   const hasDrOrTun = rawTopology.services.some(([, service]) => service.mode !== 'nat');
-  const syncsByTime = rawTopology.sync.enabled && isSyncedByTime(rawTopology);
   return {
     ...(hasDrOrTun ? { conn_reuse_mode: '3' } : {}),
     expire_quiescent_template: '1',
@@ -82,7 +74,6 @@ function getDefaultSysctls(rawTopology: RawTopology): Readonly<Record<string, st
     backup_only: '0',
     sloppy_tcp: '0',
     ...(rawTopology.sync.enabled ? { sync_sock_size: String(SYNC_SOCKET_BYTES) } : {}),
-    ...(syncsByTime ? { sync_refresh_period: String(resolveRefreshPeriod(rawTopology)) } : {}),
   };
 }
 

@@ -62,10 +62,8 @@ function buildDirectorBlocks(
  * Builds the lines of `global_defs`. The `lvs_sync_daemon` line names no vrrp_instance, so that every director runs
  * both the master and the backup sync daemon, as it does with lvsctl.
  */
-function buildGlobalLines(
-  { sync, ipvs, directors, services, instances }: Config,
-  director: string,
-): readonly ConfNode[] {
+function buildGlobalLines(config: Config, director: string): readonly ConfNode[] {
+  const { sync, ipvs, directors, services, instances } = config;
   const { tcp, tcpFin, udp } = ipvs.timeoutsMs;
   const timeouts = [
     ...(tcp === null ? [] : [`tcp ${formatSeconds(tcp)}`]),
@@ -83,12 +81,12 @@ function buildGlobalLines(
     ...includeIf(ipvs.onStart === 'flush', 'lvs_flush'),
     ...includeIf(ipvs.onStop === 'flush', 'lvs_flush_on_stop'),
     ...includeIf(timeouts.length > 0, `lvs_timeouts ${timeouts.join(' ')}`),
-    ...(isSynced ? [...listSyncSysctlComments({ sync, ipvs }), `lvs_sync_daemon ${syncInterface} ${daemon}`] : []),
+    ...(isSynced ? [...listSyncSysctlComments(config), `lvs_sync_daemon ${syncInterface} ${daemon}`] : []),
   ];
 }
 
 /** Names the sysctls that decide when a connection is synced. keepalived.conf has no statement for them. */
-function listSyncSysctlComments(config: Pick<Config, 'sync' | 'ipvs'>): string[] {
+function listSyncSysctlComments(config: Config): string[] {
   const sysctls = Object.entries(listIpvsSysctls(config)).filter(([key]) =>
     /sync_(refresh_period|threshold)$/.test(key),
   );
