@@ -78,7 +78,7 @@ async function run(directors: ReadonlyMap<string, DirectorAgent>, more: Partial<
     targets,
     directors,
     owner: 'ann@ops',
-    persistent: new Set(),
+    config: storedConfig(topology).config,
     waitMs: 60_000,
     requests: buildDrainBodies(states, targets, { reason: 'disk', forMs: null }),
     doing: () => {},

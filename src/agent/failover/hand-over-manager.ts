@@ -4,11 +4,12 @@
  * Before the new MASTER takes over, it sets up a relay: an IPVS service that forwards existing connections to the old
  * MASTER. The new MASTER removes the relay later. The old MASTER keeps serving these connections (as a "lame duck")
  * until none are left. During the hand-over, temporary sysctls let the new MASTER accept packets from the middle of a
- * TCP connection. Another sysctl makes the old MASTER sync every relayed connection.
+ * TCP connection.
  */
 
 import { getFamily, parseAddress } from '../../model/address.ts';
 import type { Config } from '../../model/config/config.ts';
+import { isSyncedByTime } from '../../model/config/connection-sync.ts';
 import type { Renames } from '../../model/config/renamed-instances.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { withConnectionExpiry } from '../ipvs/expire-connections.ts';
@@ -68,9 +69,11 @@ export interface HandOverManagerOptions {
 const RELAY_SYSCTLS = { 'net.ipv4.vs.sloppy_tcp': '1', 'net.ipv4.vs.sync_persist_mode': '1' };
 /**
  * The sysctls that make IPVS sync a connection to the other directors on every packet. The old MASTER sets them after a
- * planned failover, while the new MASTER forwards existing connections to it. The load stays low, because the old
- * MASTER receives no other client traffic. A refresh period would limit the rate. It is removed after the threshold is
- * set, because the default threshold syncs nothing without a period.
+ * planned failover if it syncs by packet count, because a relayed connection could otherwise wait for 50 packets. The
+ * load stays low, because the old MASTER receives no other client traffic.
+ *
+ * With sync by time they are not needed, and they do harm. The kernel holds back its last sync message for up to 3 s
+ * (ip_vs_sync.c, IPVS_SYNC_FLUSH_TIME). That message revives a connection that has closed on the new MASTER meanwhile.
  */
 const LAME_DUCK_SYSCTLS = { 'net.ipv4.vs.sync_threshold': '0 1', 'net.ipv4.vs.sync_refresh_period': '0' };
 
@@ -333,9 +336,8 @@ export class HandOverManager {
   }
 
   /**
-   * Sets the sysctls that are needed temporarily during a planned failover. The old MASTER normally syncs its remaining
-   * connections on every packet. It does not if it is still MASTER of another instance, because the sysctl applies to
-   * all traffic and would cause too much load.
+   * Sets the sysctls that are needed temporarily during a planned failover. An old MASTER that is still MASTER of
+   * another instance does not sync on every packet, because the sysctl applies to all traffic.
    */
   #updateSysctls(instances: readonly InstanceReport[]): void {
     const config = this.#options.config();
@@ -343,9 +345,10 @@ export class HandOverManager {
       ({ name, lameDuckUntil }) => lameDuckUntil !== undefined && !this.#isIdle(name),
     );
     const isMaster = instances.some(({ state }) => state === 'MASTER');
+    const syncsByPackets = config !== null && isSyncEnabled(config) && !isSyncedByTime(config.sync);
     this.#options.temporarySysctls.setWanted({
       ...(this.#relays.length > 0 && this.#isMarked ? RELAY_SYSCTLS : {}),
-      ...(hasBusyLameDuck && !isMaster && config !== null && isSyncEnabled(config) ? LAME_DUCK_SYSCTLS : {}),
+      ...(hasBusyLameDuck && !isMaster && syncsByPackets ? LAME_DUCK_SYSCTLS : {}),
     });
   }
 

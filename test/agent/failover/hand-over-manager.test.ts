@@ -163,10 +163,21 @@ describe('the new MASTER', () => {
 describe('the old MASTER', () => {
   const ends = (): number => vrrp.received.filter(({ type }) => type === 'end-lame-duck').length;
 
-  it('syncs every relayed connection until its VIPs have no connections left', async () => {
-    // Use a healthy realserver, because connections to a failed one change another sysctl.
+  it('keeps syncing by time, so that no late message revives a closed connection', async () => {
     const { port } = await agent.realserver(1);
     await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports: [port] }), { generation: 2 }));
+    agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 1 });
+    report({ lameDuckUntil: Date.now() + 600_000 });
+    await eventually(async () => (await agent.state()).vrrp.instances[0]?.lameDuckUntil).toBeDefined();
+    await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports: [port] }), { generation: 3 }));
+    expect(settings()).toEqual(KERNEL);
+  });
+
+  it('with a packet threshold, syncs every relayed connection until its VIPs have no connections left', async () => {
+    // Use a healthy realserver, because connections to a failed one change another sysctl.
+    const { port } = await agent.realserver(1);
+    const topology = webTopology({ ports: [port], top: 'sync: { threshold: [2, 50] }' });
+    await agent.request('PUT', '/v1/config', storedConfig(topology, { generation: 2 }));
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 1 });
     report({ lameDuckUntil: Date.now() + 600_000 });
     await eventually(settings).toEqual({ ...KERNEL, sync_threshold: '0 1', sync_refresh_period: '0' });

@@ -1,5 +1,6 @@
 /** Drains realservers on all directors in parallel and waits until their last connection has ended. */
 
+import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { countConnections } from '../../../model/status/drain.ts';
 import type { DirectorAgent } from '../director-agent.ts';
@@ -23,13 +24,12 @@ const ZERO_WEIGHT_TIMEOUT_MS = 5_000;
 const POLL_MS = 1_000;
 
 export interface DrainOptions {
+  readonly config: Config;
   readonly targets: readonly DrainTarget[];
   readonly requests: readonly DrainBody[];
   readonly directors: ReadonlyMap<string, DirectorAgent>;
   /** The user who requested the drain. The agents store this name with the drain. */
   readonly owner: string;
-  /** Services in which the drain waits for persistent clients. */
-  readonly persistent: ReadonlySet<string>;
   /** How long to wait for connections to end. If null, lvsctl does not wait. */
   readonly waitMs: number | null;
   readonly doing: (realserver: string, what: string) => void;
@@ -69,7 +69,7 @@ export interface DrainResult {
  * is returned, not thrown.
  */
 export async function drain(options: DrainOptions): Promise<DrainResult> {
-  const { targets, requests, owner, persistent, doing, time = SYSTEM_POLL_CLOCK } = options;
+  const { config, targets, requests, owner, doing, time = SYSTEM_POLL_CLOCK } = options;
   const broadcast = new DirectorBroadcast(options.directors, time);
   const startMs = time.now();
   await broadcast.send(
@@ -82,7 +82,7 @@ export async function drain(options: DrainOptions): Promise<DrainResult> {
     const elapsedMs = time.now() - startMs;
     const stillPending: DrainTarget[] = [];
     for (const target of pending) {
-      const now = getDrainProgress(target, broadcast.states(), persistent);
+      const now = getDrainProgress(config, target, broadcast.states());
       const outcome = broadcast.isEmpty
         ? getOutcomeWithoutDirectors(options)
         : getDrainOutcome(now, elapsedMs, broadcast.isComplete, options);

@@ -1,8 +1,9 @@
 /** Computes the connections that remain on a draining realserver from the directors' states. Does no I/O. */
 
+import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { type ConnectionCounts, countConnections, findActiveDrain } from '../../../model/status/drain.ts';
-import type { DrainTarget } from './drain-plan.ts';
+import { type DrainTarget, findPersistentServices } from './drain-plan.ts';
 
 export interface RemainingConnections extends ConnectionCounts {
   readonly director: string;
@@ -21,26 +22,49 @@ export interface DrainProgress {
 
 /**
  * Computes the progress of a drain from the remaining connection entries. Inactive entries count too, because UDP
- * entries are always inactive and a client may reuse its port during FIN_WAIT and TIME_WAIT. Entries that were synced
- * to a BACKUP also count, because the BACKUP can become MASTER at any time.
+ * entries are always inactive and a client may reuse its port during FIN_WAIT and TIME_WAIT. Inactive entries that were
+ * synced to a BACKUP also count, because the BACKUP can become MASTER at any time.
  */
-export function getDrainProgress(
-  target: DrainTarget,
-  states: readonly AgentState[],
-  persistent: ReadonlySet<string>,
-): DrainProgress {
+export function getDrainProgress(config: Config, target: DrainTarget, states: readonly AgentState[]): DrainProgress {
   const { realserver, services } = target;
+  const persistent = findPersistentServices(config);
   const waiting = services.filter((name) => persistent.has(name));
-  const isIdleDirector = states.some((state) => isIdleLocalRealserver(state, target));
+  const isIdle =
+    states.some((state) => isIdleLocalRealserver(state, target)) || hasOnlyStaleConnections(config, target, states);
   let isEmpty = true;
   const left = states.map((state): RemainingConnections => {
     const { active: listed, inactive, weight } = countConnections(state, realserver, services);
-    const active = isIdleDirector ? 0 : listed;
+    const active = isIdle ? 0 : listed;
     const templates = countConnections(state, realserver, waiting).persistent;
     if (active + inactive + templates + weight > 0) isEmpty = false;
     return { director: state.director, active, inactive, persistent: templates };
   });
   return { isUndrained: states.some((state) => !isDrainedAt(state, target)), isEmpty, left };
+}
+
+/**
+ * Whether only directors that get no client traffic list open connections. Sync messages can get lost, and a BACKUP that
+ * has missed the end of a connection lists it as open until the TCP timeout, which is 15 minutes by default.
+ */
+function hasOnlyStaleConnections({ services }: Config, target: DrainTarget, states: readonly AgentState[]): boolean {
+  return services
+    .filter(({ name }) => target.services.includes(name))
+    .every(({ name, listen }) =>
+      states
+        .filter((state) => countConnections(state, target.realserver, [name]).active > 0)
+        .every((state) => listen.every(({ address }) => isStandbyFor(address, state, states))),
+    );
+}
+
+/** Whether another director serves the VIP, and this director does not serve old connections after a hand-over. */
+function isStandbyFor(vip: string, own: AgentState, states: readonly AgentState[]): boolean {
+  const master = states
+    .flatMap(({ vrrp }) => (vrrp.alive ? vrrp.instances : []))
+    .find(({ state, vips }) => state === 'MASTER' && vips.includes(vip));
+  const instance = own.vrrp.instances.find(({ name }) => name === master?.name);
+  return (
+    own.vrrp.alive && instance !== undefined && instance.state !== 'MASTER' && instance.lameDuckUntil === undefined
+  );
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Drains and undrains realservers for maintenance. drain/work-drains.ts decides what happens to other overrides. */
 import type { Config } from '../../../model/config/config.ts';
 import { drain, type RealserverDrainResult } from '../drain/drain.ts';
-import { type DrainTarget, findPersistentServices, getDrainTimeout } from '../drain/drain-plan.ts';
+import { type DrainTarget, getDrainTimeout } from '../drain/drain-plan.ts';
 import { formatMaintenanceReason, MAINTENANCE_CLAIM } from '../drain/maintenance-drains.ts';
 import { formatRemaining } from '../drain/progress.ts';
 import { releaseDrains } from '../drain/undrain.ts';
@@ -42,7 +42,7 @@ export async function drainForMaintenance(
       targets,
       directors: connections.agents(),
       owner: options.owner,
-      persistent: findPersistentServices(config),
+      config,
       requests: planWorkDrains(states, targets, formatMaintenanceReason(what), MAINTENANCE_CLAIM),
       waitMs: Math.max(0, deadline - time.now()),
       doing: options.doing,

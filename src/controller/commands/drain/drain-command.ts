@@ -10,7 +10,6 @@ import {
   buildDrainBodies,
   findDrainObjections,
   findDrainWarnings,
-  findPersistentServices,
   getDrainTimeout,
 } from '../../cluster/drain/drain-plan.ts';
 import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
@@ -179,7 +178,7 @@ async function executeDrain(
       waitMs,
       directors: agents,
       owner: getOperatorId(),
-      persistent: findPersistentServices(config),
+      config,
       requests: orders,
       doing: isLive(output) ? progress.doing : throttleProgress(progress.doing),
       stopping: interrupt.stopping,

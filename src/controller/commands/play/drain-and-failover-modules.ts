@@ -8,7 +8,7 @@ import type { Config } from '../../../model/config/config.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { createDirectorAgent } from '../../cluster/director-agent.ts';
 import { drain, type RealserverDrainResult } from '../../cluster/drain/drain.ts';
-import { findDrainObjections, findPersistentServices, getDrainTimeout } from '../../cluster/drain/drain-plan.ts';
+import { findDrainObjections, getDrainTimeout } from '../../cluster/drain/drain-plan.ts';
 import { formatRemaining } from '../../cluster/drain/progress.ts';
 import { planWorkDrains } from '../../cluster/drain/work-drains.ts';
 import { formatConnectionCount, handOver } from '../../cluster/failover/failover.ts';
@@ -85,7 +85,7 @@ async function executeDrain(
     requests: orders,
     directors: agents,
     owner: getOperatorId(),
-    persistent: findPersistentServices(config),
+    config,
     doing,
     stopping,
     waitMs: wait ? (timeoutMs ?? getDrainTimeout(config, subjects)) : null,

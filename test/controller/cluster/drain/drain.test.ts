@@ -7,6 +7,8 @@ import { formatRemaining } from '../../../../src/controller/cluster/drain/progre
 import { undrain } from '../../../../src/controller/cluster/drain/undrain.ts';
 import { HostError } from '../../../../src/controller/cluster/host-failure.ts';
 import type { AgentState, DestinationState, OverrideState } from '../../../../src/model/status/agent-state.ts';
+import { storedConfig, webTopology } from '../../../agent/stored-config-fixture.ts';
+import { agentState, instanceState } from '../../host/facts/agent-state-fixture.ts';
 import { buildDrainState } from './drain-state.ts';
 
 /** Stores overrides and derives weights from them, like a real agent. */
@@ -52,6 +54,7 @@ class FakeAgent implements DirectorAgent {
   }
 }
 
+const buildConfig = (service = '') => storedConfig(webTopology({ ports: [80], service })).config;
 const WEB1: DrainTarget = { realserver: 'web1', services: ['http'], isWhole: true };
 const WEB2: DrainTarget = { ...WEB1, realserver: 'web2' };
 const drainBody = (...realservers: string[]): DrainBody => ({
@@ -80,7 +83,7 @@ function cluster() {
       targets: [WEB1],
       requests: [drainBody('web1')],
       owner: 'ann@ops',
-      persistent: new Set(),
+      config: buildConfig(),
       waitMs: 60_000,
       directors: new Map([lb1, lb2].map((agent) => [agent.name, agent])),
       doing: (realserver, what) => progress.push(`${realserver}: ${what}`),
@@ -153,6 +156,24 @@ describe('drain with waiting', () => {
     expect(progress.at(-1)).toBe('web1: 1 inactive on lb1; none on lb2');
   });
 
+  it.each([
+    ['a BACKUP', { state: 'MASTER' }, { state: 'BACKUP' }, 'empty'],
+    ['a director in FAULT', { state: 'MASTER' }, { state: 'FAULT' }, 'empty'],
+    ['a lame duck', { state: 'MASTER' }, { state: 'BACKUP', lameDuckUntil: 1 }, 'timeout'],
+    ['a second MASTER', { state: 'MASTER' }, { state: 'MASTER' }, 'timeout'],
+    ['a BACKUP of an unknown MASTER', { state: 'BACKUP' }, { state: 'BACKUP' }, 'timeout'],
+    ['the MASTER', { state: 'BACKUP' }, { state: 'MASTER' }, 'timeout'],
+  ])('judges an open connection that only %s lists', async (_title, first, second, outcome) => {
+    const { lb1, lb2, run } = cluster();
+    const withRole = (role) => ({
+      vrrp: { ...agentState().vrrp, instances: [instanceState({ vips: ['10.77.1.100'], ...role })] },
+    });
+    lb1.more = withRole(first);
+    lb2.more = withRole(second);
+    lb2.counts = { web1: { active: 1 } };
+    expect((await run()).realservers).toMatchObject([{ outcome }]);
+  });
+
   it('completes separately for each realserver', async () => {
     const { lb1, run, at } = cluster();
     lb1.counts = { web1: { active: 1 }, web2: {} };
@@ -173,9 +194,9 @@ describe('drain with waiting', () => {
     at(6, () => {
       lb1.counts = { web1: {} };
     });
-    expect((await run({ persistent: new Set(['http']) })).realservers).toMatchObject([
-      { outcome: 'empty', seconds: 6 },
-    ]);
+    expect(
+      (await run({ config: buildConfig('    persistence: 1m\n    drain: { persistent: wait }\n') })).realservers,
+    ).toMatchObject([{ outcome: 'empty', seconds: 6 }]);
   });
 
   it('times out and leaves the realserver drained', async () => {
