@@ -27,9 +27,10 @@ describe('the topology', () => {
     ['web1, web1', 'dr'],
     ['{ name: web1, port: 81 }, { name: web1, port: 81 }', 'nat'],
     ['web1, { name: web1, port: 81 }', 'nat'],
-  ])('rejects %s', (entries, mode) => {
+  ])('merges %s into one destination, with a warning', (entries, mode) => {
     expect(loadTopology(buildTopology(entries, mode), 't.yaml')).toMatchObject({
-      problems: [{ message: 'realserver web1 is listed more than once' }],
+      config: { services: [{ realservers: [{ name: 'web1' }] }] },
+      warnings: [{ message: expect.stringContaining('realserver web1 is listed more than once') }],
     });
   });
 });

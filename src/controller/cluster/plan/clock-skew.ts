@@ -1,11 +1,14 @@
 /**
  * Detects clock skew between directors. lvsctl can sign VRRP advertisements with an HMAC and a timestamp, and a
  * director rejects a timestamp that is too far from its own clock. The same applies to the peer sync messages of every
- * cluster with two or more directors. Skew is reported once it exceeds half of the allowed difference. Does no I/O.
+ * cluster with two or more directors. Skew is reported once it exceeds half of the allowed difference for
+ * advertisements, where a rejection causes two MASTERs, and the whole difference for peer sync. Does no I/O.
  */
 import { MAX_PEER_CLOCK_SKEW_MS } from '../../../model/config/peer-sync-settings.ts';
 import { CLOCK_RESOLUTION_MS } from '../../host/facts/clock.ts';
 import type { HostSnapshot } from '../read-hosts.ts';
+
+const PEER_SYNC_MESSAGES = 'the peer sync messages that carry drains';
 
 interface ClockSample {
   readonly host: string;
@@ -29,9 +32,10 @@ export function findClockSkewProblems(snapshots: readonly HostSnapshot[]): Reado
   for (const [index, sample] of samples.entries()) {
     for (const other of samples.slice(0, index)) {
       const shared = [...sample.windows].filter(([name]) => other.windows.has(name));
-      const [messages, windowMs] = shared.sort(([, a], [, b]) => a - b)[0] ?? [];
+      const [strictest] = shared.sort((a, b) => getSkewLimit(a) - getSkewLimit(b));
       const skewMs = Math.max(sample.minOffsetMs - other.maxOffsetMs, other.minOffsetMs - sample.maxOffsetMs);
-      if (windowMs === undefined || skewMs <= windowMs / 2 || problems.has(sample.host)) continue;
+      if (strictest === undefined || skewMs <= getSkewLimit(strictest) || problems.has(sample.host)) continue;
+      const [messages, windowMs] = strictest;
       const direction = sample.minOffsetMs > other.maxOffsetMs ? 'ahead of' : 'behind';
       problems.set(
         sample.host,
@@ -42,6 +46,10 @@ export function findClockSkewProblems(snapshots: readonly HostSnapshot[]): Reado
   return problems;
 }
 
+function getSkewLimit([messages, windowMs]: readonly [string, number]): number {
+  return messages === PEER_SYNC_MESSAGES ? windowMs : windowMs / 2;
+}
+
 function toClockSample(snapshot: HostSnapshot): ClockSample[] {
   if (!('facts' in snapshot) || snapshot.queriedMs === undefined) return [];
   const { target, facts, queriedMs } = snapshot;
@@ -49,7 +57,7 @@ function toClockSample(snapshot: HostSnapshot): ClockSample[] {
   const windows = instances.flatMap(({ name, hmacWindowMs }): [string, number][] =>
     hmacWindowMs === null ? [] : [[`signed advertisements of ${name}`, hmacWindowMs]],
   );
-  if (exchanges) windows.push(['the peer sync messages that carry drains', MAX_PEER_CLOCK_SKEW_MS]);
+  if (exchanges) windows.push([PEER_SYNC_MESSAGES, MAX_PEER_CLOCK_SKEW_MS]);
   if (facts.clock === null || windows.length === 0) return [];
   return [
     {

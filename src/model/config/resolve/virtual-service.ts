@@ -107,7 +107,7 @@ function expandRealserverEntries(raw: RawService, { rawTopology, groups }: Looku
   for (const entry of listRealserverEntries(raw, rawTopology)) {
     for (const member of new Set(groups.get(entry.name) ?? [entry.name])) {
       const earlier = byMember.get(member) ?? [];
-      const overridden = findOverridden(earlier, entry, member);
+      const overridden = raw.mode === 'nat' ? findOverridden(earlier, entry, member) : earlier;
       const merged = earlier.map((other) =>
         overridden.includes(other) ? { source: entry.name, entry: mergeEntries(other.entry, entry) } : other,
       );
@@ -119,13 +119,13 @@ function expandRealserverEntries(raw: RawService, { rawTopology, groups }: Looku
 }
 
 /**
- * Finds the earlier entries of a realserver that `entry` overrides. A repeated name overrides nothing, so that
- * validation sees duplicates. Two different ports stay apart, unless a realserver's entry changes the port of its group.
+ * Finds the earlier entries of a NAT realserver that `entry` overrides. Two different ports stay apart, unless a
+ * realserver's entry changes the port of its group.
  */
 function findOverridden(earlier: readonly ExpandedEntry[], entry: RawRealserverEntry, member: string): ExpandedEntry[] {
-  const others = earlier.filter(({ source }) => source !== entry.name);
-  if (entry.port === undefined || (entry.name === member && earlier.length === 1)) return others;
-  return others.filter((other) => (other.entry.port ?? entry.port) === entry.port);
+  const changesGroupPort = entry.name === member && earlier.length === 1 && earlier[0]?.source !== member;
+  if (entry.port === undefined || changesGroupPort) return [...earlier];
+  return earlier.filter((other) => (other.entry.port ?? entry.port) === entry.port);
 }
 
 function listRealserverEntries(raw: RawService, rawTopology: RawTopology): readonly RawRealserverEntry[] {

@@ -11,9 +11,14 @@ function checkSharedAddresses({ config, report }: RuleContext): void {
     for (const [index, rip] of rips.entries()) {
       const director = config.directors.find(({ dips }) => dips.some(({ address }) => address === rip));
       if (director === undefined || director.name === name) continue;
-      report(['realservers', name, 'rip', index], `${rip} is already the address of director ${director.name}`, {
-        expected: `another address; if ${name} is that director, name the realserver ${director.name}`,
-      });
+      report(
+        ['realservers', name, 'rip', index],
+        `${rip} is also the address of director ${director.name}, so lvsctl would configure one machine as two hosts`,
+        {
+          severity: 'warning',
+          expected: `another address; if ${name} is that director, name the realserver ${director.name}`,
+        },
+      );
     }
   }
 }

@@ -54,10 +54,13 @@ function checkDestinations(context: RuleContext): void {
 }
 
 function checkRepeatedRealservers({ name: service, mode, realservers }: ServiceConfig, context: RuleContext): void {
-  for (const [name, all] of Map.groupBy(realservers, (destination) => destination.name)) {
-    const ports = new Set(all.flatMap(({ port }) => port || []));
-    if (all.length === 1 || (mode === 'nat' && ports.size === all.length)) continue;
-    context.report(findRealserverEntryPath(context, service, name), `realserver ${name} is listed more than once`, {
+  const entries = context.rawTopology.services.find(([name]) => name === service)?.[1].realservers ?? [];
+  const destinations = Map.groupBy(realservers, ({ name }) => name);
+  for (const [name, repeated] of Map.groupBy(entries, (entry) => entry.name)) {
+    if (repeated.length <= (destinations.get(name)?.length ?? repeated.length)) continue;
+    const message = `realserver ${name} is listed more than once; the later entry overrides the earlier one`;
+    context.report(findRealserverEntryPath(context, service, name), message, {
+      severity: 'warning',
       expected:
         mode === 'nat'
           ? 'one entry, or a different `port` in each entry'

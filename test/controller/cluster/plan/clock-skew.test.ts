@@ -62,8 +62,8 @@ describe('clock skew between directors', () => {
   it('is reported without HMAC if it endangers peer sync', () => {
     const none = { public: null };
     const find = (ahead) => problems({ host: 'lb1', ahead: 0, windows: none }, { host: 'lb2', ahead, windows: none });
-    expect(find(25_000)).toEqual([]);
-    expect(find(60_000)[0]?.[1]).toContain('peer sync messages that carry drains are rejected');
+    expect(find(55_000)).toEqual([]);
+    expect(find(65_000)[0]?.[1]).toContain('peer sync messages that carry drains are rejected');
   });
 
   it('is not judged by the HMAC window of an instance that is not shared, or if a clock is unknown', () => {
