@@ -89,7 +89,9 @@ describe.runIf(userInfo().uid === 0)('the verification of apply', { timeout: 300
     await cluster.sh('lb1', 'echo 99.0.0 >/opt/lvs-agent/current/version; systemctl restart lvs-agent.service');
     await expect.poll(async () => (await readStatus()).directors[0].state?.version, POLL).toBe('99.0.0');
     const next = cluster.writeNextTopology();
-    expect((await lvsctl(3, 'apply', next, '--yes')).stderr).toContain('lb1 runs lvs-agent 99.0.0');
+    expect((await lvsctl(3, 'apply', next, '--yes')).stderr).toContain('lb1 has lvs-agent 99.0.0');
+    await cluster.sh('lb1', 'systemctl stop lvs-agent.service');
+    expect((await lvsctl(3, 'apply', next, '--yes')).stderr).toContain('lb1 has lvs-agent 99.0.0');
     await lvsctl(0, 'apply', next, '--yes', '--allow-downgrade');
   });
 });

@@ -12,9 +12,9 @@ export function describeNewerAgents(snapshots: readonly HostSnapshot[], ownVersi
     if (!('facts' in snapshot) || snapshot.target.wanted.director === null) return [];
     const { host } = snapshot.target.wanted;
     const { agent } = snapshot.facts;
-    const version = getAgentCore(agent)?.version;
+    const version = getAgentCore(agent)?.version ?? agent?.installedVersion;
     if (version !== undefined && isNewer(version, ownVersion))
-      return [`${host} runs lvs-agent ${version}, and this lvsctl would downgrade it to ${ownVersion}`];
+      return [`${host} has lvs-agent ${version}, and this lvsctl would downgrade it to ${ownVersion}`];
     return agent?.unreadable === undefined
       ? []
       : [`lvsctl cannot read the state of the agent on ${host}: ${agent.silence}`];

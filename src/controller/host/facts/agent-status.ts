@@ -17,6 +17,8 @@ export interface AgentFacts {
   readonly unreadable?: { readonly core: AgentStateCore | null };
   /** Folder name of the release that the `current` link points to, if that release is complete. */
   readonly current: string | null;
+  /** The version of that release, which is known even while the agent is stopped. */
+  readonly installedVersion?: string | undefined;
   /** The folder names of the agent releases that are completely installed. */
   readonly releases: readonly string[];
   /** Maps the hash of each installed Node.js binary to the name of an agent release that contains this binary. */
@@ -67,6 +69,7 @@ export const agentFact: Fact<AgentQuery, AgentFacts> = {
   elif [ -d "$d" ]; then echo "leftover \${d%/}"; fi
 done
 for f in '${root}/incoming' '${root}/incoming.tar.gz'; do [ ! -e "$f" ] || echo "leftover $f"; done
+[ ! -r '${root}/current/version' ] || { read -r v <'${root}/current/version' && echo "version $v"; }
 [ ! -x '${command}' ] || echo command
 [ ! -r '${exchangeKey}' ] || { read -r v <'${exchangeKey}' && echo "key $v"; }
 if [ -S '${socket}' ] && [ -x '${root}/current/stdio' ]; then
@@ -88,6 +91,7 @@ fi
         ? { state: null, silence: 'it is not running' }
         : parseStateResponse(printed.slice(cut + 'answer\n'.length))),
       current: lines.find((line) => line.startsWith('current '))?.slice('current '.length) ?? null,
+      installedVersion: lines.find((line) => line.startsWith('version '))?.slice('version '.length),
       releases: releases.map(({ name }) => name),
       nodes: Object.fromEntries(releases.map(({ name, node }) => [node, name])),
       vrrpParts: Object.fromEntries(releases.flatMap(({ name, parts }) => (parts ? [[name, parts]] : []))),

@@ -200,8 +200,8 @@ describe('an agent that lvsctl may not replace', { timeout: 60_000 }, () => {
 
   it.each([
     [{ version: '0.3.0' }, []],
-    [{ version: '0.10.0' }, ['lb1 runs lvs-agent 0.10.0, and this lvsctl would downgrade it to 0.3.0']],
-    [{ version: '9.0.0', schema: 2 }, [expect.stringContaining('lb1 runs lvs-agent 9.0.0')]],
+    [{ version: '0.10.0' }, ['lb1 has lvs-agent 0.10.0, and this lvsctl would downgrade it to 0.3.0']],
+    [{ version: '9.0.0', schema: 2 }, [expect.stringContaining('lb1 has lvs-agent 9.0.0')]],
     [{ checks: 'moved' }, [expect.stringContaining('cannot read the state of the agent on lb1')]],
   ])('is recognised from %j', async (change, reasons) => {
     expect(await describeAgents(change)).toEqual(reasons);
