@@ -7,13 +7,11 @@ import { pathProbeReport } from '../../../model/status/path-probe-report.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { Fact } from '../../host/facts/host-fact-interface.ts';
-import {
-  type AgentClient,
-  createAgentClient,
-  createDialer,
-  parseErrorResponse,
-} from '../../transport/agent-client/client.ts';
+import { parseRawHttpResponse } from '../../host/facts/http-response.ts';
+import { AGENT_STEP, buildAgentRequest } from '../../host/operations/agent-service.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
+import { parseAgentError } from '../agent-error.ts';
+import { createDirectorAgent } from '../director-agent.ts';
 import { describeError, type PathContext, type PathProblem, toFinding } from './path-finding.ts';
 import { createHostReader, type HostReader } from './path-host-reader.ts';
 import type { ProbeOutcome } from './path-probe-rules.ts';
@@ -31,8 +29,8 @@ export interface PathVerificationOptions {
   readonly signal?: AbortSignal;
 }
 
-/** The agent stops its probes after 20 s. */
-const PROBE_TIMEOUT_MS = 30_000;
+/** The agent stops its probes after 20 s. A timeout here breaks the connection, so the margin is wide. */
+const PROBE_TIMEOUT_MS = 60_000;
 
 /**
  * Tests the paths. A host that fails or has no connection gives a `not-verified` finding.
@@ -79,29 +77,32 @@ async function probeThrough(
       realservers: service.realservers.filter(({ name }) => options.realservers?.includes(name) ?? true),
     }))
     .filter(({ realservers }) => realservers.length > 0);
-  const client = createAgentClient(director, createDialer(connection));
-  const [state, probes] = await Promise.all([
-    client.state(options.signal ? { signal: options.signal } : {}),
-    services.length === 0 ? [] : requestProbes(client, options),
-  ]);
+  const state = await createDirectorAgent(director, connection, options.signal).state();
+  const probes = services.length === 0 ? [] : await requestProbes(connection, options);
   return { context: { director, config, state, services, areNamed: options.realservers !== undefined, hosts }, probes };
 }
 
+/** The request uses the open root shell, because a new SSH channel with its own `sudo` takes a second on a small host. */
 async function requestProbes(
-  client: AgentClient,
+  connection: Connection,
   { services, realservers, signal }: PathVerificationOptions,
 ): Promise<ProbeOutcome> {
   try {
+    const request = buildAgentRequest('POST', '/v1/probe', `${JSON.stringify({ services, realservers })}\n`);
     const limits = { timeoutMs: PROBE_TIMEOUT_MS, ...(signal ? { signal } : {}) };
-    const response = await client.request('POST', '/v1/probe', { services, realservers }, limits);
-    if (response.status === 404) return { reason: 'its agent is too old; lvsctl apply upgrades it' };
-    if (response.status !== 200) return { reason: `its agent refused: ${parseErrorResponse(response).why}` };
-    return (
-      pathProbeReport.safeParse(response.json).data?.probes ?? { reason: "its agent's response is not understood" }
-    );
+    const { steps } = await connection.runScript([{ name: AGENT_STEP, commands: [request] }], limits);
+    return parseProbeResponse(steps[0]?.stdout ?? '');
   } catch (error) {
     return { reason: describeError(error) };
   }
+}
+
+function parseProbeResponse(printed: string): ProbeOutcome {
+  const response = parseRawHttpResponse(printed);
+  if (response?.status === 404) return { reason: 'its agent is too old; lvsctl apply upgrades it' };
+  if (response?.status !== 200) return { reason: `the request to its agent failed: ${parseAgentError(printed)}` };
+  const probes = pathProbeReport.safeParse(JSON.parse(response.body)).data?.probes;
+  return probes ?? { reason: "its agent's response is not understood" };
 }
 
 const runningConfigFact: Fact<null, Config | null> = {
