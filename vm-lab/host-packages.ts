@@ -16,6 +16,7 @@ const REQUIRED_PROGRAMS: PackageRequirements = {
   mmdebstrap: 'mmdebstrap',
   unshare: 'util-linux',
   nsenter: 'util-linux',
+  taskset: 'util-linux',
   ip: 'iproute2',
   ethtool: 'ethtool',
   socat: 'socat',

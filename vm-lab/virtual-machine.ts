@@ -12,6 +12,7 @@ import { LabError } from './lab-error.ts';
 import { getMachineDir, type LabPaths } from './lab-paths.ts';
 import { findLabProcesses, type Namespace, runInLab, sendSignal } from './namespace.ts';
 import { getMachineVeth } from './network.ts';
+import { chooseProcessor } from './processor-affinity.ts';
 import { enlargeReceiveQueues } from './socket-receive-buffers.ts';
 
 /**
@@ -23,7 +24,8 @@ const BOOT_TIMEOUT_MS = 300_000;
 /** Starts a machine without waiting for it to boot. Its disk is created on the first start and reused afterwards. */
 export async function powerOn(paths: LabPaths, namespace: Namespace, machine: Machine, image: string): Promise<void> {
   const folder = getMachineDir(paths, machine);
-  const kernel = ['linux.uml', ...buildKernelArgs(paths, machine, image)];
+  const processor = String(await chooseProcessor(paths.name, machine));
+  const kernel = ['taskset', '--cpu-list', processor, 'linux.uml', ...buildKernelArgs(paths, machine, image)];
   const script = 'log=$1; shift; : >"$log"; setsid ip netns exec fabric "$@" </dev/null >>"$log" 2>&1 &';
   const command = ['sh', '-c', script, 'sh', getConsoleLogPath(paths, machine), ...kernel];
   await runInLab(namespace, command, { cwd: folder, env: { TMPDIR: '/run', HOME: '/run' } });
