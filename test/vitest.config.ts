@@ -1,11 +1,16 @@
 import { defineConfig } from 'vitest/config';
-import { LabOrder, SOAK_ONLY } from './lab/lab-order.ts';
+import { LabOrder } from './lab/lab-order.ts';
+import { SOAK_ONLY } from './soak-only.ts';
 import { SummaryReporter } from './summary-reporter.ts';
 
 const isSoak = process.env['LVSCTL_TEST_SOAK'] === '1';
 
-/** A lab file that is named on the command line runs even if it normally belongs to the soak. */
+/** A file that is named on the command line runs even if it normally belongs to the soak. */
 const hasNamedFiles = Number(process.env['LVSCTL_TEST_NAMED_FILES']) > 0;
+
+function listExcluded(kind: keyof typeof SOAK_ONLY): string[] {
+  return isSoak || hasNamedFiles ? [] : SOAK_ONLY[kind].map((name) => `test/${kind}/${name}.test.ts`);
+}
 
 /** vitest's default of one second is too short on a busy machine. */
 const LONG_POLL = { poll: { timeout: 10_000 } };
@@ -29,6 +34,7 @@ const projects = {
   },
   netns: {
     include: ['test/netns/**/*.test.ts'],
+    exclude: listExcluded('netns'),
     globalSetup: ['test/netns/build-setup.ts'],
     testTimeout: 60_000,
     hookTimeout: 60_000,
@@ -37,6 +43,7 @@ const projects = {
   },
   scenarios: {
     include: ['test/scenarios/**/*.test.ts'],
+    exclude: listExcluded('scenarios'),
     // about half of these programs are waiting at any time
     maxWorkers: 3,
     testTimeout: 120_000,
@@ -45,7 +52,7 @@ const projects = {
   },
   lab: {
     include: ['test/lab/**/*.test.ts'],
-    exclude: isSoak || hasNamedFiles ? [] : SOAK_ONLY.map((name) => `test/lab/${name}.test.ts`),
+    exclude: listExcluded('lab'),
     globalSetup: ['test/lab/lab-setup.ts'],
     testTimeout: 300_000,
     hookTimeout: 300_000,

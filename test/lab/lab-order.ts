@@ -39,12 +39,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['udp'],
 ];
 
-/** The files that `npm test` has time for. All others run in the soak. */
-const ALWAYS = ['operations'];
-
-const LAB_ORDER = ROWS.flat();
-
-export const SOAK_ONLY: readonly string[] = LAB_ORDER.filter((name) => !ALWAYS.includes(name));
+export const LAB_ORDER = ROWS.flat();
 
 /** Groups test files, named without `.test.ts`, into rows. An unlisted file gets its own row. */
 export function groupIntoRows(names: readonly string[]): string[][] {

@@ -24,7 +24,9 @@ import {
 import { type PlannedAction, planActions } from './operator/plan-actions.ts';
 
 const lab = labForTests({ fresh: true });
-const ACTIONS = planActions(inject('soak') ? 30 : 5, inject('seed'));
+/** `npm test` has a time limit, so it uses a seed whose actions need no reboot and no wait for NAT connections. */
+const QUICK_SEED = 10;
+const ACTIONS = inject('soak') ? planActions(30, inject('seed')) : planActions(5, QUICK_SEED);
 const REQUEST_TIMEOUT_MS = 5_000;
 /** A killed run holds the cluster lock until its shells on the directors have ended. */
 const LOCK_WAIT = ['--lock-wait', '60s'];

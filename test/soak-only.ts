@@ -1,0 +1,10 @@
+/** The test files that `npm test` has no time for. They run in the soak, or when they are named on the command line. */
+import { LAB_ORDER } from './lab/lab-order.ts';
+
+const QUICK_LAB_FILES = ['operations', 'random-actions'];
+
+export const SOAK_ONLY = {
+  scenarios: ['apply-interrupted', 'history', 'maintain-interrupted', 'ownership', 'play-drains', 'site-playbooks'],
+  netns: ['dead-gateway', 'vrrp-pinned', 'vrrp-virtual-mac'],
+  lab: LAB_ORDER.filter((name) => !QUICK_LAB_FILES.includes(name)),
+};
