@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { powerOff, powerOn, reboot } from '../../vm-lab/faults.ts';
+import { getAddress } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 import { findVipOwners, lvsctl, sendRequests, sh, situationPath, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
@@ -109,6 +110,20 @@ describe('ownership', () => {
     expect(await sh(lab(), 'lb1', `${LIST_FILES}; ${listRules}; tail -n +4 /proc/net/ip_vs`)).toBe('');
     expect(await sh(lab(), 'web2', `ip -o addr show to ${VIP}`)).toContain('lo:0');
     await sh(lab(), 'web2', `ip addr del ${VIP}/32 dev lo`);
+  });
+
+  it('a one-armed NAT realserver reaches its neighbours without a director', async () => {
+    await run(0, 'apply', topology('one-armed-nat'), '--yes');
+    await expectAnswers(VIP, 'web1 web2');
+    const setForwarding = (value) =>
+      Promise.all(['lb1', 'lb2'].map((host) => sh(lab(), host, `sysctl -qw net.ipv4.ip_forward=${value}`)));
+    await setForwarding(0);
+    try {
+      for (const neighbour of ['web2', 'web3'])
+        expect(await sh(lab(), 'web1', `curl -sm 3 ${getAddress(neighbour, 'front')}`)).toContain(neighbour);
+    } finally {
+      await setForwarding(1);
+    }
   });
 
   it('destroy of one-armed NAT keeps its SSH connection to a RIP', async () => {

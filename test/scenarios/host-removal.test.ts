@@ -1,4 +1,5 @@
 /** Tests removing a host from a running cluster, with `lvsctl destroy` and with the remove-realserver playbook. */
+import { readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -49,5 +50,16 @@ describe.runIf(userInfo().uid === 0)('removing a host', () => {
     const refused = await lvsctl(3, 'destroy', path, '--limit', 'directors', '--yes');
     expect(refused).toMatch(/nothing was removed: no director would remain/);
     expect(await lvsctl(0, 'plan', path)).toMatch(/^Nothing to change$/m);
+  });
+
+  it('lets a destroyed director leave the topology with one apply', async () => {
+    await lvsctl(0, 'destroy', path, '--limit', 'lb2', '--yes');
+    const withoutLb2 = readFileSync(path, 'utf8')
+      .replace(/^ {2}lb2: .*\n/m, '')
+      .replace('[lb1, lb2]', '[lb1]');
+    writeFileSync(path, withoutLb2);
+    await lvsctl(0, 'apply', path, '--yes');
+    expect(await cluster.sh('lb1', 'ip -o address show to 10.77.1.107')).not.toBe('');
+    await lvsctl(0, 'plan', path);
   });
 });

@@ -1,0 +1,51 @@
+/** Measures what the cluster verification and the history add to an apply. Release 0.1.0 has neither. */
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { execa } from 'execa';
+import { getLabPaths } from '../../../vm-lab/lab-paths.ts';
+import { startLab, stopLab } from '../../../vm-lab/lifecycle.ts';
+import { buildReleasedLvsctl } from '../../compatibility/released-package.ts';
+import { median } from '../statistics.ts';
+
+const ROOT = resolve(import.meta.dirname, '../../..');
+const WEIGHTS = [3, 4, 5, 6, 7];
+const GOAL_SECONDS = 5;
+const APPLY_TIMEOUT_MS = 600_000;
+
+/** Installs the program's agent, and returns the median time of an apply that changes one weight, in seconds. */
+async function timeWeightChanges(program: string, topology: string, inventory: string) {
+  const example = await readFile(resolve(ROOT, 'inventory/topologies/dr.yaml'), 'utf8');
+  const applyWeight = async (weight: number) => {
+    await writeFile(topology, example.replace('weight: 2', `weight: ${weight}`));
+    const startMs = performance.now();
+    await execa(program, ['apply', topology, '-i', inventory, '--yes'], { stdin: 'ignore', timeout: APPLY_TIMEOUT_MS });
+    return (performance.now() - startMs) / 1000;
+  };
+  await applyWeight(2);
+  const seconds = [];
+  for (const weight of WEIGHTS) seconds.push(await applyWeight(weight));
+  console.log(`${program}: ${seconds.map((value) => value.toFixed(1)).join(' ')} s`);
+  return median(seconds);
+}
+
+export async function benchVerification() {
+  await execa('node', ['bin/build.ts'], { cwd: ROOT, stdio: 'inherit' });
+  const released = await buildReleasedLvsctl();
+  const paths = getLabPaths('bench');
+  const folder = await mkdtemp(join(tmpdir(), 'lvsctl-bench-'));
+  try {
+    await stopLab(paths);
+    await startLab(paths, { profile: 'default' });
+    const topology = join(folder, 'topology.yaml');
+    const before = await timeWeightChanges(released, topology, paths.inventory);
+    const now = await timeWeightChanges(resolve(ROOT, 'bin/lvsctl'), topology, paths.inventory);
+    console.log(`release 0.1.0: ${before.toFixed(1)} s; this release: ${now.toFixed(1)} s`);
+    console.log(
+      `${(now / before).toFixed(2)} times as long; ${(now - before).toFixed(1)} s more (goal ≤ ${GOAL_SECONDS} s)`,
+    );
+  } finally {
+    await stopLab(paths);
+    await rm(folder, { recursive: true });
+  }
+}
