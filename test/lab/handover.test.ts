@@ -32,7 +32,8 @@ interface Move {
 }
 
 async function failover(name: string, ...args: string[]) {
-  const result = await lvsctl(lab(), ['failover', ...args, '-t', topologyPath(name), '--json']);
+  const options = ['-t', topologyPath(name), '--timeout', '40s', '--json'];
+  const result = await lvsctl(lab(), ['failover', ...args, ...options]);
   const document = result.stdout === '' ? { moves: [] } : (JSON.parse(result.stdout) as { moves: Move[] });
   return { ...result, moves: document.moves };
 }
@@ -90,6 +91,20 @@ async function expectNothingOpen(directors: readonly Machine[]): Promise<void> {
       Promise.all(directors.map((director) => sh(lab(), director, `awk '$8 == "ESTABLISHED"' /proc/net/ip_vs_conn`))),
     (tables) => tables.every((entries) => entries.trim() === ''),
   );
+}
+
+/** Prints the entries of connections that only one director lists as open, or that have different realservers. */
+async function printUnmatchedEntries(): Promise<void> {
+  const tables = await Promise.all(
+    (['lb1', 'lb2'] as const).map(async (director) =>
+      (await sh(lab(), director, 'cat /proc/net/ip_vs_conn_sync')).split('\n').map((line) => `${director} ${line}`),
+    ),
+  );
+  const getFields = (line: string, end: number) => line.split(/ +/).slice(1, end).join(' ');
+  for (const lines of Map.groupBy(tables.flat(), (line) => getFields(line, 6)).values()) {
+    const isMatched = lines.length === 2 && getFields(lines[0], 9) === getFields(lines[1], 9);
+    if (!isMatched && lines.some((line) => line.includes('ESTABLISHED'))) console.log(lines.join('\n'));
+  }
 }
 
 type LoadResult = Awaited<ReturnType<ReturnType<typeof startLoad>['finish']>>;
@@ -242,8 +257,9 @@ const SELECTED = CASES.filter(({ isQuick = false }) => isQuick || inject('soak')
 describe.each([...Map.groupBy(SELECTED, (testCase) => testCase.topology)])('in %s', (name, cases) => {
   beforeAll(() => apply(lab(), name));
   it.each(cases.map((testCase) => [testCase.claim, testCase] as const))('%s', (_claim, { run }) => run());
-  afterEach(async () => {
+  afterEach(async ({ task }) => {
     await powerOn(lab(), 'lb1');
+    if (task.result?.state === 'fail') await printUnmatchedEntries();
     for (const machine of ['lb1', 'lb2'] as const) await sh(lab(), machine, 'systemctl start lvs-agent');
   });
 });
