@@ -67,16 +67,17 @@ export function toKernelAddress(address: Address): string {
  * Returns the connections of the old MASTER that IPVS connection sync has not yet copied to the new MASTER. After a
  * planned failover, the new MASTER passes packets of unknown connections back to the old MASTER. An entry that points
  * to one of the old MASTER's `addresses` therefore does not count as copied, unless the old MASTER is itself the
- * realserver of that connection.
+ * realserver of that connection. The old MASTER's own probes do not count, because they never reach the new MASTER.
  */
 export function findUnsyncedConnections(
   successor: EstablishedConnections,
   old: EstablishedConnections,
   addresses: readonly Address[],
 ): string[] {
-  const relayed = new Set(addresses.map(toKernelAddress));
+  const own = new Set(addresses.map(toKernelAddress));
   return [...old.connections.keys()].filter((key) => {
+    if (own.has(key.slice(0, key.indexOf(' ')))) return false;
     const destination = successor.connections.get(key);
-    return destination === undefined || (relayed.has(destination) && old.connections.get(key) !== destination);
+    return destination === undefined || (own.has(destination) && old.connections.get(key) !== destination);
   });
 }

@@ -97,3 +97,10 @@ describe('established connections', () => {
     expect(findUnsyncedConnections(both, both, [address('10.77.1.11')])).toEqual([]);
   });
 });
+
+it("does not count the old MASTER's own probes as unsynced", () => {
+  const old = { connections: new Map([['0A4D010B F17D 0A4D0164 0050', '0A4D0116']]), isWhole: true };
+  const successor = { connections: new Map(), isWhole: true };
+  expect(findUnsyncedConnections(successor, old, [address('10.77.1.11')])).toEqual([]);
+  expect(findUnsyncedConnections(successor, old, [address('10.77.1.12')])).toHaveLength(1);
+});
