@@ -3,9 +3,10 @@
  * a power failure.
  */
 import { createHash } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { encodeEchoFilter } from './echo-filter.ts';
 import { getMacAddress, getMemoryMib, getMtu, type Machine, NETWORKS } from './hosts-and-addresses.ts';
 import { READY_MARKER } from './image-files.ts';
 import { LabError } from './lab-error.ts';
@@ -21,9 +22,12 @@ import { enlargeReceiveQueues } from './socket-receive-buffers.ts';
  */
 const BOOT_TIMEOUT_MS = 300_000;
 
+const ECHO_FILTER_FILE = 'echo-filter';
+
 /** Starts a machine without waiting for it to boot. Its disk is created on the first start and reused afterwards. */
 export async function powerOn(paths: LabPaths, namespace: Namespace, machine: Machine, image: string): Promise<void> {
   const folder = getMachineDir(paths, machine);
+  await writeFile(join(folder, ECHO_FILTER_FILE), encodeEchoFilter());
   const processor = String(await chooseProcessor(paths.name, machine));
   const kernel = ['taskset', '--cpu-list', processor, 'linux.uml', ...buildKernelArgs(paths, machine, image)];
   const script = 'log=$1; shift; : >"$log"; setsid ip netns exec fabric "$@" </dev/null >>"$log" 2>&1 &';
@@ -144,7 +148,7 @@ function buildKernelArgs(paths: LabPaths, machine: Machine, image: string): stri
     'rw',
     ...NETWORKS.map(
       (network, index) =>
-        `vec${index}:transport=raw,ifname=${getMachineVeth(machine, network)},depth=128,mtu=${getMtu(network)},mac=${getMacAddress(machine, network)}`,
+        `vec${index}:transport=raw,ifname=${getMachineVeth(machine, network)},depth=128,bpffile=${join(folder, ECHO_FILTER_FILE)},mtu=${getMtu(network)},mac=${getMacAddress(machine, network)}`,
     ),
     `systemd.hostname=${machine}`,
     `systemd.machine_id=${id}`,

@@ -38,6 +38,13 @@ it('configures every address on the right interface, including the client', asyn
   }
 });
 
+it('does not return the frames of a machine to it', async () => {
+  const capture = run(lab(), 'web3', ['timeout', '20', 'tcpdump', '-lnni', 'eth1', '-Q', 'in', '-c', '1', 'icmp']);
+  const pings = tryRun(lab(), 'web3', ['ping', '-c', '8', '-i', '0.5', getAddress('client', 'front')]);
+  expect(await capture).toContain('echo reply');
+  await pings;
+});
+
 it('passes arguments, input and exit codes through unchanged', async () => {
   for (const host of ['web1', 'client'] as const) {
     const words = ["it's", 'a b', '', '$HOME', 'x;y', '"'];
