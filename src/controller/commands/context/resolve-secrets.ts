@@ -6,10 +6,10 @@
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import type { Config } from '../../../model/config/config.ts';
+import type { AlertsConfig, Config } from '../../../model/config/config.ts';
 import { HMAC_KEY_FORMAT, parseHmacKey } from '../../../model/config/hmac-key.ts';
 import type { SecretSource } from '../../../model/config/secret-source.ts';
-import { isSecret } from '../../cluster/redact-secrets.ts';
+import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { describeFileError } from './load-topology.ts';
@@ -20,7 +20,13 @@ import { describeFileError } from './load-topology.ts';
  * value
  */
 export async function resolveSecrets(config: Config): Promise<Config> {
-  const resolvedConfig = (await resolveValue(config)) as Config;
+  // Only these fields are secrets. A map of the user's own keys, such as the headers of a check, can look like a
+  // reference too, and `lvsctl rollback` takes its configuration from a director.
+  const resolvedConfig: Config = {
+    ...config,
+    instances: await Promise.all(config.instances.map(resolveInstanceSecrets)),
+    alerts: await resolveAlertSecrets(config.alerts),
+  };
   for (const [index, { name, hmac }] of resolvedConfig.instances.entries()) {
     const key = hmac === null ? {} : parseHmacKey(hmac.key.value);
     const { source, value } = config.instances[index]?.hmac?.key ?? {};
@@ -33,14 +39,27 @@ export async function resolveSecrets(config: Config): Promise<Config> {
   return resolvedConfig;
 }
 
-async function resolveValue(value: unknown): Promise<unknown> {
-  if (Array.isArray(value)) return Promise.all(value.map(resolveValue));
-  if (typeof value !== 'object' || value === null) return value;
-  if (isSecret(value)) return { source: 'literal', value: await fetchSecret(value) };
-  const entries = await Promise.all(
-    Object.entries(value).map(async ([key, child]) => [key, await resolveValue(child)] as const),
+async function resolveInstanceSecrets(instance: InstanceConfig): Promise<InstanceConfig> {
+  const { authentication, hmac } = instance;
+  return {
+    ...instance,
+    authentication: authentication && { ...authentication, pass: await resolveSecret(authentication.pass) },
+    hmac: hmac && { ...hmac, key: await resolveSecret(hmac.key) },
+  };
+}
+
+async function resolveAlertSecrets({ smtp, webhook }: AlertsConfig): Promise<AlertsConfig> {
+  const headers = await Promise.all(
+    Object.entries(webhook?.headers ?? {}).map(async ([name, value]) => [name, await resolveSecret(value)] as const),
   );
-  return Object.fromEntries(entries);
+  return {
+    smtp: smtp && { ...smtp, password: smtp.password && (await resolveSecret(smtp.password)) },
+    webhook: webhook && { ...webhook, headers: Object.fromEntries(headers) },
+  };
+}
+
+async function resolveSecret(secret: SecretSource): Promise<SecretSource> {
+  return { source: 'literal', value: await fetchSecret(secret) };
 }
 
 async function fetchSecret({ source, value }: SecretSource): Promise<string> {

@@ -1,7 +1,8 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { findSecrets } from '../../../../src/controller/cluster/redact-secrets.ts';
 import { resolveSecrets } from '../../../../src/controller/commands/context/resolve-secrets.ts';
 import { Failure } from '../../../../src/controller/output/expected-error.ts';
 import { configuration, instance } from '../../../agent/vrrp/protocol/config-fixtures.ts';
@@ -22,6 +23,21 @@ it('reports a missing secret file', async () => {
   await expect(resolveSecrets(config)).rejects.toThrow(
     `cannot read the secret \${file:${folder}/none}: no such file or directory`,
   );
+});
+
+it('does not run a command from headers that only look like a secret reference', async () => {
+  const marker = join(folder, 'ran');
+  const headers = { source: 'cmd', value: `touch ${marker}` };
+  const services = [{ realservers: [{ checks: [{ kind: 'http', headers }] }] }];
+  const resolved = await resolveSecrets(configuration([], { services }));
+  expect([resolved.services, existsSync(marker)]).toEqual([services, false]);
+});
+
+it('resolves the secrets of VRRP and of the alerts', async () => {
+  const reference = (text: string) => ({ source: 'cmd', value: `echo ${text}` });
+  const alerts = { smtp: { password: reference('mail') }, webhook: { headers: { Token: reference('hook') } } };
+  const config = configuration([instance({ authentication: { pass: reference('vrrp') } })], { alerts });
+  expect(findSecrets(await resolveSecrets(config)).toSorted()).toEqual(['hook', 'mail', 'vrrp']);
 });
 
 describe('the VRRP HMAC key', () => {
