@@ -6,6 +6,7 @@ import { refreshAgent } from '../apply/update-directors.ts';
 import { createDirectorAgent } from '../director-agent.ts';
 import { handOver } from '../failover/failover.ts';
 import { type FailoverMove, FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
+import { requireWorkingPaths } from '../failover/verify-failover.ts';
 import { readRecords } from '../history/director-records.ts';
 import { HostError, toHostFailure } from '../host-failure.ts';
 
@@ -43,12 +44,17 @@ function needsSuccessor({ vips }: InstanceState, directors: readonly HostRun[]):
 }
 
 /** @throws HostError, ConnectionFailure */
-async function handOverInstance(run: Run, directors: readonly HostRun[], removed: HostRun, instance: string) {
+async function handOverInstance(
+  run: Run,
+  directors: readonly HostRun[],
+  removed: HostRun,
+  instance: string,
+): Promise<void> {
   const { host: name } = removed.target.wanted;
   const { running } = await readRecords(name, removed.connection, run.shared.digest);
   if (running === null) throw new HostError(name, `cannot hand over ${instance}: the configuration is unreadable`);
   const hosts = new Map([removed, ...directors].map((host) => [host.target.wanted.host, host]));
-  const move = chooseMove(running.config, hosts, name, instance);
+  const move = await chooseMove(running.config, hosts, name, instance);
   const result = await handOver({
     move,
     directors: new Map([...hosts].map(([host, { connection }]) => [host, createDirectorAgent(host, connection)])),
@@ -71,18 +77,26 @@ async function handOverInstance(run: Run, directors: readonly HostRun[], removed
 }
 
 /** Plans the failover to the most preferred of the remaining directors that can take over. */
-function chooseMove(config: Config, hosts: ReadonlyMap<string, HostRun>, from: string, instance: string): FailoverMove {
+async function chooseMove(
+  config: Config,
+  hosts: ReadonlyMap<string, HostRun>,
+  from: string,
+  instance: string,
+): Promise<FailoverMove> {
   const views = [...hosts].flatMap(([director, { facts }]) =>
     facts.agent?.state ? [{ director, state: facts.agent.state, silence: null }] : [],
   );
   const candidates = (config.instances.find(({ name }) => name === instance)?.speakers ?? [])
     .map(({ director }) => director)
     .filter((director) => director !== from && hosts.has(director));
+  const connections = new Map([...hosts].map(([name, { connection }]) => [name, connection]));
   const refusals: string[] = [];
   for (const to of candidates) {
     try {
       const [move] = planFailover(config, views, { instance, to, back: false }).moves;
-      if (move !== undefined) return move;
+      if (move === undefined) continue;
+      await requireWorkingPaths({ config, connections }, views, [move]);
+      return move;
     } catch (error) {
       if (!(error instanceof FailoverRefusedError)) throw error;
       refusals.push(error.message);

@@ -1,4 +1,4 @@
-/** Plans the clean-up of the hosts that have left the topology, and words what the operator must know. Does no I/O. */
+/** Plans the clean-up of the hosts that have left the topology, and formats the warnings about them. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
 import type { ClusterIdentity } from '../../host/desired/desired-host.ts';
 import { buildEmptyDesiredHost } from '../../host/operations/agent-removal.ts';
@@ -82,5 +82,5 @@ export function describeLeftOver({ name, role, command }: RemovedHost, cause: st
     role === 'director'
       ? `${name} must be wiped before it comes back, or its agent can claim the VIPs. Reinstall it, or start it without its link to the VIP network and run: ${command}`
       : `It may still have the VIPs, tunnels and routes of the cluster. To clean it up, run: ${command}`;
-  return `${fact} ${fix}\n  If ${name} is gone for good, add --partial to that command to end this warning.`;
+  return `${fact} ${fix}\n  If ${name} no longer exists, add --partial to that command to end this warning.`;
 }
