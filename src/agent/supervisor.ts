@@ -112,15 +112,17 @@ export class Supervisor {
   }
 
   async #apply(next: StoredConfig | null): Promise<readonly string[]> {
-    const { ipvsController, notifications, trackers, vrrpClient } = this.#components;
+    const { holdManager, ipvsController, notifications, trackers, vrrpClient } = this.#components;
     this.#configureComponents(next);
-    this.#components.holdManager.prepareJoins(next);
+    holdManager.prepareJoins(next);
     const errors = await ipvsController.configure(next);
     notifications.checkHealthChanges();
     if (errors.length > 0 || next === null) return errors;
     const rejection = await vrrpClient.configure(next.config);
     trackers.scheduleUpdate();
-    return rejection === null ? [] : [`the VRRP process rejected it: ${rejection}`];
+    if (rejection !== null) return [`the VRRP process rejected it: ${rejection}`];
+    holdManager.releaseObsoleteJoins(next);
+    return [];
   }
 
   #configureComponents(stored: StoredConfig | null): void {

@@ -122,6 +122,13 @@ describe('a joining director', () => {
     expect(await release()).toMatchObject({ json: { released: 1, holds: [] } });
   });
 
+  it('stays held when the instance is renamed', async () => {
+    await joinInstance('public');
+    const renamed = webTopology({ ports: [1] }).replace('public:', 'front:');
+    await agent.request('PUT', '/v1/config', storedConfig(renamed, { generation: 3 }));
+    expect((await agent.state()).holds).toMatchObject([{ instance: 'front', owner: 'lvsctl join' }]);
+  });
+
   it('is not held for an instance that the configuration does not have', async () => {
     await joinInstance('private');
     expect((await agent.state()).holds).toEqual([]);

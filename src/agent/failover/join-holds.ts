@@ -3,6 +3,7 @@
  * If VRRP is blocked between the directors, the newcomer would otherwise become a second MASTER. These holds do not
  * expire, and they survive a reboot.
  */
+import type { Renames } from '../../model/config/renamed-instances.ts';
 import type { HoldState } from '../../model/status/agent-state.ts';
 import { JOIN_HOLD_OWNER } from '../../model/status/master-role-blocked-alarm.ts';
 import { JOINING_FILE, JOINING_FORMAT, type JoiningInstance, toJoinHold } from '../config/joining-file.ts';
@@ -30,6 +31,18 @@ export class JoinHolds {
   /** Reads the file again. `lvsctl apply` writes it just before it sends the configuration with the new instances. */
   reload(): void {
     this.#joining = this.#file.read() ?? [];
+  }
+
+  /** Holds renamed instances under their new names too. The VRRP process uses the old names until it is configured. */
+  addRenamed(renames: Renames): void {
+    const added = this.#joining.flatMap((entry) => {
+      const instance = renames.get(entry.instance);
+      const isNeeded = instance !== undefined && !this.#joining.some((other) => other.instance === instance);
+      return isNeeded ? [{ ...entry, instance }] : [];
+    });
+    if (added.length === 0) return;
+    this.#joining = [...this.#joining, ...added];
+    this.#file.write(this.#joining);
   }
 
   get states(): HoldState[] {

@@ -69,14 +69,20 @@ export class HoldManager {
 
   /** Holds the instances that this director is about to join. Call this before the VRRP process gets the configuration. */
   prepareJoins(next: StoredConfig | null): void {
-    const joinable = next?.config.instances.filter(
-      ({ speakers, foreignPeers }) =>
-        speakers.some(({ director }) => director === next.self) && speakers.length + foreignPeers.length > 1,
-    );
     this.#joinHolds.reload();
+    this.#joinHolds.addRenamed(findRenamedInstances(this.#stored?.config, next?.config));
+    this.#sendIfChanged();
+  }
+
+  /** Ends the join holds that a configuration does not need. Call this after the VRRP process has accepted it. */
+  releaseObsoleteJoins(current: StoredConfig | null): void {
+    const joinable = current?.config.instances.filter(
+      ({ speakers, foreignPeers }) =>
+        speakers.some(({ director }) => director === current.self) && speakers.length + foreignPeers.length > 1,
+    );
     this.#joinHolds.release(
       (instance) => !joinable?.some(({ name }) => name === instance),
-      'it has no peer to wait for',
+      'it was renamed or removed, or has no peer to wait for',
     );
     this.#sendIfChanged();
   }

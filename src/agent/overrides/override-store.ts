@@ -56,6 +56,8 @@ export class OverrideStore {
   #names: StoredNames;
   /** The renames between the current names and those of other configurations, computed when first needed. */
   readonly #renames = new Map<Naming, { readonly outgoing: Renames; readonly incoming: Renames }>();
+  /** The overrides whose names the last configuration gave to others. They return if that change is rolled back. */
+  #displaced: { readonly hashes: readonly string[]; readonly overrides: readonly Override[] } | null = null;
 
   constructor(options: OverrideStoreOptions) {
     this.#options = options;
@@ -116,7 +118,14 @@ export class OverrideStore {
     const history = addNaming(this.#names.history, hash, table);
     if (history === this.#names.history) return NO_RENAMES;
     const renames = findRenames(previous ?? table, table);
-    const renamed = renameOverrides(this.#overrideSet, renames);
+    const returning = this.#displaced?.hashes.includes(hash) ? this.#displaced.overrides : [];
+    const displaced = this.all.filter((override) => renameEntry(override, renames) === null);
+    this.#displaced = { hashes: previous?.hashes ?? [], overrides: displaced };
+    const kept = renameOverrides(this.#overrideSet, renames);
+    const renamed =
+      returning.length === 0
+        ? kept
+        : mergeOverrides(kept, { overrides: returning, removals: [] }, this.#options.wall());
     this.#logRenames(renames);
     this.#renames.clear();
     if (renamed === this.#overrideSet) this.#saveNames({ ...this.#names, history });

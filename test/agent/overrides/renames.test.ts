@@ -43,6 +43,14 @@ describe('one director', () => {
     return store;
   }
 
+  it('gives a drain back if the change that reused its name is rolled back', () => {
+    const store = openDrained();
+    store.configure(configWith('reused', { web1: 'web2', web2: 'web3', '127.0.0.22': '127.0.0.99' }));
+    expect(list(store)).toEqual(['web2 http 7']);
+    store.configure(BASE);
+    expect(list(store).toSorted()).toEqual(['web1 http 7', 'web2 null 0']);
+  });
+
   it.each([
     ['new names', RENAMED, ['app2 null 0', 'web1 shop 7']],
     ['swapped names', SWAPPED, ['web1 null 0', 'web2 http 7']],

@@ -24,9 +24,12 @@ export function listJoiningInstances(state: AgentState | null | undefined): stri
 export async function prepareJoins(run: Run, host: HostRun, access: ClusterAccess): Promise<boolean> {
   const { agent } = host.facts;
   const held = listJoiningInstances(agent?.state);
-  const unjoined = (host.target.wanted.director?.instances ?? []).filter(
-    (instance) => held.includes(instance.name) || findRunning(agent?.state ?? null, instance) === undefined,
-  );
+  // A renamed instance is held under its running name. The agent renames the hold.
+  const unjoined = (host.target.wanted.director?.instances ?? []).flatMap((instance) => {
+    const running = findRunning(agent?.state ?? null, instance);
+    if (running === undefined) return [instance];
+    return held.includes(running.name) ? [{ ...instance, name: running.name }] : [];
+  });
   if (unjoined.length === 0) return true;
   const others = await readOtherDirectors(run, host, access);
   const mustWait = (instance: DesiredInstance): boolean => {
