@@ -63,7 +63,7 @@ export class ApplyVerifier {
   async verifyCanary(run: Run, host: HostRun): Promise<boolean> {
     const baseline = this.#baseline;
     const director = host.target.wanted.host;
-    if (baseline === null || this.#isForced || (host.changed === 0 && baseline.witnesses.includes(director)))
+    if (baseline === null || this.#isForced || (host.changed === 0 && baseline.directors.includes(director)))
       return true;
     return this.#reportErrors(run, host, async () => {
       reportActivity(run, host, 'verifying');
@@ -183,8 +183,8 @@ export class ApplyVerifier {
     );
     // The canary was updated last, so it is the one that may be serving clients.
     for (const host of previous === null ? [] : new Set([canary, ...updated])) {
-      if (previous === null || !(await restoreDirector(run, host, previous, this.#factsBefore.get(host) ?? host.facts)))
-        break;
+      const factsBefore = this.#factsBefore.get(host) ?? host.facts;
+      if (previous === null || !(await restoreDirector(run, host, this.access.config, previous, factsBefore))) break;
       restored.push(host.target.wanted.host);
     }
     const isUndone = restored.length === new Set([canary, ...updated]).size;

@@ -39,15 +39,15 @@ export async function takeBaseline(
   const newReleases = Object.values(shared.releases).flatMap((release) => ('hash' in release ? [release.hash] : []));
   const isAhead = ({ release }: AgentState): boolean =>
     newReleases.includes(release) && !newReleases.includes(reference.state.release);
-  const witnesses = running.flatMap(({ director, state }) =>
+  const directors = running.flatMap(({ director, state }) =>
     state.config.hash === hash && !isAhead(state) ? [director] : [],
   );
-  const paths = config.services.length === 0 ? [] : await verifyClusterPaths(access, { directors: witnesses });
+  const paths = config.services.length === 0 ? [] : await verifyClusterPaths(access, { directors });
   return {
     config,
     previous: exact === null ? null : { config, hash, generation },
     views,
-    witnesses,
+    directors,
     findings: [...verifyState(config, views), ...paths],
   };
 }

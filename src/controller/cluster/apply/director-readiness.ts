@@ -98,7 +98,7 @@ const JOIN_TIMEOUT_MS = 10_000;
 function checkJoin(instance: InstanceState, agent: AgentState): Readiness | null {
   const { name, state, since, advertIntervalMs, owners = [] } = instance;
   const isHeld = listJoiningInstances(agent).includes(name);
-  // A director that does not hear the MASTER takes it for a foreign owner of the VIPs, and goes to FAULT.
+  // A director that does not hear the MASTER detects an address conflict with it, and goes to FAULT.
   if (!isHeld || (state === 'FAULT' && owners.length === 0)) return null;
   return {
     ready: false,

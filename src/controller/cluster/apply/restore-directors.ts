@@ -1,4 +1,5 @@
 /** Returns directors to their previous configuration after a change has failed its verification. */
+import type { Config } from '../../../model/config/config.ts';
 import { renderAgentConfigFile, serializeAgentConfig } from '../../host/desired/agent-config.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import { buildDesiredHosts } from '../../host/desired/compute-desired-state.ts';
@@ -8,6 +9,7 @@ import { AGENT_STEP, buildAgentRequest } from '../../host/operations/agent-servi
 import { type Change, runCommand } from '../../host/operations/host-operation-interface.ts';
 import { buildReleaseHoldsCommand, listHeldInstances } from '../../host/operations/vrrp-holds.ts';
 import { preserveSysctls } from '../plan/plan-single-service.ts';
+import { findRenames } from '../plan/renames.ts';
 import type { PreviousConfig } from './baseline.ts';
 import { convergeHost, type HostRun, type Run, reportActivity, runSteps } from './execute-host-commands.ts';
 
@@ -15,17 +17,21 @@ const WHY = 'the new configuration failed its verification';
 
 /**
  * Restores one director. The agent release stays. A director that the previous configuration does not have is stopped.
+ * @param config - the new configuration, in which the director may have another name
  * @param factsBefore - the state of the director before the apply
  */
 export async function restoreDirector(
   run: Run,
   host: HostRun,
-  { config, hash, generation }: PreviousConfig,
+  config: Config,
+  { config: previous, hash, generation }: PreviousConfig,
   factsBefore: HostFacts,
 ): Promise<boolean> {
-  const name = host.target.wanted.host;
+  const { host: newName } = host.target.wanted;
+  const rename = findRenames(previous, config).find(({ section, to }) => section === 'directors' && to === newName);
+  const name = rename?.from ?? newName;
   reportActivity(run, host, 'restoring the previous configuration');
-  const desired = buildDesiredHosts(config).find((candidate) => candidate.host === name);
+  const desired = buildDesiredHosts(previous).find((candidate) => candidate.host === name);
   if (!desired?.director) {
     const commands = [runCommand('systemctl', 'disable', '--quiet', AGENT_UNIT), STOP_AGENT];
     return runSteps(run, host, [{ name: AGENT_STEP, commands }], [{ sign: '-', what: AGENT_UNIT, why: WHY }]);
@@ -38,7 +44,7 @@ export async function restoreDirector(
   const wanted = { ...preserveSysctls(desired, factsBefore), identity };
   const earlierRun = { ...run, shared: { ...run.shared, configHash: hash, generation } };
   const earlierHost = { ...host, target: { ...host.target, wanted } };
-  const file = renderAgentConfigFile(serializeAgentConfig(config, name), hash, generation);
+  const file = renderAgentConfigFile(serializeAgentConfig(previous, name), hash, generation);
   const request = { name: AGENT_STEP, commands: [buildAgentRequest('PUT', '/v1/config/restore', file)] };
   const change: Change = { sign: '~', what: `configuration, generation ${generation}`, why: WHY };
   const isRestored =

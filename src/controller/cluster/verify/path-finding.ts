@@ -2,7 +2,9 @@
 import { type Address, getHostPrefix, isInNetwork } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { formatDestinationLabel, getDestinationLabel } from '../../../model/destination-label.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
+import { findActiveDrain } from '../../../model/status/drain.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import type { RealserverVip } from '../../host/desired/desired-host.ts';
 import type { HostAddress } from '../../host/facts/network.ts';
@@ -57,16 +59,20 @@ export function toFinding(director: string | null, problem: PathProblem): Verifi
 
 /** Rates a fault of a realserver. No client notices the fault while the realserver is drained or marked as down. */
 export function rateFault(
-  { state, areNamed }: PathContext,
+  { config, state, areNamed }: PathContext,
   service: string,
-  { name, weight }: DestinationConfig,
+  destination: DestinationConfig,
 ): 'failure' | 'warning' {
+  const { name, weight } = destination;
   const overrides = state.overrides.filter((override) => override.realserver === name);
   const override = overrides.find((own) => own.service === service) ?? overrides.find((own) => own.service === null);
+  const isDrained = findActiveDrain(state, name, service) !== undefined || (override?.weight ?? weight) === 0;
+  const { realservers = [] } = config.services.find((candidate) => candidate.name === service) ?? {};
+  const label = getDestinationLabel({ realservers }, destination);
   const isDown = state.checks.some(
-    (check) => check.service === service && check.realserver === name && check.verdict === 'down',
+    (check) => check.service === service && formatDestinationLabel(check) === label && check.verdict === 'down',
   );
-  return areNamed || ((override?.weight ?? weight) > 0 && !isDown) ? 'failure' : 'warning';
+  return areNamed || (!isDrained && !isDown) ? 'failure' : 'warning';
 }
 
 /** Finds the host's own address in the network of `address`. */

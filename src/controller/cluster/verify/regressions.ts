@@ -19,14 +19,14 @@ export interface Baseline extends Verification {
    * The directors that ran this configuration. The faults of any other director prove nothing, because they may come
    * from an apply that was interrupted before it could restore that director.
    */
-  readonly witnesses: readonly string[];
+  readonly directors: readonly string[];
 }
 
 export interface UpdatedDirector {
   readonly director: string;
   /** The new configuration. */
   readonly config: Config;
-  /** The directors that still run the previous configuration. A fault that they have too is a coincidence. */
+  /** The directors that still run the previous configuration. A fault that they have too has another cause. */
   readonly unchanged: readonly string[];
   /** The instances that are not expected to hear their MASTER yet. */
   readonly heldInstances: readonly string[];
@@ -38,7 +38,7 @@ export function findRegressions(
   update: UpdatedDirector,
   findings: readonly VerificationFinding[],
 ): VerificationFinding[] {
-  const coincidences = new Set(
+  const unrelatedFaults = new Set(
     findings.flatMap((finding) =>
       finding.service !== null && update.unchanged.includes(finding.director ?? '') ? [toSubjectKey(finding)] : [],
     ),
@@ -47,7 +47,7 @@ export function findRegressions(
     if (finding.director !== null && finding.director !== update.director) return false;
     if (finding.severity !== 'failure' && !hasCode(finding, 'state.realserver_down')) return false;
     // Peer sync may need both directors to be updated, for example for a new address.
-    if (hasCode(finding, 'state.peer_not_heard') || coincidences.has(toSubjectKey(finding))) return false;
+    if (hasCode(finding, 'state.peer_not_heard') || unrelatedFaults.has(toSubjectKey(finding))) return false;
     return finding.service === null
       ? isNewDirectorFault(baseline, update, finding)
       : isNewServiceFault(baseline, update, finding);
@@ -66,13 +66,13 @@ function isNewDirectorFault(baseline: Baseline, update: UpdatedDirector, finding
   // Nothing is known about the trackers and links of a director whose agent did not run.
   if (!responding.includes(director) && !hasCode(finding, 'state.address_conflict')) return false;
   const instance = finding.instance === null ? null : findPreviousInstance(baseline.config, config, finding.instance);
-  const witnesses = baseline.witnesses.includes(director) ? [director] : baseline.witnesses;
-  const wasUniform = responding.every((name) => baseline.witnesses.includes(name));
+  const references = baseline.directors.includes(director) ? [director] : baseline.directors;
+  const wasUniform = responding.every((name) => baseline.directors.includes(name));
   return !baseline.findings.some(
     (before) =>
       before.code === finding.code &&
       before.instance === instance &&
-      (before.director === null ? wasUniform : witnesses.includes(before.director)),
+      (before.director === null ? wasUniform : references.includes(before.director)),
   );
 }
 
@@ -81,13 +81,13 @@ function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding:
   if (service === undefined) return false;
   const previous = findPreviousService(baseline.config, service);
   if (previous === undefined) return isFaultOfNewService(service, finding);
-  const witnesses = findServiceWitnesses(baseline, update.director, previous.name);
-  const before = baseline.findings.filter(({ director }) => witnesses.includes(director ?? ''));
+  const references = findReferenceDirectors(baseline, update.director, previous.name);
+  const before = baseline.findings.filter(({ director }) => references.includes(director ?? ''));
   const inService = before.filter((earlier) => earlier.service === previous.name);
   const wasUnusable = inService.some((earlier) =>
     hasCode(earlier, 'state.no_healthy_realserver', 'state.table_not_programmed'),
   );
-  if (witnesses.length === 0 || wasUnusable) return false;
+  if (references.length === 0 || wasUnusable) return false;
   if (hasCode(finding, 'state.no_healthy_realserver', 'state.table_not_programmed')) return true;
   const realserver = findPreviousRealserver(previous, service, finding.realserver);
   const ofRealserver = inService.filter((earlier) => earlier.realserver === null || earlier.realserver === realserver);
@@ -95,8 +95,10 @@ function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding:
   if (hasCode(finding, 'state.realserver_down'))
     return realserver !== undefined && !ofRealserver.some((earlier) => hasCode(earlier, 'state.realserver_down'));
   if (ofRealserver.some(({ code, severity }) => code.startsWith('path.') && severity === 'failure')) return false;
-  // An old agent could not probe the path. An unchanged path was then as broken before as it is now.
-  const wasUntested = before.some(({ code }) => code === 'path.probe_unsupported');
+  // If the path could not be probed before and has not changed, the new configuration is not the cause.
+  const wasUntested =
+    before.some(({ code }) => code === 'path.probe_unsupported' || code === 'path.not_tested') ||
+    ofRealserver.some(({ code }) => code === 'path.probe_skipped');
   return !wasUntested || describePath(previous, realserver) !== describePath(service, finding.realserver);
 }
 
@@ -107,8 +109,8 @@ function isFaultOfNewService(service: ServiceConfig, finding: VerificationFindin
 }
 
 /** Prefers the director's own earlier results. With `only_when_master`, only the MASTER had any. */
-function findServiceWitnesses({ witnesses, views }: Baseline, director: string, service: string): string[] {
-  const active = witnesses.filter(
+function findReferenceDirectors({ directors, views }: Baseline, director: string, service: string): string[] {
+  const active = directors.filter(
     (name) => !views.find((view) => view.director === name)?.state?.waiting?.includes(service),
   );
   return active.includes(director) ? [director] : active;

@@ -36,7 +36,7 @@ export function toReport(findings: readonly VerificationFinding[]): Verification
   return { passed: findings.every(({ severity }) => severity !== 'failure'), findings: [...findings] };
 }
 
-/** A pending result is always worth waiting for. A failure is only if it would fail the command. */
+/** Whether to wait for a finding to disappear: always for a pending result, and for a failure that fails the command. */
 export function isWorthWaitingFor(
   config: Config,
   finding: VerificationFinding,

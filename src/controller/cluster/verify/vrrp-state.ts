@@ -106,7 +106,7 @@ function verifyMember(name: string, member: Member, masters: readonly Member[]):
   const { state, cause, owners = [], probingVips = [] } = instance;
   const subject = { director, instance: name };
   const [master] = masters;
-  // A starting director that does not hear the MASTER takes it for a foreign owner of the VIPs, and goes to FAULT.
+  // A starting director that does not hear the MASTER detects an address conflict with it, and goes to FAULT.
   const isListening = state === 'BACKUP' || (state === 'FAULT' && owners.length > 0 && probingVips.length === 0);
   if (isListening && master !== undefined && !hearsMaster(member)) return [describeDeafMember(name, member, master)];
   if (owners.length > 0) {

@@ -103,6 +103,13 @@ describe('a change that breaks a check', { timeout: 60_000 }, () => {
     expect((await apply(renamed)).verification?.restored).toEqual(['lb2']);
   });
 
+  it('is undone on a director that is renamed with it, and the agent keeps running', async () => {
+    const { cluster, lb2, apply, before } = await startCluster();
+    cluster.hosts.set('lb9', lb2);
+    expect((await apply(TYPO.replaceAll('lb2', 'lb9'))).verification?.restored).toEqual(['lb9']);
+    expect([lb2.state?.config, lb2.active.has('lvs-agent.service')]).toEqual([before, true]);
+  });
+
   it('reaches all directors if forced, but the apply fails, and the repair is accepted', async () => {
     const { lb1, apply, before } = await startCluster();
     expect(getFailures(await apply(TYPO, { force: true }))).toMatchObject([{ host: 'lb1', kind: 'failed' }]);

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { rateFault } from '../../../../src/controller/cluster/verify/path-finding.ts';
 import { findStalledHandshakes } from '../../../../src/controller/cluster/verify/path-traffic-rules.ts';
 import { toKernelAddress } from '../../../../src/controller/host/facts/established-connections.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
@@ -32,4 +33,15 @@ it('only warns of handshakes that never complete, because a SYN flood looks the 
 it("ignores a few lost handshakes, and the directors' own probes", async () => {
   expect(await judge([...connections(5, true), ...connections(100, false)])).toEqual([]);
   expect(await judge(connections(10, true, '10.77.1.12'))).toEqual([]);
+});
+
+it('rates the ports of one realserver separately', () => {
+  const [service] = config.services;
+  const realservers = [8081, 8082].map((port) => ({ ...service.realservers[0], port }));
+  const checks = [{ service: service.name, realserver: realservers[0].name, port: 8081, verdict: 'down' }];
+  const context = { config: { services: [{ ...service, realservers }] }, state: { overrides: [], checks } };
+  expect(realservers.map((destination) => rateFault(context, service.name, destination))).toEqual([
+    'warning',
+    'failure',
+  ]);
 });
