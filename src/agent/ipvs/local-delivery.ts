@@ -32,6 +32,9 @@ export interface LocalDeliveryOptions {
 /** Shorter than the time that a director needs from its boot to becoming MASTER. */
 const REFRESH_INTERVAL_MS = 2_000;
 
+/** Added to the drain timeout. The last director starts to drain only after the others have been verified. */
+const ROLLOUT_MARGIN_MS = 300_000;
+
 export class LocalDelivery {
   readonly #options: LocalDeliveryOptions;
   #stored: StoredConfig | null = null;
@@ -65,7 +68,10 @@ export class LocalDelivery {
   /** Follows a new configuration. The rules and services are complete when the promise resolves. */
   async configure(stored: StoredConfig | null): Promise<void> {
     const nowMs = this.#options.clock.now();
-    const leaving = this.#configured.map((listener) => ({ listener, untilMs: nowMs + listener.drainTimeoutMs }));
+    const leaving = this.#configured.map((listener) => ({
+      listener,
+      untilMs: nowMs + ROLLOUT_MARGIN_MS + listener.drainTimeoutMs,
+    }));
     this.#stored = stored;
     this.#configured = stored === null ? [] : listLocalListeners(stored.config, stored.self);
     this.#former = [...this.#former, ...leaving];

@@ -251,7 +251,10 @@ export class TableReconciler {
 
   #setOwnership(owned: TableOwnership): void {
     this.#owned = owned;
-    const persistent = Object.fromEntries(Object.entries(owned).filter(([key]) => !this.#internalKeys.has(key)));
+    // A service with a generated mark serves clients, so its drain settings must survive a restart.
+    const persistent = Object.fromEntries(
+      Object.entries(owned).filter(([key, { drain }]) => !this.#internalKeys.has(key) || drain.timeoutMs > 0),
+    );
     const text = JSON.stringify(persistent);
     if (text === this.#savedOwnership) return;
     this.#savedOwnership = text;

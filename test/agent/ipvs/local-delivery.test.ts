@@ -1,9 +1,12 @@
 /** Tests the agent on a director that is also a realserver, with a fake kernel and a fake VRRP process. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { LocalDelivery } from '../../../src/agent/ipvs/local-delivery.ts';
 import { KernelError } from '../../../src/agent/kernel/kernel-error.ts';
+import { Journal } from '../../../src/agent/runtime/journal.ts';
 import type { InstanceReport } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import { AgentFixture, type FakeVrrp } from '../agent-fixture.ts';
 import { instanceReport } from '../instance-report-fixture.ts';
+import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
 
 const MARK = 0x4c00_0000;
@@ -30,14 +33,18 @@ const localRules = () => agent.firewall.rules.filter(({ mark }) => mark === MARK
 const sysctls = () =>
   Object.fromEntries(Object.keys(KERNEL).map((name) => [name, agent.sysctls.read(`net.ipv4.vs.${name}`)]));
 
-function configure(keys = 'mode: dr') {
-  const topology = `
+function buildTopology(keys: string) {
+  return `
 cluster: test
 directors: { lb1: { dip: { eth1: 10.77.1.11 } }, lb2: { dip: { eth1: 10.77.1.12 } } }
 realservers: { lb1: { rip: 10.77.1.11 }, lb2: { rip: 10.77.1.12 } }
 vrrp: { public: { vrid: 51, vips: [10.77.1.100], prefer: [lb1, lb2] } }
 sync: { threshold: [2, 50] }
 services: { http: { listen: 10.77.1.100:80, ${keys} } }`;
+}
+
+function configure(keys = 'mode: dr') {
+  const topology = buildTopology(keys);
   generation += 1;
   return agent.request('PUT', '/v1/config', storedConfig(topology, { generation, hash: `hash-${generation}` }));
 }
@@ -90,11 +97,24 @@ it('rejects the configuration if the rules cannot be installed', async () => {
   expect((await configure()).status).not.toBe(200);
 });
 
-it('goes on delivering for the drain timeout after the host has left the service', async () => {
-  await configure('mode: dr, drain: { timeout: 3s }');
-  await configure('mode: dr, realservers: [lb2]');
-  expect(localRules()).toHaveLength(1);
-  await eventually(async () => [localRules(), await agent.weights(KEY)]).toEqual([[], 'none']);
+it('goes on delivering after the host has left the service, until the other directors have drained it', async () => {
+  const clock = new FakeClock();
+  const delivery = new LocalDelivery({
+    clock,
+    journal: new Journal(() => {}, Date.now),
+    resolveMacs: async () => new Map([['10.77.1.12', MAC]]),
+    temporarySysctls: { acquire: () => () => {} },
+    onChange: () => {},
+  });
+  await delivery.configure(storedConfig(buildTopology('mode: dr, drain: { timeout: 3s }')));
+  const without = storedConfig(buildTopology('mode: dr, realservers: [lb2]'));
+  await delivery.configure(without);
+  clock.stall(60_000);
+  await delivery.configure(without);
+  expect(delivery.rules).toEqual([{ ...RULE, sourceMac: MAC }]);
+  clock.stall(600_000);
+  clock.advance(1);
+  await eventually(() => [delivery.rules, delivery.services]).toEqual([[], []]);
 });
 
 it('syncs only the closing of connections while it is BACKUP, also with only_when_master', async () => {

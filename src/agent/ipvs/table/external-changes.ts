@@ -1,6 +1,6 @@
 /**
- * Tells the agent's own changes of the IPVS table from repairs after another program. The desired table cannot decide
- * that, because it also changes without an event, for example when a drain expires. Does no I/O.
+ * Finds the IPVS changes that undo the work of another program. Comparing desired tables is not enough, because the
+ * desired table also changes without an event, for example when a drain expires. Does no I/O.
  */
 import type { IpvsChange, ServiceEntry } from '../../wire/ipvs.ts';
 import { isSameDestination, isSameService } from './table-diff.ts';

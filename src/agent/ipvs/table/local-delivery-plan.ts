@@ -7,9 +7,9 @@
  * (ip_vs_service_find in net/netfilter/ipvs/ip_vs_ctl.c).
  *
  * The rules and the service are the same in every VRRP state. They are therefore right while both directors hold the
- * VIP during a hand-over, with two MASTERs, and while the agent is not running. The sysctl backup_only is none of
- * these. The service also gives this host an entry for each connection that it serves. After a takeover, it never
- * relays such a connection to the previous MASTER, which would send the packets back.
+ * VIP during a hand-over, with two MASTERs, and while the agent is not running. The sysctl backup_only fails in
+ * all three cases. The service also gives this host an entry for each connection that it serves. After a takeover, it
+ * never relays such a connection to the previous MASTER, which would send the packets back.
  */
 import { type Address, getFamily } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
