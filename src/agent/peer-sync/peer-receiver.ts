@@ -70,7 +70,9 @@ export class PeerReceiver {
     if (senderProblem !== null) return this.#reject(peer, senderProblem);
     const clockProblem = findClockProblem(message, this.#clock.wall());
     if (clockProblem === null) return this.#accept({ ...peer, lastRejection: null }, message);
-    if (message.generation <= local.generation) return this.#reject(peer, clockProblem);
+    // A peer that returns to an older configuration must be heard too, or it would count as newer forever.
+    const generation = Math.max(message.generation, peer.lastMessage?.generation ?? 0);
+    if (generation <= local.generation) return this.#reject(peer, clockProblem);
     // The signature proves that a newer configuration exists, however old the message is. Drains are ordered by their
     // timestamps and a health report must be recent, so both are left out.
     return this.#accept(this.#recordRejection(peer, clockProblem), { ...message, entries: [], degradedVips: null });

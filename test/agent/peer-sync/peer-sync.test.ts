@@ -246,6 +246,9 @@ describe('message validation', () => {
       directors.clock.advance(30_000);
       expect([lb2.held, lb2.peerSync.holds().length, lb2.drained]).toEqual([[OUTDATED_REASON], 2, []]);
       expect(lb2.peerSync.alarms()).toEqual([expect.stringContaining('its clock is 7200 s')]);
+      lb1.configure({ self: 'lb1', generation: 7 });
+      directors.clock.advance(1_000);
+      expect(lb2.held).toEqual([]);
     },
   );
 
