@@ -46,7 +46,7 @@ interface Run {
   readonly signal: AbortSignal;
 }
 
-/** A probe must fail this often, so that one lost packet or a stalled host does not fail a working path. */
+/** The number of failed probes after which a path fails. One lost packet must not fail a working path. */
 const ATTEMPTS = 3;
 const RETRY_DELAY_MS = 200;
 const MAX_PARALLEL_PROBES = 128;

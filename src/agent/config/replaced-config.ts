@@ -1,6 +1,6 @@
 /**
  * Reads replaced-config.json. When lvsctl writes config.json and restarts the agent, it keeps the configuration that
- * ran before under this name. A release without names.json leaves no other record of what the names in its drains mean.
+ * ran before under this name. Release 0.2 and older have no names.json, so the names in their drains refer to this file.
  */
 import { join } from 'node:path';
 import type { Journal } from '../runtime/journal.ts';

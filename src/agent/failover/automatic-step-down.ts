@@ -30,7 +30,7 @@ const TABLE_FAILURE_MS = 10_000;
 /** Added to the time in which checks recover: both directors evaluate and report their health once a second. */
 const RECOVERY_MARGIN_MS = 3_000;
 
-/** A reason to leave the MASTER role to a peer, in the words of the different messages. */
+/** A reason to leave the MASTER role to a peer, with its text for each message. */
 interface Failure {
   /** Completes "leaving the MASTER role to …:". */
   readonly description: string;

@@ -64,7 +64,7 @@ const IDENTIFIERS: readonly ((endpoints: readonly string[]) => readonly string[]
   (endpoints) => endpoints.map((endpoint) => endpoint.split(' ')[0] ?? endpoint),
 ];
 
-/** A name whose endpoints are all gone keeps its meaning, because then the address has changed and not the name. */
+/** A name whose endpoints have all changed is not renamed, because the address has changed, not the name. */
 function findNewNames(from: EndpointsByName, to: EndpointsByName): NewNames {
   const unmatched = new Map(Object.entries(from));
   const unclaimed = new Map(Object.entries(to));

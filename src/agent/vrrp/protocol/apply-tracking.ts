@@ -43,8 +43,8 @@ function listFaults(
 
 /**
  * Whether a MASTER with a fault can keep serving until a peer takes over. For that, it must still be able to send and
- * receive advertisements, and clients must still be able to reach its VIPs. A hold that is a fault means that
- * another director already serves them.
+ * receive advertisements, and clients must still be able to reach its VIPs. If the fault is a hold,
+ * another director already serves the VIPs.
  */
 function canServe(setup: InstanceSetup, { around, holds, nowMs }: RouterDraft): boolean {
   const { interfaces, socketProblems = {} } = around;

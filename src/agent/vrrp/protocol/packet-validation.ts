@@ -90,7 +90,7 @@ export function acceptPacket(
   // A director that advertises from its link-local address is not in the configuration. When a change replaces all
   // VIPs, only its earlier advertisements identify it.
   const isPeer = isConfiguredPeer(setup, packet.source) || (setup.unnamed > 0 && isFormerSender(setup.name));
-  // Extension: an election that a router with other VIPs wins would leave no host with ours.
+  // Extension: a router with other VIPs is ignored. If it won the election, no host would hold this instance's VIPs.
   if (isPeer || advertisesOwnVip(setup, advertisement)) return result;
   return { verdict: 'dropped', instance: setup.name, reason: 'unrelated-router', advertisement };
 }
