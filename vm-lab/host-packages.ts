@@ -65,15 +65,28 @@ export async function ensureHostPackages(progress: ProgressReporter, extra: Pack
 }
 
 /**
- * The script that installs the packages. A temporary policy-rc.d prevents the installation from starting services. If
- * the first attempt fails, the script updates the package lists and tries again, because a new machine has no package
- * lists.
+ * The script that installs the packages. A temporary policy-rc.d prevents the installation from starting services, and
+ * the services that it enables are disabled again. If the first attempt fails, the script updates the package lists and
+ * tries again, because a new machine has no package lists.
  */
 const INSTALL_SCRIPT = `set -eu
 export DEBIAN_FRONTEND=noninteractive
 policy=/usr/sbin/policy-rc.d
+list_boot_links() { find /etc/systemd/system /etc/rc?.d -type l \\( -path '*.wants/*' -o -name 'S??*' \\) 2>/dev/null || :; }
+before=$(list_boot_links)
+own_policy=
+clean_up() {
+  [ -z "$own_policy" ] || rm -f $policy
+  list_boot_links | grep -vxF "$before" | while read -r link; do
+    case $link in
+      /etc/rc*) update-rc.d "\${link##*/S??}" disable ;;
+      *) rm -f "$link" ;;
+    esac
+  done
+}
+trap clean_up EXIT
 if [ ! -e $policy ]; then
-  trap 'rm -f $policy' EXIT
+  own_policy=1
   printf '#!/bin/sh\\nexit 101\\n' >$policy
   chmod 755 $policy
 fi
