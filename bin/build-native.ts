@@ -1,8 +1,7 @@
 /**
- * Builds the C components (rawio.node, stdio, lvs-run, twin) into dist/native/<arch>/ for x64 and arm64. Uses plain
- * `cc`, or a cross compiler for the other architecture, with the headers of the pinned Node. Missing compilers are
- * installed when running as root on Debian; otherwise the install command is printed. Run `node bin/build-native.ts` to
- * build only these components.
+ * Builds the C components (rawio.node, stdio, lvs-run, twin) into dist/native/<arch>/, for each architecture whose
+ * compiler is installed. Uses plain `cc`, or a cross compiler, with the headers of the pinned Node. Run
+ * `node bin/build-native.ts` to build only these components.
  */
 import { existsSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
@@ -37,25 +36,10 @@ function listTargets(): readonly Target[] {
   ];
 }
 
-async function isInstalled(compiler: string): Promise<boolean> {
-  return !(await execa(compiler, ['--version'], { reject: false })).failed;
-}
-
-/**
- * Installs missing compilers.
- * @throws Error with the install command if they cannot be installed automatically
- */
-async function ensureCompilers(targets: readonly Target[]): Promise<void> {
-  const missing: string[] = [];
-  for (const target of targets) if (!(await isInstalled(target.compiler))) missing.push(...target.packages);
-  if (missing.length === 0) return;
-  const install = ['apt-get', 'install', '-y', '--no-install-recommends', ...missing];
-  const advice = `C compilers are required to build the native components; run: ${process.getuid?.() === 0 ? '' : 'sudo '}${install.join(' ')}`;
-  if (process.getuid?.() !== 0 || !existsSync('/usr/bin/apt-get')) throw new Error(advice);
-  const [program = '', ...args] = install;
-  const env = { DEBIAN_FRONTEND: 'noninteractive' };
-  const result = await execa(program, args, { env, reject: false, all: true });
-  if (result.failed) throw new Error(`${advice}\n${result.all}`);
+/** A compiler can be installed without the headers of the C library. */
+async function canCompile({ compiler }: Target): Promise<boolean> {
+  const input = '#include <stdio.h>';
+  return process.platform === 'linux' && !(await execa(compiler, ['-E', '-'], { input, reject: false })).failed;
 }
 
 function findNodeHeaders(): string {
@@ -71,7 +55,6 @@ const COMPILER_FLAGS = [
   '-O2',
   '-Wall',
   '-Wextra',
-  '-Werror',
   '-fstack-protector-strong',
   '-s',
   '-Wl,--build-id=none',
@@ -85,10 +68,11 @@ async function compile(target: Target, name: string, args: readonly string[]): P
   await rename(temporary, resolve(folder, name));
 }
 
-async function buildTarget(target: Target): Promise<void> {
+async function buildTarget(target: Target, flags: readonly string[]): Promise<void> {
   const source = (name: string): string => resolve(SOURCES, name);
   await Promise.all([
     compile(target, 'rawio.node', [
+      ...flags,
       '-shared',
       '-fPIC',
       '-nostdlib',
@@ -97,16 +81,26 @@ async function buildTarget(target: Target): Promise<void> {
       findNodeHeaders(),
       source('rawio.c'),
     ]),
-    compile(target, 'stdio', ['-nostartfiles', source('stdio.c')]),
-    compile(target, 'lvs-run', ['-nostartfiles', source('lvs-run.c')]),
-    compile(target, 'twin', ['-nostartfiles', source('twin.c')]),
+    compile(target, 'stdio', [...flags, '-nostartfiles', source('stdio.c')]),
+    compile(target, 'lvs-run', [...flags, '-nostartfiles', source('lvs-run.c')]),
+    compile(target, 'twin', [...flags, '-nostartfiles', source('twin.c')]),
   ]);
 }
 
-export async function buildNative(): Promise<void> {
-  const targets = listTargets();
-  await ensureCompilers(targets);
-  for (const target of targets) await buildTarget(target);
+/**
+ * Returns a message for each architecture that was not built.
+ * @param isStrict - makes compiler warnings errors. A user's newer compiler must not fail the installation.
+ */
+export async function buildNative(isStrict = false): Promise<string[]> {
+  const skipped: string[] = [];
+  for (const target of listTargets()) {
+    if (await canCompile(target)) await buildTarget(target, isStrict ? ['-Werror'] : []);
+    else
+      skipped.push(
+        `the agent for ${target.arch} directors was not built, because ${target.compiler} for Linux or its C library is missing (Debian packages: ${target.packages.join(' ')})`,
+      );
+  }
+  return skipped;
 }
 
 if (process.argv[1] === import.meta.filename) await buildNative();

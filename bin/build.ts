@@ -1,12 +1,13 @@
 /**
  * `npm run build`: builds the native components and the bundles in dist/. The CLI is split into lazily loaded chunks;
  * each of the agent's two processes is one file. dist/ is not emptied first, so a running lvsctl can still load its
- * chunks.
+ * chunks. With `--release`, the build fails unless it is complete for both architectures.
  */
-import { chmod, glob, readFile, rm } from 'node:fs/promises';
+import { chmod, glob, readFile, rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { type BuildOptions, build, type Metafile } from 'esbuild';
 import { buildNative } from './build-native.ts';
+import { renderNotices } from './third-party-notices.ts';
 
 const ROOT = resolve(import.meta.dirname, '..');
 
@@ -36,17 +37,22 @@ const sharedOptions: BuildOptions & { readonly metafile: true } = {
   logLevel: 'warning',
 };
 
-const [cli, agent] = await Promise.all([
+const isRelease = process.argv.includes('--release');
+const [cli, agent, skipped] = await Promise.all([
   build({ ...sharedOptions, entryPoints: ['src/cli.ts'], splitting: true, chunkNames: 'chunks/[name]-[hash]' }),
   build({
     ...sharedOptions,
     entryPoints: { agent: 'src/agent.ts', vrrp: 'src/vrrp-process.ts' },
     outExtension: { '.js': '.mjs' },
   }),
-  buildNative(),
+  buildNative(isRelease),
 ]);
 await chmod(resolve(ROOT, 'dist/cli.js'), 0o755);
 await removeStaleChunks(cli.metafile, agent.metafile);
+const inputs = [cli, agent].flatMap(({ metafile }) => Object.keys(metafile.inputs));
+await writeFile(resolve(ROOT, 'dist/THIRD-PARTY-NOTICES.txt'), await renderNotices(ROOT, inputs));
+for (const message of skipped) console.error(`${isRelease ? 'error' : 'warning'}: ${message}`);
+if (isRelease && skipped.length > 0) process.exitCode = 1;
 
 /** Deletes the chunks of earlier builds. Chunk names contain a content hash, so they would accumulate. */
 async function removeStaleChunks(...metafiles: readonly Metafile[]): Promise<void> {

@@ -84,7 +84,7 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   [AGENT_CLIENT]: { imports: [STATUS, SHELL], io: true },
   'controller/convert': { imports: [CONFIG], packages: ['yaml'] },
   [INVENTORY]: { imports: [CONFIG], packages: ['yaml', 'zod'] },
-  [CLUSTER]: { imports: [...BELOW_CLUSTER, `${SSH}(types)`], io: true, packages: ['yaml', 'zod'] },
+  [CLUSTER]: { imports: [...BELOW_CLUSTER, `${SSH}(types)`], io: true, packages: ['execa', 'yaml', 'zod'] },
   [PLAYBOOK]: { imports: [...BELOW_CLUSTER, `${SSH}(types)`, CLUSTER], io: true, packages: ['yaml', 'zod'] },
   [OUTPUT]: { imports: [STATUS, STATE_FOLDER], io: true },
   'controller/commands': {

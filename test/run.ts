@@ -22,7 +22,7 @@ const labCount = Number(process.env['LVSCTL_TEST_LABS']) || Math.min(Math.ceil(a
 /** The steps run in sequence: lab machines that share two processors with other work do not boot in time. */
 const STEPS: Readonly<Record<string, () => Promise<Summary>>> = {
   packages: () => runProgram('node', 'vm-lab/prepare.ts'),
-  build: () => runProgram('node', 'bin/build.ts'),
+  build: () => runProgram('node', 'bin/build.ts', '--release'),
   types: () => runProgram('tsc'),
   lint: () => runProgram('biome', 'check', '--error-on-warnings', '.'),
   'dead-code': () => runProgram('knip'),

@@ -4,7 +4,15 @@ import { LAB_ORDER } from './lab/lab-order.ts';
 const QUICK_LAB_FILES = ['operations', 'random-actions'];
 
 export const SOAK_ONLY = {
-  scenarios: ['apply-interrupted', 'history', 'maintain-interrupted', 'ownership', 'play-drains', 'site-playbooks'],
+  scenarios: [
+    'apply-interrupted',
+    'arm64-release',
+    'history',
+    'maintain-interrupted',
+    'ownership',
+    'play-drains',
+    'site-playbooks',
+  ],
   netns: ['dead-gateway', 'vrrp-pinned', 'vrrp-virtual-mac'],
   lab: LAB_ORDER.filter((name) => !QUICK_LAB_FILES.includes(name)),
 };

@@ -206,22 +206,15 @@ describe('a host that does not meet the requirements for a director', () => {
     await expectConverges(path);
   });
 
-  it.each([
-    ['riscv64', /this host is riscv64\. Use a different host as director/],
-    ['aarch64', /Node for arm64 is not installed on this machine; run lvsctl on a machine with that architecture/],
-  ])('has another architecture: %s', async (machine, patterns) => {
-    await runScript(
-      lab(),
-      'lb2',
-      `echo ${machine} >/root/arch; mount --bind /root/arch /proc/sys/kernel/arch; touch /lib/ld-linux-aarch64.so.1`,
-    );
+  it('has an unsupported architecture', async () => {
+    await runScript(lab(), 'lb2', 'echo riscv64 >/root/arch; mount --bind /root/arch /proc/sys/kernel/arch');
     try {
       const result = await startApply(await writeNextVariant()).ended;
-      expectOneError(result, 2, 'lb2', patterns);
+      expectOneError(result, 2, 'lb2', /this host is riscv64\. Use a different host as director/);
       expect(result.stdout).toMatch(/^lb1 +: ok=1 +changed=0/m);
       await expectNoLeftovers('lb1', 'lb2');
     } finally {
-      await runScript(lab(), 'lb2', 'umount /proc/sys/kernel/arch; rm /lib/ld-linux-aarch64.so.1 /root/arch');
+      await runScript(lab(), 'lb2', 'umount /proc/sys/kernel/arch; rm /root/arch');
     }
   });
 });

@@ -16,6 +16,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['apply-faults', 'doctor', 'top'],
   ['pinned', 'virtual-mac', 'upgrade'],
   ['ansible'],
+  ['installation'],
   ['handover'],
   ['vrrp-changes'],
   ['two-nodes'],

@@ -132,6 +132,11 @@ export const CATALOGUE: readonly CatalogueEntry[] = [
     load: async () => (await import('./http-digest.ts')).digestCommand(),
   },
   {
+    name: 'fetch-node',
+    summary: "store the directors' Node.js binary, for work without network access",
+    load: async () => (await import('./fetch-node.ts')).fetchNodeCommand(),
+  },
+  {
     name: 'completion',
     summary: 'print a shell completion script for bash, zsh or fish',
     load: async () => (await import('./completion/command.ts')).completionCommand(CATALOGUE),

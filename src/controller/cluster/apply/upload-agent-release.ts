@@ -22,6 +22,7 @@ import {
   type Release,
   type ReleaseBuilder,
 } from '../release/build-agent-release.ts';
+import { NodeBinaryError } from '../release/node-binary.ts';
 import { failHost, type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
 
 /** The disk space needed for the unpacked release plus its archive, with and without the Node binary. */
@@ -73,7 +74,8 @@ async function stageRelease(run: Run, host: HostRun, { build, pack }: ReleaseBui
     return true;
   } catch (error) {
     await host.connection.runScript([{ name: 'clean up', commands: CLEAR_UPLOAD_COMMANDS }]).catch(() => undefined);
-    return failHost(run, host, toHostFailure(wanted.host, error));
+    const cause = error instanceof NodeBinaryError ? new HostError(wanted.host, error.message, error.hints) : error;
+    return failHost(run, host, toHostFailure(wanted.host, cause));
   }
 }
 

@@ -4,17 +4,23 @@
  * user's cache folder, because the Node binary alone is over 100 MB.
  */
 import { createHash } from 'node:crypto';
-import { createReadStream, createWriteStream, existsSync } from 'node:fs';
+import { createWriteStream, existsSync } from 'node:fs';
 import { mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
-import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
+import { getCacheFolder } from './cache-folder.ts';
+import {
+  type Architecture,
+  cacheNodeBinary,
+  findInstalledNode,
+  getCachedNodePath,
+  hashFile,
+  NODE_SHA256,
+} from './node-binary.ts';
 import { findPackageRoot } from './package-root.ts';
 import { generateTarBlocks, type TarEntry } from './tar.ts';
-
-export type Architecture = 'x64' | 'arm64';
 
 export interface ReleaseFile {
   /** File name inside the release. */
@@ -72,12 +78,14 @@ const VRRP_PARTS: readonly string[] = ['node', 'rawio.node', 'twin', 'vrrp.mjs']
 
 /**
  * Collects the files of the agent release for one CPU architecture and computes their hashes.
- * @throws ReleaseMissingError if a file is not built or Node for this architecture is not installed
+ * @throws ReleaseMissingError if a file is not built
  */
 export async function buildRelease(architecture: Architecture, root = findPackageRoot()): Promise<Release> {
-  const found = await Promise.all(
-    listSourceFiles(architecture, root).map(([name, path, mode]) => describeFile(name, path, mode)),
-  );
+  const sources = listSourceFiles(architecture, root);
+  const found = await Promise.all([
+    describeNode(architecture, root),
+    ...sources.map(([name, path, mode]) => describeFile(name, path, mode)),
+  ]);
   const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8')) as { readonly version: string };
   const generated = [
     describeTextFile('lvs-agent', AGENT_WRAPPER_SCRIPT, 0o755),
@@ -96,16 +104,12 @@ function listSourceFiles(
   root: string,
 ): (readonly [name: string, path: string, mode: number])[] {
   const native = join(root, 'dist/native', architecture);
-  const node = [`node_modules/node-linux-${architecture}`, `../node-linux-${architecture}`]
-    .map((folder) => join(root, folder, 'bin/node'))
-    .find(existsSync);
-  if (node === undefined) {
+  if (existsSync(join(root, 'dist/agent.mjs')) && !existsSync(native)) {
     throw new ReleaseMissingError(
-      `cannot build the agent for ${architecture} hosts because Node for ${architecture} is not installed on this machine; run lvsctl on a machine with that architecture.`,
+      `this lvsctl has no agent for ${architecture} directors, because it was built without a C compiler for them. Install the compiler and then lvsctl again, or install a tarball that was built with it.`,
     );
   }
   return [
-    ['node', node, 0o755],
     ['agent.mjs', join(root, 'dist/agent.mjs'), 0o644],
     ['vrrp.mjs', join(root, 'dist/vrrp.mjs'), 0o644],
     ['rawio.node', join(native, 'rawio.node'), 0o644],
@@ -113,6 +117,19 @@ function listSourceFiles(
     ['lvs-run', join(native, 'lvs-run'), 0o755],
     ['twin', join(native, 'twin'), 0o755],
   ];
+}
+
+/** A binary that is not installed is known by its pinned checksum, so that a plan needs no download. */
+async function describeNode(architecture: Architecture, root: string): Promise<ReleaseFile> {
+  const installed = findInstalledNode(architecture, root);
+  if (installed !== undefined) return describeFile('node', installed, 0o755);
+  return {
+    name: 'node',
+    path: getCachedNodePath(architecture),
+    text: '',
+    mode: 0o755,
+    sha256: NODE_SHA256[architecture],
+  };
 }
 
 async function describeFile(name: string, path: string, mode: number): Promise<ReleaseFile> {
@@ -129,10 +146,6 @@ export function hashText(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
-export function getCacheFolder(): string {
-  return join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'lvsctl');
-}
-
 /**
  * Returns the hash of a file. For a large file, the hash is cached under the file's path, size, modification time and
  * inode. Small files are hashed every time.
@@ -143,9 +156,7 @@ async function hashFileCached(path: string): Promise<string> {
   const memo = join(getCacheFolder(), 'hashes', hashText(`${path} ${size} ${mtimeMs} ${ino}`));
   const known = await readFile(memo, 'utf8').catch(() => '');
   if (/^[0-9a-f]{64}$/.test(known)) return known;
-  const hash = createHash('sha256');
-  await pipeline(createReadStream(path), hash);
-  const digest = hash.digest('hex');
+  const digest = await hashFile(path);
   await writeCache(memo, digest).catch(() => undefined);
   return digest;
 }
@@ -170,6 +181,8 @@ export interface Archive {
 export async function packRelease(release: Release, withNode: boolean): Promise<Archive> {
   const path = join(getCacheFolder(), 'releases', `${release.hash}${withNode ? '' : '-without-node'}.tar.gz`);
   if (!existsSync(path)) {
+    const cachedNode = getCachedNodePath(release.architecture);
+    if (withNode && release.files.some((file) => file.path === cachedNode)) await cacheNodeBinary(release.architecture);
     await mkdir(join(path, '..'), { recursive: true });
     const temporary = `${path}.${process.pid}`;
     try {

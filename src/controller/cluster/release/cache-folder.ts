@@ -1,0 +1,7 @@
+/** Locates the folder in which lvsctl keeps agent archives and Node binaries. */
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+
+export function getCacheFolder(): string {
+  return join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'lvsctl');
+}

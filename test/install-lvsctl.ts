@@ -1,0 +1,45 @@
+/** Installs the committed state of this repository with the commands in the README. */
+import { readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { execa } from 'execa';
+
+const ROOT = resolve(import.meta.dirname, '..');
+const TIMEOUT_MS = 900_000;
+
+/** The user `nobody`, who has no cross compiler, runs the script in `$HOME`. */
+const AS_NOBODY = `for compiler in /usr/bin/*-linux-gnu-gcc; do
+  [ "$compiler" -ef /usr/bin/cc ] || mount --bind /dev/null "$compiler"
+done
+chown -R nobody: "$HOME"
+cd "$HOME"
+exec setpriv --reuid=nobody --regid=nogroup --clear-groups sh -ec "$0"`;
+
+function findReadmeCommand(start: string) {
+  const line = readFileSync(join(ROOT, 'README.md'), 'utf8')
+    .split('\n')
+    .find((text) => text.startsWith(start));
+  if (line === undefined) throw new Error(`the README has no command that starts with: ${start}`);
+  return line.replace(/ +#.*/, '');
+}
+
+/** Returns the path of the installed program. The clone is deleted, so that the installation cannot depend on it. */
+export async function installLvsctl(source: 'tarball' | 'git', home: string) {
+  await execa('git', ['clone', '--quiet', '--depth=1', `file://${ROOT}`, join(home, 'lvsctl')]);
+  const install =
+    source === 'git'
+      ? findReadmeCommand('npm install -g --install-links').replace('URL', `file://${home}/lvsctl`)
+      : `cd lvsctl; ${findReadmeCommand('npm pack')}; cd`;
+  const { stdout: registry } = await execa('npm', ['config', 'get', 'registry'], { cwd: home });
+  const kept = Object.entries(process.env).filter(([name]) =>
+    /^(https?_proxy|no_proxy|NODE_EXTRA_CA_CERTS)$/i.test(name),
+  );
+  const env = {
+    ...Object.fromEntries(kept),
+    HOME: home,
+    PATH: '/usr/local/bin:/usr/bin:/bin',
+    npm_config_registry: registry,
+  };
+  const options = { env, extendEnv: false, all: true, timeout: TIMEOUT_MS };
+  const { all } = await execa('unshare', ['--mount', 'sh', '-ec', AS_NOBODY, `${install}; rm -rf lvsctl`], options);
+  return { program: join(home, '.local/bin/lvsctl'), output: all };
+}

@@ -1,0 +1,42 @@
+/** Installs lvsctl as a user would, and runs a cluster with the installed program. */
+import { existsSync } from 'node:fs';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir, userInfo } from 'node:os';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { expect, it, onTestFinished } from 'vitest';
+import { getLabPaths } from '../../vm-lab/lab-paths.ts';
+import { installLvsctl } from '../install-lvsctl.ts';
+import { TEST_LAB } from './lab-for-tests.ts';
+
+const TIMEOUT_MS = 1_800_000;
+
+it.runIf(userInfo().uid === 0).each(['tarball', 'git'] as const)(
+  'lvsctl from a %s source boots the lab, applies dr.yaml and serves',
+  async (source) => {
+    const home = await mkdtemp(join(tmpdir(), 'lvsctl-install-'));
+    onTestFinished(() => rm(home, { recursive: true, force: true }));
+    const { program, output } = await installLvsctl(source, home);
+    const installed = join(home, '.local/lib/node_modules/lvsctl');
+    expect(output).not.toContain('EBADENGINE');
+    expect(existsSync(join(installed, 'dist/native', process.arch === 'x64' ? 'arm64' : 'x64'))).toBe(false);
+    expect(await readFile(join(installed, 'dist/THIRD-PARTY-NOTICES.txt'), 'utf8')).toMatch(
+      /^ssh2 1\..*\n\nCopyright/m,
+    );
+
+    const lvsctl = (...args: string[]) => execa(program, args, { cwd: home, stdin: 'ignore', timeout: TIMEOUT_MS });
+    const name = ['--name', TEST_LAB];
+    await lvsctl('lab', 'down', ...name);
+    await lvsctl('lab', 'up', ...name);
+    await lvsctl(
+      'apply',
+      join(installed, 'inventory/topologies/dr.yaml'),
+      '-i',
+      getLabPaths(TEST_LAB).inventory,
+      '--yes',
+    );
+    const { stdout } = await lvsctl('lab', 'exec', ...name, 'client', '--', 'curl', '-s', 'http://10.77.1.100/');
+    expect(stdout).toMatch(/^web[12]$/);
+  },
+  TIMEOUT_MS,
+);

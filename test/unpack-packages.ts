@@ -1,0 +1,35 @@
+/** Unpacks Debian packages into the cache instead of installing them, so that this machine stays as it is. */
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { execa } from 'execa';
+
+const CACHE = resolve(import.meta.dirname, '../.cache');
+const TIMEOUT_MS = 300_000;
+
+/** The folders /lib and /sbin are links into /usr on a host, but not in every package. */
+const UNPACK_SCRIPT = `list() { apt-get install --simulate --no-install-recommends "$@"; }
+list "$@" >plan 2>&1 || { apt-get update && list "$@" >plan; }
+mkdir -p root/usr/lib root/usr/sbin root/usr/bin root/etc
+for name in lib sbin bin; do ln -s usr/$name root/$name; done
+for name in $(awk '$1 == "Inst" { print $2 }' plan); do
+  apt-get download -qq -o APT::Sandbox::User=root "$name"
+  dpkg-deb --fsys-tarfile "$name"_*.deb | tar -x --keep-directory-symlink -C root
+done`;
+
+/** Returns a folder with the files of the packages, and of those dependencies that this machine lacks. */
+export async function unpackPackages(names: readonly string[]) {
+  const folder = join(CACHE, `packages-${names.join('-')}`);
+  if (existsSync(folder)) return folder;
+  await mkdir(CACHE, { recursive: true });
+  const temporary = await mkdtemp(`${folder}-`);
+  try {
+    await execa('sh', ['-euc', UNPACK_SCRIPT, 'sh', ...names], { cwd: temporary, timeout: TIMEOUT_MS });
+    await rename(join(temporary, 'root'), folder).catch((error) => {
+      if (!existsSync(folder)) throw error;
+    });
+  } finally {
+    await rm(temporary, { recursive: true, force: true });
+  }
+  return folder;
+}
