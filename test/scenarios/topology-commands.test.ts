@@ -90,6 +90,8 @@ describe('lvsctl init', () => {
     const topology = join(FOLDER, 'new/cluster/topology.yaml');
     expect(await lvsctl('validate', topology)).toMatchObject({ exitCode: 0, stderr: '' });
     const before = readFileSync(topology, 'utf8');
+    const schema = readFileSync(join(FOLDER, 'new/cluster', /\$schema=(\S+)/.exec(before)[1]), 'utf8');
+    expect(JSON.parse(schema)).toEqual(JSON.parse((await lvsctl('schema')).stdout));
     const again = await lvsctl('init', 'new/cluster');
     expect(again).toMatchObject({ exitCode: 5, stdout: '' });
     expect(again.stderr).toMatch(/topology\.yaml already exists/);

@@ -225,7 +225,12 @@ async function applyPlans(
   }))
     output.note(note);
   if (ended !== 'done') for (const note of formatRemainingHosts(planRemainingChanges(run))) output.note(note);
-  printPlanProblems(plans, output);
+  // The warnings of the first plan may describe a fault that this run has repaired.
+  const current = new Map(planRemainingChanges(run).map(({ host, warnings }) => [host, warnings]));
+  printPlanProblems(
+    plans.map((plan) => ({ ...plan, warnings: current.get(plan.host) ?? plan.warnings })),
+    output,
+  );
   const outcomes = plans.map(getPlanOutcome).filter((outcome) => outcome !== 'differences');
   return toExitCode([...outcomes, ...hosts.map(getHostOutcome), getRunOutcome(ended)]);
 }

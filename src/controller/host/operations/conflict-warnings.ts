@@ -29,7 +29,7 @@ export function listConflictWarnings({ director }: DesiredHost, { rivals, units,
   return [
     ...Object.entries(isRunning('systemd-networkd') ? rivals.networkd : {}).map(
       ([name, file]) =>
-        `systemd-networkd removes the VIPs from ${name} whenever it reconfigures the interface. The agent restores them within 100 ms. To prevent this, set KeepConfiguration=yes in ${file}.`,
+        `systemd-networkd removes the VIPs from ${name} whenever it reconfigures the interface. The agent restores them within 100 ms. To prevent this, set KeepConfiguration=yes in the [Network] section of ${toDropInPath(file)}.`,
     ),
     ...(isRunning('NetworkManager') ? rivals.networkManager : []).map(
       (name) =>
@@ -50,6 +50,11 @@ export function listConflictWarnings({ director }: DesiredHost, { rivals, units,
           `IPVS has services that are not in the topology (${formatShortList(foreign)}). lvsctl does not change them. If another program created them, stop it, because it may also change lvsctl's services. Delete unused services with ipvsadm -D.`,
         ]),
   ];
+}
+
+/** The .network file itself may be generated, for example by netplan, so a change to it would not last. */
+function toDropInPath(networkFile: string): string {
+  return `/etc/systemd/network/${networkFile.slice(networkFile.lastIndexOf('/') + 1)}.d/keep.conf`;
 }
 
 function describeKubeProxy({ endpoints }: DesiredDirector): string {

@@ -71,12 +71,15 @@ export function formatPromptMarker(token: string): string {
 
 const BECOME_ERROR_PATTERNS: readonly (readonly [RegExp, FailureReason['kind'] & `become-${string}`])[] = [
   [
-    /a password is required|no tty present and no askpass|Authentication required|a tty is required/i,
+    /a password is required|no tty present and no askpass|Authentication (is )?required|a tty is required/i,
     'become-password',
   ],
   [/incorrect password|sorry, try again|no password was provided|authentication failed/i, 'become-password-refused'],
   [/must have a tty/i, 'become-tty'],
-  [/not in the sudoers|not allowed to (execute|run)|may not run sudo|operation not permitted/i, 'become-forbidden'],
+  [
+    /not in the sudoers|not allowed to (execute|run)|may not run sudo|afraid I can't do that|operation not permitted/i,
+    'become-forbidden',
+  ],
   [/(sudo|doas): (command )?not found|not found: (sudo|doas)|unknown command: (sudo|doas)/i, 'become-missing'],
 ];
 

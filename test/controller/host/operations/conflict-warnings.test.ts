@@ -31,7 +31,7 @@ describe('conflict warnings', () => {
       'systemd-networkd',
       { networkd: { eth1: '/etc/systemd/network/eth1.network' } },
       { 'systemd-networkd.service': active },
-      'systemd-networkd removes the VIPs from eth1 whenever it reconfigures the interface. The agent restores them within 100 ms. To prevent this, set KeepConfiguration=yes in /etc/systemd/network/eth1.network.',
+      'systemd-networkd removes the VIPs from eth1 whenever it reconfigures the interface. The agent restores them within 100 ms. To prevent this, set KeepConfiguration=yes in the [Network] section of /etc/systemd/network/eth1.network.d/keep.conf.',
     ],
     [
       'NetworkManager',

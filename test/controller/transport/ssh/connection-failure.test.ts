@@ -141,6 +141,8 @@ describe('sudo and doas errors', () => {
   it.each([
     ['sudo: a password is required', 'become-password'],
     ['sudo: no tty present and no askpass program specified', 'become-password'],
+    ['sudo-rs: interactive authentication is required', 'become-password'],
+    ["sudo-rs: I'm sorry ops. I'm afraid I can't do that", 'become-forbidden'],
     ['doas: Authentication required', 'become-password'],
     ['Sorry, try again.\nsudo: 1 incorrect password attempt', 'become-password-refused'],
     ['sudo: sorry, you must have a tty to run sudo', 'become-tty'],
