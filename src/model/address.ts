@@ -66,7 +66,7 @@ export function getHostPrefix(address: Address): 32 | 128 {
 
 /** Whether the address is in fe80::/10, the IPv6 link-local range (RFC 4291 section 2.5.6). */
 export function isLinkLocal(address: Address): boolean {
-  return /^fe[89ab]/.test(address);
+  return /^fe[89ab][0-9a-f]:/.test(address);
 }
 
 /** Whether `address` is in `network`/`prefixLength`. Always false if the families differ. */
@@ -106,4 +106,18 @@ export function compareAddresses(left: Address, right: Address): number {
 /** Returns `host:port`, with an IPv6 address in brackets (RFC 3986 section 3.2.2). The host may also be a name. */
 export function formatEndpoint(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+/** A network with a prefix length, or the addresses from `first` to `last`. */
+export type AddressRange =
+  | { readonly network: Address; readonly prefixLength: number }
+  | { readonly first: Address; readonly last: Address };
+
+/** Parses `10.0.0.1`, `10.0.0.0/8` or `10.0.0.1-10.0.0.9`. */
+export function parseAddressRange(text: string): AddressRange | undefined {
+  const [, start = '', length, end] = /^([^/-]+)(?:\/(\d+)|-(.+))?$/.exec(text) ?? [];
+  const [first, last] = [parseAddress(start), parseAddress(end ?? start)];
+  if (first === undefined || last === undefined) return undefined;
+  if (end !== undefined) return { first, last };
+  return { network: first, prefixLength: length === undefined ? getHostPrefix(first) : Number(length) };
 }

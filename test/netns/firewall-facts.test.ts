@@ -11,13 +11,10 @@ import { buildDesiredHosts } from '../../src/controller/host/desired/compute-des
 import type { InboundTraffic } from '../../src/controller/host/desired/desired-host.ts';
 import { renderFirewallScript } from '../../src/controller/host/desired/firewall-script.ts';
 import { firewallFact } from '../../src/controller/host/facts/firewall.ts';
-import { listAcceptRules } from '../../src/controller/host/operations/firewall-accept-rules.ts';
-import {
-  buildAcceptCommands,
-  describeBlockedTraffic,
-  findBlockedTraffic,
-} from '../../src/controller/host/operations/firewall-analysis.ts';
+import { listAcceptRules } from '../../src/controller/host/operations/firewall/accept-rules.ts';
+import { describeTraffic } from '../../src/controller/host/operations/firewall/rule-text.ts';
 import { loadExampleTopology } from '../controller/host/desired/example-topologies.ts';
+import { findTraffic, listAcceptCommands } from '../controller/host/operations/firewall/assess.ts';
 import { freshFacts } from '../controller/host/operations/host-facts-fixture.ts';
 
 const REQUIRED_TRAFFIC: readonly InboundTraffic[] = [
@@ -53,24 +50,17 @@ const buildClosedRuleset = (family: string) => `table ${family} own {
 
 describe('nftables', () => {
   it.each<[string, readonly string[]]>([
-    [
-      'inet',
-      [
-        'protocol 112 (VRRP)',
-        'ICMPv6 type 135 (neighbours)',
-        'tcp port 80 (service http) before the rule that drops INVALID',
-      ],
-    ],
-    ['ip', ['protocol 112 (VRRP)', 'tcp port 80 (service http) before the rule that drops INVALID']],
+    ['inet', ['protocol 112 (VRRP)', 'ICMPv6 type 135 (neighbours)', 'tcp port 80 (service http)']],
+    ['ip', ['protocol 112 (VRRP)', 'tcp port 80 (service http)']],
     ['ip6', ['protocol 112 (VRRP)', 'ICMPv6 type 135 (neighbours)']],
   ])('finds and opens blocked traffic in a table of family %s', (family, expected) => {
     const ruleset = buildClosedRuleset(family);
     const [filter, ...others] = firewallFact.parse(runFactScript(ruleset)).filters;
     expect(others).toEqual([]);
-    const blocked = findBlockedTraffic(filter!, REQUIRED_TRAFFIC);
-    expect(describeBlockedTraffic(blocked)).toEqual(expected);
-    const opened = firewallFact.parse(runFactScript(ruleset, buildAcceptCommands(filter!, blocked))).filters;
-    expect(opened.flatMap((packetFilter) => findBlockedTraffic(packetFilter, REQUIRED_TRAFFIC))).toEqual([]);
+    const blocked = findTraffic('blocked', filter, REQUIRED_TRAFFIC);
+    expect([...new Set(blocked.map(({ traffic }) => describeTraffic(traffic)))]).toEqual(expected);
+    const opened = firewallFact.parse(runFactScript(ruleset, listAcceptCommands(filter, REQUIRED_TRAFFIC))).filters;
+    expect(opened.flatMap((packetFilter) => findTraffic('blocked', packetFilter, REQUIRED_TRAFFIC))).toEqual([]);
   });
 
   it('prints nothing for a ruleset without an IP input chain', () => {
@@ -99,7 +89,7 @@ table ip nat {
     const after = freshFacts({
       firewall: firewallFact.parse(runFactScript(ruleset, [`${path} start`, `${path} start`])),
     });
-    expect(after.firewall.filters.flatMap((filter) => findBlockedTraffic(filter, wanted.inbound))).toEqual([]);
+    expect(after.firewall.filters.flatMap((filter) => findTraffic('blocked', filter, wanted.inbound))).toEqual([]);
     expect(listAcceptRules(wanted, after)).toEqual(acceptRules);
     const listing = `nft list ruleset >${folder}/before; ${path} start; ${path} start; ${path} stop; nft list ruleset | diff ${folder}/before -`;
     expect(runFactScript(ruleset, [listing])).not.toMatch(/^[<>]/m);

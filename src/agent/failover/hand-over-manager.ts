@@ -9,11 +9,10 @@
 
 import { getFamily, parseAddress } from '../../model/address.ts';
 import type { Config } from '../../model/config/config.ts';
-import { isSyncedByTime } from '../../model/config/connection-sync.ts';
+import { getSyncInterface, isSyncedByTime } from '../../model/config/connection-sync.ts';
 import type { Renames } from '../../model/config/renamed-instances.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { withConnectionExpiry } from '../ipvs/expire-connections.ts';
-import { getSyncInterface } from '../ipvs/sync-daemons.ts';
 import { countInstanceConnections } from '../ipvs/table/count-vip-connections.ts';
 import type { DesiredService } from '../ipvs/table/desired-table.ts';
 import {

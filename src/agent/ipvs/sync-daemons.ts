@@ -1,5 +1,6 @@
 /** Decides which connection sync daemons a director needs, and whether a running one can stay. Does no I/O. */
 import type { Config } from '../../model/config/config.ts';
+import { getSyncInterface } from '../../model/config/connection-sync.ts';
 import type { SyncDaemon } from '../wire/ipvs.ts';
 
 /**
@@ -24,14 +25,6 @@ export function buildSyncDaemons({ sync, directors, services }: Config, self: st
     { ...shared, role: 'master', maxlen },
     { ...shared, role: 'backup', maxlen: Math.max(maxlen, RECEIVE_BYTES) },
   ];
-}
-
-/** Returns the interface that this director's sync daemons use. */
-export function getSyncInterface(
-  { sync, directors }: Pick<Config, 'sync' | 'directors'>,
-  self: string,
-): string | undefined {
-  return sync.interface ?? directors.find(({ name }) => name === self)?.dips.at(-1)?.interface;
 }
 
 /** Whether a running daemon does the job of the desired one. A receiver may have a larger buffer and any TTL. */

@@ -71,3 +71,11 @@ export function listIpvsSysctls(config: SyncSettings): Record<string, string> {
   };
   return Object.fromEntries(Object.entries(sysctls).map(([key, value]) => [`net.ipv4.vs.${key}`, value]));
 }
+
+/** Returns the interface that a director's sync daemons use. */
+export function getSyncInterface(
+  { sync, directors }: Pick<Config, 'sync' | 'directors'>,
+  self: string,
+): string | undefined {
+  return sync.interface ?? directors.find(({ name }) => name === self)?.dips.at(-1)?.interface;
+}

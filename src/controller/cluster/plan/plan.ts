@@ -8,12 +8,13 @@ import type { HostFacts } from '../../host/facts/host-facts.ts';
 import type { ReleaseHashes } from '../../host/operations/agent-release.ts';
 import { listConflictWarnings, listMissingRipWarnings } from '../../host/operations/conflict-warnings.ts';
 import { listConnectionTableWarnings } from '../../host/operations/connection-table-warnings.ts';
-import { listFirewallWarnings } from '../../host/operations/firewall.ts';
+import { listFirewallWarnings } from '../../host/operations/firewall/messages.ts';
 import { type HostChanges, planHostChanges } from '../../host/operations/host-changes.ts';
 import type { OperationContext } from '../../host/operations/host-operation-interface.ts';
 import { isKeepalivedRunning } from '../../host/operations/keepalived-service.ts';
 import { type FileChange, listFileChanges } from '../../host/operations/managed-files.ts';
 import { checkPreconditions } from '../../host/operations/preconditions.ts';
+import { checkPrograms } from '../../host/operations/required-programs.ts';
 import { listUnnamedShareWarnings } from '../../host/operations/share-conflicts.ts';
 import { listSysctlFileWarnings } from '../../host/operations/sysctl-conflicts.ts';
 import { listUnpreparedServices } from '../../host/operations/unprepared-realservers.ts';
@@ -120,6 +121,7 @@ function planHost(
   const context = buildHostContext(snapshot.facts, shared);
   const { changes, steps, reasons } = planHostChanges(wanted, snapshot.facts, context);
   const problems = [
+    ...checkPrograms(wanted, snapshot.facts, context.release),
     ...checkPreconditions(wanted, snapshot.facts, shared.firewall),
     ...findReleaseProblem(wanted, snapshot.facts, shared),
     ...(wanted.director ? listPinProblems(shared.pins) : []),
@@ -130,7 +132,7 @@ function planHost(
     listMissingRipWarnings,
     listVrrpFaultWarnings,
     listConnectionTableWarnings,
-    listFirewallWarnings,
+    ...(shared.firewall === 'ignore' ? [] : [listFirewallWarnings]),
     listSysctlFileWarnings,
     listUnnamedShareWarnings,
   ].flatMap((findWarnings) => findWarnings(wanted, snapshot.facts));

@@ -3,9 +3,10 @@ import { type Address, formatEndpoint, getFamily } from '../../../model/address.
 import { PROBE_PORTS } from '../../../model/config/via-vip-probes.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { PathProbeResult } from '../../../model/status/path-probe-report.ts';
+import { describeProbeReplies } from '../../host/desired/vip-health-check-settings.ts';
 import { firewallFact } from '../../host/facts/firewall.ts';
-import type { FilterRule } from '../../host/facts/packet-filter.ts';
-import { routeLookupFact } from '../../host/facts/route-lookup.ts';
+import { routeLookupFact, routingFact } from '../../host/facts/route-lookup.ts';
+import { assessFilter } from '../../host/operations/firewall/assess-traffic.ts';
 import { formatNames, type PathContext, type PathProblem, rateFault } from './path-finding.ts';
 import { findRealserverFault, type RealserverFault } from './path-realserver-faults.ts';
 
@@ -133,22 +134,16 @@ async function findProbeObstacle(
     return { message: 'a router between them may drop packets from the VIP that are sent to the director' };
   if (answered.some(({ protocol, vip }) => protocol === result.protocol && getFamily(vip as Address) === family))
     return undefined;
-  const { filters } = await hosts.read(director, firewallFact, null);
-  const isFiltered = filters.some(
-    ({ hook, families, drops, chains }) =>
-      hook === 'input' &&
-      families.includes(family) &&
-      (drops || Object.values(chains).some((rules) => rules.some((rule) => canDropAnswer(rule, result.protocol)))),
-  );
-  if (!isFiltered) return undefined;
+  const [firewall, network] = await Promise.all([
+    hosts.read(director, firewallFact, null),
+    hosts.read(director, routingFact, null),
+  ]);
+  const answers = [describeProbeReplies(family, result.protocol === 'udp' ? 'udp' : 'tcp')];
+  const assessments = firewall.filters.flatMap((filter) => assessFilter(filter, answers, { firewall, network }));
+  if (firewall.unreadable.length === 0 && assessments.every(({ verdict }) => verdict === 'open')) return undefined;
   const ports = `${result.protocol} ports ${PROBE_PORTS.first} to ${PROBE_PORTS.last}`;
   return {
     message: `the firewall of ${director} may drop the answers to probes`,
     hints: [`on ${director}, accept ${ports} before any rule that drops INVALID packets`],
   };
-}
-
-function canDropAnswer({ verdict, protocols, ports }: FilterRule, protocol: string): boolean {
-  const coversPorts = ports?.some(([, last]) => last >= PROBE_PORTS.first) ?? true;
-  return verdict === 'drop' && (protocols?.includes(protocol) ?? true) && coversPorts;
 }

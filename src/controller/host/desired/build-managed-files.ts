@@ -9,7 +9,7 @@ import {
   type RealserverNetwork,
 } from './desired-host.ts';
 import { renderDirectorScript } from './director-boot-script.ts';
-import { renderFirewallScript } from './firewall-script.ts';
+import { isFirewalldRule, renderFirewallScript } from './firewall-script.ts';
 import { renderFirewallUnit } from './firewall-unit.ts';
 import { renderModulesFile } from './kernel-modules-file.ts';
 import { createManagedFile, type Digest, MANAGED_PATHS, type ManagedFile } from './managed-file.ts';
@@ -54,12 +54,7 @@ export function buildManagedFiles(
     ...(managesNetwork && managers.networkManager
       ? [file(MANAGED_PATHS.networkManager, 0o644, renderNetworkManagerConfig(listManagedInterfaces(desired)))]
       : []),
-    ...(acceptRules.length > 0
-      ? [
-          file(MANAGED_PATHS.firewallScript, 0o755, renderFirewallScript(acceptRules)),
-          file(MANAGED_PATHS.firewallUnit, 0o644, renderFirewallUnit()),
-        ]
-      : []),
+    ...buildFirewallFiles(acceptRules, digest),
     ...(needsRealserverScript
       ? [
           file(
@@ -78,6 +73,13 @@ export function buildManagedFiles(
         ]
       : []),
   ];
+}
+
+function buildFirewallFiles(acceptRules: readonly FirewallAcceptRule[], digest: Digest): ManagedFile[] {
+  if (acceptRules.length === 0) return [];
+  const script = createManagedFile(MANAGED_PATHS.firewallScript, 0o755, renderFirewallScript(acceptRules), digest);
+  const unit = createManagedFile(MANAGED_PATHS.firewallUnit, 0o644, renderFirewallUnit(), digest);
+  return acceptRules.every(isFirewalldRule) ? [script] : [script, unit];
 }
 
 /**

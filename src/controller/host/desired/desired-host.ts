@@ -165,11 +165,16 @@ export interface InboundTraffic {
    * Otherwise closed connections stay ESTABLISHED for 15 minutes, as tests have shown.
    */
   readonly halfSeen?: true;
-  /**
-   * The ingress interface. Set only for a virtual MAC interface, because existing firewall rules are unlikely to cover
-   * such an interface.
-   */
+  /** Set if the packets answer a request, so that none of them is a SYN. */
+  readonly isReply?: true;
+  /** The address or network of the peer that sends the traffic. Absent for traffic that anyone may send. */
+  readonly source?: string;
+  readonly destination?: Address;
+  /** The ingress interface, if the traffic cannot arrive on another one. */
   readonly interface?: string;
+  /** The interface on which the traffic arrives in a usual network, by its name or by an address that it has. */
+  readonly usualInterface?: string;
+  readonly usualAddress?: Address;
   /**
    * Set for NAT replies, which the director forwards instead of receiving them itself. They come from the realserver
    * address `from` and the source port `port`, and arrive on one of `interfaces`.
@@ -235,11 +240,11 @@ export interface DesiredDirector {
 
 /** A rule that lvsctl adds to a firewall to accept traffic that would otherwise be dropped. */
 export interface FirewallAcceptRule {
-  /** The command that manages the firewall table, such as `iptables-legacy` or `nft`. */
+  /** The command that manages the rule, such as `iptables-legacy`, `nft` or `firewall-cmd`. */
   readonly program: string;
-  /** The table name, as `program` spells it. */
+  /** The table name, as `program` spells it. For firewalld, the kind of rule: `zone`, `policy` or `direct`. */
   readonly table: string;
-  /** The base chain, which is attached to the netfilter hook. */
+  /** The base chain, which is attached to the netfilter hook. For firewalld, the zone, the policy or the family. */
   readonly base: string;
   /** The rule in the syntax of `program`, without table and chain. */
   readonly rule: string;

@@ -2,15 +2,19 @@
 
 import { getFamily } from '../../../model/address.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
+import { getSyncInterface } from '../../../model/config/connection-sync.ts';
 import { getMetricsEndpoint } from '../../../model/config/metrics-endpoint.ts';
 import { listPeerSyncEndpoints, PEER_SYNC_PORT } from '../../../model/config/peer-sync-settings.ts';
 import type { InboundTraffic } from './desired-host.ts';
-import { listInPathReplyTraffic } from './vip-health-check-settings.ts';
+import { findVipInterface, listInPathReplyTraffic } from './vip-health-check-settings.ts';
 import { findVirtualInterfaceForVip, type InstanceMembership, listVirtualInterfaces } from './virtual-mac.ts';
 
 /** ICMPv6 types for neighbour discovery (RFC 4861 section 4). An IPv6 VIP is unreachable without them. */
 const NEIGHBOUR_SOLICITATION = 135;
 const NEIGHBOUR_ADVERTISEMENT = 136;
+
+/** The topology does not contain the link-local addresses of the directors. */
+const LINK_LOCAL_NETWORK = 'fe80::/10';
 
 /**
  * Lists the traffic that a director's firewall must accept: client requests, traffic between directors, and replies
@@ -21,63 +25,121 @@ export function listDirectorInboundTraffic(
   memberships: readonly InstanceMembership[],
   director: DirectorConfig,
 ): InboundTraffic[] {
-  const services = config.services.flatMap((service) =>
-    service.listen.flatMap(({ protocol, address, port }): InboundTraffic[] => {
-      const purpose = `service ${service.name}`;
-      const virtualInterface = findVirtualInterfaceForVip(memberships, address);
-      const interfaceMatch = virtualInterface === null ? {} : { interface: virtualInterface };
-      return [
-        {
-          family: getFamily(address),
-          protocol,
-          port: port === 0 ? null : port,
-          ...interfaceMatch,
-          halfSeen: true,
-          purpose,
-        },
-      ];
-    }),
-  );
-  const sync = config.sync.enabled && config.services.length > 0 && config.directors.length > 1;
-  const families = [...new Set(memberships.map(({ instance }) => instance.family))];
-  const holdsIpv6 = families.includes(6) || director.vips.some(({ address }) => getFamily(address) === 6);
+  const holdsIpv6 =
+    memberships.some(({ instance }) => instance.family === 6) ||
+    director.vips.some(({ address }) => getFamily(address) === 6);
   const neighbours = holdsIpv6 ? [NEIGHBOUR_SOLICITATION, NEIGHBOUR_ADVERTISEMENT] : [];
-  const points = listPeerSyncEndpoints(config);
-  const exchangeFamilies = points.length > 1 ? [...new Set(points.map(({ address }) => getFamily(address)))] : [];
   return [
-    ...families.map((family): InboundTraffic => ({ family, protocol: 'vrrp', port: null, purpose: 'VRRP' })),
+    ...memberships.flatMap((membership) => listVrrpTraffic(membership, director)),
     ...neighbours.map(
       (port): InboundTraffic => ({ family: 6, protocol: 'icmpv6', port, purpose: 'IPv6 neighbour discovery' }),
     ),
-    ...services,
-    ...listNatReplyTraffic(config, memberships, director),
+    ...listClientTraffic(config, memberships, director),
+    ...(tracksNatConnections(config) ? [] : listNatReplyTraffic(config, memberships, director)),
     ...listMetricsTraffic(config, director),
-    ...(sync
-      ? [
-          {
-            family: getFamily(config.sync.group),
-            protocol: 'udp',
-            port: config.sync.port,
-            purpose: 'connection sync',
-          } satisfies InboundTraffic,
-        ]
-      : []),
+    ...listConnectionSyncTraffic(config, director),
     ...listInPathReplyTraffic(config),
-    ...exchangeFamilies.map(
-      (family): InboundTraffic => ({
-        family,
-        protocol: 'udp',
-        port: PEER_SYNC_PORT,
-        purpose: 'peer state sync',
-      }),
-    ),
+    ...listPeerSyncTraffic(config, director),
   ];
+}
+
+/** With this sysctl, IPVS keeps conntrack entries, so the firewall sees both directions of a NAT connection. */
+function tracksNatConnections({ ipvs }: Config): boolean {
+  return ipvs.sysctl['conntrack'] === '1';
+}
+
+function listClientTraffic(
+  config: Config,
+  memberships: readonly InstanceMembership[],
+  director: DirectorConfig,
+): InboundTraffic[] {
+  return config.services.flatMap(({ name, mode, listen }) =>
+    listen.map(({ protocol, address, port }): InboundTraffic => {
+      const virtualInterface = findVirtualInterfaceForVip(memberships, address);
+      const usualInterface = findVipInterface(address, config, director);
+      return {
+        family: getFamily(address),
+        protocol,
+        port: port === 0 ? null : port,
+        destination: address,
+        ...(virtualInterface === null ? {} : { interface: virtualInterface }),
+        ...(usualInterface === undefined || usualInterface === 'lo' ? {} : { usualInterface }),
+        ...(mode === 'nat' && tracksNatConnections(config) ? {} : { halfSeen: true }),
+        purpose: `service ${name}`,
+      };
+    }),
+  );
+}
+
+function listVrrpTraffic({ instance, speaker }: InstanceMembership, { name }: DirectorConfig): InboundTraffic[] {
+  const { family, speakers, foreignPeers, transport, multicastGroup, virtualMac } = instance;
+  const destination =
+    transport === 'multicast' ? multicastGroup : speakers.find(({ director }) => director === name)?.source;
+  const sources = speakers.flatMap(({ director, source }) => (director === name ? [] : (source ?? LINK_LOCAL_NETWORK)));
+  return [...new Set([...sources, ...foreignPeers])].map((source) => ({
+    family,
+    protocol: 'vrrp',
+    port: null,
+    source,
+    ...(destination ? { destination } : {}),
+    ...(virtualMac.enabled ? { usualInterface: speaker.interface } : { interface: speaker.interface }),
+    purpose: 'VRRP',
+  }));
+}
+
+function listConnectionSyncTraffic(config: Config, { name }: DirectorConfig): InboundTraffic[] {
+  const { enabled, group, port } = config.sync;
+  const device = getSyncInterface(config, name);
+  if (!enabled || config.services.length === 0 || device === undefined) return [];
+  const family = getFamily(group);
+  const traffic = {
+    family,
+    protocol: 'udp',
+    port,
+    destination: group,
+    interface: device,
+    purpose: 'connection sync',
+  } as const;
+  return config.directors
+    .filter((peer) => peer.name !== name)
+    .flatMap((peer): InboundTraffic[] => {
+      if (group.startsWith('ff02:')) return [{ ...traffic, source: LINK_LOCAL_NETWORK }];
+      const peerDevice = getSyncInterface(config, peer.name);
+      const dips = peer.dips.filter((dip) => dip.interface === peerDevice && getFamily(dip.address) === family);
+      // The topology need not name the addresses of a separate sync interface.
+      return dips.length === 0 ? [traffic] : dips.map(({ address }) => ({ ...traffic, source: address }));
+    });
+}
+
+function listPeerSyncTraffic(config: Config, { name }: DirectorConfig): InboundTraffic[] {
+  const endpoints = listPeerSyncEndpoints(config);
+  const own = endpoints.find(({ director }) => director === name)?.address;
+  return endpoints
+    .filter(({ director }) => director !== name)
+    .map(({ address }) => ({
+      family: getFamily(address),
+      protocol: 'udp',
+      port: PEER_SYNC_PORT,
+      source: address,
+      ...(own === undefined ? {} : { destination: own, usualAddress: own }),
+      purpose: 'peer state sync',
+    }));
 }
 
 function listMetricsTraffic(config: Config, { name }: DirectorConfig): InboundTraffic[] {
   const endpoint = getMetricsEndpoint(config, name);
   if (endpoint === null) return [];
-  return [{ family: getFamily(endpoint.address), protocol: 'tcp', port: endpoint.port, purpose: 'metrics' }];
+  const { address, port } = endpoint;
+  return [
+    {
+      family: getFamily(address),
+      protocol: 'tcp',
+      port,
+      destination: address,
+      usualAddress: address,
+      purpose: 'metrics',
+    },
+  ];
 }
 
 /**
@@ -104,6 +166,7 @@ function listNatReplyTraffic(
           port: (port ?? listenPort) || null,
           forwarded: { from, interfaces },
           halfSeen: true,
+          isReply: true,
           purpose: `replies of service ${name}`,
         }),
       ),

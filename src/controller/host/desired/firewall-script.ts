@@ -8,13 +8,21 @@
 import type { FirewallAcceptRule } from './desired-host.ts';
 import { RECORD_MARK } from './managed-file.ts';
 
+export const FIREWALLD_PROGRAM = 'firewall-cmd';
+
+/** firewalld stores and restores such a rule itself. The script only has a record of it. */
+export function isFirewalldRule({ program }: FirewallAcceptRule): boolean {
+  return program === FIREWALLD_PROGRAM;
+}
+
 /** Returns the name of the lvsctl chain that the `base` chain jumps to. */
 export function getAcceptChainName(base: string): string {
   return `lvsctl-${base}`;
 }
 
 export function renderFirewallScript(acceptRules: readonly FirewallAcceptRule[]): string {
-  const filters = [...Map.groupBy(acceptRules, ({ program, table, base }) => `${program}|${table}|${base}`).values()];
+  const loaded = acceptRules.filter((acceptRule) => !isFirewalldRule(acceptRule));
+  const filters = [...Map.groupBy(loaded, ({ program, table, base }) => `${program}|${table}|${base}`).values()];
   return `#!/bin/sh
 # Opens the firewall for cluster traffic. \`start\` adds the rules, at boot and after a firewall reload. \`stop\` removes them.
 ${acceptRules.map((acceptRule) => `${RECORD_MARK} ${formatRuleRecord(acceptRule)}`).join('\n')}
@@ -22,7 +30,7 @@ PATH=/usr/sbin:/usr/bin:/sbin:/bin
 
 ${SHELL_FUNCTIONS}
 start() {
-${filters.map(renderOpenCall).join('\n')}
+${filters.map(renderOpenCall).join('\n') || '  :'}
 }
 
 stop() {

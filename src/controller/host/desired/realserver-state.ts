@@ -5,7 +5,9 @@
 
 import { getFamily, getHostPrefix } from '../../../model/address.ts';
 import type { Config, RealserverConfig } from '../../../model/config/config.ts';
-import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import type { Listener } from '../../../model/config/listen-address-schema.ts';
+import { getTunnelDevice } from '../../../model/config/local-realservers.ts';
+import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type {
   DesiredModule,
   InboundTraffic,
@@ -101,17 +103,31 @@ function listServedListeners(
 }
 
 function listInboundTraffic(services: readonly ServiceConfig[], realserver: RealserverConfig): InboundTraffic[] {
-  const entries = services.flatMap((service) =>
-    service.listen.flatMap((listener) =>
-      service.realservers
-        .filter(({ name }) => name === realserver.name)
-        .map((destination): InboundTraffic => {
-          const port = service.mode === 'nat' ? (destination.port ?? listener.port) : listener.port;
-          const purpose = `service ${service.name}`;
-          const family = getFamily(listener.address);
-          return { family, protocol: listener.protocol, port: port === 0 ? null : port, purpose };
-        }),
-    ),
+  return services.flatMap((service) =>
+    service.realservers
+      .filter(({ name }) => name === realserver.name)
+      .flatMap((destination) => [
+        ...service.listen.flatMap((listener) => listRequestTraffic(service, listener, destination)),
+        ...(service.mode === 'tun' ? [{ ...getTunnelInboundTraffic(service), usualAddress: destination.address }] : []),
+      ]),
   );
-  return [...entries, ...services.filter(({ mode }) => mode === 'tun').map(getTunnelInboundTraffic)];
+}
+
+/** Health checks and NAT requests go to the RIP. DR and TUN requests go to the VIP. */
+function listRequestTraffic(
+  service: ServiceConfig,
+  listener: Listener,
+  destination: DestinationConfig,
+): InboundTraffic[] {
+  const { mode, name } = service;
+  const { address: vip, protocol } = listener;
+  const port = mode === 'nat' ? (destination.port ?? listener.port) : listener.port;
+  const common = { family: getFamily(vip), protocol, port: port === 0 ? null : port, purpose: `service ${name}` };
+  const toRip = { ...common, destination: destination.address, usualAddress: destination.address };
+  if (mode === 'nat') return [toRip];
+  const toVip = mode === 'dr' ? toRip : { ...common, usualInterface: getTunnelDevice(service, vip) };
+  const isChecked = destination.checks.some(
+    ({ target }) => target.via === 'rip' && target.address === null && (target.port ?? port) === port,
+  );
+  return [...(isChecked ? [toRip] : []), { ...toVip, destination: vip }];
 }

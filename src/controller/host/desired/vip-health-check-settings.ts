@@ -35,15 +35,21 @@ export function listInPathReplyTraffic({ services }: Config): InboundTraffic[] {
     family,
     protocol,
   }));
-  const { first: port, last: lastPort } = PROBE_PORTS;
   const distinct = new Map(protocols.map((entry) => [`${entry.family} ${entry.protocol}`, entry]));
-  return [...distinct.values()].map((entry) => ({
-    ...entry,
+  return [...distinct.values()].map(({ family, protocol }) => describeProbeReplies(family, protocol));
+}
+
+export function describeProbeReplies(family: Family, protocol: InboundTraffic['protocol']): InboundTraffic {
+  const { first: port, last: lastPort } = PROBE_PORTS;
+  return {
+    family,
+    protocol,
     port,
     lastPort,
-    halfSeen: true as const,
+    halfSeen: true,
+    isReply: true,
     purpose: 'replies to checks with via: vip',
-  }));
+  };
 }
 
 function buildProbeSysctls(
@@ -69,7 +75,7 @@ function buildProbeSysctls(
  * Returns the interface of a VIP according to the topology. Returns undefined if the VIP's instance uses a virtual MAC,
  * because the VIP is then on a separate interface.
  */
-function findVipInterface(vip: Address, { instances }: Config, director: DirectorConfig): string | undefined {
+export function findVipInterface(vip: Address, { instances }: Config, director: DirectorConfig): string | undefined {
   const instance = instances.find((config) =>
     [...config.vips, ...config.extraVips].some(({ address }) => address === vip),
   );

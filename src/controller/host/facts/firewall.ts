@@ -1,5 +1,6 @@
 /**
- * Reads the INPUT and FORWARD rules of iptables and nftables, for IPv4 and IPv6. Only filter tables in use are read.
+ * Reads the firewall rules of iptables and nftables that decide about incoming and forwarded packets, for IPv4 and
+ * IPv6. Only tables in use are read.
  */
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 import { parseIptablesFilter } from './iptables-rules.ts';
@@ -12,67 +13,108 @@ export interface FirewallFacts {
    * accepts the traffic.
    */
   readonly filters: readonly PacketFilter[];
+  /** The tables that are in use but could not be read, each with the program that should have listed it. */
+  readonly unreadable: readonly { readonly program: string; readonly table: string }[];
 }
 
+/** A larger listing of an nftables table is read again without the elements of its sets. */
+const MAX_LISTING_BYTES = 1_000_000;
+
+/** Running iptables for a legacy table that is not listed in /proc would create that table. */
+const LIST_LEGACY_TABLES = `for n in ip ip6; do
+  [ ! -r "/proc/net/\${n}_tables_names" ] || while read -r t; do
+    case $t in filter | raw) ;; *) continue ;; esac
+    p=\${n}tables
+    ! command -v "$p-legacy" >/dev/null || p=$p-legacy
+    echo "table $p $t"
+    "$p" -t "$t" -S 2>/dev/null </dev/null
+  done <"/proc/net/\${n}_tables_names"
+done`;
+
+/** Sets `p` to the nftables variant of iptables for a family, or to nothing. RHEL 8 has it only as `iptables`. */
+const FIND_IPTABLES_NFT = `lvs_find_iptables_nft() {
+  p=
+  if command -v "$1tables-nft" >/dev/null; then p=$1tables-nft
+  elif [ "/usr/sbin/$1tables" -ef /usr/sbin/xtables-nft-multi ]; then p=$1tables; fi
+}`;
+
+/** Rules of iptables-nft are read with iptables, because nft cannot decode them. Each table is printed only once. */
+const LIST_WITH_NFT = `l=
+{ nft list chains 2>/dev/null || echo failed; } | while read -r a b c d e g i; do
+  case $a in
+    failed) echo 'table nft ruleset' ;;
+    table) f=$b t=$c ;;
+    chain) h=$b ;;
+    type)
+      case "$f $b $d $g" in
+        bridge* | arp*) ;;
+        *' filter input '* | *' filter forward '* | *' filter prerouting raw'* | *' filter prerouting -'[3-9]??';')
+          v=
+          [ "$f $t" != "$l" ] || v=1
+          l="$f $t"
+          p=
+          case "$t $h" in 'filter INPUT' | 'filter FORWARD' | 'raw PREROUTING') lvs_find_iptables_nft "$f" ;; esac
+          if [ -z "$p" ]; then
+            echo "chain $f $t $h"
+            if [ -z "$v" ]; then
+              o=$(nft -j list table "$f" "$t" </dev/null 2>/dev/null)
+              [ \${#o} -le ${MAX_LISTING_BYTES} ] || { echo terse; o=$(nft -t -j list table "$f" "$t" </dev/null 2>/dev/null); }
+              printf '%s\\n' "$o"
+            fi
+          elif [ -z "$v" ]; then
+            echo "table $p $t"
+            "$p" -t "$t" -S 2>/dev/null </dev/null
+          fi ;;
+      esac ;;
+  esac
+done`;
+
+/** Without nft, tables of its own can come only from firewalld, which uses the library. */
+const LIST_WITHOUT_NFT = `for f in ip ip6; do
+  lvs_find_iptables_nft $f
+  [ -z "$p" ] || for t in filter raw; do echo "table $p $t"; "$p" -t $t -S 2>/dev/null; done
+done
+if [ -L /run/systemd/units/invocation:firewalld.service ] || { [ -z "$p" ] && [ "$n" != unknown ]; }; then
+  echo 'table nft ruleset'
+fi`;
+
 /**
- * Reads the host's firewall rules. The script starts one process per filter table, and one to list the nftables chains.
+ * Reads the host's firewall rules. The script starts one process per table, and one to list the nftables chains.
  *
  * nftables is skipped in two cases:
  * - The nf_tables kernel module is not loaded. Running nft would load it.
  * - The module's reference count is 0, which means that there are no rules. This overlooks an empty chain with a drop
  * policy, but such a chain would also block lvsctl's SSH connection.
- *
- * Rules of iptables-nft are read with iptables, because nft cannot decode them. Each table is printed only once, even
- * if it has several base chains.
  */
 export const firewallFact: Fact<null, FirewallFacts> = {
   name: 'firewall',
-  script: () => `for n in ip ip6; do
-  f=
-  [ ! -r "/proc/net/\${n}_tables_names" ] || while read -r v; do [ "$v" != filter ] || f=1; done <"/proc/net/\${n}_tables_names"
-  if [ -n "$f" ]; then
-    p=\${n}tables
-    [ ! -x "/usr/sbin/$p-legacy" ] || p=$p-legacy
-    echo "table $p"
-    "$p" -S 2>/dev/null
-  fi
-done
+  script: () => `${LIST_LEGACY_TABLES}
+${FIND_IPTABLES_NFT}
 read -r v </proc/sys/kernel/osrelease
-n=1
+n=unknown
 if [ -r /sys/module/nf_tables/refcnt ]; then read -r n </sys/module/nf_tables/refcnt
 elif [ -d "/lib/modules/$v/kernel/net/netfilter" ]; then n=0; fi
-if [ "$n" != 0 ] && command -v nft >/dev/null; then
-  l=
-  nft list chains 2>/dev/null | while read -r a b c d; do
-    case $a in
-      table) f=$b t=$c ;;
-      chain) h=$b ;;
-      type)
-        case "$f $b $c $d" in
-          bridge*) ;;
-          *' filter hook input '* | *' filter hook forward '*)
-            v=
-            [ "$f $t" != "$l" ] || v=1
-            l="$f $t"
-            case "$t $h" in 'filter INPUT' | 'filter FORWARD') [ ! -x "/usr/sbin/\${f}tables-nft" ] || h= ;; esac
-            if [ -n "$h" ]; then
-              echo "chain $f $t $h"
-              [ -n "$v" ] || { nft -t -j list table "$f" "$t" || nft -j list table "$f" "$t"; } </dev/null 2>/dev/null
-            elif [ -z "$v" ]; then
-              echo "table \${f}tables-nft"
-              "\${f}tables-nft" -S 2>/dev/null
-            fi ;;
-        esac ;;
-    esac
-  done
+if [ "$n" = 0 ]; then :
+elif command -v nft >/dev/null; then
+${LIST_WITH_NFT}
+else
+${LIST_WITHOUT_NFT}
 fi
 :`,
   parse(printed) {
-    const parts = splitSections(splitNonEmptyLines(printed));
-    return { filters: parts.flatMap(({ head, lines }, at) => parseFilters(head, lines, parts.slice(0, at))) };
+    const sections = splitSections(splitNonEmptyLines(printed));
+    const results = sections.map((section) => ({ ...describeTable(section), found: parseFilters(section, sections) }));
+    const failed = results.filter(({ found }) => found.length === 0);
+    return {
+      filters: results.flatMap(({ found }) => found),
+      unreadable: [
+        ...new Map(failed.map(({ program, table }) => [`${program} ${table}`, { program, table }])).values(),
+      ],
+    };
   },
 };
 
+/** The listing after a line `table PROGRAM TABLE` or `chain FAMILY TABLE CHAIN`. */
 interface Section {
   readonly head: readonly string[];
   readonly lines: string[];
@@ -87,16 +129,23 @@ function splitSections(lines: readonly string[]): Section[] {
   return found;
 }
 
-/**
- * Parses the listing of one iptables table or one nftables base chain into packet filters.
- * @param before - the listings that were printed earlier. An nftables table is printed only with its first base chain,
- * so the rules of its other base chains are looked up here.
- */
-function parseFilters(head: readonly string[], lines: readonly string[], before: readonly Section[]): PacketFilter[] {
+function describeTable({
+  head: [kind, programOrFamily = '', table = ''],
+}: Section): FirewallFacts['unreadable'][number] {
+  return kind === 'table'
+    ? { program: programOrFamily, table }
+    : { program: 'nft', table: `${programOrFamily} ${table}` };
+}
+
+/** An nftables table is printed only with its first base chain, so its rules are looked up in `all`. */
+function parseFilters({ head, lines }: Section, all: readonly Section[]): PacketFilter[] {
   const [kind, programOrFamily = '', table = '', base = ''] = head;
-  if (kind === 'table')
-    return (['INPUT', 'FORWARD'] as const).flatMap((chain) => parseIptablesFilter(programOrFamily, lines, chain) ?? []);
-  const isSameTable = (part: Section): boolean => part.head[1] === programOrFamily && part.head[2] === table;
-  const text = lines.length > 0 ? lines : (before.find(isSameTable)?.lines ?? []);
-  return [parseNftablesFilter(programOrFamily, table, base, text.join('\n')) ?? []].flat();
+  if (kind === 'table') {
+    const chains = table === 'raw' ? (['PREROUTING'] as const) : (['INPUT', 'FORWARD'] as const);
+    return chains.flatMap((chain) => parseIptablesFilter(programOrFamily, lines, chain) ?? []);
+  }
+  const listing = all.find((other) => other.head[1] === programOrFamily && other.head[2] === table)?.lines ?? [];
+  const isTerse = listing[0] === 'terse';
+  const text = listing.slice(isTerse ? 1 : 0).join('\n');
+  return [parseNftablesFilter(programOrFamily, table, base, text, !isTerse) ?? []].flat();
 }

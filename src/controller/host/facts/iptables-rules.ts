@@ -1,49 +1,58 @@
-/** Parses the filter table from the output of `iptables -S` (iptables(8)). */
-import type { Family } from '../../../model/address.ts';
-import { type FilterRule, MATCH_ALL, normalizeProtocol, type PacketFilter, type PortRange } from './packet-filter.ts';
+/** Parses a table from the output of `iptables -S` (iptables(8), iptables-extensions(8)). */
 
-/**
- * The iptables targets that do not decide whether a packet is accepted. After such a target, evaluation continues with
- * the next rule or the chain policy.
- */
-const NON_TERMINATING_TARGETS = new Set([
-  'LOG',
-  'NFLOG',
-  'ULOG',
-  'MARK',
-  'CONNMARK',
-  'CT',
-  'SET',
-  'TCPMSS',
-  'AUDIT',
-  'TRACE',
-]);
+import type { Family } from '../../../model/address.ts';
+import { parseAddressRange } from '../../../model/address.ts';
+import {
+  type Condition,
+  type FilterRule,
+  normalizeProtocol,
+  type PacketFilter,
+  type PortRange,
+  requireAll,
+  UNKNOWN_CONDITION,
+} from './packet-filter.ts';
+
+/** The targets after which evaluation continues with the next rule. */
+const NON_TERMINATING_TARGETS = /^(LOG|NFLOG|ULOG|(CONN)?(SEC)?MARK|CT|SET|TCPMSS|AUDIT|TRACE|CHECKSUM|DSCP|TOS|TEE)$/;
 const DROP_TARGETS = new Set(['DROP', 'REJECT', 'TARPIT']);
 
 /** Match extensions that restrict nothing by themselves; only their options do. */
-const NEUTRAL_MATCHES = new Set(['tcp', 'udp', 'sctp', 'icmp6', 'multiport', 'conntrack', 'state', 'comment']);
+const NEUTRAL_MATCHES = /^(tcp|udp|sctp|icmp6?|multiport|conntrack|state|comment|addrtype|pkttype|iprange|set|hl|ttl)$/;
+
+const HOOKS = { PREROUTING: 'raw', INPUT: 'input', FORWARD: 'forward' } as const;
 
 /**
  * Parses the output of `iptables -S` into the filter for one base chain. Returns undefined if the base chain does not
  * exist.
  * @param program - the command that printed the rules; `ip6tables` implies IPv6
+ * @param base - PREROUTING is the chain of the raw table
  */
 export function parseIptablesFilter(
   program: string,
   lines: readonly string[],
-  base: 'INPUT' | 'FORWARD' = 'INPUT',
+  base: keyof typeof HOOKS = 'INPUT',
 ): PacketFilter | undefined {
-  const policy = lines.flatMap((line) => (line.startsWith(`-P ${base} `) ? line.split(' ')[2] : undefined) ?? [])[0];
+  const policy = lines.find((line) => line.startsWith(`-P ${base} `))?.split(' ')[2];
   if (policy === undefined) return undefined;
-  const chains: Record<string, FilterRule[]> = { [base]: [] };
+  const chains = new Map<string, FilterRule[]>([[base, []]]);
   for (const line of lines) {
-    const [, chain, rest] = /^-[NA] (\S+)(.*)$/.exec(line) ?? [];
+    const [, command, chain, rest = ''] = /^-([NA]) (\S+)(.*)$/.exec(line) ?? [];
     if (chain === undefined) continue;
-    chains[chain] = [...(chains[chain] ?? []), ...(line.startsWith('-A') ? parseRule(splitWords(rest ?? '')) : [])];
+    const rules = chains.get(chain) ?? [];
+    if (command === 'A') rules.push(...parseRule(parseOptions(splitWords(rest))));
+    chains.set(chain, rules);
   }
   const families: readonly Family[] = [program.startsWith('ip6') ? 6 : 4];
-  const hook = base === 'INPUT' ? 'input' : 'forward';
-  return { hook, families, program, table: 'filter', base, drops: policy === 'DROP', chains };
+  const table = base === 'PREROUTING' ? 'raw' : 'filter';
+  return {
+    hook: HOOKS[base],
+    families,
+    program,
+    table,
+    base,
+    drops: policy === 'DROP',
+    chains: Object.fromEntries(chains),
+  };
 }
 
 /** Splits on whitespace, but keeps quoted comments and log prefixes together. */
@@ -51,30 +60,73 @@ export function splitWords(text: string): string[] {
   return text.match(/"(?:\\.|[^"\\])*"|\S+/g) ?? [];
 }
 
-/** Parses one iptables rule. Returns an empty array for a rule that has no verdict or applies only to loopback. */
-function parseRule(words: readonly string[]): FilterRule[] {
-  let conditions: RuleConditions = {};
-  for (const { option, values, isNegated } of parseOptions(words)) {
-    const [value = ''] = values;
-    if (option === '-j' || option === '-g') {
-      const verdict = parseVerdict(option, value);
-      return verdict === null ? [] : [{ ...MATCH_ALL, ...conditions, verdict }];
-    }
-    if (option === '-i' && value === 'lo' && !isNegated) return [];
-    conditions = { ...conditions, ...(isNegated ? NARROW : parseCondition(option, value)) };
-  }
-  return [];
+/** Returns an empty array for a rule that has no verdict. */
+function parseRule(options: readonly Option[]): FilterRule[] {
+  const targetIndex = options.findIndex(({ option }) => option === '-j' || option === '-g');
+  const verdict = targetIndex < 0 ? null : parseVerdict(options.slice(targetIndex));
+  if (verdict === null) return [];
+  const conditions = options.slice(0, targetIndex).flatMap((option) => {
+    const condition = parseCondition(option);
+    return condition === null ? [] : [{ ...condition, isNegated: option.isNegated }];
+  });
+  return [{ conditions, verdict }];
 }
 
-type RuleConditions = Partial<Omit<FilterRule, 'verdict'>>;
-const NARROW: RuleConditions = { isNarrow: true };
+function parseVerdict([jump, ...options]: readonly Option[]): FilterRule['verdict'] | null {
+  const [target = ''] = jump?.values ?? [];
+  if (target === 'NOTRACK' || options.some(({ option }) => option === '--notrack')) return 'notrack';
+  if (NON_TERMINATING_TARGETS.test(target)) return null;
+  if (target === 'RETURN') return 'return';
+  if (DROP_TARGETS.has(target)) return 'drop';
+  return target === 'ACCEPT' ? 'accept' : { to: target, returns: jump?.option === '-j' };
+}
 
-function parseCondition(option: string, value: string): RuleConditions {
-  if (option === '-p') return { protocols: [normalizeProtocol(value)] };
-  if (option === '-i') return { ...NARROW, interface: value };
-  if (/^--dports?$|^--icmpv6-type$/.test(option)) return { ports: parsePorts(value) };
-  if (/^--(ct)?state$/.test(option)) return { states: value.toLowerCase().split(',') };
-  return option === '--comment' || (option === '-m' && NEUTRAL_MATCHES.has(value)) ? {} : NARROW;
+/** Returns null for an option that restricts nothing. */
+function parseCondition({ option, values: [value = '', second = ''] }: Option): Condition | null {
+  const names = value.toLowerCase().split(',');
+  switch (option) {
+    case '--comment':
+      return null;
+    case '-m':
+      if (/^(rt|frag|hbh|dst|ah|esp|mh)$/.test(value)) return { field: 'extension', values: [value] };
+      return NEUTRAL_MATCHES.test(value) ? null : UNKNOWN_CONDITION;
+    case '-f':
+      return { field: 'extension', values: ['frag'] };
+    case '-p':
+      return { field: 'protocol', values: [normalizeProtocol(value)] };
+    case '-i':
+    case '-o':
+      return { field: option === '-i' ? 'inInterface' : 'outInterface', values: [value.replace(/\+$/, '*')] };
+    case '-s':
+    case '--src-range':
+      return { field: 'source', values: requireAll([parseAddressRange(value)]) };
+    case '-d':
+    case '--dst-range':
+      return { field: 'destination', values: requireAll([parseAddressRange(value)]) };
+    case '--match-set':
+      return second === 'src' ? { field: 'source', values: null } : UNKNOWN_CONDITION;
+    case '--sport':
+    case '--sports':
+      return { field: 'sourcePort', values: parsePorts(value) };
+    case '--dport':
+    case '--dports':
+      return { field: 'destinationPort', values: parsePorts(value) };
+    case '--icmpv6-type':
+      return { field: 'icmpType', values: parsePorts(value.replace(/\/0$/, '')) };
+    case '--hl-eq':
+    case '--ttl-eq':
+      return { field: 'hopLimit', values: parsePorts(value) };
+    case '--state':
+    case '--ctstate':
+      return { field: 'state', values: names };
+    case '--dst-type':
+    case '--pkt-type':
+      return { field: 'destinationType', values: option === '--pkt-type' && value === 'unicast' ? null : names };
+    case '--tcp-flags':
+      return { field: 'tcpFlags', mask: names, values: second === 'NONE' ? [] : second.toLowerCase().split(',') };
+    default:
+      return UNKNOWN_CONDITION;
+  }
 }
 
 export interface Option {
@@ -95,13 +147,6 @@ export function parseOptions(words: readonly string[]): Option[] {
     } else options.at(-1)?.values.push(word);
   }
   return options;
-}
-
-function parseVerdict(option: string, target: string): FilterRule['verdict'] | null {
-  if (NON_TERMINATING_TARGETS.has(target)) return null;
-  if (target === 'RETURN') return 'return';
-  if (DROP_TARGETS.has(target)) return 'drop';
-  return target === 'ACCEPT' ? 'accept' : { to: target, returns: option === '-j' };
 }
 
 /** Parses `80` or `22,80:90`. Returns null for any other form. */

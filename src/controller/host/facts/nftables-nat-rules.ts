@@ -9,7 +9,7 @@ import {
   parseItems,
   parseRanges,
   toObjectList,
-} from './nftables-rules.ts';
+} from './nftables-json.ts';
 import { normalizeProtocol } from './packet-filter.ts';
 
 /** The elements of the table's named sets and maps, by reference such as `@ports`. */

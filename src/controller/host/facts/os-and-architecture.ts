@@ -1,6 +1,10 @@
 /** Reads basic host information: CPU architecture, kernel, distribution, C library and systemd. */
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
+/** The programs that lvsctl runs on hosts, apart from a shell, coreutils and systemctl. */
+const PROGRAMS = ['ip', 'sysctl', 'modprobe', 'tar', 'gzip', 'useradd', 'nft', 'iptables'] as const;
+export type Program = (typeof PROGRAMS)[number];
+
 export interface SystemFacts {
   /**
    * The CPU architecture, or null if it is unsupported. An architecture is reported only if it matches the kernel and
@@ -20,6 +24,7 @@ export interface SystemFacts {
   /** The glibc version, such as `2.36`. null if it was not queried or the C library is not glibc. */
   readonly glibc: string | null;
   readonly libstdcxx: boolean;
+  readonly missingPrograms: readonly Program[];
   /** Whether the system user `lvs-script` exists. The agent runs check and notify scripts as this user. */
   readonly scriptUser: boolean;
 }
@@ -39,6 +44,7 @@ export const systemFact: Fact<SystemQuery, Omit<SystemFacts, 'scriptUser'>> = {
 [ ! -r /etc/os-release ] || while IFS='=' read -r k v; do case $k in ID | ID_LIKE) echo "os $v" ;; esac; done </etc/os-release
 [ ! -e /lib64/ld-linux-x86-64.so.2 ] || echo arch x64
 [ ! -e /lib/ld-linux-aarch64.so.1 ] || echo arch arm64
+for v in ${PROGRAMS.join(' ')}; do command -v $v >/dev/null || echo "missing $v"; done
 [ ! -d /run/systemd/system ] || echo systemd
 for f in /usr/lib/*/libstdc++.so.6 /usr/lib64/libstdc++.so.6 /usr/lib/libstdc++.so.6; do [ ! -e "$f" ] || echo libstdcxx; done
 ${release === null ? ':' : `[ -d '/opt/lvs-agent/releases/${release}' ] || getconf GNU_LIBC_VERSION 2>/dev/null || :`}`,
@@ -54,6 +60,7 @@ ${release === null ? ':' : `[ -d '/opt/lvs-agent/releases/${release}' ] || getco
       systemd: lines.includes('systemd'),
       glibc: findValue('glibc') ?? null,
       libstdcxx: lines.includes('libstdcxx'),
+      missingPrograms: PROGRAMS.filter((program) => lines.includes(`missing ${program}`)),
     };
   },
 };

@@ -2,11 +2,12 @@
  * A model of firewall rules that describes both iptables and nftables. The rules matter for LVS traffic, because the
  * INPUT chain sees packets before IPVS does.
  */
-import type { Family } from '../../../model/address.ts';
+import type { AddressRange, Family } from '../../../model/address.ts';
 
-/** A base chain on the input or forward hook, with the chains of the same table that it may jump to. */
+/** A base chain, with the chains of the same table that it may jump to. */
 export interface PacketFilter {
-  readonly hook: 'input' | 'forward';
+  /** `raw` is a prerouting chain that runs before connection tracking. */
+  readonly hook: 'raw' | 'input' | 'forward';
   readonly families: readonly Family[];
   /**
    * The command that manages this table, such as `nft` or `iptables-legacy`. Rules added with another command would go
@@ -21,26 +22,36 @@ export interface PacketFilter {
   readonly chains: Readonly<Record<string, readonly FilterRule[]>>;
 }
 
-/**
- * The conditions and verdict of a firewall rule. A null condition matches everything. The parsers create no FilterRule
- * for rules that have no verdict or apply only to loopback.
- */
+/** A rule that has a verdict. It applies to a packet that meets all conditions. */
 export interface FilterRule {
-  readonly families: readonly Family[] | null;
-  readonly protocols: readonly string[] | null;
-  /** Destination port ranges, or type ranges for ICMPv6. */
-  readonly ports: readonly PortRange[] | null;
-  /** Connection tracking states, in lower case. */
-  readonly states: readonly string[] | null;
-  /** Name of the ingress interface. A trailing `+` (iptables) or `*` (nft) matches by prefix. */
-  readonly interface: string | null;
-  /**
-   * True if the rule has conditions besides family, protocol, port and state, such as a source, an interface or a rate
-   * limit.
-   */
-  readonly isNarrow: boolean;
-  readonly verdict: 'accept' | 'drop' | 'return' | Jump;
+  readonly conditions: readonly Condition[];
+  /** `unknown` leaves the decision to something that lvsctl cannot see, such as a program behind NFQUEUE. */
+  readonly verdict: 'accept' | 'drop' | 'return' | 'notrack' | 'unknown' | Jump;
 }
+
+/** A condition holds if the packet's field has one of the values. `values` is null if they are not known. */
+export type Condition = { readonly isNegated?: boolean } & (
+  | { readonly field: NameField; readonly values: readonly string[] | null }
+  | { readonly field: RangeField; readonly values: readonly PortRange[] | null }
+  | { readonly field: 'source' | 'destination'; readonly values: readonly AddressRange[] | null }
+  | { readonly field: 'tcpFlags'; readonly mask: readonly string[]; readonly values: readonly string[] }
+  | { readonly field: 'unknown'; readonly values: null }
+);
+
+/**
+ * Values are in lower case, except for interfaces. An interface that ends in `*` matches by prefix. `state` also has
+ * `dnat` and `snat`. `extension` is an IPv6 extension header or a fragment.
+ */
+export type NameField =
+  | 'family'
+  | 'protocol'
+  | 'state'
+  | 'inInterface'
+  | 'outInterface'
+  | 'destinationType'
+  | 'extension';
+
+export type RangeField = 'sourcePort' | 'destinationPort' | 'icmpType' | 'hopLimit';
 
 export type PortRange = readonly [first: number, last: number];
 
@@ -53,14 +64,7 @@ export interface Jump {
   readonly returns: boolean;
 }
 
-export const MATCH_ALL: Omit<FilterRule, 'verdict'> = {
-  families: null,
-  protocols: null,
-  ports: null,
-  states: null,
-  interface: null,
-  isNarrow: false,
-};
+export const UNKNOWN_CONDITION: Condition = { field: 'unknown', values: null };
 
 /** Maps protocol numbers and aliases (protocols(5)) to the names used here. */
 const PROTOCOLS: Readonly<Record<string, string>> = {
@@ -73,6 +77,7 @@ const PROTOCOLS: Readonly<Record<string, string>> = {
   '112': 'vrrp',
   '132': 'sctp',
   ipencap: 'ipip',
+  ipv4: 'ipip',
   'ipv6-icmp': 'icmpv6',
   icmp6: 'icmpv6',
   carp: 'vrrp',
@@ -80,4 +85,9 @@ const PROTOCOLS: Readonly<Record<string, string>> = {
 
 export function normalizeProtocol(protocol: string | number): string {
   return PROTOCOLS[protocol] ?? String(protocol);
+}
+
+/** Returns the values, or null if one of them could not be parsed. */
+export function requireAll<Value>(values: readonly (Value | undefined)[]): Value[] | null {
+  return values.includes(undefined) ? null : values.filter((value) => value !== undefined);
 }

@@ -15,7 +15,7 @@ import {
 import { OPTIONAL_MODULE_PREFIX } from '../desired/kernel-modules-file.ts';
 import { MANAGED_PATHS } from '../desired/managed-file.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
-import { listAcceptRules } from './firewall-accept-rules.ts';
+import { listAcceptRules } from './firewall/accept-rules.ts';
 
 /** The cluster name for a realserver's settings from release 0.1.0, which did not record the name. */
 export const UNNAMED_CLUSTER = 'lvsctl-0.1.0';

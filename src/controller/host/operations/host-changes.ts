@@ -15,7 +15,7 @@ import { agentOperation } from './agent-service.ts';
 import { addOtherShares } from './cluster-shares.ts';
 import { scriptUserOperation } from './create-script-user.ts';
 import { hostRouteOperation } from './default-route.ts';
-import { firewallOperation } from './firewall.ts';
+import { addFirewalldRules, firewallOperation, removeFirewalldRules } from './firewall/operation.ts';
 import type { Change, Operation, OperationContext, OperationResult } from './host-operation-interface.ts';
 import { kernelModulesOperation } from './kernel-modules.ts';
 import { managedFilesOperation } from './managed-files.ts';
@@ -35,9 +35,11 @@ const OPERATIONS: readonly Operation[] = [
   hostRouteOperation,
   restoreSysctls,
   tunnelMssOperation,
+  removeFirewalldRules,
   managedFilesOperation,
   kernelModulesOperation,
   firewallOperation,
+  addFirewalldRules,
   addTunnels,
   setSysctls,
   addVips,

@@ -6,7 +6,7 @@ import type { DesiredHost } from '../desired/desired-host.ts';
 import { MANAGED_PATHS, type ManagedFile } from '../desired/managed-file.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import { addOtherShares } from './cluster-shares.ts';
-import { listAcceptRules } from './firewall-accept-rules.ts';
+import { listAcceptRules } from './firewall/accept-rules.ts';
 import {
   type Change,
   type Operation,

@@ -1,13 +1,12 @@
 /** Preconditions that are checked before a host is changed. Each message gives the cause and the fix. */
 
 import { isLinkLocal } from '../../../model/address.ts';
-import type { DesiredDirector, DesiredHost, InboundTraffic } from '../desired/desired-host.ts';
+import type { DesiredDirector, DesiredHost } from '../desired/desired-host.ts';
 import type { KernelRequirement } from '../desired/kernel-requirements.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import type { HostAddress } from '../facts/network.ts';
-import type { PacketFilter } from '../facts/packet-filter.ts';
-import { listAcceptRules, removeManagedRules } from './firewall-accept-rules.ts';
-import { buildAcceptCommands, describeBlockedTraffic, findBlockedTraffic } from './firewall-analysis.ts';
+import { listAcceptRules } from './firewall/accept-rules.ts';
+import { listFirewallProblems } from './firewall/messages.ts';
 import { findIpv6Problems } from './ipv6-preconditions.ts';
 import { KEEPALIVED_UNIT } from './keepalived-service.ts';
 import { suggestModulePackage } from './kernel-module-packages.ts';
@@ -35,7 +34,7 @@ export function checkPreconditions(
     ...findShareConflicts(desired, facts),
     ...findIpv6Problems(desired, facts),
     ...desired.onLink.flatMap((address) => checkOnLink(address, facts)),
-    ...(firewall === 'check' ? checkFirewall(desired.inbound, facts) : []),
+    ...(firewall === 'check' ? listFirewallProblems(desired, facts) : []),
   ];
 }
 
@@ -122,7 +121,7 @@ function checkLinkLocalAddresses({ instances, vips }: DesiredDirector, { address
     )
     .map(
       ({ name, interface: device }) =>
-        `VRRP instance ${name} needs an IPv6 link-local address on ${device}, but there is none. Enable IPv6 on the interface (sysctl net.ipv6.conf.${device}.disable_ipv6=0), or set \`transport: unicast\`.`,
+        `VRRP instance ${name} needs an IPv6 link-local address on ${device}, but there is none. Enable IPv6 on the interface (sysctl net.ipv6.conf.${device.replaceAll('.', '/')}.disable_ipv6=0), or set \`transport: unicast\`.`,
     );
 }
 
@@ -157,22 +156,4 @@ function checkOnLink(address: DesiredHost['onLink'][number], { network }: HostFa
     : [
         `realserver ${address} is behind the router ${route.via}, but direct routing requires the same network segment. Use mode tun or nat.`,
       ];
-}
-
-function checkFirewall(inbound: readonly InboundTraffic[], { firewall }: HostFacts): string[] {
-  return firewall.filters.flatMap((filter) => {
-    const blocked = findBlockedTraffic(removeManagedRules(filter), inbound);
-    if (blocked.length === 0) return [];
-    const open = describeBlockedTraffic(blocked).join(', ');
-    return [
-      [
-        `the firewall (${formatFilterName(filter)}) blocks required traffic. Allow ${open}, and save the rules for the next boot. Alternatively, set \`firewall: manage\` to let lvsctl add the rules, or \`firewall: ignore\` if the traffic is not really blocked.`,
-        ...buildAcceptCommands(filter, blocked),
-      ].join('\n    '),
-    ];
-  });
-}
-
-function formatFilterName({ program, table, base }: PacketFilter): string {
-  return program === 'nft' ? `nftables, table ${table}, chain ${base}` : `${program}, chain ${base}`;
 }

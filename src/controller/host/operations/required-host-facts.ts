@@ -65,6 +65,7 @@ export function buildHostQuery(desired: DesiredHost, release: string | null): Ho
       ...[
         REALSERVER_UNIT,
         FIREWALL_UNIT,
+        'firewalld.service',
         'systemd-networkd.service',
         'NetworkManager.service',
         ...CONFLICTING_UNITS,

@@ -14,7 +14,7 @@ import { buildDesiredHosts } from '../../../../src/controller/host/desired/compu
 import { diagnosticsFact, type HostDiagnostics } from '../../../../src/controller/host/facts/diagnostics.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import { listeningSocketsFact } from '../../../../src/controller/host/facts/listening-sockets.ts';
-import { type FilterRule, MATCH_ALL, type PacketFilter } from '../../../../src/controller/host/facts/packet-filter.ts';
+import type { FilterRule, PacketFilter } from '../../../../src/controller/host/facts/packet-filter.ts';
 import { listOperationDiffs } from '../../../../src/controller/host/operations/host-changes.ts';
 import { checkPreconditions } from '../../../../src/controller/host/operations/preconditions.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
@@ -137,7 +137,7 @@ const withAddress = (text: string) => (facts: HostFacts) => ({
     addresses: [...facts.network.addresses, { device: 'eth1', address: address(text), prefixLength: 32 }],
   },
 });
-const EIGHTY: FilterRule = { ...MATCH_ALL, protocols: ['tcp'], ports: [[80, 80]], verdict: 'drop' };
+const EIGHTY: FilterRule = { conditions: [{ field: 'destinationPort', values: [[80, 80]] }], verdict: 'drop' };
 const DROPS: PacketFilter = {
   hook: 'input',
   families: [4],
@@ -170,7 +170,7 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
   ],
   [
     'a firewall',
-    { web1: { facts: (hostFacts) => ({ ...hostFacts, firewall: { filters: [DROPS] } }) } },
+    { web1: { facts: (hostFacts) => ({ ...hostFacts, firewall: { filters: [DROPS], unreadable: [] } }) } },
     /^realserver: web1: the firewall \(iptables-legacy, chain INPUT\) blocks required traffic → ssh web1 iptables-legacy -I INPUT -p tcp --dport 80 -j ACCEPT$/,
   ],
   [

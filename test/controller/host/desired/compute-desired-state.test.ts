@@ -40,7 +40,9 @@ describe('desired host state', () => {
     expect(web1.placed.tunnel).toBe(true);
     expect(web1.sysctls).toEqual({ ...ARP, 'net.ipv4.conf.tunl0.rp_filter': '2' });
     expect(web1.modules).toEqual([{ name: 'ipip', required: true }]);
-    expect(web1.inbound).toContainEqual({ family: 4, protocol: 'ipip', port: null, purpose: 'service web' });
+    expect(web1.inbound).toContainEqual(
+      expect.objectContaining({ family: 4, protocol: 'ipip', port: null, purpose: 'service web' }),
+    );
   });
 
   it('uses ip6tnl0 for IPv6 tunnels and puts the VIP on lo', () => {
@@ -55,7 +57,9 @@ describe('desired host state', () => {
     expect(web1.placed.vips).toEqual([{ device: 'lo', address: 'fd77:1::100', prefixLength: 128 }]);
     expect([web1.placed.tunnel, web1.placed.tunnel6]).toEqual([false, true]);
     expect([web1.sysctls, web1.modules]).toEqual([{}, [{ name: 'ip6_tunnel', required: true }]]);
-    expect(web1.inbound).toContainEqual({ family: 6, protocol: 'ipv6', port: null, purpose: 'service http' });
+    expect(web1.inbound).toContainEqual(
+      expect.objectContaining({ family: 6, protocol: 'ipv6', port: null, purpose: 'service http' }),
+    );
     expect(host('lb1', tunnelled).onLink).toEqual([]);
   });
 
@@ -75,7 +79,7 @@ describe('desired host state', () => {
       },
     });
     expect(web2.sysctls).toEqual({});
-    expect(web2.inbound).toEqual([{ family: 4, protocol: 'tcp', port: 80, purpose: 'service web' }]);
+    expect(web2.inbound).toMatchObject([{ family: 4, protocol: 'tcp', port: 80, purpose: 'service web' }]);
   });
 
   it('puts a VIP shared by a DR and a TUN service on tunl0', () => {
@@ -129,7 +133,10 @@ describe('desired host state', () => {
     const web1 = host('web1', config);
     expect(web1.placed.vips).toEqual([{ device: 'lo', address: 'fd77:1::100', prefixLength: 128 }]);
     expect([web1.sysctls, web1.modules, web1.placed.returnRoute]).toEqual([{}, [], null]);
-    expect(web1.inbound).toEqual([{ family: 6, protocol: 'tcp', port: 80, purpose: 'service http' }]);
+    expect(web1.inbound).toMatchObject([
+      { family: 6, protocol: 'tcp', port: 80, destination: 'fd77:1::21' },
+      { family: 6, protocol: 'tcp', port: 80, destination: 'fd77:1::100' },
+    ]);
     expect(host('web3', config).placed.returnRoute).toEqual({
       rip: 'fd77:2::23',
       via: 'fd77:2::1',
@@ -145,8 +152,9 @@ describe('desired host state', () => {
     ]);
     expect(lb1.onLink).toEqual(['fd77:1::21', 'fd77:1::22']);
     expect(lb1.director?.listeners).toEqual(['tcp [fd77:1::100]:80', 'tcp [fd77:1::101]:8080']);
-    expect(lb1.inbound).toEqual([
-      { family: 6, protocol: 'vrrp', port: null, purpose: 'VRRP' },
+    expect(lb1.inbound).toMatchObject([
+      { family: 6, protocol: 'vrrp', source: 'fd77:1::12', interface: 'eth1' },
+      { family: 6, protocol: 'vrrp', source: 'fd77:2::12', interface: 'eth2' },
       { family: 6, protocol: 'icmpv6', port: 135, purpose: 'IPv6 neighbour discovery' },
       { family: 6, protocol: 'icmpv6', port: 136, purpose: 'IPv6 neighbour discovery' },
       { family: 6, protocol: 'tcp', port: 80, halfSeen: true, purpose: 'service http' },
@@ -272,7 +280,7 @@ services:
   });
 
   it('lists VRRP, services, connection sync and peer sync as inbound traffic', () => {
-    expect(host('lb1', loadExampleTopology('dr')).inbound).toEqual([
+    expect(host('lb1', loadExampleTopology('dr')).inbound).toMatchObject([
       { family: 4, protocol: 'vrrp', port: null, purpose: 'VRRP' },
       { family: 4, protocol: 'tcp', port: 80, halfSeen: true, purpose: 'service http' },
       { family: 4, protocol: 'udp', port: 8848, purpose: 'connection sync' },
@@ -293,7 +301,7 @@ services:
     const dr = loadExampleTopology('dr');
     const [four] = dr.instances;
     const six = { ...four!, name: 'six', family: 6 as const };
-    expect(host('lb1', { ...dr, services: [], instances: [four!, six] }).inbound).toEqual([
+    expect(host('lb1', { ...dr, services: [], instances: [four!, six] }).inbound).toMatchObject([
       { family: 4, protocol: 'vrrp', port: null, purpose: 'VRRP' },
       { family: 6, protocol: 'vrrp', port: null, purpose: 'VRRP' },
       { family: 6, protocol: 'icmpv6', port: 135, purpose: 'IPv6 neighbour discovery' },

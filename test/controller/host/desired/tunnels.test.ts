@@ -37,7 +37,9 @@ describe('realserver tunnels', () => {
     });
     expect(web1.modules.map(({ name }) => name)).toEqual(['ipip', 'fou']);
     expect(web1.sysctls).toMatchObject({ 'net.ipv4.conf.tunl0.rp_filter': '2' });
-    expect(web1.inbound).toContainEqual({ family: 4, protocol: 'udp', port: 6080, purpose: 'service web0' });
+    expect(web1.inbound).toContainEqual(
+      expect.objectContaining({ family: 4, protocol: 'udp', port: 6080, purpose: 'service web0' }),
+    );
     expect(web1.inbound.some(({ protocol }) => protocol === 'ipip')).toBe(false);
   });
 
@@ -52,7 +54,9 @@ describe('realserver tunnels', () => {
     expect(web1.modules.map(({ name }) => name)).toEqual(['ip_gre']);
     expect(web1.sysctls).toMatchObject({ 'net.ipv4.conf.lvs-gre.rp_filter': '2' });
     expect(web1.sysctls).not.toHaveProperty('net.ipv4.conf.tunl0.rp_filter');
-    expect(web1.inbound).toContainEqual({ family: 4, protocol: 'gre', port: null, purpose: 'service web0' });
+    expect(web1.inbound).toContainEqual(
+      expect.objectContaining({ family: 4, protocol: 'gre', port: null, purpose: 'service web0' }),
+    );
   });
 
   it('puts a VIP on every tunnel device that uses it, and lists each GUE port once', () => {

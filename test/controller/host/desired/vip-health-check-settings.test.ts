@@ -1,14 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
-import { MATCH_ALL } from '../../../../src/controller/host/facts/packet-filter.ts';
-import {
-  buildAcceptCommands,
-  describeBlockedTraffic,
-  findBlockedTraffic,
-} from '../../../../src/controller/host/operations/firewall-analysis.ts';
+import { describeTraffic } from '../../../../src/controller/host/operations/firewall/rule-text.ts';
 import type { OperationContext } from '../../../../src/controller/host/operations/host-operation-interface.ts';
 import { setSysctls } from '../../../../src/controller/host/operations/sysctls.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
+import { findTraffic, listAcceptCommands } from '../operations/firewall/assess.ts';
 import { freshFacts } from '../operations/host-facts-fixture.ts';
 
 function lb1(service: string, instance = '', director = '') {
@@ -86,19 +82,21 @@ describe('director settings for in-path probes', () => {
       drops: true,
       chains: {
         input: [
-          { ...MATCH_ALL, states: ['established', 'related'], verdict: 'accept' as const },
-          { ...MATCH_ALL, protocols: ['tcp'], ports: [[80, 80]] as const, verdict: 'accept' as const },
+          { conditions: [{ field: 'state', values: ['established', 'related'] }], verdict: 'accept' as const },
+          { conditions: [{ field: 'destinationPort', values: [[80, 80]] }], verdict: 'accept' as const },
         ],
       },
     };
     const { inbound } = lb1(`mode: dr, ${VIA}`);
     const replies = inbound.filter(({ purpose }) => purpose.startsWith('replies to checks'));
-    const blocked = findBlockedTraffic(filter, replies);
-    expect(describeBlockedTraffic(blocked)).toEqual(['tcp port 61000–65535 (replies to checks with via: vip)']);
-    expect(buildAcceptCommands(filter, blocked)).toEqual([
+    const blocked = findTraffic('blocked', filter, replies);
+    expect(blocked.map(({ traffic }) => describeTraffic(traffic))).toEqual([
+      'tcp port 61000–65535 (replies to checks with via: vip)',
+    ]);
+    expect(listAcceptCommands(filter, replies)).toEqual([
       'nft insert rule inet filter input tcp dport 61000-65535 accept',
     ]);
-    expect(buildAcceptCommands({ ...filter, program: 'iptables', base: 'INPUT' }, blocked)).toEqual([
+    expect(listAcceptCommands({ ...filter, program: 'iptables', base: 'INPUT' }, replies)).toEqual([
       'iptables -I INPUT -p tcp --dport 61000:65535 -j ACCEPT',
     ]);
   });

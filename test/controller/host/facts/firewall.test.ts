@@ -10,13 +10,13 @@ const RULE =
 describe('the firewall fact', () => {
   it('returns one filter per base chain', () => {
     const printed = [
-      'table iptables-legacy',
+      'table iptables-legacy filter',
       '-P INPUT DROP',
       '-P FORWARD ACCEPT',
       '-N own',
       '-A INPUT -p 112 -j ACCEPT',
       '-A INPUT -s 10.0.0.0/8 -j own',
-      'table ip6tables',
+      'table ip6tables filter',
       '-P INPUT ACCEPT',
       'chain inet own in',
       `{"nftables": [{"metainfo": {}}, ${CHAIN}, ${THROUGH}, ${RULE}]}`,
@@ -32,19 +32,21 @@ describe('the firewall fact', () => {
       ['input', [4, 6], 'nft', 'inet own', 'in', true],
       ['forward', [4, 6], 'nft', 'inet own', 'through', true],
     ]);
-    const any = { families: null, protocols: null, ports: null, states: null, interface: null, isNarrow: false };
-    expect(filters[0]?.chains).toEqual({
+    expect(filters[0]?.chains).toMatchObject({
       INPUT: [
-        { ...any, protocols: ['vrrp'], verdict: 'accept' },
-        { ...any, isNarrow: true, verdict: { to: 'own', returns: true } },
+        { conditions: [{ field: 'protocol', values: ['vrrp'] }], verdict: 'accept' },
+        { conditions: [{ field: 'source' }], verdict: { to: 'own', returns: true } },
       ],
       own: [],
     });
-    expect(filters[3]?.chains).toEqual({ in: [{ ...any, verdict: 'accept' }], through: [] });
+    expect(filters[3]?.chains).toEqual({ in: [{ conditions: [], verdict: 'accept' }], through: [] });
   });
 
-  it('returns no filters if there are no rules or the program is missing', () => {
-    for (const printed of ['', 'table iptables', 'chain inet own in', 'chain inet own in\nError: syntax'])
-      expect(firewallFact.parse(printed)).toEqual({ filters: [] });
+  it.each([
+    ['', []],
+    ['table iptables filter', [{ program: 'iptables', table: 'filter' }]],
+    ['chain inet own in\nError: syntax\nchain inet own through', [{ program: 'nft', table: 'inet own' }]],
+  ])('names the tables that could not be listed in %j', (printed, unreadable) => {
+    expect(firewallFact.parse(printed)).toEqual({ filters: [], unreadable });
   });
 });

@@ -118,7 +118,7 @@ services:
       },
     ],
     [
-      'the firewall (iptables, chain INPUT) blocks required traffic. Allow protocol 112 (VRRP), tcp port 80 (service http), udp port 8848',
+      'the firewall (iptables, chain INPUT) blocks required traffic. Allow protocol 112 from 10.77.1.12 (VRRP), tcp port 80 (service http), udp port 8848',
       { ...ready, firewall: closed },
     ],
   ])('report a single problem: %s', (expectedText, facts) => {

@@ -1,15 +1,12 @@
 /** Tests the analysis of iptables and nftables rules. */
 import { describe, expect, it } from 'vitest';
-import type { InboundTraffic } from '../../../../src/controller/host/desired/desired-host.ts';
-import { parseIptablesFilter } from '../../../../src/controller/host/facts/iptables-rules.ts';
-import { parseNftablesFilter } from '../../../../src/controller/host/facts/nftables-rules.ts';
-import type { PacketFilter } from '../../../../src/controller/host/facts/packet-filter.ts';
-import {
-  buildAcceptCommands,
-  describeBlockedTraffic,
-  findBlockedTraffic,
-} from '../../../../src/controller/host/operations/firewall-analysis.ts';
-import type { Address } from '../../../../src/model/address.ts';
+import type { InboundTraffic } from '../../../../../src/controller/host/desired/desired-host.ts';
+import { parseIptablesFilter } from '../../../../../src/controller/host/facts/iptables-rules.ts';
+import { parseNftablesFilter } from '../../../../../src/controller/host/facts/nftables-rules.ts';
+import type { PacketFilter } from '../../../../../src/controller/host/facts/packet-filter.ts';
+import { describeTraffic } from '../../../../../src/controller/host/operations/firewall/rule-text.ts';
+import type { Address } from '../../../../../src/model/address.ts';
+import { findTraffic, listAcceptCommands } from './assess.ts';
 
 const http: InboundTraffic = { family: 4, protocol: 'tcp', port: 80, purpose: 'service http' };
 const vrrp: InboundTraffic = { family: 4, protocol: 'vrrp', port: null, purpose: 'VRRP' };
@@ -22,7 +19,9 @@ const BOTH = ['tcp port 80 (service http)', 'protocol 112 (VRRP)'];
 const tables = (...lines: readonly string[]): PacketFilter => parseIptablesFilter('iptables', lines)!;
 const tables6 = (...lines: readonly string[]): PacketFilter => parseIptablesFilter('ip6tables', lines)!;
 const listBlocked = (filter: PacketFilter, ...needs: readonly InboundTraffic[]) =>
-  describeBlockedTraffic(findBlockedTraffic(filter, needs));
+  findTraffic('blocked', filter, needs).map(
+    ({ traffic, asInvalid }) => `${describeTraffic(traffic)}${asInvalid ? ' before the rule that drops INVALID' : ''}`,
+  );
 
 it.each([
   [tables(DROP), 'iptables -I INPUT -p 47 -j ACCEPT'],
@@ -30,9 +29,8 @@ it.each([
   [tables(DROP, '-A INPUT -p 47 -j ACCEPT'), undefined],
 ])('recognises GRE by name or by number (%#)', (filter, command) => {
   const gre: InboundTraffic = { family: 4, protocol: 'gre', port: null, purpose: 'service web' };
-  const blocked = findBlockedTraffic(filter, [gre]);
-  expect(buildAcceptCommands(filter, blocked)[0]).toBe(command);
-  expect(describeBlockedTraffic(blocked)).toEqual(command === undefined ? [] : ['protocol 47 (service web)']);
+  expect(listAcceptCommands(filter, [gre])[0]).toBe(command);
+  expect(listBlocked(filter, gre)).toEqual(command === undefined ? [] : ['protocol 47 (service web)']);
 });
 
 describe('iptables analysis', () => {
@@ -70,7 +68,7 @@ describe('iptables analysis', () => {
       [],
     ],
     ['a goto to an empty chain', [DROP, '-N own', '-A INPUT -g own', '-A INPUT -j ACCEPT'], BOTH],
-    ['a jump loop', [DROP, '-N own', '-A INPUT -j own', '-A own -j INPUT'], []],
+    ['a jump loop', [DROP, '-N own', '-A INPUT -j own', '-A own -j INPUT'], BOTH],
   ])('with %s', (_title, rules, expected) => {
     expect(listBlocked(tables(...rules), http, vrrp)).toEqual(expected);
   });
@@ -110,6 +108,7 @@ describe('iptables analysis', () => {
       protocol: 'tcp',
       port: 8080,
       halfSeen: true,
+      isReply: true,
       purpose: 'replies of service app',
       forwarded: { from: '10.77.2.21' as Address, interfaces: ['eth1', 'eth2'] },
     };
@@ -123,7 +122,7 @@ describe('iptables analysis', () => {
       '-A FORWARD -p tcp -m tcp --dport 8080 -j ACCEPT',
     );
     expect(listBlocked(closed, http, replies)).toEqual(open);
-    expect(buildAcceptCommands(closed, findBlockedTraffic(closed, [replies]))).toEqual([
+    expect(listAcceptCommands(closed, [replies])).toEqual([
       'iptables -I FORWARD -s 10.77.2.21 -p tcp --sport 8080 -j ACCEPT',
     ]);
     const own = '-A FORWARD -s 10.77.2.21/32 -p tcp -m tcp --sport 8080 -j ACCEPT';
@@ -155,7 +154,7 @@ describe('iptables analysis', () => {
     ];
     const rules = ['-A INPUT -m conntrack --ctstate INVALID -j DROP'];
     const filter = parseIptablesFilter('iptables-legacy', [DROP, ...rules])!;
-    const commands = buildAcceptCommands(filter, findBlockedTraffic(filter, needs));
+    const commands = listAcceptCommands(filter, needs);
     expect(commands).toEqual([
       'iptables-legacy -I INPUT -p tcp --dport 80 -j ACCEPT',
       'iptables-legacy -I INPUT -p 112 -j ACCEPT',
@@ -163,7 +162,7 @@ describe('iptables analysis', () => {
     ]);
     const added = commands.map((command) => command.replace('iptables-legacy -I', '-A'));
     expect(listBlocked(tables(DROP, ...added, ...rules), ...needs)).toEqual([]);
-    expect(buildAcceptCommands(tables6(DROP), findBlockedTraffic(tables6(DROP), [neighbours]))).toEqual([
+    expect(listAcceptCommands(tables6(DROP), [neighbours])).toEqual([
       'ip6tables -I INPUT -p ipv6-icmp --icmpv6-type 135 -j ACCEPT',
     ]);
   });
@@ -197,6 +196,18 @@ const meta = (key: string): Statement => ({ meta: { key } });
 const [accept, drop, counter] = [{ accept: null }, { drop: null }, { counter: { packets: 1, bytes: 2 } }];
 const state = { ct: { key: 'state' } };
 
+it.each([
+  ['a source', tables(DROP, '-A INPUT -s 10.77.0.0/16 -j ACCEPT')],
+  ['an interface', tables(DROP, '-A INPUT -i wg0 -j ACCEPT')],
+  ['an unknown extension', tables(DROP, '-A INPUT -m mark --mark 0x1 -j ACCEPT')],
+  ['an unknown target', tables('-P INPUT ACCEPT', '-A INPUT -j NFQUEUE --queue-num 0')],
+  ['a set without elements', nft('drop', [[match(payload('tcp', 'dport'), '@open'), accept]])],
+  ['a map without elements', nft('accept', [[{ vmap: { key: payload('tcp', 'dport'), data: '@ports' } }]])],
+  ['a userspace queue', nft('drop', [[{ queue: { num: 0 } }]])],
+])('a rule with %s makes the verdict unknown', (_title, filter) => {
+  expect(findTraffic('unknown', filter, [http])).toHaveLength(1);
+});
+
 describe('nftables analysis', () => {
   it.each<[string, PacketFilter, readonly string[]]>([
     ['a policy of accept', nft('accept', []), []],
@@ -216,7 +227,7 @@ describe('nftables analysis', () => {
     ['a UDP port', nft('drop', [[match(payload('udp', 'dport'), 80), accept]]), BOTH],
     ['a named set of ports', nft('drop', [[match(payload('tcp', 'dport'), '@open'), accept]]), BOTH.slice(1)],
     ['ports by name', nft('drop', [[match(payload('tcp', 'dport'), 'http'), accept]]), BOTH.slice(1)],
-    ['all ports but one', nft('accept', [[match(payload('tcp', 'dport'), 22, '!='), drop]]), []],
+    ['all ports but one', nft('accept', [[match(payload('tcp', 'dport'), 22, '!='), drop]]), BOTH.slice(0, 1)],
     ['only loopback', nft('drop', [[match(meta('iifname'), 'lo'), accept]]), BOTH],
     ['only established connections', nft('drop', [[match(state, ['established', 'related'], 'in'), accept]]), BOTH],
     [
@@ -271,7 +282,7 @@ describe('nftables analysis', () => {
 
   it('suggests commands that insert rules at the start of the chain', () => {
     const filter = nft('drop', []);
-    expect(buildAcceptCommands(filter, findBlockedTraffic(filter, [http, vrrp, vrrp6, neighbours]))).toEqual([
+    expect(listAcceptCommands(filter, [http, vrrp, vrrp6, neighbours])).toEqual([
       'nft insert rule inet filter input tcp dport 80 accept',
       'nft insert rule inet filter input meta l4proto 112 accept',
       'nft insert rule inet filter input icmpv6 type 135 accept',

@@ -1,14 +1,14 @@
 /** Tests common firewall rule sets, from parsing to detecting dropped traffic. */
 import { expect, it } from 'vitest';
-import type { InboundTraffic } from '../../../../src/controller/host/desired/desired-host.ts';
-import { parseIptablesFilter } from '../../../../src/controller/host/facts/iptables-rules.ts';
-import { parseNftablesFilter } from '../../../../src/controller/host/facts/nftables-rules.ts';
-import type { PacketFilter } from '../../../../src/controller/host/facts/packet-filter.ts';
-import { findBlockedTraffic } from '../../../../src/controller/host/operations/firewall-analysis.ts';
+import type { InboundTraffic } from '../../../../../src/controller/host/desired/desired-host.ts';
+import { parseIptablesFilter } from '../../../../../src/controller/host/facts/iptables-rules.ts';
+import { parseNftablesFilter } from '../../../../../src/controller/host/facts/nftables-rules.ts';
+import type { PacketFilter } from '../../../../../src/controller/host/facts/packet-filter.ts';
+import { findTraffic } from './assess.ts';
 
 const WEB = ([4, 6] as const).map((family): InboundTraffic => ({ family, protocol: 'tcp', port: 80, purpose: 'web' }));
 const dropped = (filter: PacketFilter | undefined) =>
-  findBlockedTraffic(filter!, WEB).map(({ traffic }) => traffic.family);
+  findTraffic('blocked', filter, WEB).map(({ traffic }) => traffic.family);
 const match = (protocol: string, field: string, right: unknown) => ({
   match: { op: '==', left: { payload: { protocol, field } }, right },
 });

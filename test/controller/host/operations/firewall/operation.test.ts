@@ -1,26 +1,27 @@
 /** Tests which rules `firewall: manage` adds, keeps and removes, and which commands it runs. */
 import { describe, expect, it } from 'vitest';
-import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
-import type { DesiredHost } from '../../../../src/controller/host/desired/desired-host.ts';
-import { renderFirewallScript } from '../../../../src/controller/host/desired/firewall-script.ts';
-import { MANAGED_PATHS, RECORD_MARK } from '../../../../src/controller/host/desired/managed-file.ts';
-import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
-import { parseIptablesFilter } from '../../../../src/controller/host/facts/iptables-rules.ts';
-import { parseFirewallRecords } from '../../../../src/controller/host/facts/parse-applied-settings.ts';
-import { firewallOperation, listFirewallWarnings } from '../../../../src/controller/host/operations/firewall.ts';
-import { listAcceptRules } from '../../../../src/controller/host/operations/firewall-accept-rules.ts';
-import { managedFilesOperation } from '../../../../src/controller/host/operations/managed-files.ts';
-import { checkPreconditions } from '../../../../src/controller/host/operations/preconditions.ts';
-import { buildAddOnlyState } from '../../../../src/controller/host/operations/realserver-update-phases.ts';
-import { renderForDisplay } from '../../../../src/controller/transport/shell/render-command.ts';
-import { loadExampleTopology } from '../desired/example-topologies.ts';
-import { CONTEXT, freshFacts } from './host-facts-fixture.ts';
+import { buildDesiredHosts } from '../../../../../src/controller/host/desired/compute-desired-state.ts';
+import type { DesiredHost } from '../../../../../src/controller/host/desired/desired-host.ts';
+import { renderFirewallScript } from '../../../../../src/controller/host/desired/firewall-script.ts';
+import { MANAGED_PATHS, RECORD_MARK } from '../../../../../src/controller/host/desired/managed-file.ts';
+import type { HostFacts } from '../../../../../src/controller/host/facts/host-facts.ts';
+import { parseIptablesFilter } from '../../../../../src/controller/host/facts/iptables-rules.ts';
+import { parseFirewallRecords } from '../../../../../src/controller/host/facts/parse-applied-settings.ts';
+import { listAcceptRules } from '../../../../../src/controller/host/operations/firewall/accept-rules.ts';
+import { firewallOperation } from '../../../../../src/controller/host/operations/firewall/operation.ts';
+import { managedFilesOperation } from '../../../../../src/controller/host/operations/managed-files.ts';
+import { checkPreconditions } from '../../../../../src/controller/host/operations/preconditions.ts';
+import { buildAddOnlyState } from '../../../../../src/controller/host/operations/realserver-update-phases.ts';
+import { renderForDisplay } from '../../../../../src/controller/transport/shell/render-command.ts';
+import { loadExampleTopology } from '../../desired/example-topologies.ts';
+import { CONTEXT, freshFacts } from '../host-facts-fixture.ts';
 
 const lb1: DesiredHost = { ...buildDesiredHosts(loadExampleTopology('dr'))[0]!, opens: true };
 /** The host's own rules, which accept peer sync from one subnet. */
 const OWN = ['-P INPUT DROP', '-A INPUT -s 10.77.1.0/24 -p udp -m udp --dport 8112 -j ACCEPT'];
 const firewallWith = (...rules: readonly string[]): HostFacts['firewall'] => ({
   filters: [parseIptablesFilter('iptables', [...OWN, ...rules])!],
+  unreadable: [],
 });
 const unit = { active: true, enabled: true, stale: false };
 
@@ -47,12 +48,12 @@ function planFirewall(desired: DesiredHost, facts: HostFacts): { changes: string
 describe('firewall: manage', () => {
   const closed = freshFacts({ firewall: firewallWith() });
 
-  it('adds rules for dropped traffic, but not for traffic accepted from some sources', () => {
+  it('adds rules for dropped traffic, but not for traffic that is accepted from the peers', () => {
     expect(planFirewall(lb1, closed)).toEqual({
       changes: [
-        '+ firewall iptables INPUT: -p 112 -j ACCEPT (currently blocked)',
+        '+ firewall iptables INPUT: -s 10.77.1.12 -p 112 -j ACCEPT (currently blocked)',
         '+ firewall iptables INPUT: -p tcp --dport 80 -j ACCEPT (currently blocked)',
-        '+ firewall iptables INPUT: -p udp --dport 8848 -j ACCEPT (currently blocked)',
+        '+ firewall iptables INPUT: -s 10.77.1.12 -p udp --dport 8848 -j ACCEPT (currently blocked)',
         '+ lvs-firewall.service enabled (would not start at boot)',
       ],
       commands: ['systemctl enable --quiet lvs-firewall.service', 'systemctl start lvs-firewall.service'],
@@ -64,7 +65,7 @@ describe('firewall: manage', () => {
     const facts = factsAfterScript(lb1, closed);
     expect(planFirewall(lb1, facts)).toBe('no required traffic is blocked');
     expect(planFirewall(lb1, { ...facts, firewall: closed.firewall })).toEqual({
-      changes: ['~ firewall (the rules that lvsctl added are missing)'],
+      changes: ['~ firewall (the rules that lvsctl added are missing, or another rule drops the traffic first)'],
       commands: ['systemctl reload lvs-firewall.service'],
     });
   });
@@ -90,7 +91,7 @@ describe('firewall: manage', () => {
       'systemctl daemon-reload',
     ]);
     expect(checkPreconditions({ ...checked, director: null, modules: [], onLink: [] }, facts, 'check')[0]).toContain(
-      'protocol 112 (VRRP)',
+      'protocol 112 from 10.77.1.12 (VRRP)',
     );
   });
 
@@ -113,13 +114,13 @@ describe('firewall: manage', () => {
     });
   });
 
-  it('warns that reloading firewalld removes the rules', () => {
-    const [filter] = closed.firewall.filters;
-    const firewalld = { ...filter!, program: 'nft', table: 'inet firewalld', base: 'filter_INPUT' };
-    expect(listFirewallWarnings(lb1, closed)).toEqual([]);
-    expect(listFirewallWarnings(lb1, freshFacts({ firewall: { filters: [firewalld] } }))[0]).toMatch(
-      /^firewall-cmd --reload/,
-    );
+  it('narrows the rules of release 0.1.0 to the peers', () => {
+    const wide = { program: 'iptables', table: 'filter', base: 'INPUT', rule: '-p 112 -j ACCEPT' };
+    const { changes } = planFirewall(lb1, { ...closed, opened: [wide] });
+    expect(changes.filter((change) => change.includes('-p 112'))).toEqual([
+      '+ firewall iptables INPUT: -s 10.77.1.12 -p 112 -j ACCEPT (currently blocked)',
+      '- firewall iptables INPUT: -p 112 -j ACCEPT (no longer needed)',
+    ]);
   });
 
   it('reads its rules back from the records in the script', () => {

@@ -1,0 +1,69 @@
+/**
+ * Computes the rules that lvsctl must add to a host's firewall. The result is the complete set, including the rules that
+ * lvsctl added earlier and still needs.
+ */
+
+import type { DesiredHost, FirewallAcceptRule, InboundTraffic } from '../../desired/desired-host.ts';
+import { getAcceptChainName, isFirewalldRule } from '../../desired/firewall-script.ts';
+import type { HostFacts } from '../../facts/host-facts.ts';
+import type { PacketFilter } from '../../facts/packet-filter.ts';
+import { type Assessment, assessFilter, needsRule } from './assess-traffic.ts';
+import { isFirewalld, listFirewalldRules } from './firewalld-rules.ts';
+import { formatAcceptRule } from './rule-text.ts';
+
+export function listAcceptRules(desired: DesiredHost, facts: HostFacts): FirewallAcceptRule[] {
+  const { opens, inbound, stillOpen } = desired;
+  if (!opens) return removeDuplicates(stillOpen);
+  const needed = facts.firewall.filters.flatMap((filter) =>
+    assessWithoutManagedRules(filter, inbound, facts).flatMap((assessment) => listRules(filter, assessment, facts)),
+  );
+  // `stillOpen` comes first, because on a shared host it has the rules of all clusters in a fixed order.
+  return removeDuplicates([...stillOpen, ...listUncheckedRules(desired, facts), ...needed]);
+}
+
+/** Returns the rules that one kind of traffic needs in a filter. In doubt, a rule that is already there stays. */
+export function listRules(filter: PacketFilter, assessment: Assessment, facts: HostFacts): FirewallAcceptRule[] {
+  const { traffic, verdict } = assessment;
+  if (isFirewalld(filter)) {
+    return listFirewalldRules(filter, traffic, facts).flatMap(({ rule, isNeeded }) =>
+      isNeeded || includesRule(facts.opened, rule) ? [rule] : [],
+    );
+  }
+  const { program, table, base } = filter;
+  const rule = { program, table, base, rule: formatAcceptRule(program, traffic) };
+  return needsRule(assessment) || (verdict !== 'open' && includesRule(facts.opened, rule)) ? [rule] : [];
+}
+
+/** Assesses the host's own rules. The rules that lvsctl has given to firewalld cannot be told apart from them. */
+export function assessWithoutManagedRules(
+  filter: PacketFilter,
+  inbound: readonly InboundTraffic[],
+  facts: HostFacts,
+): Assessment[] {
+  const { base, chains } = filter;
+  const managedChain = getAcceptChainName(base);
+  const others = chains[base]?.filter(({ verdict }) => typeof verdict === 'string' || verdict.to !== managedChain);
+  return assessFilter({ ...filter, chains: { ...chains, [base]: others ?? [] } }, inbound, facts);
+}
+
+/** Returns the earlier rules whose need cannot be checked, because a table is unreadable or firewalld is stopped. */
+function listUncheckedRules(
+  { cluster }: DesiredHost,
+  { firewall, opened, shares }: HostFacts,
+): readonly FirewallAcceptRule[] {
+  const own = shares.length === 0 ? opened : (shares.find((share) => share.cluster === cluster)?.opened ?? []);
+  if (firewall.unreadable.length > 0) return own;
+  return firewall.filters.some(isFirewalld) ? [] : own.filter(isFirewalldRule);
+}
+
+export function includesRule(rules: readonly FirewallAcceptRule[], rule: FirewallAcceptRule): boolean {
+  return rules.some((other) => getRuleKey(other) === getRuleKey(rule));
+}
+
+export function removeDuplicates(rules: readonly FirewallAcceptRule[]): FirewallAcceptRule[] {
+  return [...new Map(rules.map((rule) => [getRuleKey(rule), rule])).values()];
+}
+
+function getRuleKey({ program, table, base, rule }: FirewallAcceptRule): string {
+  return `${program}|${table}|${base}|${rule}`;
+}

@@ -1,0 +1,94 @@
+/** Decides whether a firewall lets the required traffic pass. What lvsctl cannot decide is `unknown`, never `open`. */
+import type { InboundTraffic } from '../../desired/desired-host.ts';
+import type { HostFacts } from '../../facts/host-facts.ts';
+import type { FilterRule, PacketFilter } from '../../facts/packet-filter.ts';
+import { listPackets, matchCondition, type Packet } from './packet-match.ts';
+import { matchRule, type Outcome, tracePacket } from './trace-packet.ts';
+
+export interface FirewallView extends Pick<HostFacts, 'firewall'> {
+  readonly network: Pick<HostFacts['network'], 'addresses'>;
+}
+
+export interface Assessment {
+  readonly traffic: InboundTraffic;
+  /** `unknown` also covers traffic that passes only for some clients or on some interfaces. */
+  readonly verdict: 'open' | 'blocked' | 'unknown';
+  /** Whether the traffic is dropped by a rule that matches the conntrack state INVALID. */
+  readonly asInvalid: boolean;
+  /** Whether the traffic is dropped unless a rule matches that lvsctl does not understand. */
+  readonly isProbablyBlocked: boolean;
+}
+
+/** Assesses the part of the traffic that passes the filter. */
+export function assessFilter(
+  filter: PacketFilter,
+  inbound: readonly InboundTraffic[],
+  host: FirewallView,
+): Assessment[] {
+  return inbound
+    .filter(
+      ({ family, forwarded }) => filter.families.includes(family) && filter.hook === (forwarded ? 'forward' : 'input'),
+    )
+    .map((traffic) => assessPackets(filter, traffic, listArrivingPackets(traffic, host)));
+}
+
+export function assessPackets(filter: PacketFilter, traffic: InboundTraffic, packets: readonly Packet[]): Assessment {
+  const usual = packets.map((packet) => tracePacket(filter, packet).outcomes);
+  const isOpen = usual.every((outcomes) => outcomes.size === 1 && outcomes.has('accept'));
+  const isBlocked = packets.some((packet) => !canPass(tracePacket(filter, widen(packet, traffic)).outcomes));
+  return {
+    traffic,
+    verdict: isOpen ? 'open' : isBlocked ? 'blocked' : 'unknown',
+    asInvalid: usual.some((outcomes) => outcomes.has('drop-invalid')),
+    isProbablyBlocked: packets.some((packet) => !canPass(tracePacket(filter, packet, matchAsIntended).outcomes)),
+  };
+}
+
+function canPass(outcomes: ReadonlySet<Outcome>): boolean {
+  return outcomes.has('accept');
+}
+
+/** Traffic counts as blocked only if no client on any interface gets through, because all clients may be there. */
+function widen(packet: Packet, traffic: InboundTraffic): Packet {
+  const isInterfaceCertain = traffic.interface !== undefined || traffic.forwarded !== undefined;
+  return {
+    ...packet,
+    source: packet.source === 'stranger' ? null : packet.source,
+    names: { ...packet.names, inInterface: isInterfaceCertain ? packet.names.inInterface : null },
+  };
+}
+
+/**
+ * Assumes that a rule that lvsctl does not understand is about other traffic. The exception is a rule that accepts this
+ * very port from some sources or at some rate: the operator wants that limit, and an added rule would lift it.
+ */
+function matchAsIntended(rule: FilterRule, packet: Packet): boolean {
+  const namesPort = rule.conditions.some(
+    (condition) => condition.field === 'destinationPort' && matchCondition(condition, packet) === true,
+  );
+  if (rule.verdict !== 'accept' || !namesPort || packet.source !== 'stranger') return matchRule(rule, packet) === true;
+  return matchRule(rule, { ...packet, source: null }) !== false;
+}
+
+/** Returns the packets of the traffic as the INPUT or FORWARD chain sees them. */
+export function listArrivingPackets(traffic: InboundTraffic, host: FirewallView): Packet[] {
+  const holder = host.network.addresses.find(({ address }) => address === traffic.usualAddress);
+  return listPackets(traffic, traffic.interface ?? traffic.usualInterface ?? holder?.device).map((packet) => {
+    const rawOutcomes = host.firewall.filters
+      .filter(({ hook, families }) => hook === 'raw' && families.includes(traffic.family))
+      .map((filter) => tracePacket(filter, packet).outcomes)
+      .filter((outcomes) => outcomes.has('notrack'));
+    if (rawOutcomes.length === 0) return packet;
+    const isCertain = rawOutcomes.some((outcomes) => !canPass(outcomes));
+    return withStates(packet, [...(isCertain ? [] : (packet.names.state ?? [])), 'untracked']);
+  });
+}
+
+export function withStates(packet: Packet, state: readonly string[]): Packet {
+  return { ...packet, names: { ...packet.names, state } };
+}
+
+/** A rule for a peer is added in doubt too, because it lets in nobody else. */
+export function needsRule({ traffic, verdict, isProbablyBlocked }: Assessment): boolean {
+  return verdict !== 'open' && (isProbablyBlocked || traffic.source !== undefined || traffic.forwarded !== undefined);
+}

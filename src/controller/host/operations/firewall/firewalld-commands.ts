@@ -1,0 +1,85 @@
+/** Builds the firewall-cmd(1) commands that add and remove rules. Each rule is both permanent and active at once. */
+import type { Command } from '../../../transport/shell/command.ts';
+import type { FirewallAcceptRule } from '../../desired/desired-host.ts';
+import { FIREWALLD_PROGRAM } from '../../desired/firewall-script.ts';
+import { runCommand } from '../host-operation-interface.ts';
+import { FIREWALLD_POLICY } from './firewalld-rules.ts';
+
+/** Exit codes of firewall-cmd (firewall/errors.py) and of the shell. */
+const EXIT = { nameConflict: 26, invalidZone: 112, invalidPolicy: 140, notInstalled: 127 } as const;
+
+/**
+ * The permanent rule comes first. lvsctl reads only the active rules, so an interrupted run then repeats both.
+ * @param hasPolicy - whether the policy is active. firewalld activates a new policy only when it is reloaded.
+ */
+export function buildAddCommands(rules: readonly FirewallAcceptRule[], hasPolicy: boolean): Command[] {
+  const lists = listArguments(rules, 'add');
+  if (!needsReload(rules, hasPolicy)) return [...lists.map(toPermanent), ...lists.map(toRuntime)];
+  const policy = `--policy=${FIREWALLD_POLICY}`;
+  return [
+    {
+      kind: 'run',
+      argv: [FIREWALLD_PROGRAM, '--permanent', `--new-policy=${FIREWALLD_POLICY}`],
+      ok: [0, EXIT.nameConflict],
+    },
+    toPermanent([policy, '--add-ingress-zone=ANY']),
+    toPermanent([policy, '--add-egress-zone=ANY']),
+    ...lists.map(toPermanent),
+    toRuntime(['--reload']),
+  ];
+}
+
+export function needsReload(rules: readonly FirewallAcceptRule[], hasPolicy: boolean): boolean {
+  return !hasPolicy && rules.some(isInPolicy);
+}
+
+/** @param kept - the rules that stay. The policy is deleted with its last rule, and stays active but empty until a reload. */
+export function buildRemoveCommands(
+  rules: readonly FirewallAcceptRule[],
+  kept: readonly FirewallAcceptRule[],
+  isRunning: boolean,
+): Command[] {
+  const lists = listArguments(rules, 'remove');
+  const deletion = rules.some(isInPolicy) && !kept.some(isInPolicy) ? [[`--delete-policy=${FIREWALLD_POLICY}`]] : [];
+  const permanent = isRunning ? [FIREWALLD_PROGRAM, '--permanent'] : ['firewall-offline-cmd'];
+  const calls = [
+    ...(isRunning ? lists.map((list) => [FIREWALLD_PROGRAM, ...list]) : []),
+    ...[...lists, ...deletion].map((list) => [...permanent, ...list]),
+  ];
+  return calls.map((argv) => ({ kind: 'run', argv, ok: [0, EXIT.invalidZone, EXIT.invalidPolicy, EXIT.notInstalled] }));
+}
+
+function isInPolicy({ table }: FirewallAcceptRule): boolean {
+  return table === 'policy';
+}
+
+/** One call takes all rich rules of a zone or policy, but only one direct rule. */
+function listArguments(rules: readonly FirewallAcceptRule[], verb: 'add' | 'remove'): string[][] {
+  const [direct, rich] = [
+    rules.filter(({ table }) => table === 'direct'),
+    rules.filter(({ table }) => table !== 'direct'),
+  ];
+  return [
+    ...[...Map.groupBy(rich, ({ table, base }) => `--${table}=${base}`)].map(([place, own]) => [
+      place,
+      ...own.flatMap(({ rule }) => [`--${verb}-rich-rule`, rule]),
+    ]),
+    ...direct.map(({ base, rule }) => [
+      '--direct',
+      `--${verb}-rule`,
+      base,
+      'raw',
+      'PREROUTING',
+      '0',
+      ...rule.split(' '),
+    ]),
+  ];
+}
+
+function toPermanent(list: readonly string[]): Command {
+  return runCommand(FIREWALLD_PROGRAM, '--permanent', ...list);
+}
+
+function toRuntime(list: readonly string[]): Command {
+  return runCommand(FIREWALLD_PROGRAM, ...list);
+}

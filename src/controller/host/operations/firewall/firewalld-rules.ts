@@ -1,0 +1,62 @@
+/**
+ * Computes the rules that firewalld needs for the required traffic. firewalld owns its table, so they are added with
+ * firewall-cmd. There are three kinds:
+ * - `zone`: a rich rule in the zone that gets the traffic.
+ * - `policy`: a rich rule for forwarded NAT replies, to which zones do not apply.
+ * - `direct`: a rule that exempts balanced connections from connection tracking. firewalld drops INVALID packets before
+ *   any zone or policy sees them, which would lose every FIN and every NAT reply.
+ */
+import type { FirewallAcceptRule, InboundTraffic } from '../../desired/desired-host.ts';
+import { FIREWALLD_PROGRAM } from '../../desired/firewall-script.ts';
+import type { PacketFilter } from '../../facts/packet-filter.ts';
+import { assessPackets, type FirewallView, listArrivingPackets, needsRule, withStates } from './assess-traffic.ts';
+import { listPackets, type Packet } from './packet-match.ts';
+import { formatNotrackRule, formatRichRule } from './rule-text.ts';
+import { tracePacket } from './trace-packet.ts';
+
+export const FIREWALLD_POLICY = 'lvsctl';
+
+/** A rule that serves some traffic. It is needed if the traffic does not pass at present. */
+export interface CandidateRule {
+  readonly rule: FirewallAcceptRule;
+  readonly isNeeded: boolean;
+}
+
+/** The chain INPUT_direct exists only with the iptables backend of firewalld. */
+export function isFirewalld({ table, chains }: PacketFilter): boolean {
+  return table === 'inet firewalld' || (Object.hasOwn(chains, 'INPUT_direct') && Object.hasOwn(chains, 'INPUT_ZONES'));
+}
+
+export function hasFirewalldPolicy(filters: readonly PacketFilter[]): boolean {
+  const names = [`filter_FWD_policy_${FIREWALLD_POLICY}`, `filter_FWD_${FIREWALLD_POLICY}`, `FWD_${FIREWALLD_POLICY}`];
+  return filters.some((filter) => isFirewalld(filter) && names.some((name) => Object.hasOwn(filter.chains, name)));
+}
+
+export function listFirewalldRules(filter: PacketFilter, traffic: InboundTraffic, host: FirewallView): CandidateRule[] {
+  const toRule = (table: string, base: string, rule: string) => ({ program: FIREWALLD_PROGRAM, table, base, rule });
+  const arriving = listArrivingPackets(traffic, host);
+  const mustBeUntracked = listPackets(traffic, undefined).some(isInvalid);
+  const packets = mustBeUntracked ? arriving.map((packet) => withStates(packet, ['untracked'])) : arriving;
+  const isNeeded = needsRule(assessPackets(filter, traffic, packets));
+  const places = traffic.forwarded
+    ? [toRule('policy', FIREWALLD_POLICY, formatRichRule(traffic))]
+    : listZones(filter, packets).map((zone) => toRule('zone', zone, formatRichRule(traffic)));
+  const notrack = toRule('direct', `ipv${traffic.family}`, formatNotrackRule(traffic));
+  return [
+    ...places.map((rule) => ({ rule, isNeeded })),
+    ...(mustBeUntracked ? [{ rule: notrack, isNeeded: arriving.some(isInvalid) }] : []),
+  ];
+}
+
+function isInvalid({ names }: Packet): boolean {
+  return names.state?.includes('invalid') ?? false;
+}
+
+/** Finds the zones by their chains. A policy has chains of the same form, but firewalld enters them from elsewhere. */
+function listZones(filter: PacketFilter, packets: readonly Packet[]): string[] {
+  const zones = packets
+    .flatMap((packet) => tracePacket(filter, packet).jumps)
+    .filter(({ from, to }) => Object.hasOwn(filter.chains, `${to}_allow`) && !/POLICIES_(pre|post)$/.test(from))
+    .flatMap(({ to }) => /^(?:filter_)?IN_(?!policy_|allow-host-ipv6$)(.+)$/.exec(to)?.[1] ?? []);
+  return [...new Set(zones)];
+}

@@ -1,0 +1,137 @@
+/**
+ * Implements `firewall: manage`: adds rules for cluster traffic that the host's firewall would drop, and removes
+ * obsolete ones.
+ */
+
+import type { Command } from '../../../transport/shell/command.ts';
+import type { DesiredHost, FirewallAcceptRule } from '../../desired/desired-host.ts';
+import { buildCloseArguments, isFirewalldRule } from '../../desired/firewall-script.ts';
+import { FIREWALL_UNIT } from '../../desired/firewall-unit.ts';
+import { MANAGED_PATHS } from '../../desired/managed-file.ts';
+import type { HostFacts } from '../../facts/host-facts.ts';
+import type { PacketFilter } from '../../facts/packet-filter.ts';
+import { type Change, type Operation, runCommand, toOperationResult } from '../host-operation-interface.ts';
+import { includesRule, listAcceptRules } from './accept-rules.ts';
+import { assessFilter } from './assess-traffic.ts';
+import { buildAddCommands, buildRemoveCommands, needsReload } from './firewalld-commands.ts';
+import { hasFirewalldPolicy, isFirewalld } from './firewalld-rules.ts';
+
+/** The rules for iptables and nftables. A script on the host loads them; managed-files.ts has already written it. */
+export const firewallOperation: Operation = {
+  name: 'firewall',
+  decide(desired, facts) {
+    const { rules, missing, obsolete } = compareRules(desired, facts, (rule) => !isFirewalldRule(rule));
+    const changes = [
+      ...describeAdditions(
+        missing,
+        hasLostRules(desired, facts, (filter) => !isFirewalld(filter)),
+      ),
+      ...obsolete.map(describeRemoval),
+      ...(rules.length > 0 && !facts.units[FIREWALL_UNIT]?.enabled
+        ? [{ sign: '+', what: `${FIREWALL_UNIT} enabled`, why: 'would not start at boot' } satisfies Change]
+        : []),
+    ];
+    const nothing = desired.opens ? 'no required traffic is blocked' : 'the firewall is not managed';
+    // If no rules are needed any more, no commands are needed either. lvsctl has already stopped its firewall unit
+    // while deleting the unit file, and stopping the unit removes the rules.
+    const commands =
+      rules.length === 0
+        ? []
+        : [...buildRemoveChainCommands(obsolete, rules), ...buildUnitCommands(facts, changes.length > 0)];
+    return toOperationResult(changes, commands, nothing);
+  },
+};
+
+/** This runs after the rules have been recorded on the host, so that an interrupted run leaves no unrecorded rule. */
+export const addFirewalldRules: Operation = {
+  name: 'firewalld',
+  decide(desired, facts) {
+    const { rules, missing } = compareRules(desired, facts, isFirewalldRule);
+    const isIncomplete = hasLostRules(desired, facts, isFirewalld);
+    const added = isIncomplete ? rules : missing;
+    const hasPolicy = hasFirewalldPolicy(facts.firewall.filters);
+    const reload: Change = {
+      sign: '~',
+      what: 'firewalld reloaded',
+      why: 'for a new policy; rules that are not permanent are lost',
+    };
+    const changes = [...describeAdditions(missing, isIncomplete), ...(needsReload(added, hasPolicy) ? [reload] : [])];
+    return toOperationResult(changes, buildAddCommands(added, hasPolicy), 'no rule is missing');
+  },
+};
+
+/** This runs before the record of the rules is rewritten. */
+export const removeFirewalldRules: Operation = {
+  name: 'old firewalld rules',
+  decide(desired, facts) {
+    const { rules, obsolete } = compareRules(desired, facts, isFirewalldRule);
+    const isRunning = facts.firewall.filters.some(isFirewalld) || facts.units['firewalld.service']?.active === true;
+    return toOperationResult(obsolete.map(describeRemoval), buildRemoveCommands(obsolete, rules, isRunning), 'none');
+  },
+};
+
+function compareRules(desired: DesiredHost, facts: HostFacts, isSelected: (rule: FirewallAcceptRule) => boolean) {
+  const [rules, opened] = [listAcceptRules(desired, facts).filter(isSelected), facts.opened.filter(isSelected)];
+  return {
+    rules,
+    missing: rules.filter((rule) => !includesRule(opened, rule)),
+    obsolete: opened.filter((rule) => !includesRule(rules, rule)),
+  };
+}
+
+/** Whether required traffic is dropped in spite of the rules that lvsctl has added. */
+function hasLostRules(
+  { opens, inbound }: DesiredHost,
+  facts: HostFacts,
+  isSelected: (filter: PacketFilter) => boolean,
+): boolean {
+  const filters = opens ? facts.firewall.filters.filter(isSelected) : [];
+  return filters.some((filter) =>
+    assessFilter(filter, inbound, facts).some(({ isProbablyBlocked }) => isProbablyBlocked),
+  );
+}
+
+function describeAdditions(missing: readonly FirewallAcceptRule[], isIncomplete: boolean): Change[] {
+  if (missing.length === 0 && isIncomplete)
+    return [
+      {
+        sign: '~',
+        what: 'firewall',
+        why: 'the rules that lvsctl added are missing, or another rule drops the traffic first',
+      },
+    ];
+  return missing.map((rule) => ({ sign: '+', what: describeRule(rule), why: 'currently blocked' }));
+}
+
+function describeRemoval(rule: FirewallAcceptRule): Change {
+  return { sign: '-', what: describeRule(rule), why: 'no longer needed' };
+}
+
+function describeRule(acceptRule: FirewallAcceptRule): string {
+  const { program, table, base, rule } = acceptRule;
+  if (isFirewalldRule(acceptRule)) return `firewalld ${table} ${base}: ${rule}`;
+  return `firewall ${program === 'nft' ? `nft ${table}` : program} ${base}: ${rule}`;
+}
+
+/** Returns commands that remove our chain from each base chain that no longer needs any rules. */
+function buildRemoveChainCommands(
+  obsolete: readonly FirewallAcceptRule[],
+  rules: readonly FirewallAcceptRule[],
+): Command[] {
+  const getChainKey = (rule: FirewallAcceptRule): string => buildCloseArguments(rule).join(' ');
+  const open = new Set(rules.map(getChainKey));
+  const left = new Map(
+    obsolete.filter((rule) => !open.has(getChainKey(rule))).map((rule) => [getChainKey(rule), rule]),
+  );
+  return [...left.values()].map((rule) =>
+    runCommand(MANAGED_PATHS.firewallScript, 'close', ...buildCloseArguments(rule)),
+  );
+}
+
+function buildUnitCommands({ units }: HostFacts, isChanged: boolean): Command[] {
+  const unit = units[FIREWALL_UNIT];
+  return [
+    ...(unit?.enabled ? [] : [runCommand('systemctl', 'enable', '--quiet', FIREWALL_UNIT)]),
+    ...(isChanged || !unit?.active ? [runCommand('systemctl', unit?.active ? 'reload' : 'start', FIREWALL_UNIT)] : []),
+  ];
+}

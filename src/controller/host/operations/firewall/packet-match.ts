@@ -1,0 +1,139 @@
+/** Describes sample packets of the required traffic, and compares them with the conditions of firewall rules. */
+import {
+  type Address,
+  type AddressRange,
+  compareAddresses,
+  getHostPrefix,
+  isInNetwork,
+  parseAddressRange,
+} from '../../../../model/address.ts';
+import type { InboundTraffic } from '../../desired/desired-host.ts';
+import type { Condition, NameField, PortRange, RangeField } from '../../facts/packet-filter.ts';
+
+/** Each field lists the values that the packet may have. null means that nothing is known about the field. */
+export interface Packet {
+  readonly names: Readonly<Record<NameField, readonly string[] | null>>;
+  readonly ranges: Readonly<Record<RangeField, PortRange | null>>;
+  /** `stranger` is a client that no rule names. */
+  readonly source: AddressRange | 'stranger' | null;
+  readonly destination: AddressRange | null;
+  readonly tcpFlags: readonly string[];
+}
+
+/** The result of a comparison. undefined means that it depends on something that is not known. */
+export type Match = boolean | undefined;
+
+const ALL_PORTS: PortRange = [1, 65_535];
+const EPHEMERAL_PORTS: PortRange = [32_768, 65_535];
+
+/**
+ * Returns the packets that must all pass for the traffic to work.
+ * @param ingress - the interface on which the traffic usually arrives, if that is known
+ */
+export function listPackets(traffic: InboundTraffic, ingress: string | undefined): Packet[] {
+  const { family, protocol, port, lastPort, forwarded, destination } = traffic;
+  const ports: PortRange = port === null ? ALL_PORTS : [port, lastPort ?? port];
+  const source = traffic.source ?? forwarded?.from;
+  const packet = {
+    ranges: {
+      sourcePort: forwarded ? ports : traffic.isReply ? ALL_PORTS : EPHEMERAL_PORTS,
+      destinationPort: forwarded ? EPHEMERAL_PORTS : ports,
+      icmpType: ports,
+      hopLimit: protocol === 'vrrp' || protocol === 'icmpv6' ? ([255, 255] as const) : null,
+    },
+    source: source === undefined ? ('stranger' as const) : (parseAddressRange(source) ?? null),
+    destination: destination === undefined ? null : { network: destination, prefixLength: getHostPrefix(destination) },
+  };
+  const names = {
+    family: [`ipv${family}`],
+    protocol: [protocol],
+    inInterface: forwarded?.interfaces ?? (ingress === undefined ? null : [ingress]),
+    outInterface: forwarded?.interfaces ?? [],
+    destinationType: listDestinationTypes(traffic),
+    extension: [],
+  };
+  return listStages(traffic).map(([state, ...tcpFlags]) => ({
+    ...packet,
+    names: { ...names, state: [state] },
+    tcpFlags,
+  }));
+}
+
+/**
+ * Returns the conntrack state and the TCP flags of each kind of packet. IPVS takes a packet before its conntrack entry
+ * is confirmed, so conntrack judges every packet of a balanced connection as if it were the first one. An ACK is then
+ * NEW, and a SYN-ACK or a FIN is INVALID (nf_conntrack_proto_tcp.c, tcp_conntracks).
+ */
+function listStages({ protocol, halfSeen, isReply }: InboundTraffic): (readonly [state: string, ...flags: string[]])[] {
+  if (protocol !== 'tcp') return halfSeen && protocol === 'sctp' ? [['new'], ['invalid']] : [['new']];
+  if (!halfSeen) return [['new', 'syn']];
+  return [isReply ? ['invalid', 'syn', 'ack'] : ['new', 'syn'], ['new', 'ack'], ['invalid', 'fin', 'ack']];
+}
+
+function listDestinationTypes({ protocol, forwarded, destination }: InboundTraffic): string[] {
+  if (forwarded) return ['unicast'];
+  if (protocol === 'icmpv6') return ['local', 'multicast'];
+  return destination !== undefined && isMulticast(destination) ? ['multicast'] : ['local'];
+}
+
+function isMulticast(address: Address): boolean {
+  return isInNetwork(address, '224.0.0.0' as Address, 4) || isInNetwork(address, 'ff00::' as Address, 8);
+}
+
+export function matchCondition(condition: Condition, packet: Packet): Match {
+  const match = matchValues(condition, packet);
+  return condition.isNegated && match !== undefined ? !match : match;
+}
+
+function matchValues(condition: Condition, packet: Packet): Match {
+  switch (condition.field) {
+    case 'unknown':
+      return undefined;
+    case 'source':
+    case 'destination':
+      return matchAddresses(condition.values, packet[condition.field]);
+    case 'sourcePort':
+    case 'destinationPort':
+    case 'icmpType':
+    case 'hopLimit':
+      return matchRanges(condition.values, packet.ranges[condition.field]);
+    case 'tcpFlags':
+      return condition.mask.every((flag) => packet.tcpFlags.includes(flag) === condition.values.includes(flag));
+    default:
+      return matchNames(condition.values, packet.names[condition.field]);
+  }
+}
+
+function matchNames(patterns: readonly string[] | null, candidates: readonly string[] | null): Match {
+  if (patterns === null) return undefined;
+  // No required traffic arrives on the loopback interface.
+  if (candidates === null) return patterns.every((pattern) => pattern === 'lo') ? false : undefined;
+  const matching = candidates.filter((name) =>
+    patterns.some((pattern) => (pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern)),
+  );
+  if (matching.length === 0) return false;
+  return matching.length === candidates.length ? true : undefined;
+}
+
+function matchRanges(ranges: readonly PortRange[] | null, own: PortRange | null): Match {
+  if (ranges === null || own === null) return undefined;
+  if (ranges.some(([first, last]) => first <= own[0] && own[1] <= last)) return true;
+  return ranges.some(([first, last]) => first <= own[1] && own[0] <= last) ? undefined : false;
+}
+
+function matchAddresses(ranges: readonly AddressRange[] | null, own: Packet['source']): Match {
+  if (ranges?.some((range) => 'network' in range && range.prefixLength === 0)) return true;
+  if (own === 'stranger') return false;
+  if (ranges === null || own === null || !('network' in own)) return undefined;
+  const { network, prefixLength } = own;
+  const isSingle = prefixLength === getHostPrefix(network);
+  const matches = ranges.map((range): Match => {
+    if (!('network' in range))
+      return isSingle
+        ? compareAddresses(range.first, network) <= 0 && compareAddresses(network, range.last) <= 0
+        : undefined;
+    if (!isInNetwork(network, range.network, Math.min(prefixLength, range.prefixLength))) return false;
+    return range.prefixLength <= prefixLength ? true : undefined;
+  });
+  return matches.includes(true) || (matches.includes(undefined) ? undefined : false);
+}

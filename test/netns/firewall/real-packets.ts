@@ -1,0 +1,103 @@
+/** Finds out with real packets which of a director's required traffic passes its firewall. */
+import { buildDesiredHosts } from '../../../src/controller/host/desired/compute-desired-state.ts';
+import { addressToBytes } from '../../../src/model/address.ts';
+import { storedConfig } from '../../agent/stored-config-fixture.ts';
+import type { FirewalledDirector } from './firewalled-director.ts';
+
+export const [LB1] = buildDesiredHosts(
+  storedConfig(`
+cluster: shop
+firewall: manage
+directors:
+  lb1: { dip: { eth1: [10.77.1.11, 'fd77:1::11'], eth2: 10.77.2.11 } }
+  lb2: { dip: { eth1: [10.77.1.12, 'fd77:1::12'], eth2: 10.77.2.12 } }
+realservers:
+  web1: { rip: 10.77.2.21, gateway: 10.77.2.1 }
+  web2: { rip: [10.77.1.22, 'fd77:1::22'] }
+sync: { interface: eth1 }
+vrrp:
+  public: { vrid: 51, vips: [10.77.1.100, 10.77.1.101, 10.77.2.1], prefer: [lb1, lb2], transport: multicast }
+  six: { vrid: 52, vips: ['fd77:1::100'], prefer: [lb1, lb2], transport: unicast }
+services:
+  dr: { listen: 10.77.1.100:80, mode: dr, realservers: [web2] }
+  dns: { listen: 10.77.1.100:53/udp, mode: dr, realservers: [web2] }
+  six: { listen: '[fd77:1::100]:443', mode: dr, realservers: [web2] }
+  nat: { listen: 10.77.1.101:8080, mode: nat, realservers: [{ name: web1, port: 81 }] }
+`).config,
+);
+
+const CLIENT = { 4: '198.51.100.7', 6: '2001:db8::7' };
+const PROTOCOL_NUMBERS = { tcp: 6, udp: 17, icmpv6: 58, vrrp: 112 };
+const [FIN, SYN, ACK] = [1, 2, 16];
+const CLIENT_PORT = 40_000;
+
+/**
+ * Stands where IPVS takes a packet: after the firewall's chains, and before conntrack confirms the entry. Each test packet
+ * has its number in the DSCP field.
+ */
+function buildObserver(count: number) {
+  const rules = Array.from({ length: count }, (_, index) => index + 1).flatMap((number) =>
+    ['ip', 'ip6'].map((family) => `${family} dscp ${number} counter drop comment "${number}"`),
+  );
+  const chain = (hook: string) => `chain ${hook} {\ntype filter hook ${hook} priority 98;\n${rules.join('\n')}\n}`;
+  return `nft -f - <<'END'\ntable inet observer {\n${chain('input')}\n${chain('forward')}\n}\nEND`;
+}
+
+/** Sets the checksum of RFC 9293 section 3.1, because conntrack takes a packet with a wrong one for INVALID. */
+function buildSegment({ protocol, from, to, ports, flags }) {
+  const segment = Buffer.alloc(20);
+  segment.writeUInt16BE(ports[0], 0);
+  segment.writeUInt16BE(ports[1], 2);
+  if (protocol === 'tcp') segment.set([0x50, flags, 0xff, 0xff], 12);
+  else segment.writeUInt16BE(segment.length, 4);
+  const pseudoHeader = [
+    ...addressToBytes(from),
+    ...addressToBytes(to),
+    0,
+    PROTOCOL_NUMBERS[protocol],
+    0,
+    segment.length,
+  ];
+  const sum = [...pseudoHeader, ...segment].reduce((total, byte, index) => total + (index % 2 ? byte : byte << 8), 0);
+  segment.writeUInt16BE(0xffff - (sum % 0xffff), protocol === 'tcp' ? 16 : 6);
+  return segment;
+}
+
+function listPayloads(traffic, from, to) {
+  const { protocol, port, forwarded } = traffic;
+  if (protocol === 'vrrp') return [Buffer.alloc(12, 0x31)];
+  if (protocol === 'icmpv6') return [Buffer.from([port, 0, 0, 0, 0, 0, 0, 0, ...addressToBytes(to)])];
+  const ports = forwarded ? [port, CLIENT_PORT] : [CLIENT_PORT, port];
+  const stages = protocol === 'udp' ? [0] : [forwarded ? SYN | ACK : SYN, ACK, FIN | ACK];
+  return stages.map((flags) => buildSegment({ protocol, from, to, ports, flags }));
+}
+
+function listPackets(traffic) {
+  const { family, protocol, forwarded } = traffic;
+  const from = traffic.source ?? forwarded?.from ?? (protocol === 'icmpv6' ? 'fd77:1::12' : CLIENT[family]);
+  const to = traffic.destination ?? (forwarded ? CLIENT[family] : 'fd77:1::100');
+  return listPayloads(traffic, from, to).map((payload) => ({ traffic, from, to, payload }));
+}
+
+function buildSendCommand({ traffic: { family, protocol, forwarded }, from, to, payload }, index: number) {
+  const tos = (index + 1) << 2;
+  const address =
+    family === 4
+      ? `IP4-SENDTO:${to}:${PROTOCOL_NUMBERS[protocol]},bind=${from},tos=${tos},ttl=255,ip-multicast-ttl=255`
+      : `IP6-SENDTO:[${to}]:${PROTOCOL_NUMBERS[protocol]},bind=[${from}],ipv6-tclass=${tos},ipv6-unicast-hops=255`;
+  const bytes = [...payload].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('');
+  return `printf '${bytes}' | nsenter --net=/run/netns/${forwarded ? 'back' : 'front'} socat -u - '${address}'`;
+}
+
+/** Returns the traffic of which at least one packet was dropped. A veth pair delivers a packet before `send` returns. */
+export async function findDroppedTraffic(director: FirewalledDirector, inbound = LB1.inbound) {
+  const packets = inbound.flatMap(listPackets);
+  const listing = await director.sh(`${buildObserver(packets.length)}
+${packets.map(buildSendCommand).join('\n')}
+nft list table inet observer
+nft delete table inet observer`);
+  const arrived = [...listing.matchAll(/packets [1-9].* comment "(\d+)"/g)].map(([, number]) => Number(number) - 1);
+  return inbound.filter((traffic) =>
+    packets.some((packet, index) => packet.traffic === traffic && !arrived.includes(index)),
+  );
+}

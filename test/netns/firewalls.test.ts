@@ -1,0 +1,181 @@
+/** Compares lvsctl's verdicts on real firewalls with what real packets show, and tests `firewall: manage` on them. */
+import { userInfo } from 'node:os';
+import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
+import { renderFirewallScript } from '../../src/controller/host/desired/firewall-script.ts';
+import { listAcceptRules } from '../../src/controller/host/operations/firewall/accept-rules.ts';
+import { assessFilter } from '../../src/controller/host/operations/firewall/assess-traffic.ts';
+import { listFirewallProblems, listFirewallWarnings } from '../../src/controller/host/operations/firewall/messages.ts';
+import { addFirewalldRules, removeFirewalldRules } from '../../src/controller/host/operations/firewall/operation.ts';
+import { describeTraffic } from '../../src/controller/host/operations/firewall/rule-text.ts';
+import { PRELUDE } from '../../src/controller/transport/shell/prelude.ts';
+import { renderForShell } from '../../src/controller/transport/shell/render-command.ts';
+import {
+  type FirewalledDirector,
+  START_FIREWALLD,
+  STOP_FIREWALLD,
+  startFirewalledDirector,
+} from './firewall/firewalled-director.ts';
+import { findDroppedTraffic, LB1 } from './firewall/real-packets.ts';
+import { FIREWALLD_RULE_SETS, PLAIN_RULE_SETS, UFW_RULE_SETS } from './firewall/rule-sets.ts';
+
+const SETUP_TIMEOUT_MS = 300_000;
+const CHECKED = { ...LB1, opens: false };
+const FROM_STRANGER = LB1.inbound
+  .filter(({ source, family }) => source && family === 4)
+  .map((traffic) => ({ ...traffic, source: '10.77.1.254' }));
+
+async function expectTrueVerdicts(director: FirewalledDirector, doubts?: RegExp) {
+  const facts = await director.readFacts();
+  const dropped = await findDroppedTraffic(director);
+  expect(facts.firewall.unreadable).toEqual([]);
+  for (const traffic of LB1.inbound) {
+    const verdicts = facts.firewall.filters
+      .flatMap((filter) => assessFilter(filter, [traffic], facts))
+      .map(({ verdict }) => verdict);
+    const verdict = ['blocked', 'unknown'].find((worst) => verdicts.includes(worst)) ?? 'open';
+    const allowed = [
+      dropped.includes(traffic) ? 'blocked' : 'open',
+      ...(doubts?.test(traffic.purpose) ? ['unknown'] : []),
+    ];
+    expect.soft(allowed, `IPv${traffic.family} ${describeTraffic(traffic)}`).toContain(verdict);
+  }
+}
+
+async function startDirector() {
+  const director = await startFirewalledDirector();
+  onTestFinished(director.stop);
+  return director;
+}
+
+/** Runs the firewall script as `manage` would write it, and returns its rules. */
+async function openWithScript(director: FirewalledDirector, opened = []) {
+  const rules = listAcceptRules(LB1, await director.readFacts({ opened }));
+  await director.sh(`cat >/run/firewall <<'SCRIPT'\n${renderFirewallScript(rules)}SCRIPT\nsh /run/firewall start`);
+  return rules;
+}
+
+describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_MS }, () => {
+  it.each(PLAIN_RULE_SETS)(
+    '$title: the verdicts are true, and manage opens what is dropped',
+    async ({ commands, doubts }) => {
+      const director = await startDirector();
+      await director.sh(commands);
+      await expectTrueVerdicts(director, doubts);
+      const rules = await openWithScript(director);
+      expect(await findDroppedTraffic(director)).toEqual([]);
+      expect(listAcceptRules(LB1, await director.readFacts({ opened: rules }))).toEqual(rules);
+    },
+  );
+
+  it('manage warns of a port that is open to some clients only, and does not open it to all', async () => {
+    const director = await startDirector();
+    await director.sh('iptables -P INPUT DROP; iptables -A INPUT -s 192.0.2.0/24 -p tcp --dport 80 -j ACCEPT');
+    const opened = await openWithScript(director);
+    expect(await findDroppedTraffic(director)).toMatchObject([{ port: 80 }]);
+    expect(listFirewallWarnings(LB1, await director.readFacts({ opened }))).toEqual([
+      expect.stringContaining('may block tcp port 80 (service dr)'),
+    ]);
+  });
+
+  describe('ufw', () => {
+    let director: FirewalledDirector;
+    beforeAll(async () => {
+      director = await startFirewalledDirector();
+      await director.sh(
+        'ufw --force enable; cp /etc/ufw/user*.rules /run; iptables-save >/run/4; ip6tables-save >/run/6',
+      );
+    }, SETUP_TIMEOUT_MS);
+    afterAll(() => director.stop());
+    const reset = () =>
+      director.sh('cp /run/user*.rules /etc/ufw; iptables-restore </run/4; ip6tables-restore </run/6');
+
+    it.each(UFW_RULE_SETS)('with $title gets true verdicts', async ({ commands, doubts }) => {
+      onTestFinished(reset);
+      await director.sh(commands);
+      await expectTrueVerdicts(director, doubts);
+    });
+
+    it('is opened to the peers only, and keeps the rules after a rule for another source', async () => {
+      onTestFinished(reset);
+      const rules = await openWithScript(director);
+      expect(await findDroppedTraffic(director)).toEqual([]);
+      expect(await findDroppedTraffic(director, FROM_STRANGER)).toEqual(FROM_STRANGER);
+      await director.sh('ufw allow from 10.77.0.254');
+      const facts = await director.readFacts({ opened: rules });
+      expect(listAcceptRules(LB1, facts)).toEqual(rules);
+      expect(listFirewallProblems(CHECKED, facts).join()).toContain('protocol 112 from 10.77.1.12 (VRRP)');
+    });
+
+    it('is read without nft, and keeps the rules if no program can read it', async () => {
+      const rules = listAcceptRules(LB1, await director.readFacts());
+      await director.sh('mv /usr/sbin/nft /run');
+      expect(listAcceptRules(LB1, await director.readFacts())).toEqual(rules);
+      await director.sh('rm /usr/sbin/iptables-nft; ln -s /usr/bin/false /usr/sbin/iptables-nft');
+      const facts = await director.readFacts({ opened: rules });
+      expect(listAcceptRules(LB1, facts)).toEqual(rules);
+      expect(listFirewallWarnings(LB1, facts)[0]).toContain('cannot read the firewall (iptables-nft, filter)');
+    });
+  });
+
+  describe('firewalld', () => {
+    let director: FirewalledDirector;
+    beforeAll(async () => {
+      director = await startFirewalledDirector();
+      await director.sh(START_FIREWALLD);
+    }, SETUP_TIMEOUT_MS);
+    afterAll(() => director.stop());
+
+    /** Runs the commands that an apply would run, and returns the rules that it would record. */
+    async function converge(desired, opened = []) {
+      const facts = await director.readFacts({ opened });
+      const commands = [removeFirewalldRules, addFirewalldRules].flatMap(
+        (operation) => operation.decide(desired, facts).commands ?? [],
+      );
+      await director.sh(`${PRELUDE}\nrun() {\n:\n${commands.map(renderForShell).join('')}}\nrun`, '-c');
+      return { rules: listAcceptRules(desired, facts), commands };
+    }
+
+    const listConfiguration = () =>
+      director.sh(
+        'grep -rhE "rule|lvsctl" /etc/firewalld --include=*.xml || :; ls /etc/firewalld/policies/*.xml 2>/dev/null || :',
+      );
+
+    it.each(FIREWALLD_RULE_SETS)('with $title gets true verdicts', async ({ commands, doubts }) => {
+      onTestFinished(() => director.sh('firewall-cmd --reload'));
+      await director.sh(commands);
+      await expectTrueVerdicts(director, doubts);
+    });
+
+    it('is opened by manage to the peers only, also after a reload, and is closed again', async () => {
+      const { rules } = await converge(LB1);
+      await director.sh('firewall-cmd --reload');
+      expect(await findDroppedTraffic(director)).toEqual([]);
+      expect(await findDroppedTraffic(director, FROM_STRANGER)).toEqual(FROM_STRANGER);
+      await expectTrueVerdicts(director);
+      expect(await converge(LB1, rules)).toEqual({ rules, commands: [] });
+      expect(listFirewallProblems(CHECKED, await director.readFacts({ opened: rules })).join()).toContain(
+        'would remove',
+      );
+      await converge(CHECKED, rules);
+      expect(await listConfiguration()).toBe('');
+      expect((await findDroppedTraffic(director)).map(({ purpose }) => purpose)).toContain('VRRP');
+      await director.sh('firewall-cmd --reload');
+    });
+
+    it.runIf(inject('soak'))(
+      'is opened by the commands that check prints, and keeps or loses its rules while it is stopped',
+      async () => {
+        const rules = listAcceptRules(LB1, await director.readFacts());
+        const problems = listFirewallProblems(CHECKED, await director.readFacts());
+        expect(problems[0]).toContain('the firewall (firewalld');
+        await director.sh(problems.flatMap((problem) => problem.split('\n').slice(1)).join('\n'));
+        expect(await findDroppedTraffic(director)).toEqual([]);
+        expect(listFirewallProblems(CHECKED, await director.readFacts())).toEqual([]);
+        await director.sh(STOP_FIREWALLD);
+        expect(await converge(LB1, rules)).toEqual({ rules, commands: [] });
+        await converge(CHECKED, rules);
+        expect(await listConfiguration()).toBe('');
+      },
+    );
+  });
+});
