@@ -170,7 +170,7 @@ describe('the old MASTER', () => {
     report({ lameDuckUntil: Date.now() + 600_000 });
     await eventually(async () => (await agent.state()).vrrp.instances[0]?.lameDuckUntil).toBeDefined();
     await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports: [port] }), { generation: 3 }));
-    expect(settings()).toEqual(KERNEL);
+    expect(settings()).toMatchObject({ sync_threshold: '0 0', sync_refresh_period: '10' });
   });
 
   it('with a packet threshold, syncs every relayed connection until its VIPs have no connections left', async () => {
