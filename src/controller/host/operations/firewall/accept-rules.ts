@@ -21,7 +21,7 @@ export function listAcceptRules(desired: DesiredHost, facts: HostFacts): Firewal
   return removeDuplicates([...stillOpen, ...listUncheckedRules(desired, facts), ...needed]);
 }
 
-/** Returns the rules that one kind of traffic needs in a filter. In doubt, a rule that is already there stays. */
+/** Returns the rules that one kind of traffic needs in a filter. An existing rule stays unless the verdict is `open`. */
 export function listRules(filter: PacketFilter, assessment: Assessment, facts: HostFacts): FirewallAcceptRule[] {
   const { traffic, verdict } = assessment;
   if (isFirewalld(filter)) {

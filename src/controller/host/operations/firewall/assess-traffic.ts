@@ -11,7 +11,7 @@ export interface FirewallView extends Pick<HostFacts, 'firewall'> {
 
 export interface Assessment {
   readonly traffic: InboundTraffic;
-  /** `unknown` also covers traffic that passes only for some clients or on some interfaces. */
+  /** `unknown` also covers traffic that is allowed only for listed clients or on some interfaces. */
   readonly verdict: 'open' | 'blocked' | 'unknown';
   /** Whether the traffic is dropped by a rule that matches the conntrack state INVALID. */
   readonly asInvalid: boolean;
@@ -88,7 +88,7 @@ export function withStates(packet: Packet, state: readonly string[]): Packet {
   return { ...packet, names: { ...packet.names, state } };
 }
 
-/** A rule for a peer is added in doubt too, because it lets in nobody else. */
+/** Traffic from a known source gets a rule even if the verdict is unknown, because that rule allows only this source. */
 export function needsRule({ traffic, verdict, isProbablyBlocked }: Assessment): boolean {
   return verdict !== 'open' && (isProbablyBlocked || traffic.source !== undefined || traffic.forwarded !== undefined);
 }
