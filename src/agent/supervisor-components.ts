@@ -3,6 +3,7 @@ import { dirname } from 'node:path';
 import { listIpvsSysctls } from '../model/config/connection-sync.ts';
 import { listMasterVips, VrrpRequests } from './api/vrrp-requests.ts';
 import { PathProber } from './checks/path-prober.ts';
+import { ServedListeners } from './checks/served-listeners.ts';
 import { ActiveConfig } from './config/active-config.ts';
 import type { StoredConfig } from './config/config-schema.ts';
 import { AutomaticStepDown } from './failover/automatic-step-down.ts';
@@ -41,7 +42,7 @@ export interface ComponentsOptions
    * between agents, and the notification state.
    */
   readonly stateFolder: string;
-  /** Folder of state that is valid until reboot: relays.json, sysctls.json and probe-paths.json. */
+  /** Folder of state that is valid until reboot, such as relays.json and sysctls.json. */
   readonly runtimeFolder: string;
   readonly vrrpSocket: string;
 }
@@ -76,6 +77,7 @@ export class Components {
   readonly temporarySysctls: TemporarySysctls;
   readonly sysctlMonitor: SysctlMonitor;
   readonly localDelivery: LocalDelivery;
+  readonly servedListeners: ServedListeners;
 
   constructor(options: ComponentsOptions, hooks: SupervisorHooks) {
     const { clock, journal, runScript, stateFolder, configPath } = options;
@@ -91,6 +93,7 @@ export class Components {
       apply: hooks.apply,
       onConfirmed: (stored) => this.holdManager.configure(stored),
     });
+    this.servedListeners = new ServedListeners(stateFolder, journal);
     this.localDelivery = this.#createLocalDelivery(options);
     this.ipvsController = this.#createIpvsController(options, overrideStore, hooks);
     const { prober } = this.ipvsController;
@@ -215,7 +218,10 @@ export class Components {
         journal.log(level, code, message, {
           service: service.name,
         }),
-      onEvaluated: (...args) => this.notifications.services.onEvaluated(...args),
+      onEvaluated: (service, members, health) => {
+        this.servedListeners.record(service, members);
+        this.notifications.services.onEvaluated(service, members, health);
+      },
     };
   }
 

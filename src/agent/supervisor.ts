@@ -133,6 +133,7 @@ export class Supervisor {
     keyRotation.configure(stored);
     trackers.configure(stored);
     notifications.configure(stored);
+    this.#components.servedListeners.configure(stored?.config ?? null);
   }
 
   /** The active configuration, or null if the agent has no configuration yet. */
@@ -187,6 +188,7 @@ export class Supervisor {
     handOvers.onReconciled();
     stepDown.evaluate();
     this.#components.sysctlMonitor.check();
+    this.#components.servedListeners.save();
     if (this.#isReady || !this.#checkReadiness()) return;
     this.#isReady = true;
     vrrpClient.send({ type: 'ready' });

@@ -48,6 +48,7 @@ export class StateCollector {
       services: this.#table.build(config, desiredServices, view),
       checks: this.#checks.build({ plan: prober.plan, getState, nowMs: this.#options.clock.now(), toEpochMs }),
       policies: policies.states(toEpochMs),
+      neverServed: this.#components.servedListeners.neverServed,
       waiting: ipvsController.standbyServices,
       sync: ipvsController.sync,
       overrides: overrides.all,

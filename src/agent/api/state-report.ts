@@ -42,6 +42,7 @@ export interface StateInputs {
   /** The state of peer sync, the exchange of messages between the agents of the cluster. */
   readonly exchange: NonNullable<AgentState['exchange']>;
   readonly relays: NonNullable<AgentState['relays']>;
+  readonly neverServed: string[];
   /** The sysctls that the agent has changed temporarily and will restore. */
   readonly lent: NonNullable<AgentState['lent']>;
   readonly vrrp: { readonly alive: boolean; readonly report: Report | undefined };
@@ -76,6 +77,7 @@ export function buildAgentState(inputs: StateInputs): AgentState {
     },
     ...(inputs.relays.length === 0 ? {} : { relays: inputs.relays }),
     ...(Object.keys(inputs.lent).length === 0 ? {} : { lent: inputs.lent }),
+    neverServed: inputs.neverServed,
     ipvs: {
       inSync: inputs.table.errors.length === 0,
       error: inputs.table.errors[0] ?? null,

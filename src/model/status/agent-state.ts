@@ -118,6 +118,8 @@ export const agentState = z.object({
    * (`before`) and current (`now`) values. Sysctls that the agent has just restored are also listed.
    */
   lent: z.record(z.string(), z.object({ before: z.string(), now: z.string() })).optional(),
+  /** The services that have never had a healthy realserver on this director. Absent in release 0.1.0. */
+  neverServed: z.array(z.string()).optional(),
   /**
    * The last known state of IPVS connection sync (`ipvsadm --daemon`). Absent if the director has no peer or runs an
    * older agent.

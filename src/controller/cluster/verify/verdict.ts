@@ -106,11 +106,13 @@ function hasHealthyRealserver({ checks }: AgentState, name: string): boolean {
   return [...byRealserver.values()].some((all) => all.every(({ verdict }) => verdict === 'up'));
 }
 
-function hasEverServed({ checks, policies = [], ipvs }: AgentState, name: string): boolean {
+/** The counters are needed for an agent of release 0.1.0, and for the first moments after its upgrade. */
+function hasEverServed({ checks, policies = [], ipvs, neverServed }: AgentState, name: string): boolean {
   const own = checks.filter(({ service }) => service === name);
   const byRealserver = Map.groupBy(own, ({ realserver }) => realserver);
   const destinations = ipvs.services.flatMap((service) => (service.name === name ? service.destinations : []));
   return (
+    (own.length > 0 && neverServed?.includes(name) === false) ||
     [...byRealserver.values()].some((all) => all.every(({ latencyMs }) => latencyMs !== null)) ||
     policies.some((policy) => policy.name === name && policy.failOpen !== null) ||
     destinations.some(({ connections }) => connections > 0)

@@ -136,4 +136,11 @@ describe('the verdict of a command', () => {
     expect(passes(views, { viewsBefore: [view('lb1')] })).toBe(false);
     expect(passes([view('lb1', { checks: STOPPED }), view('lb2', { checks: STOPPED })])).toBe(false);
   });
+
+  it('fails for a service that worked before all directors rebooted', () => {
+    const rebooted = (neverServed: string[]) =>
+      ['lb1', 'lb2'].map((name) => view(name, { checks: BOTH_404, state: { neverServed } }));
+    expect(passes(rebooted([]))).toBe(false);
+    expect(passes(rebooted(['http']))).toBe(true);
+  });
 });
