@@ -7,13 +7,13 @@ import type { StoredConfig } from '../config/config-schema.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { ResolveMacs } from '../kernel/neighbours.ts';
 import type { Journal } from '../runtime/journal.ts';
+import { LocalListenerStore } from './local-listener-store.ts';
 import type { DesiredService } from './table/desired-table.ts';
 import type { FwmarkRule } from './table/fwmark-rules.ts';
 import type { InstanceRole } from './table/inactive-master-only-services.ts';
 import {
   buildLocalDeliveryServices,
   buildLocalDeliverySysctls,
-  type LocalListener,
   listLocalDeliveryRules,
   listLocalListeners,
   listPeerAddresses,
@@ -23,6 +23,7 @@ import type { TemporarySysctls } from './temporary-sysctls.ts';
 export interface LocalDeliveryOptions {
   readonly clock: Clock;
   readonly journal: Journal;
+  readonly runtimeFolder: string;
   readonly resolveMacs: ResolveMacs;
   readonly temporarySysctls: Pick<TemporarySysctls, 'acquire'>;
   /** Called when the rules or services have changed without a new configuration. */
@@ -32,18 +33,10 @@ export interface LocalDeliveryOptions {
 /** Shorter than the time that a director needs from its boot to becoming MASTER. */
 const REFRESH_INTERVAL_MS = 2_000;
 
-/** Added to the drain timeout. The last director starts to drain only after the others have been verified. */
-const ROLLOUT_MARGIN_MS = 300_000;
-
 export class LocalDelivery {
   readonly #options: LocalDeliveryOptions;
+  readonly #store: LocalListenerStore;
   #stored: StoredConfig | null = null;
-  #configured: readonly LocalListener[] = [];
-  /**
-   * Listeners of earlier configurations. The other directors get a new configuration later than this one, and then
-   * still drain this host's connections.
-   */
-  #former: readonly { readonly listener: LocalListener; readonly untilMs: number }[] = [];
   /** The last known MAC address of each peer address. It is kept while the peer is down. */
   readonly #macs = new Map<Address, string>();
   #roles: readonly InstanceRole[] | null = null;
@@ -55,6 +48,7 @@ export class LocalDelivery {
 
   constructor(options: LocalDeliveryOptions) {
     this.#options = options;
+    this.#store = new LocalListenerStore(options.runtimeFolder, options.journal);
   }
 
   get services(): readonly DesiredService[] {
@@ -67,14 +61,9 @@ export class LocalDelivery {
 
   /** Follows a new configuration. The rules and services are complete when the promise resolves. */
   async configure(stored: StoredConfig | null): Promise<void> {
-    const nowMs = this.#options.clock.now();
-    const leaving = this.#configured.map((listener) => ({
-      listener,
-      untilMs: nowMs + ROLLOUT_MARGIN_MS + listener.drainTimeoutMs,
-    }));
     this.#stored = stored;
-    this.#configured = stored === null ? [] : listLocalListeners(stored.config, stored.self);
-    this.#former = [...this.#former, ...leaving];
+    const configured = stored === null ? [] : listLocalListeners(stored.config, stored.self);
+    this.#store.configure(configured, this.#options.clock.now());
     await this.#refresh();
   }
 
@@ -95,16 +84,16 @@ export class LocalDelivery {
 
   async #refresh(): Promise<void> {
     const { clock } = this.#options;
-    this.#former = this.#former.filter(({ untilMs }) => clock.now() < untilMs);
-    if (this.#listeners.length > 0) await this.#learnMacs();
-    const services = buildLocalDeliveryServices(this.#listeners);
+    this.#store.expire(clock.now());
+    if (this.#store.listeners.length > 0) await this.#learnMacs();
+    const services = buildLocalDeliveryServices(this.#store.listeners);
     // The same objects let the reconciler skip an unchanged table.
     if (JSON.stringify(services) !== JSON.stringify(this.#services)) this.#services = services;
-    const rules = listLocalDeliveryRules(this.#listeners, [...this.#macs.values()]);
+    const rules = listLocalDeliveryRules(this.#store.listeners, [...this.#macs.values()]);
     this.#rules = rules.toSorted((a, b) => JSON.stringify(a).localeCompare(JSON.stringify(b)));
     this.#updateSysctls();
     this.#cancelRefresh?.();
-    if (this.#stored !== null && this.#listeners.length > 0)
+    if (this.#stored !== null && this.#store.listeners.length > 0)
       this.#cancelRefresh = clock.setTimer(clock.now() + REFRESH_INTERVAL_MS, () => void this.#refreshAndNotify());
   }
 
@@ -113,11 +102,6 @@ export class LocalDelivery {
     const before = describe();
     await this.#refresh();
     if (describe() !== before) this.#options.onChange('local delivery has changed');
-  }
-
-  /** Former listeners come first, so that a changed RIP replaces the old one. */
-  get #listeners(): readonly LocalListener[] {
-    return [...this.#former.map(({ listener }) => listener), ...this.#configured];
   }
 
   async #learnMacs(): Promise<void> {
@@ -139,7 +123,7 @@ export class LocalDelivery {
     const wanted =
       self === undefined || this.#roles === null
         ? {}
-        : buildLocalDeliverySysctls(this.#listeners, this.#roles, self.vips.length > 0);
+        : buildLocalDeliverySysctls(this.#store.listeners, this.#roles, self.vips.length > 0);
     const text = JSON.stringify(wanted);
     if (text === (this.#sysctls?.text ?? '{}')) return;
     this.#sysctls?.restore();

@@ -102,6 +102,7 @@ it('goes on delivering after the host has left the service, until the other dire
   const delivery = new LocalDelivery({
     clock,
     journal: new Journal(() => {}, Date.now),
+    runtimeFolder: agent.folder,
     resolveMacs: async () => new Map([['10.77.1.12', MAC]]),
     temporarySysctls: { acquire: () => () => {} },
     onChange: () => {},
@@ -115,6 +116,15 @@ it('goes on delivering after the host has left the service, until the other dire
   clock.stall(600_000);
   clock.advance(1);
   await eventually(() => [delivery.rules, delivery.services]).toEqual([[], []]);
+});
+
+it('goes on delivering for a service that the host has left when the agent restarts', async () => {
+  await configure();
+  await configure('mode: dr, realservers: [lb2]');
+  await agent.restart();
+  await configure('mode: dr, realservers: [lb2], scheduler: rr');
+  expect(localRules()).toEqual([{ ...RULE, sourceMac: MAC }]);
+  expect(await agent.weights(KEY)).toBe('10.77.1.11:0=1');
 });
 
 it('syncs only the closing of connections while it is BACKUP, also with only_when_master', async () => {
