@@ -76,6 +76,14 @@ describe.runIf(userInfo().uid === 0)('the history', { timeout: TIMEOUT_MS }, () 
     );
   });
 
+  it('records the end of an unfinished rollback that has nothing left to change', async () => {
+    for (const host of ['lb1', 'lb2'])
+      await cluster.sh(host, `sed -i '1s/"finished":true/"finished":false/' ${FOLDER}/3.0-*`);
+    expect((await lvsctl(0, 'rollback')).stderr).toContain('rollback to generation 1');
+    expect(await listIds()).toEqual(['3', '2', '1']);
+    expect((await lvsctl(2, 'rollback', '--check')).stderr).toContain('rollback to generation 2');
+  });
+
   it("does not run the command of another operator's secret", async () => {
     const marker = `${path}.ran`;
     writeTopology('300ms', `\${cmd:[ -e ${path}.later ] && touch ${marker}; echo ${TOKEN}}`);

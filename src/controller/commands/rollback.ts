@@ -3,7 +3,7 @@ import { Command } from 'commander';
 import { getEntryLabel } from '../cluster/history/cluster-history.ts';
 import type { HistoryEntry } from '../cluster/history/history-entry.ts';
 import type { RestoredTopology } from '../cluster/history/restore-topology.ts';
-import { selectEntry, selectRollbackEntry } from '../cluster/history/select-entry.ts';
+import { findUnfinishedRollback, selectEntry, selectRollbackEntry } from '../cluster/history/select-entry.ts';
 import { listClusterChanges } from '../cluster/plan/cluster-changes.ts';
 import { EXIT } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
@@ -45,7 +45,8 @@ async function rollback(requested: string | undefined, options: ApplyOptions): P
   requireSecrets(topology, label, file);
   for (const note of describeTarget(entry, topology, label, file)) output.note(note);
   const cluster = await openCluster(options, { topology });
-  const exitCode = await applyCluster(cluster, options, output, { saved: null, restores: label });
+  const isContinued = findUnfinishedRollback(history) === label;
+  const exitCode = await applyCluster(cluster, options, output, { saved: null, restores: label, isContinued });
   const isApplied = exitCode === EXIT.success && !options.check && !options.listHosts;
   if (isApplied && listClusterChanges(topology.config, history.local.config).length > 0)
     output.warn(

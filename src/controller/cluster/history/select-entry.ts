@@ -31,7 +31,8 @@ export function selectRollbackEntry(history: ClusterHistory): Selection {
   const { entries, directors } = history;
   const current = findCurrentEntry(entries, directors);
   if (current === undefined) return { problem: 'no director has a readable configuration' };
-  if (current.restores !== null && !current.finished) return selectEntry(history, current.restores);
+  const unfinished = findUnfinishedRollback(history);
+  if (unfinished !== null) return selectEntry(history, unfinished);
   const previous = entries.slice(0, entries.indexOf(current)).findLast(({ standbyOnly }) => !standbyOnly);
   const lost = listLostGenerations(history).find(
     (generation) => generation < current.generation && generation > (previous?.generation ?? -1),
@@ -39,6 +40,12 @@ export function selectRollbackEntry(history: ClusterHistory): Selection {
   if (lost !== undefined) return { problem: `the entry of generation ${lost} is unreadable` };
   const label = getEntryLabel(current, entries);
   return previous ?? { problem: `the history has no generation before the running generation ${label}` };
+}
+
+/** Returns the name of the entry that an unfinished rollback was restoring, or null. */
+export function findUnfinishedRollback({ entries, directors }: ClusterHistory): string | null {
+  const current = findCurrentEntry(entries, directors);
+  return current === undefined || current.finished ? null : current.restores;
 }
 
 /** Returns the generations of which the directors have only unreadable files. */

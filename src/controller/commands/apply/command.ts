@@ -106,6 +106,8 @@ interface ApplyOrigin {
   readonly saved: SavedPlan | null;
   /** The name of the history entry that a rollback restores. */
   readonly restores: string | null;
+  /** Whether the run continues an unfinished rollback. Its end must be recorded, even if nothing is left to change. */
+  readonly isContinued?: boolean;
 }
 
 /** Plans, asks for confirmation and applies. Returns the exit code. */
@@ -113,7 +115,7 @@ export async function applyCluster(
   cluster: LoadedCluster,
   options: ApplyOptions,
   output: Output,
-  { saved, restores }: ApplyOrigin,
+  { saved, restores, isContinued = false }: ApplyOrigin,
 ): Promise<number> {
   const lockWaitMs = parseLockWait(options);
   if (options.listHosts) return listHosts(cluster, output);
@@ -128,11 +130,12 @@ export async function applyCluster(
     if (isDone && !options.check) await removeStaleLocks(snapshot.hostSnapshots);
     if (options.check || isApplyBlocked(plans, options.partial === true))
       return printPlanOnly(plans, details, null, output, options);
-    if (isDone) return printPlanOnly(plans, details, await verifyUnchangedCluster(cluster, snapshot), output, options);
+    if (isDone && !isContinued)
+      return printPlanOnly(plans, details, await verifyUnchangedCluster(cluster, snapshot), output, options);
     output.styledNote(formatPlan(plans, output.messageStyle, output.verbosity > 0, details));
     const recheck = (view: ClusterSnapshot) => requireSafeChange(view, options);
     recheck(snapshot);
-    if (saved === null && !options.yes) await requireConfirmation(output, 'apply', 'Apply these changes?');
+    if (saved === null && !options.yes && !isDone) await requireConfirmation(output, 'apply', 'Apply these changes?');
     // If the operator has reviewed the plan, the plan must still be the same after the lock has been acquired.
     const approvedPlans = saved !== null || !options.yes ? plans : null;
     const { connect, excludedDirectors } = cluster;
