@@ -7,6 +7,7 @@ import { formatDuration } from '../../../model/config/describe/setting.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
+import { listMembers } from '../removed-hosts/removed-host-records.ts';
 
 export interface TrafficWarning {
   /** The topology keys of the entry that the warning is about. */
@@ -35,6 +36,7 @@ export function listTrafficWarnings(before: Config, after: Config): TrafficWarni
       })),
     ),
     ...warnOfHosts(before, after),
+    ...warnOfReplacedMachines(before, after),
     ...warnOfKernelSettings(before, after),
   ];
 }
@@ -165,6 +167,19 @@ function warnOfHosts(before: Config, after: Config): TrafficWarning[] {
       what: `director ${name}: ${address} moves away, so connections to it can be cut`,
     })),
   ];
+}
+
+/** A host that keeps its name counts as the same machine, so nothing cleans up the machine at its old addresses. */
+function warnOfReplacedMachines(before: Config, after: Config): TrafficWarning[] {
+  const members = listMembers(after);
+  const used = new Set(members.flatMap(({ addresses }) => addresses));
+  return listMembers(before)
+    .filter(({ name, role }) => members.some((member) => member.name === name && member.role === role))
+    .filter(({ addresses }) => addresses.length > 0 && !addresses.some((address) => used.has(address)))
+    .map(({ name, role, addresses }) => ({
+      path: [`${role}s`, name],
+      what: `${role} ${name}: all its addresses change. If it is another machine, the old one (${addresses.join(', ')}) is not cleaned up${role === 'director' ? ' and can claim the VIPs' : ''}; give the new machine a new name instead`,
+    }));
 }
 
 /** The kernel's timeouts for idle connections, in milliseconds (ip_vs_proto_tcp.c, ip_vs_proto_udp.c). */

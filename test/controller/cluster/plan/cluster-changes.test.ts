@@ -111,6 +111,7 @@ describe('a warning', () => {
     ['a new port', BASE, BASE.replace('100:80', '100:8080'), /10.77.1.100:80 accepts no new connections/],
     ['a new VIP', BASE, BASE.replaceAll('.100', '.101'), /VIP 10.77.1.100 is removed: .* at once/],
     ['a new RIP', BASE, BASE.replace('1.22', '1.23'), /web2 at 10.77.1.22 gets no new .* cut after 10m/],
+    ['a replaced machine', BASE, BASE.replace('1.12', '1.13'), /lb2: all its addresses .* \(10.77.1.12\) is not/],
     ['a short drain', BASE, withServiceKey('realservers: [web1]\n    drain: { timeout: 30s }'), /web2 .* after 30s/],
     ['weight 0', BASE, BASE.replace('1.22', '1.22, weight: 0'), /web2 gets no new connections \(weight 0\)/],
     ['a new mode', BASE, BASE.replace('mode: dr', 'mode: tun'), /from dr to tun: all open connections are cut/],
