@@ -5,7 +5,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { Command } from 'commander';
 import type { VerificationFinding } from '../../model/status/verification.ts';
-import { withConnectDeadline } from '../cluster/connect-deadline.ts';
 import { collectEvidence } from '../cluster/doctor/collect-diagnostic-data.ts';
 import { diagnose } from '../cluster/doctor/diagnose.ts';
 import type { Finding } from '../cluster/doctor/finding.ts';
@@ -58,7 +57,7 @@ async function run(options: DoctorOptions): Promise<number> {
     throw new Failure(EXIT.badInput, `the topology has no service ${options.service}`, [
       `known services: ${config.services.map(({ name }) => name).join(', ')}`,
     ]);
-  const snapshot = await readCluster({ ...cluster, connect: withConnectDeadline(cluster.connect) });
+  const snapshot = await readCluster(cluster);
   try {
     const evidence = await collectEvidence(config, snapshot, options.service ?? null);
     const findings = diagnose(evidence, options.service ?? null);
