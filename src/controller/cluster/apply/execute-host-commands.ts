@@ -21,6 +21,7 @@ import type { RunEvent } from '../progress-event.ts';
 import { buildReadSteps, parseHostFacts, type Target } from '../read-hosts.ts';
 import type { ReleaseBuilder } from '../release/build-agent-release.ts';
 import { lockHost } from './host-lock.ts';
+import { findStartedUnit, quoteJournal } from './unit-journal.ts';
 
 /** The mutable state of one host during a run. */
 export interface HostRun {
@@ -144,7 +145,7 @@ export async function runSteps(
     });
     const done = result.steps.slice(log.length, log.length + steps.length);
     if (result.failed && done.includes(result.failed)) {
-      return failHost(run, host, createHostFailure(name, ...describeStepFailure(steps, result.failed)));
+      return failHost(run, host, await describeStepFailure(host, steps, result.failed));
     }
     const refused = done.map(findAgentError).find((candidate) => candidate !== null);
     if (refused) return failHost(run, host, createHostFailure(name, `the agent request failed: ${refused}`));
@@ -163,16 +164,19 @@ export function failHost(run: Run, host: HostRun, unmasked: HostFailure): false 
   return false;
 }
 
-/** Returns the error message and hints for a failed step. */
-function describeStepFailure(steps: readonly Step[], failed: StepResult): [message: string, hints: string[]] {
+async function describeStepFailure(host: HostRun, steps: readonly Step[], failed: StepResult): Promise<HostFailure> {
   const step = steps.find(({ name }) => name === failed.name);
   const command = step && 'commands' in step ? step.commands[failed.failedCommand ?? 0] : undefined;
+  const name = host.target.wanted.host;
+  const unit = findStartedUnit(command);
+  // systemctl itself only refers to the journal, unless it could not reach systemd or was refused.
+  if (unit !== null && /^Job for /m.test(failed.stderr))
+    return createHostFailure(name, `${unit} failed to start`, await quoteJournal(host.connection, [unit]));
   const cause = extractErrorCause(failed.stderr) || `exit code ${failed.exitCode}`;
   const shown = command ? ` (${renderForDisplay(command)})` : '';
-  return [
-    `${failed.name} failed: ${cause}${shown}`,
-    [suggestRemedy(cause) ?? 'Fix this on the host, then apply again.'],
-  ];
+  return createHostFailure(name, `${failed.name} failed: ${cause}${shown}`, [
+    suggestRemedy(cause) ?? 'Fix this on the host, then apply again.',
+  ]);
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as pause } from 'node:timers/promises';
-import { VRRP_UNIT } from '../../host/desired/agent-units.ts';
+import { AGENT_UNIT, VRRP_UNIT } from '../../host/desired/agent-units.ts';
 import { agentFact, getAgentCore } from '../../host/facts/agent-status.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
 import { keepDirectorSettingsInUse } from '../../host/operations/realserver-update-phases.ts';
@@ -13,6 +13,7 @@ import { createHostFailure, toHostFailure } from '../host-failure.ts';
 import { buildHostContext } from '../plan/plan.ts';
 import { checkReadiness, listFaultyInstances } from './director-readiness.ts';
 import { convergeHost, failHost, type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
+import { quoteJournal } from './unit-journal.ts';
 
 /**
  * How long an agent may take to become ready after it starts. The agent waits at most 10 s for its first health check
@@ -62,16 +63,19 @@ export async function waitUntilReady(run: Run, host: HostRun, faulty: readonly s
         kind: 'interrupted',
       });
     if (state.final || Date.now() > deadline) {
-      return failHost(
-        run,
-        host,
-        createHostFailure(wanted.host, `${state.why}.`, [...(state.hints ?? []), JOURNAL_HINT]),
-      );
+      const hints = [...(state.hints ?? []), ...(await listJournalHints(host))];
+      return failHost(run, host, createHostFailure(wanted.host, `${state.why}.`, hints));
     }
     reportActivity(run, host, state.why);
     await pause(POLL_MS);
     if (!(await refreshAgent(run, host))) return false;
   }
+}
+
+/** Quotes the journal of a process that does not respond. The state of a running one already gives the cause. */
+async function listJournalHints({ connection, facts }: HostRun): Promise<string[]> {
+  const state = facts.agent?.state;
+  return state?.vrrp.alive ? [JOURNAL_HINT] : quoteJournal(connection, [state ? VRRP_UNIT : AGENT_UNIT]);
 }
 
 /**
