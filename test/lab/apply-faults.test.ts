@@ -249,7 +249,7 @@ describe('a director whose disk', () => {
       const filled = runScript(
         lab(),
         'lb2',
-        `cd /opt/lvs-agent; until [ -s incoming.tar.gz ]; do sleep 0.05; done; head -c 300m /dev/zero >fill 2>/dev/null || :`,
+        `cd /opt/lvs-agent; until [ -s incoming.gz ]; do sleep 0.05; done; head -c 300m /dev/zero >fill 2>/dev/null || :`,
       );
       const result = await startApply(appliedPath).ended;
       await filled;

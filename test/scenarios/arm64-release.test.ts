@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, expect, it, vi } from 'vitest';
 import { buildRelease, packRelease } from '../../src/controller/cluster/release/build-agent-release.ts';
+import { UNPACK_SCRIPT } from '../../src/controller/host/operations/release-archive.ts';
 import { unpackPackages } from '../unpack-packages.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-arm64-'));
@@ -13,7 +14,8 @@ afterAll(() => rmSync(folder, { recursive: true }));
 it.runIf(process.arch === 'x64')('the arm64 release starts and loads its addon', { timeout: 900_000 }, async () => {
   vi.stubEnv('XDG_CACHE_HOME', join(folder, 'cache'));
   const archive = await packRelease(await buildRelease('arm64'), true);
-  await execa('sh', ['-ec', 'tar -xzf "$0"; sha256sum -c --quiet manifest', archive.path], { cwd: folder });
+  await execa('sh', ['-c', UNPACK_SCRIPT, archive.path, folder]);
+  await execa('sha256sum', ['-c', '--quiet', 'manifest'], { cwd: folder });
   const packages = await unpackPackages(['qemu-user', 'libstdc++6-arm64-cross']);
   const emulate = (...argv: string[]) =>
     execa(

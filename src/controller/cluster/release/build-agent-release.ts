@@ -10,6 +10,7 @@ import { basename, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
+import { type ArchiveEntry, generateArchive } from '../../host/operations/release-archive.ts';
 import { getCacheFolder } from './cache-folder.ts';
 import {
   type Architecture,
@@ -20,7 +21,6 @@ import {
   NODE_SHA256,
 } from './node-binary.ts';
 import { findPackageRoot } from './package-root.ts';
-import { generateTarBlocks, type TarEntry } from './tar.ts';
 
 export interface ReleaseFile {
   /** File name inside the release. */
@@ -177,9 +177,9 @@ export interface Archive {
   readonly size: number;
 }
 
-/** Packs the release into a cached tar.gz. Pass `withNode: false` if the host already has the same Node binary. */
+/** Packs the release into a cached archive. Pass `withNode: false` if the host already has the same Node binary. */
 export async function packRelease(release: Release, withNode: boolean): Promise<Archive> {
-  const path = join(getCacheFolder(), 'releases', `${release.hash}${withNode ? '' : '-without-node'}.tar.gz`);
+  const path = join(getCacheFolder(), 'releases', `${release.hash}${withNode ? '' : '-without-node'}.gz`);
   if (!existsSync(path)) {
     const cachedNode = getCachedNodePath(release.architecture);
     if (withNode && release.files.some((file) => file.path === cachedNode)) await cacheNodeBinary(release.architecture);
@@ -187,11 +187,11 @@ export async function packRelease(release: Release, withNode: boolean): Promise<
     const temporary = `${path}.${process.pid}`;
     try {
       const entries = await Promise.all(
-        release.files.filter(({ name }) => withNode || name !== 'node').map(toTarEntry),
+        release.files.filter(({ name }) => withNode || name !== 'node').map(toArchiveEntry),
       );
       entries.push({ name: 'manifest', mode: 0o644, content: new TextEncoder().encode(release.manifest) });
       // Compression level 1 is enough on a LAN. Higher levels take seconds longer and save only about 10 %.
-      await pipeline(Readable.from(generateTarBlocks(entries)), createGzip({ level: 1 }), createWriteStream(temporary));
+      await pipeline(Readable.from(generateArchive(entries)), createGzip({ level: 1 }), createWriteStream(temporary));
       await rename(temporary, path);
     } finally {
       await rm(temporary, { force: true });
@@ -206,7 +206,7 @@ export interface ReleaseBuilder {
   readonly pack: (release: Release, withNode: boolean) => Promise<Archive>;
 }
 
-async function toTarEntry({ name, path, text, mode, sha256 }: ReleaseFile): Promise<TarEntry> {
+async function toArchiveEntry({ name, path, text, mode, sha256 }: ReleaseFile): Promise<ArchiveEntry> {
   const content = path === null ? new TextEncoder().encode(text) : await readFile(path);
   if (hashBytes(content) !== sha256)
     throw new ReleaseMissingError(`${basename(path ?? name)} changed while the agent release was being packed`);

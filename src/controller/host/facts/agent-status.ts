@@ -68,7 +68,7 @@ export const agentFact: Fact<AgentQuery, AgentFacts> = {
     echo "release $v $n $p"
   elif [ -d "$d" ]; then echo "leftover \${d%/}"; fi
 done
-for f in '${root}/incoming' '${root}/incoming.tar.gz'; do [ ! -e "$f" ] || echo "leftover $f"; done
+for f in '${root}'/incoming*; do [ ! -e "$f" ] || echo "leftover $f"; done
 [ ! -r '${root}/current/version' ] || { read -r v <'${root}/current/version' && echo "version $v"; }
 [ ! -x '${command}' ] || echo command
 [ ! -r '${exchangeKey}' ] || { read -r v <'${exchangeKey}' && echo "key $v"; }

@@ -3,12 +3,13 @@ import type { Command } from '../../transport/shell/command.ts';
 import { AGENT_PATHS } from '../desired/agent-units.ts';
 import type { AgentFacts } from '../facts/agent-status.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
+import { UNPACK_SCRIPT } from './release-archive.ts';
 
 /**
  * The path to which the archive of an agent release is uploaded. It is on the same file system as the installed
  * releases, so that the unpacked release can be moved into place with an atomic rename.
  */
-export const UPLOAD_PATH = `${AGENT_PATHS.root}/incoming.tar.gz`;
+export const UPLOAD_PATH = `${AGENT_PATHS.root}/incoming.gz`;
 export const STAGING_FOLDER = `${AGENT_PATHS.root}/incoming`;
 
 /**
@@ -45,7 +46,7 @@ export function buildUnpackCommands(agent: AgentFacts, { hash: release, node, vr
     runCommand('rm', '-rf', STAGING_FOLDER, final),
     runCommand('mkdir', '-p', STAGING_FOLDER, AGENT_PATHS.releases),
     runCommand('chmod', '0755', AGENT_PATHS.root, AGENT_PATHS.releases, STAGING_FOLDER),
-    runCommand('tar', '-xzf', UPLOAD_PATH, '-C', STAGING_FOLDER, '--no-same-owner'),
+    runCommand('sh', '-c', UNPACK_SCRIPT, UPLOAD_PATH, STAGING_FOLDER),
     ...(releaseWithSameNode === undefined
       ? []
       : [runCommand('ln', '-f', `${AGENT_PATHS.releases}/${releaseWithSameNode}/node`, `${STAGING_FOLDER}/node`)]),

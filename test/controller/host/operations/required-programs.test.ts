@@ -11,19 +11,19 @@ function check(topology, host, distribution, missingPrograms, releases = []) {
 }
 
 it.each([
-  [['rocky', 'rhel'], 'dnf install iproute procps-ng tar'],
-  [['ubuntu', 'debian'], 'apt-get install iproute2 procps tar'],
-  [['opensuse-leap', 'suse'], 'zypper install iproute2 procps tar'],
-  [['gentoo'], 'Install the packages iproute2 procps tar.'],
+  [['rocky', 'rhel'], 'dnf install iproute procps-ng gzip'],
+  [['ubuntu', 'debian'], 'apt-get install iproute2 procps gzip'],
+  [['opensuse-leap', 'suse'], 'zypper install iproute2 procps gzip'],
+  [['gentoo'], 'Install the packages iproute2 procps gzip.'],
 ])('names all missing programs of a director on %j', (distribution, fix) => {
-  const problem = check('dr', 'lb1', distribution, ['tar', 'ip', 'sysctl']);
-  expect(problem).toContain('tar (to unpack the agent)');
+  const problem = check('dr', 'lb1', distribution, ['gzip', 'ip', 'sysctl']);
+  expect(problem).toContain('gzip (to unpack the agent)');
   expect(problem).toContain(fix);
 });
 
 it('asks only for programs that this apply needs', () => {
-  expect(check('dr', 'web1', ['debian'], ['tar', 'gzip', 'useradd', 'nft', 'iptables'])).toBe('');
-  expect(check('dr', 'lb1', ['debian'], ['tar', 'useradd', 'nft', 'iptables'], ['abc'])).toBe('');
+  expect(check('dr', 'web1', ['debian'], ['gzip', 'useradd', 'nft', 'iptables'])).toBe('');
+  expect(check('dr', 'lb1', ['debian'], ['gzip', 'useradd', 'nft', 'iptables'], ['abc'])).toBe('');
   expect(check('fwmark', 'lb1', ['debian'], ['nft'])).toBe('');
   expect(check('fwmark', 'lb1', ['debian'], ['nft', 'iptables'])).toContain('apt-get install nftables');
 });
