@@ -24,7 +24,9 @@ const lookUp = (to, port) =>
 
 async function run(...scripts) {
   const user = process.getuid?.() === 0 ? [] : ['--user', '--map-root-user'];
-  return (await execa('unshare', [...user, '--net', 'sh', '-ec', [SETUP, ...scripts].join('\n')])).stdout;
+  // The PID namespace ends every background process together with the script.
+  const namespaces = [...user, '--net', '--mount', '--pid', '--fork'];
+  return (await execa('unshare', [...namespaces, 'sh', '-ec', [SETUP, ...scripts].join('\n')])).stdout;
 }
 
 function planCommands(printed, placed) {
@@ -64,4 +66,27 @@ it('uses the rule for all ports if ip cannot match ports', async () => {
   const printed = await run(oldIp, boot(web1.placed), withoutErrexit(READ_FACTS));
   expect(printed).toContain('from 10.77.1.21 lookup 19542');
   expect(planCommands(printed, web1.placed)).toEqual([]);
+});
+
+it('restores the return route and the segment size after the interface is reconfigured', async () => {
+  // The tunnel's own set-up is left out, because this kernel may have no tunnel modules.
+  const script = renderRealserverScript({ ...web1.placed, tunnel: true }, {}).replaceAll(
+    /^.*(modprobe|set tunl0).*$/gm,
+    '',
+  );
+  const reconfigure =
+    'ip addr flush dev eth1; ip addr add 10.77.1.21/24 dev eth1; ip route add default via 10.77.1.254';
+  const waitForRoutes = `timeout 20 sh -c 'until ip route show table 19542 2>/dev/null | grep -q 10.77.1.100 &&
+    ip route show default | grep -q advmss; do sleep 0.05; done'`;
+  const printed = await run(
+    'mount -t sysfs sysfs /sys',
+    `(set -- watch; set +e\n${script}\n) >/dev/null 2>&1 &`,
+    reconfigure,
+    waitForRoutes,
+    reconfigure,
+    waitForRoutes,
+    lookUp('10.77.1.254', 80),
+    'ip route show default',
+  );
+  expect(printed.trim().split('\n')).toEqual(['gateway', 'default via 10.77.1.254 dev eth1 advmss 1440']);
 });

@@ -165,7 +165,7 @@ export class SimulatedHost {
     if (argv[1] === 'start' || argv[1] === 'restart') this.active.add(unit);
     if (argv[1] === 'stop') {
       for (const item of argv.slice(2)) this.active.delete(item);
-      this.state = null;
+      if (unit !== 'lvs-routes.service') this.state = null;
     }
     if (unit === 'lvs-agent.service' && this.active.has(unit)) {
       this.active.add('lvs-vrrp.service');

@@ -15,6 +15,7 @@ import { renderModulesFile } from './kernel-modules-file.ts';
 import { createManagedFile, type Digest, MANAGED_PATHS, type ManagedFile } from './managed-file.ts';
 import { needsRealserverUnit, renderRealserverScript } from './realserver-boot-script.ts';
 import { renderRealserverUnit } from './realserver-unit.ts';
+import { needsRouteWatcher, renderRouteWatcherUnit } from './route-watcher.ts';
 import { type OriginalSysctls, renderSysctlFile } from './sysctl-file.ts';
 import { GRE_DEVICE, IPV6_DEVICE } from './tunnels.ts';
 
@@ -65,6 +66,7 @@ export function buildManagedFiles(
           file(MANAGED_PATHS.realserverUnit, 0o644, renderRealserverUnit()),
         ]
       : []),
+    ...(needsRouteWatcher(desired.placed) ? [file(MANAGED_PATHS.routeWatcherUnit, 0o644, renderRouteWatcherUnit())] : []),
     ...(desired.director
       ? [
           file(MANAGED_PATHS.directorScript, 0o755, renderDirectorScript()),

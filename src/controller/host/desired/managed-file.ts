@@ -30,6 +30,7 @@ export const MANAGED_PATHS = {
   firewallUnit: '/etc/systemd/system/lvs-firewall.service',
   firewallScript: '/usr/local/lib/lvsctl/firewall',
   directorScript: '/usr/local/lib/lvsctl/director',
+  routeWatcherUnit: '/etc/systemd/system/lvs-routes.service',
   realserverScript: '/usr/local/lib/lvsctl/realserver',
   /**
    * The file that stores a realserver's default gateway after lvsctl has confirmed that the gateway works. The host

@@ -18,6 +18,7 @@ import {
 import { MANAGED_PATHS, RECORD_MARK } from './managed-file.ts';
 import { listNetworkRecords } from './network-records.ts';
 import { toPortSelector } from './return-route.ts';
+import { needsRouteWatcher, WATCH_FUNCTION } from './route-watcher.ts';
 import { buildGreArguments, GRE_DEVICE, getTunnelOverhead, IPV6_DEVICE } from './tunnels.ts';
 import { getVipAddressOptions } from './vip-address-options.ts';
 
@@ -32,12 +33,13 @@ export function renderRealserverScript(
   preexisting: RealserverNetwork = EMPTY_REALSERVER_NETWORK,
 ): string {
   const hostWide = placed.returnRoute?.hostWide ? placed.returnRoute : null;
+  const isWatched = needsRouteWatcher(placed);
   return `#!/bin/sh
 # Configures this host as a realserver. \`start\` runs at boot. \`stop\` undoes everything except the sysctls.
 ${renderRecords(placed, preexisting)}
 set -u
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
-
+${isWatched ? 'waits=yes # whether to wait for an interface that is not up yet\n' : ''}
 value() { # PATH VALUE: sets a sysctl, if it exists on this host
   [ ! -e "/proc/sys/$1" ] || printf '%s\\n' "$2" >"/proc/sys/$1"
 }
@@ -60,8 +62,8 @@ stop() {
 ${indent(renderStopLines(subtractNetwork(placed, preexisting)))}
 }
 
-case \${1:-} in
-  start | stop${hostWide ? ' | trial | begun | confirm' : ''}) "$@" ;;
+${isWatched ? `${WATCH_FUNCTION}\n` : ''}case \${1:-} in
+  start | stop${isWatched ? ' | watch' : ''}${hostWide ? ' | trial | begun | confirm' : ''}) "$@" ;;
   *)
     echo "usage: $0 start|stop" >&2
     exit 64
@@ -98,7 +100,7 @@ segments() { # OVERHEAD: lowers the MSS so that client packets fit through the t
       # shellcheck disable=SC2086
       ip route change \${route%% linkdown*} advmss $((mtu - $1 - 40)) 2>/dev/null
     done
-    [ -z "$(ip -4 route show default)" ] || break
+    [ -n "$waits" ] && [ -z "$(ip -4 route show default)" ] || break
     tries=$((tries + 1))
     sleep 5
   done
@@ -165,7 +167,7 @@ function renderRouteLines({ rip, via, direct, ports, hostWide }: ReturnRoute): s
     'tries=0',
     `until ip ${family} route replace default via ${via} table ${RETURN_TABLE} 2>/dev/null; do`,
     '  tries=$((tries + 1))',
-    '  [ "$tries" -lt 60 ] || return 1',
+    '  [ -n "$waits" ] && [ "$tries" -lt 60 ] || return 1',
     '  sleep 1',
     'done',
     ...(hostWide ? renderHostRouteStart(via, MANAGED_PATHS.hostRoute) : []),

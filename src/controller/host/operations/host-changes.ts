@@ -21,7 +21,7 @@ import { kernelModulesOperation } from './kernel-modules.ts';
 import { managedFilesOperation } from './managed-files.ts';
 import { addReturnRoute, removeReturnRoute } from './nat-return-route.ts';
 import { peerSyncKeyOperation } from './peer-sync-key.ts';
-import { realserverUnitOperation } from './realserver-systemd-unit.ts';
+import { realserverUnitOperation, stopRouteWatcher } from './realserver-systemd-unit.ts';
 import { addVips, removeVips } from './realserver-vips.ts';
 import { restoreSysctls, setSysctls } from './sysctls.ts';
 import { tunnelMssOperation } from './tunnel-mss.ts';
@@ -29,6 +29,7 @@ import { addTunnels, removeTunnels } from './tunnels.ts';
 import { staleHoldsOperation } from './vrrp-holds.ts';
 
 const OPERATIONS: readonly Operation[] = [
+  stopRouteWatcher,
   removeVips,
   removeTunnels,
   removeReturnRoute,

@@ -1,31 +1,58 @@
-/**
- * Enables and starts lvs-realserver.service, the systemd unit that restores a realserver's VIPs, tunnels and routes at
- * boot.
- */
-import type { Command } from '../../transport/shell/command.ts';
+/** Starts and stops the systemd units that restore a realserver's VIPs, tunnels and routes. */
+import type { DesiredHost } from '../desired/desired-host.ts';
+import { MANAGED_PATHS } from '../desired/managed-file.ts';
 import { needsRealserverUnit } from '../desired/realserver-boot-script.ts';
 import { REALSERVER_UNIT } from '../desired/realserver-unit.ts';
-import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
+import { needsRouteWatcher, ROUTE_WATCHER_UNIT } from '../desired/route-watcher.ts';
+import type { HostFacts } from '../facts/host-facts.ts';
+import {
+  type Change,
+  type Operation,
+  type OperationContext,
+  runCommand,
+  toOperationResult,
+} from './host-operation-interface.ts';
+import { buildDesiredFiles } from './managed-files.ts';
 
-/**
- * Enables and starts lvs-realserver.service, which restores a realserver's VIPs, tunnels and routes at boot. lvsctl has
- * already added them to the running system at this point.
- */
-export const realserverUnitOperation: Operation = {
-  name: 'realserver unit',
-  decide({ placed }, { units }) {
-    if (!needsRealserverUnit(placed)) return { nothing: 'not needed' };
-    const unit = units[REALSERVER_UNIT];
-    const changes: Change[] = [];
-    const commands: Command[] = [];
-    if (!unit?.enabled) {
-      changes.push({ sign: '+', what: `${REALSERVER_UNIT} enabled`, why: 'would not start at boot' });
-      commands.push(runCommand('systemctl', 'enable', '--quiet', REALSERVER_UNIT));
-    }
-    if (!unit?.active) {
-      changes.push({ sign: '+', what: `${REALSERVER_UNIT} started`, why: 'not active' });
-      commands.push(runCommand('systemctl', 'start', REALSERVER_UNIT));
-    }
-    return toOperationResult(changes, commands, 'enabled and active');
+/** Stops the route watcher before its script changes. It would otherwise restore what the apply removes. */
+export const stopRouteWatcher: Operation = {
+  name: 'former route watcher',
+  decide(desired, facts, context) {
+    if (!isWatcherOutdated(desired, facts, context)) return { nothing: 'no outdated watcher is running' };
+    return toOperationResult(
+      [{ sign: '~', what: `${ROUTE_WATCHER_UNIT} stopped`, why: 'its script changes' }],
+      [runCommand('systemctl', 'stop', ROUTE_WATCHER_UNIT)],
+      '',
+    );
   },
 };
+
+/** Enables and starts the units. lvsctl has already added the settings to the running system at this point. */
+export const realserverUnitOperation: Operation = {
+  name: 'realserver unit',
+  decide(desired, facts, context) {
+    if (!needsRealserverUnit(desired.placed)) return { nothing: 'not needed' };
+    const names = [REALSERVER_UNIT, ...(needsRouteWatcher(desired.placed) ? [ROUTE_WATCHER_UNIT] : [])];
+    const stopped = isWatcherOutdated(desired, facts, context) ? ROUTE_WATCHER_UNIT : null;
+    const disabled = names.filter((name) => !facts.units[name]?.enabled);
+    const inactive = names.filter((name) => !facts.units[name]?.active || name === stopped);
+    return toOperationResult(
+      [
+        ...disabled.map((name): Change => ({ sign: '+', what: `${name} enabled`, why: 'would not start at boot' })),
+        ...inactive.map((name): Change => ({ sign: '+', what: `${name} started`, why: 'not active' })),
+      ],
+      [
+        ...disabled.map((name) => runCommand('systemctl', 'enable', '--quiet', name)),
+        ...inactive.map((name) => runCommand('systemctl', 'start', name)),
+      ],
+      'enabled and active',
+    );
+  },
+};
+
+function isWatcherOutdated(desired: DesiredHost, facts: HostFacts, context: OperationContext): boolean {
+  if (!facts.units[ROUTE_WATCHER_UNIT]?.active) return false;
+  const path = MANAGED_PATHS.realserverScript;
+  const script = buildDesiredFiles(desired, facts, context).find((file) => file.path === path);
+  return script?.content !== facts.files[path]?.content;
+}

@@ -8,6 +8,7 @@ import { FIREWALL_UNIT } from '../desired/firewall-unit.ts';
 import { HEADER_MARK, MANAGED_PATHS, RECORD_MARK } from '../desired/managed-file.ts';
 import { chooseOffSegmentClient } from '../desired/off-segment-client.ts';
 import { REALSERVER_UNIT } from '../desired/realserver-unit.ts';
+import { ROUTE_WATCHER_UNIT } from '../desired/route-watcher.ts';
 import { GRE_DEVICE, getTunnelOverhead, IPV6_DEVICE } from '../desired/tunnels.ts';
 import type { HostQuery } from '../facts/host-facts.ts';
 import { CLOUD_AGENT_UNITS } from './conflict-warnings.ts';
@@ -64,6 +65,7 @@ export function buildHostQuery(desired: DesiredHost, release: string | null): Ho
     units: [
       ...[
         REALSERVER_UNIT,
+        ROUTE_WATCHER_UNIT,
         FIREWALL_UNIT,
         'firewalld.service',
         'systemd-networkd.service',

@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto';
 import { buildManagedFiles } from '../../../../src/controller/host/desired/build-managed-files.ts';
 import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../../../src/controller/host/desired/desired-host.ts';
+import { needsRouteWatcher } from '../../../../src/controller/host/desired/route-watcher.ts';
 import type { AgentFacts } from '../../../../src/controller/host/facts/agent-status.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import { addOtherShares } from '../../../../src/controller/host/operations/cluster-shares.ts';
@@ -122,6 +123,7 @@ export function convergedFacts(desired: DesiredHost): HostFacts {
     tunnels: { guePorts: placed.guePorts, gre: placed.gre && { ...placed.gre, isUp: true } },
     units: {
       'lvs-realserver.service': unit,
+      ...(needsRouteWatcher(placed) ? { 'lvs-routes.service': unit } : {}),
       'lvs-agent.service': unit,
       'lvs-vrrp.service': { ...unit, enabled: false },
     },

@@ -1,0 +1,48 @@
+/**
+ * The service that restores a realserver's routes, rules and tunnels while the host is running. The kernel deletes the
+ * routes of an interface that loses its address or goes down, and a network manager then adds only its own routes.
+ */
+import { type RealserverNetwork, RETURN_TABLE } from './desired-host.ts';
+import { MANAGED_PATHS } from './managed-file.ts';
+import { REALSERVER_UNIT } from './realserver-unit.ts';
+
+export const ROUTE_WATCHER_UNIT = 'lvs-routes.service';
+
+/** Direct routing needs only VIPs on lo, which does not depend on any other interface. */
+export function needsRouteWatcher({ tunnel, tunnel6, gre, returnRoute }: RealserverNetwork): boolean {
+  return tunnel || tunnel6 || Boolean(gre) || returnRoute !== null;
+}
+
+/**
+ * A function of the realserver's script. A reconfiguration ends with additions, so deletions are ignored, and so are the
+ * changes that `start` itself makes. `timeout 1 cat` discards the rest of a burst of events.
+ */
+export const WATCH_FUNCTION = `watch() { # runs \`start\` again whenever an interface is reconfigured
+  waits=
+  { echo begin; exec ip -o monitor link address route; } | while read -r event; do
+    case "$event " in *Deleted* | *' advmss '* | *' table ${RETURN_TABLE} '*) continue ;; esac
+    timeout 1 cat >/dev/null
+    start </dev/null
+  done
+  return 1
+}
+`;
+
+/** Exit code 64 means that the script has no `watch`, as after an apply by release 0.1.0. */
+export function renderRouteWatcherUnit(): string {
+  return `[Unit]
+Description=LVS realserver: restore routes after network changes
+BindsTo=${REALSERVER_UNIT}
+After=${REALSERVER_UNIT}
+StartLimitIntervalSec=0
+
+[Service]
+ExecStart=/bin/sh ${MANAGED_PATHS.realserverScript} watch
+Restart=always
+RestartSec=5
+RestartPreventExitStatus=64
+
+[Install]
+WantedBy=${REALSERVER_UNIT}
+`;
+}
