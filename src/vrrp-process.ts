@@ -25,6 +25,7 @@ import { readRunningRelease } from './agent/runtime/running-release.ts';
 import { openClockOffsetStore } from './agent/vrrp/process/hmac-clock-offset-store.ts';
 import { type Fields, formatLogLine, type Level } from './agent/vrrp/process/journal-log.ts';
 import { isHandoverRequested, startVrrpProcess } from './agent/vrrp/process/main.ts';
+import { lacksRealtimePriority } from './agent/vrrp/process/realtime-priority.ts';
 import { waitForActivation } from './agent/vrrp/process/spare-process-activation.ts';
 
 const { values } = parseArgs({
@@ -72,6 +73,7 @@ const stop = startVrrpProcess(
     log,
     afterInput: setImmediate,
     release: readRunningRelease(import.meta.dirname).hash,
+    lacksRealtime: lacksRealtimePriority(process.env),
     clocks: openClockOffsetStore(values.clocks),
   },
   openServiceManager(rawio, process.env),

@@ -6,6 +6,9 @@ import { HttpError } from '../runtime/http-error.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 
+const NO_REALTIME_ALARM =
+  'the VRRP process has no real-time priority, so high load can cause a needless failover; with cgroup v1, turn off the CPU controller (CPUAccounting, CPUQuota) in all units, then run `systemctl restart lvs-vrrp`';
+
 export class VrrpRequests {
   readonly #vrrpClient: VrrpClient;
   readonly #journal: Journal;
@@ -77,8 +80,12 @@ export function listMasterVips({ isAlive, instances }: VrrpClient): string[] {
  * Returns the alarms for the VRRP process. A VRRP process that is not running causes an alarm only if the configuration
  * needs that process.
  */
-export function getVrrpAlarms({ isAlive, configError }: VrrpClient, stored: StoredConfig | null): string[] {
-  if (isAlive) return configError === null ? [] : [`the VRRP process rejected the configuration: ${configError}`];
+export function getVrrpAlarms({ isAlive, configError, report }: VrrpClient, stored: StoredConfig | null): string[] {
+  if (isAlive)
+    return [
+      ...(configError === null ? [] : [`the VRRP process rejected the configuration: ${configError}`]),
+      ...(report?.lacksRealtime ? [NO_REALTIME_ALARM] : []),
+    ];
   const { self, config } = stored ?? {};
   const needsVrrp =
     config?.instances.length ||

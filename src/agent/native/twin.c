@@ -6,8 +6,10 @@
  * The standard input of each process is a socket. A process writes `r` to the socket when it has loaded, and then
  * waits. The process receives `g` when it is activated. This happens only after the previous process has been reaped,
  * so two processes are never active at once. The standby runs at normal priority, so that loading does not disturb the
- * active process. On activation, the standby gets the scheduling policy that twin was started with (allowed by
- * LimitRTPRIO in the unit).
+ * active process. On activation, the standby gets twin's own scheduling policy.
+ *
+ * If LVS_REALTIME_PRIORITY is set, twin asks for that real-time priority (allowed by LimitRTPRIO in the unit), and goes
+ * on without it if the kernel refuses. With CPUSchedulingPolicy in the unit, a refusal would prevent the start.
  *
  * SIGHUP loads a new standby from the current COMMAND (an upgrade), and sends SIGTERM to the active process once the
  * standby is ready. SIGTERM and SIGINT stop the active process, and twin then exits too.
@@ -49,7 +51,7 @@ typedef struct {
 
 static process processes[2];
 static char **command;
-/* The scheduling policy and priority that twin was started with. The active process gets them. */
+/* The scheduling policy and priority of twin. The active process gets them. */
 static int policy;
 static struct sched_param priority;
 static int failures;
@@ -86,7 +88,10 @@ static void exec_child(int link, bool is_standby, const sigset_t *old_mask) {
 
 static void start_process(process *self, const sigset_t *old_mask) {
   int ends[2];
-  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0) return;
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0) {
+    start_at = now_ms() + MAX_RESTART_DELAY_MS;
+    return;
+  }
   pid_t pid = fork();
   if (pid == 0) exec_child(ends[1], find_process(ACTIVE) != NULL, old_mask);
   close(ends[1]);
@@ -218,6 +223,14 @@ static int reconcile(const sigset_t *old_mask) {
   return 0;
 }
 
+static void request_realtime_priority(void) {
+  const char *text = getenv("LVS_REALTIME_PRIORITY");
+  if (text == NULL) return;
+  struct sched_param wanted = {.sched_priority = atoi(text)};
+  if (sched_setscheduler(0, SCHED_RR, &wanted) < 0)
+    dprintf(2, "<4>running without real-time priority: %s\n", strerror(errno));
+}
+
 static bool is_finished(void) {
   return is_stopping && processes[0].stage == NONE && processes[1].stage == NONE;
 }
@@ -230,6 +243,7 @@ int main(int argc, char **argv, char **environment) {
   }
   command = argv + 1;
   processes[0].link = processes[1].link = -1;
+  request_realtime_priority();
   policy = sched_getscheduler(0);
   sched_getparam(0, &priority);
   sigset_t handled, old_mask;

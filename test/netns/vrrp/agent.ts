@@ -53,7 +53,7 @@ export class VrrpAgent {
     const state = ['--protections', at('hmac'), '--clocks', at('clocks')];
     const program = [process.execPath, ...VRRP_NODE_OPTIONS, PROCESS, ...files, ...state, ...extraArgs];
     const command = mode === 'alone' ? program : [TWIN, ...program, '--in-turn'];
-    // Use real-time scheduling like the unit (CPUSchedulingPolicy=rr), so that machine load does not distort timings.
+    // Use real-time scheduling like the unit, so that machine load does not distort timings.
     const child = this.#lan.spawn(this.#host, ['chrt', '--rr', '20', ...command]);
     child.stdout?.on('data', (text: Buffer) => this.lines.push(...text.toString().trimEnd().split('\n')));
     child.stderr?.on('data', (text: Buffer) => this.lines.push(...text.toString().trimEnd().split('\n')));

@@ -56,6 +56,8 @@ export interface LoopDependencies {
   readonly afterInput: (fn: () => void) => void;
   /** Content hash of the running release. */
   readonly release: string;
+  /** Whether the kernel has refused real-time priority to this process. */
+  readonly lacksRealtime?: boolean;
   /**
    * Saves the clock offsets for the timestamps in HMAC-signed advertisements, so that they survive a restart of this
    * process. If undefined, they are not saved.
@@ -197,9 +199,10 @@ export class VrrpLoop {
   }
 
   report(): Extract<FromVrrp, { type: 'report' }> {
-    const { clock, release } = this.#dependencies;
+    const { clock, release, lacksRealtime } = this.#dependencies;
     const instances = buildInstanceReports(this.#router, this.#receiver, this.#authenticator, this.#sockets, clock);
-    return { type: 'report', release, latenessMs: this.#deadline.latenessMs, instances };
+    const { latenessMs } = this.#deadline;
+    return { type: 'report', release, latenessMs, instances, ...(lacksRealtime ? { lacksRealtime } : {}) };
   }
 
   /**

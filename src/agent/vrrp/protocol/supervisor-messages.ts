@@ -107,6 +107,8 @@ export type FromVrrp =
       readonly type: 'report';
       /** Content hash of the running release. Older releases omit it. */
       readonly release?: string;
+      /** Set if the kernel has refused real-time priority to the process. */
+      readonly lacksRealtime?: true;
       readonly latenessMs: { readonly last: number; readonly worst: number };
       readonly instances: readonly InstanceReport[];
     }

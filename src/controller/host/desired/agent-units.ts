@@ -47,8 +47,6 @@ StateDirectoryMode=0700
 UMask=0077
 MemorySwapMax=0
 NoNewPrivileges=yes
-ProtectSystem=full
-ProtectHome=read-only
 ProtectKernelTunables=yes
 ProtectKernelModules=yes
 ProtectKernelLogs=yes
@@ -99,6 +97,8 @@ ExecStartPre=-+${MANAGED_PATHS.directorScript}
 ExecStart=${AGENT_PATHS.current}/node ${AGENT_PATHS.current}/agent.mjs --config ${AGENT_PATHS.config} --socket ${AGENT_PATHS.controlSocket} --vrrp-socket ${AGENT_PATHS.vrrpSocket}
 ExecStop=${toUnsandboxedCommand(buildStopScript(AGENT_UNIT, `; systemctl stop --no-block ${VRRP_UNIT}`))}
 RestrictRealtime=yes
+ProtectSystem=full
+ProtectHome=read-only
 # Needed for IPVS, raw sockets and low ports, and to start and kill scripts as ${SCRIPT_USER} (without capabilities).
 CapabilityBoundingSet=CAP_NET_ADMIN CAP_NET_RAW CAP_NET_BIND_SERVICE CAP_SETUID CAP_SETGID CAP_SETPCAP CAP_KILL
 # The agent changes sloppy_tcp and other settings during a handover. The path exists only if ip_vs is loaded.
@@ -136,8 +136,10 @@ export const VRRP_NODE_OPTIONS = [
  *
  * A marker file tells the VRRP process to hand over its VIPs when it stops. Usually lvs-agent has already created this
  * file when ExecStop runs. If not, the ExecStop script inspects systemd's job list to distinguish a stop from a
- * restart. The script first gives up its real-time priority, because on a single CPU it would otherwise delay the
- * kernel's packet processing (ksoftirqd).
+ * restart.
+ *
+ * The process starts no other programs, so its sandbox is stricter than the agent's. Older versions of systemd ignore
+ * the settings that they do not know.
  */
 export function renderVrrpUnit(): string {
   return `[Unit]
@@ -156,15 +158,20 @@ TimeoutStopSec=10
 ExecStartPre=-/bin/rm -f ${AGENT_PATHS.handover}
 ExecStart=${AGENT_PATHS.current}/twin ${AGENT_PATHS.current}/node ${VRRP_NODE_OPTIONS.join(' ')} ${AGENT_PATHS.current}/vrrp.mjs --config ${AGENT_PATHS.config} --socket ${AGENT_PATHS.vrrpSocket} --in-turn
 ExecReload=/bin/kill -HUP $MAINPID
-# Mostly lvs-agent has left the mark. What looks for itself must not keep the unit's priority: on one processor the kernel's
-# own thread for packets (ksoftirqd, ordinary priority) would wait for it.
-ExecStop=${toUnsandboxedCommand(`[ -e ${AGENT_PATHS.handover} ] || { chrt -o -p 0 $$$$; ${buildStopScript(VRRP_UNIT)}; }`)}
-CPUSchedulingPolicy=rr
-CPUSchedulingPriority=50
+ExecStop=${toUnsandboxedCommand(`[ -e ${AGENT_PATHS.handover} ] || { ${buildStopScript(VRRP_UNIT)}; }`)}
+Environment=LVS_REALTIME_PRIORITY=50
 LimitRTPRIO=50
 LimitRTTIME=10s
 OOMScoreAdjust=-900
 CapabilityBoundingSet=CAP_NET_ADMIN CAP_NET_RAW
+ProtectSystem=strict
+ProtectHome=yes
+ProtectProc=invisible
+PrivateDevices=yes
+SystemCallFilter=@system-service
+SystemCallFilter=~@privileged
+# libuv and V8 try system calls that they can do without, such as io_uring_setup and pkey_alloc.
+SystemCallErrorNumber=EPERM
 ${SHARED_UNIT_SETTINGS}
 `;
 }
