@@ -8,6 +8,7 @@ import { runCtl } from './agent/api/ctl-command.ts';
 import { systemClosedConnections } from './agent/kernel/expire-closed-connections.ts';
 import { createMacResolver } from './agent/kernel/neighbours.ts';
 import { openIpvs } from './agent/kernel/netlink-ipvs.ts';
+import { createMarkRuleWatcher } from './agent/kernel/nftables-events.ts';
 import { systemDatagrams } from './agent/kernel/peer-udp-sockets.ts';
 import { openProbeSockets } from './agent/kernel/probe-sockets.ts';
 import { loadRawio } from './agent/kernel/rawio.ts';
@@ -53,6 +54,7 @@ async function serve(): Promise<void> {
     {
       ipvs: openIpvs(rawio),
       firewall: openFirewall(),
+      watchMarkRules: createMarkRuleWatcher(rawio),
       manager: openServiceManager(rawio, process.env),
       datagrams: systemDatagrams,
       peerSockets: openProbeSockets(rawio),

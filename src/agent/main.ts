@@ -11,6 +11,7 @@ import type { ClosedConnections } from './kernel/expire-closed-connections.ts';
 import type { Firewall } from './kernel/firewall.ts';
 import type { Ipvs } from './kernel/ipvs.ts';
 import type { ResolveMacs } from './kernel/neighbours.ts';
+import type { WatchMarkRules } from './kernel/nftables-events.ts';
 import type { Datagrams } from './kernel/peer-udp-sockets.ts';
 import type { ProbeSockets } from './kernel/probe-sockets.ts';
 import type { Sysctls } from './kernel/sysctls.ts';
@@ -34,6 +35,7 @@ export interface AgentPaths {
 export interface AgentSystem {
   readonly ipvs: Ipvs;
   readonly firewall: Firewall;
+  readonly watchMarkRules: WatchMarkRules;
   readonly resolveMacs: ResolveMacs;
   readonly sysctls: Sysctls;
   readonly closed: ClosedConnections;
@@ -49,9 +51,10 @@ export interface AgentSystem {
  */
 export async function runAgent(
   paths: AgentPaths,
-  { ipvs, firewall, resolveMacs, sysctls, closed, manager, datagrams, peerSockets, streams }: AgentSystem,
+  system: AgentSystem,
   write: (line: string) => void,
 ): Promise<() => Promise<void>> {
+  const { ipvs, firewall, resolveMacs, sysctls, closed, manager, datagrams, peerSockets, streams } = system;
   const clock = systemClock;
   const events = new EventFile(join(dirname(paths.config), 'events.jsonl'), (message) => write(`<3>${message}\n`));
   const journal = new Journal(write, () => clock.wall(), events);
@@ -78,6 +81,7 @@ export async function runAgent(
     release: readRunningRelease(import.meta.dirname),
   });
   await supervisor.start();
+  const stopWatchingMarks = system.watchMarkRules(() => supervisor.checkMarks());
   const control = await startControlServer(paths.socket, { supervisor, journal, wall: () => clock.wall() });
   const renderMetrics = (): string => formatMetrics(supervisor.state(), readProcessUsage());
   const metrics = new MetricsExporter({ journal, stored: () => supervisor.stored, text: renderMetrics });
@@ -87,6 +91,7 @@ export async function runAgent(
   return async () => {
     manager.stopping();
     stopWatchdog();
+    stopWatchingMarks();
     await control.close();
     await metrics.stop();
     await supervisor.stop();

@@ -111,6 +111,11 @@ export class Supervisor {
     return this.#components.ipvsController.prober.runNewProbes();
   }
 
+  /** Restores the firewall marks if another program has removed them. */
+  checkMarks(): void {
+    this.#components.ipvsController.checkMarks();
+  }
+
   async #apply(next: StoredConfig | null): Promise<readonly string[]> {
     const { holdManager, ipvsController, notifications, trackers, vrrpClient } = this.#components;
     this.#configureComponents(next);

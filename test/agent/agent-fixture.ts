@@ -59,6 +59,7 @@ export class AgentFixture {
     const system = {
       ipvs,
       firewall,
+      watchMarkRules: (onDeletion: () => void) => firewall.watch(onDeletion),
       resolveMacs: async () => this.macs,
       sysctls,
       closed,

@@ -102,6 +102,7 @@ describe('links and addresses', () => {
       holds: true,
       listing: expect.stringContaining('ip daddr 10.0.0.1 tcp dport 80 meta mark set 0x00000005'),
     });
+    expect(result['firstDeletion']).toBe('flush');
     expect(result['matchesAfterEdit']).toBe(false);
     expect(result['repaired']).toEqual([null, true]);
     expect(result['emptied']).toEqual([null, 'table inet other']);

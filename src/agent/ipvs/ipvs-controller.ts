@@ -242,6 +242,11 @@ export class IpvsController {
     return this.#stored !== null && this.#settings.hasMarks(this.#stored, this.#internalMarks);
   }
 
+  /** Compares the firewall marks with the kernel now. A burst of calls causes one comparison, and at most one more. */
+  checkMarks(): void {
+    if (this.#settings.makeDue()) this.#reconcileSettings(false).catch((error: Error) => this.#logFailure(error));
+  }
+
   get view(): TableView {
     const { view } = this.#table;
     return { ...view, errors: [...view.errors, ...this.#settings.errors] };

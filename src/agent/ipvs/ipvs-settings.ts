@@ -20,6 +20,7 @@ type Timeouts = { readonly [Key in keyof IpvsTimeouts]: number | null };
 export class IpvsSettings {
   readonly #ipvs: Ipvs;
   readonly #firewall: Firewall;
+  readonly #onMarksRestored: () => void;
   /** The configured timeouts at the last reconciliation. */
   #timeouts: Timeouts = { tcpMs: null, tcpFinMs: null, udpMs: null };
   #sync: SyncState | null = null;
@@ -31,7 +32,8 @@ export class IpvsSettings {
   #appliedMarks = '';
   #relayMarkError: string | null = null;
 
-  constructor(ipvs: Ipvs, firewall: Firewall) {
+  constructor(ipvs: Ipvs, firewall: Firewall, onMarksRestored: () => void = () => {}) {
+    this.#onMarksRestored = onMarksRestored;
     this.#ipvs = ipvs;
     this.#firewall = firewall;
   }
@@ -92,6 +94,7 @@ export class IpvsSettings {
     const isInstalled = isKnown && (await this.#firewall.hasExactly(desired).catch(() => desired.length === 0));
     const error = isInstalled ? undefined : await this.#firewall.apply(desired);
     if (error !== undefined) throw error;
+    if (!isInstalled && this.#appliedMarks === text) this.#onMarksRestored();
     this.#appliedMarks = text;
     this.#hasNoMarks = desired.length === 0;
   }

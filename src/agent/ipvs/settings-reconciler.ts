@@ -23,6 +23,8 @@ const SETTINGS_INTERVAL_MS = 10_000;
  */
 const RELAY_MARKS_DELAY_MS = 2_000;
 
+const MARKS_RESTORED_MESSAGE = 'another program removed or changed the firewall marks; the agent has restored them';
+
 export interface SettingsReconcilerOptions {
   readonly clock: Clock;
   readonly journal: Journal;
@@ -42,10 +44,14 @@ export class SettingsReconciler {
   #errors: readonly string[] = [];
   #relayMarkError: string | null = null;
   #dueMs = 0;
+  /** Set by an event from the kernel. Unlike `#dueMs`, it outlasts a reconciliation that is already running. */
+  #isCheckRequested = false;
 
   constructor(options: SettingsReconcilerOptions) {
     this.#options = options;
-    this.#settings = new IpvsSettings(options.ipvs, options.firewall);
+    this.#settings = new IpvsSettings(options.ipvs, options.firewall, () =>
+      options.journal.log('warning', 'ipvs.marks_restored', MARKS_RESTORED_MESSAGE),
+    );
   }
 
   /** Errors of the last reconciliation, one message each. */
@@ -60,6 +66,13 @@ export class SettingsReconciler {
 
   hasMarks({ config }: StoredConfig, relayMarks: readonly FwmarkRule[]): boolean {
     return this.#settings.hasMarks(config, relayMarks);
+  }
+
+  /** Makes the next periodic run due immediately. Returns false if that has been requested already. */
+  makeDue(): boolean {
+    const wasRequested = this.#isCheckRequested;
+    this.#isCheckRequested = true;
+    return !wasRequested;
   }
 
   /**
@@ -79,7 +92,8 @@ export class SettingsReconciler {
     const { clock, journal, retryMs } = this.#options;
     const areMarksStale = this.#relayMarkError === null && !this.#settings.hasMarks(config, relayMarks);
     if (areMarksStale) this.#dueMs = Math.min(this.#dueMs, clock.now() + RELAY_MARKS_DELAY_MS);
-    if (!isUrgent && clock.now() < this.#dueMs) return;
+    if (!isUrgent && !this.#isCheckRequested && clock.now() < this.#dueMs) return;
+    this.#isCheckRequested = false;
     const errors = await this.#settings.reconcile(config, self, relayMarks);
     for (const error of errors) if (!this.#errors.includes(error)) journal.log('error', 'ipvs.settings_failed', error);
     this.#errors = errors;

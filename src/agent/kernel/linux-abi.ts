@@ -56,6 +56,7 @@ export const ICMPV6_FILTER = 1;
 
 /** Netlink constants, from uapi/linux/netlink.h. */
 export const NETLINK_ROUTE = 0;
+export const NETLINK_NETFILTER = 12;
 export const NETLINK_GENERIC = 16;
 export const SOL_NETLINK = 270;
 export const NETLINK_ADD_MEMBERSHIP = 1;

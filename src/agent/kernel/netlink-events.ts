@@ -1,4 +1,4 @@
-/** Subscribes to link and address events on rtnetlink's multicast groups. */
+/** Subscribes to the kernel's events on netlink multicast groups. */
 import { MalformedError, Writer } from '../wire/byte-cursor.ts';
 import { decodeMessages, type NetlinkMessage, NLMSG_OVERRUN } from '../wire/netlink.ts';
 import { KernelError } from './kernel-error.ts';
@@ -6,6 +6,7 @@ import {
   AF_NETLINK,
   EAGAIN,
   NETLINK_ADD_MEMBERSHIP,
+  NETLINK_NETFILTER,
   NETLINK_ROUTE,
   SO_RCVBUFFORCE,
   SOCK_RAW,
@@ -14,8 +15,21 @@ import {
 } from './linux-abi.ts';
 import { type Rawio, READABLE } from './rawio.ts';
 
-/** The rtnetlink multicast groups to join, from enum rtnetlink_groups in uapi/linux/rtnetlink.h. */
-const GROUPS = { link: 1, ipv4Address: 5, ipv6Address: 9 } as const;
+export interface EventSource {
+  readonly name: string;
+  readonly protocol: number;
+  readonly groups: readonly number[];
+}
+
+/** RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR and RTNLGRP_IPV6_IFADDR in uapi/linux/rtnetlink.h. */
+export const ADDRESS_EVENTS: EventSource = {
+  name: 'interfaces and addresses',
+  protocol: NETLINK_ROUTE,
+  groups: [1, 5, 9],
+};
+
+/** NFNLGRP_NFTABLES in uapi/linux/netfilter/nfnetlink.h. */
+export const NFTABLES_EVENTS: EventSource = { name: 'nftables', protocol: NETLINK_NETFILTER, groups: [7] };
 
 /**
  * The size of the socket's receive buffer. In tests, a burst of 10,000 events caused no loss at this size. An overflow
@@ -38,16 +52,16 @@ export interface NetlinkEventHandlers {
 }
 
 /**
- * Starts listening for link and address events from the kernel.
+ * Starts listening for events from the kernel.
  * @returns a function that stops listening
  * @throws KernelError
  */
-export function watchRtnetlink(rawio: Rawio, handlers: NetlinkEventHandlers): () => void {
-  const context = { operation: 'watch interfaces and addresses', target: '' };
-  const fd = rawio.socket(AF_NETLINK, SOCK_RAW, NETLINK_ROUTE);
+export function watchNetlink(rawio: Rawio, source: EventSource, handlers: NetlinkEventHandlers): () => void {
+  const context = { operation: `watch ${source.name}`, target: '' };
+  const fd = rawio.socket(AF_NETLINK, SOCK_RAW, source.protocol);
   if (fd < 0) throw new KernelError({ ...context, errno: -fd });
   const state: Watch = { open: true, overrun: false };
-  const failed = subscribe(rawio, fd);
+  const failed = subscribe(rawio, fd, source.groups);
   const poll = failed < 0 ? failed : rawio.poll(fd, READABLE, () => read(rawio, fd, state, handlers));
   if (typeof poll === 'number') {
     rawio.close(fd);
@@ -62,19 +76,17 @@ export function watchRtnetlink(rawio: Rawio, handlers: NetlinkEventHandlers): ()
 }
 
 /**
- * Binds the socket and joins the multicast groups for link and address events.
+ * Binds the socket and joins the multicast groups.
  * @returns 0 on success, or −errno
  */
-function subscribe(rawio: Rawio, fd: number): number {
+function subscribe(rawio: Rawio, fd: number, groups: readonly number[]): number {
   const encodeU32 = (value: number): Uint8Array => new Uint8Array(Uint32Array.of(value).buffer);
   rawio.setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, encodeU32(RECEIVE_BUFFER_BYTES));
   // Bind to a netlink port that the kernel chooses. An unbound socket has port 0, which is the kernel's own port, so it
   // would receive no broadcasts.
   const bound = rawio.bind(fd, new Writer(12).u16Host(AF_NETLINK).zeros(10).done());
   if (bound < 0) return bound;
-  const joined = Object.values(GROUPS).map((group) =>
-    rawio.setsockopt(fd, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, encodeU32(group)),
-  );
+  const joined = groups.map((group) => rawio.setsockopt(fd, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, encodeU32(group)));
   return Math.min(...joined);
 }
 
@@ -112,7 +124,7 @@ function read(rawio: Rawio, fd: number, watch: Watch, handlers: NetlinkEventHand
 
 /**
  * Decodes a datagram and passes its messages to the handlers. For a malformed datagram it calls `onLost`, whose handler
- * then reads all interfaces and addresses again.
+ * then reads the whole state again.
  */
 function deliver(datagram: Uint8Array, handlers: NetlinkEventHandlers): void {
   let messages: NetlinkMessage[];

@@ -16,7 +16,7 @@ import { decodeLocalRoute, encodeLocalRouteDump, RTM_GETROUTE } from '../wire/rt
 import type { AddressEvents, Addresses, AddressRequest, KernelAddress, Link } from './addresses.ts';
 import { KernelError } from './kernel-error.ts';
 import { EADDRNOTAVAIL, ENODEV, NETLINK_ROUTE } from './linux-abi.ts';
-import { watchRtnetlink } from './netlink-events.ts';
+import { ADDRESS_EVENTS, watchNetlink } from './netlink-events.ts';
 import { decodeDump, NetlinkSocket, type RequestContext } from './netlink-socket.ts';
 import type { Rawio } from './rawio.ts';
 
@@ -42,7 +42,7 @@ export function openAddresses(rawio: Rawio): Addresses {
     awaitUsable: (added) => awaitUsable(socket, added),
     remove: (target) => remove(rawio, socket, target),
     watch: (events) => {
-      const stop = watchRtnetlink(rawio, {
+      const stop = watchNetlink(rawio, ADDRESS_EVENTS, {
         onMessage: (message) => dispatch(message, events),
         onLost: () => events.onLost(),
       });

@@ -68,6 +68,7 @@ export const EVENT_CODES = {
     'The IPVS table was changed unexpectedly, probably by another program. The agent restored it.',
   'ipvs.flush_failed': '`on_start: flush` is set, but the agent could not clear the IPVS table.',
   'ipvs.flushed': 'The agent cleared the IPVS table because `on_start: flush` is set.',
+  'ipvs.marks_restored': 'The agent restored its firewall marks after another program removed or changed them.',
   'ipvs.relay_marks_failed':
     'The agent could not install the firewall rules that it needs to relay connections to the previous MASTER during a hand-over.',
   'ipvs.settings_failed': 'Firewall marks, timeouts or connection sync daemons could not be set up.',

@@ -5,6 +5,7 @@ import { systemClock } from '../../../src/agent/kernel/clock.ts';
 import { NETLINK_ROUTE } from '../../../src/agent/kernel/linux-abi.ts';
 import { openIpvs } from '../../../src/agent/kernel/netlink-ipvs.ts';
 import { decodeDump, NetlinkSocket } from '../../../src/agent/kernel/netlink-socket.ts';
+import { createMarkRuleWatcher } from '../../../src/agent/kernel/nftables-events.ts';
 import { openFrameSender } from '../../../src/agent/kernel/packet-frame-sender.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { openAddresses } from '../../../src/agent/kernel/rtnetlink-addresses.ts';
@@ -126,6 +127,15 @@ result['firewall'] = {
 nft('add', 'rule', 'inet', 'lvs_agent', 'prerouting', 'tcp', 'dport', '25', 'accept');
 result['matchesAfterEdit'] = await firewall.hasExactly(rules);
 result['repaired'] = [(await firewall.apply(rules))?.message ?? null, await firewall.hasExactly(rules)];
+const deletions = Promise.withResolvers<string>();
+let step = 'another table';
+const stopWatching = createMarkRuleWatcher(rawio)(() => deletions.resolve(step));
+nft('add table inet lvs_agent_other; delete table inet lvs_agent_other');
+await firewall.read(); // lets the event loop read the events so far
+step = 'flush';
+nft('flush table inet lvs_agent');
+result['firstDeletion'] = await deletions.promise;
+stopWatching();
 result['emptied'] = [(await firewall.apply([]))?.message ?? null, nft('list', 'tables').trim()];
 frames.close();
 addresses.close();

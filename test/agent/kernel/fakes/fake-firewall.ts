@@ -7,6 +7,22 @@ export class FakeFirewall implements Firewall {
   /** If set, `apply` fails with this error. */
   failure: KernelError | undefined;
 
+  #onDeletion = () => {};
+
+  watch(onDeletion: () => void): () => void {
+    this.#onDeletion = onDeletion;
+    return () => {
+      this.#onDeletion = () => {};
+    };
+  }
+
+  /** Deletes the rules as another program would. The kernel sends one event for each of them. */
+  flush(): void {
+    const { length } = this.rules;
+    this.rules = [];
+    for (let event = 0; event < length; event++) this.#onDeletion();
+  }
+
   async apply(rules: readonly MarkRule[]): Promise<KernelError | undefined> {
     if (this.failure === undefined) this.rules = rules;
     return this.failure;

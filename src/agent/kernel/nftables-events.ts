@@ -1,0 +1,30 @@
+/** Notices when something is deleted from the agent's nftables table, as by `nft flush ruleset`. */
+import type { NetlinkMessage } from '../wire/netlink.ts';
+import { KernelError } from './kernel-error.ts';
+import { NFTABLES_EVENTS, watchNetlink } from './netlink-events.ts';
+import { NFT_TABLE } from './nftables-rules.ts';
+import type { Rawio } from './rawio.ts';
+
+/** Calls `onDeletion` after each deletion, including the agent's own. Returns a function that stops watching. */
+export type WatchMarkRules = (onDeletion: () => void) => () => void;
+
+/** NFT_MSG_DELTABLE, NFT_MSG_DELCHAIN and NFT_MSG_DELRULE of NFNL_SUBSYS_NFTABLES (uapi/linux/netfilter/nf_tables.h). */
+const DELETIONS: readonly number[] = [0x0a02, 0x0a05, 0x0a08];
+
+/** Each of these messages has the name of the table in an attribute. */
+const TABLE_NAME = `${NFT_TABLE[1]}\0`;
+
+export function createMarkRuleWatcher(rawio: Rawio): WatchMarkRules {
+  return (onDeletion) => {
+    const onMessage = ({ type, payload }: NetlinkMessage): void => {
+      if (DELETIONS.includes(type) && Buffer.from(payload).includes(TABLE_NAME)) onDeletion();
+    };
+    try {
+      return watchNetlink(rawio, NFTABLES_EVENTS, { onMessage, onLost: onDeletion });
+    } catch (error) {
+      // A kernel without nfnetlink has no nftables either. The periodic reconciliation covers iptables-legacy.
+      if (error instanceof KernelError) return () => {};
+      throw error;
+    }
+  };
+}
