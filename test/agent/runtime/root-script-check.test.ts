@@ -88,6 +88,17 @@ describe.runIf(process.getuid?.() === 0)('as root', () => {
     expect(findRootScriptProblem(['/bin/sh', '-c', 'true'])).toBeUndefined();
   });
 
+  it.each([
+    ['/usr/bin/env', 'MODE=1', '-u', 'HOME'],
+    ['/usr/bin/timeout', '-k', '1', '5s'],
+    ['/usr/bin/env', 'timeout', '5', 'sh', '-e'],
+    ['/usr/bin/flock', '-w', '3', '/run/lock/check'],
+  ])('checks the script behind %s %s %s', (...wrapper) => {
+    chmodSync(script, 0o777);
+    expect(findRootScriptProblem([...wrapper, script])).toBe(expectedError(script, script));
+    expect(findRootScriptProblem([...wrapper, '/bin/cat', script])).toBeUndefined();
+  });
+
   it('reports a missing file and a symlink loop', () => {
     expect(findRootScriptProblem([join(folder, 'none')])).toMatch(/none could not be started: ENOENT/);
     const circle = link('circle', 'circle');
