@@ -73,7 +73,7 @@ rm -rf "$d" && mkdir -p "$d" && printf '%s' "$1" >"$d/command" || exit 1
   umask 022
   DEBIAN_FRONTEND=noninteractive /bin/sh -c "$1"
   printf '%s %s\\n' "$?" "$(date +%s)" >"$d/status.new"
-  sync "$d/status.new"
+  sync -d "$d/status.new"
   mv "$d/status.new" "$d/status"
 ) </dev/null >"$d/output" 2>&1 &
 v=

@@ -52,16 +52,14 @@ export function buildUnpackCommands(agent: AgentFacts, { hash: release, node, vr
       : [runCommand('ln', '-f', `${AGENT_PATHS.releases}/${releaseWithSameNode}/node`, `${STAGING_FOLDER}/node`)]),
     runCommand('sh', '-c', releaseWithSameNode === undefined ? VERIFY : VERIFY_WITHOUT_NODE, STAGING_FOLDER),
     { kind: 'write', path: `${STAGING_FOLDER}/stamp`, mode: 0o644, content: `${release}\n${node}\n${vrrpParts}\n` },
-    runCommand('sh', '-c', FLUSH, STAGING_FOLDER),
+    runCommand('sync', '-f', STAGING_FOLDER),
     runCommand('mv', '-T', STAGING_FOLDER, final),
-    runCommand('sync', AGENT_PATHS.releases),
+    runCommand('sync', '-f', AGENT_PATHS.releases),
     runCommand('rm', '-f', UPLOAD_PATH),
   ];
 }
 
 const VERIFY = 'cd "$0" && sha256sum -c --quiet manifest';
-
-const FLUSH = 'sync "$0"/* "$0"';
 
 /**
  * The shell command that verifies the checksums of all files in an agent release except the Node.js binary. It is used

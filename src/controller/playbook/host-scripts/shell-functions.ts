@@ -127,7 +127,7 @@ put_file() {
     lvs_kept="$1.$$.$(date +%Y-%m-%d@%H:%M:%S~)"
     cp -p -- "$1" "$lvs_kept" && print_field backup_file "$lvs_kept"
   fi
-  sync "$lvs_new" && mv -f -- "$lvs_new" "$1" || discard_and_fail "cannot write $1"
+  sync -d "$lvs_new" && mv -f -- "$lvs_new" "$1" || discard_and_fail "cannot write $1"
 }
 
 # discard_and_fail MESSAGE: removes the temporary file $lvs_new and fails the step

@@ -58,11 +58,19 @@ lvs_write() {
   lvs_status=$?
   set +C
   umask 077
-  if [ "$lvs_status" = 0 ] && { [ -z "$5" ] || chmod "$5" "$2"; } && sync "$2" && mv -f -- "$2" "$1"; then
+  if [ "$lvs_status" = 0 ] && { [ -z "$5" ] || chmod "$5" "$2"; } && sync -d "$2" && mv -f -- "$2" "$1"; then
     return 0
   fi
   rm -f -- "$2"
   return 1
+}
+
+# lvs_sync_folders FOLDER...; without an option, the sync of uutils ignores its arguments and syncs every file system
+lvs_sync_folders() {
+  case $(sync --version 2>/dev/null) in
+    *GNU*) sync "$@" ;;
+    *) sync -f "$@" ;;
+  esac
 }
 
 # lvs_remove PATH

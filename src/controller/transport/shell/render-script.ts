@@ -33,7 +33,7 @@ export function renderScript(steps: readonly Step[], nonce: string): string {
 function renderFolderSync(steps: readonly Step[]): string {
   const commands = steps.flatMap((step) => ('commands' in step ? step.commands : []));
   const folders = new Set(commands.flatMap((command) => getChangedFolder(command) ?? []));
-  return folders.size === 0 ? '' : `sync ${[...folders].map(quote).join(' ')} 2>/dev/null\n`;
+  return folders.size === 0 ? '' : `lvs_sync_folders ${[...folders].map(quote).join(' ')} 2>/dev/null\n`;
 }
 
 function renderStep(step: Step, index: number): string {

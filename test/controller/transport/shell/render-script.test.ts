@@ -118,7 +118,7 @@ describe('renderScript', () => {
       commands: [{ kind: 'write', path, content: '', mode: 0o644 }],
     });
     const text = renderScript([write('/etc/a'), write('/etc/b'), write('/opt/my x/c')], NONCE);
-    expect(text).toContain("\nsync /etc '/opt/my x' 2>/dev/null\n");
+    expect(text).toContain("\nlvs_sync_folders /etc '/opt/my x' 2>/dev/null\n");
     expect(renderScript([{ name: 'x', text: ':' }], NONCE)).not.toContain('sync');
   });
 });
