@@ -141,14 +141,14 @@ export class OverrideStore {
    * case if a release without names.json ran the configuration.
    */
   adoptNames({ hash, config }: Pick<StoredConfig, 'hash' | 'config'>): void {
-    if (this.knowsConfig(hash)) return;
+    if (this.knownConfigs.includes(hash)) return;
     this.#renames.clear();
     this.#saveNames({ ...this.#names, history: addNaming(this.#names.history, hash, buildNameTable(config.services)) });
   }
 
-  /** Whether the store can translate overrides to and from the names of this configuration. */
-  knowsConfig(hash: string): boolean {
-    return this.#names.history.some(({ hashes }) => hashes.includes(hash));
+  /** The hashes of the configurations to and from whose names the store can translate overrides. */
+  get knownConfigs(): string[] {
+    return this.#names.history.flatMap(({ hashes }) => hashes);
   }
 
   /** Returns the override set with the names of a configuration, or with the current names if it is unknown. */

@@ -6,7 +6,7 @@ import { sha256 } from './datagram-signature.ts';
 /** The number of hex digits kept from the hash of the overrides. This is enough to rule out an accidental collision. */
 const DIGEST_LENGTH = 32;
 
-export type SyncedOverrides = Pick<OverrideStore, 'overrideSet' | 'getOverrideSetFor' | 'knowsConfig'>;
+export type SyncedOverrides = Pick<OverrideStore, 'overrideSet' | 'getOverrideSetFor' | 'knownConfigs'>;
 
 export class OverrideDigests {
   readonly #overrides: SyncedOverrides;

@@ -9,7 +9,14 @@ import { findProblem } from '../runtime/json-validator.ts';
 import { MalformedError } from '../wire/byte-cursor.ts';
 import { decodePeerMessage, type PeerSyncMessage } from '../wire/peer-message.ts';
 import { toOverrideSet } from './override-encoding.ts';
-import { findClockProblem, findSenderProblem, isSilent, type LocalState, type Peer } from './peer-state.ts';
+import {
+  findClockProblem,
+  findSenderProblem,
+  isSilent,
+  type LocalState,
+  type Peer,
+  type PeerMessage,
+} from './peer-state.ts';
 import { ReplayFilter } from './replay-filter.ts';
 
 /** A peer message that passed all checks. */
@@ -23,11 +30,13 @@ export interface AcceptedMessage {
 export class PeerReceiver {
   readonly #clock: Clock;
   readonly #journal: Journal;
+  readonly #revealHashes: (message: PeerMessage) => PeerMessage;
   readonly #replays = new ReplayFilter();
   #peers: ReadonlyMap<string, Peer> = new Map();
   #sinceMs = 0;
 
-  constructor(clock: Clock, journal: Journal) {
+  constructor(clock: Clock, journal: Journal, revealHashes: (message: PeerMessage) => PeerMessage) {
+    this.#revealHashes = revealHashes;
     this.#clock = clock;
     this.#journal = journal;
   }
@@ -41,16 +50,19 @@ export class PeerReceiver {
     return this.#sinceMs;
   }
 
-  /** Sets the expected peers. Peers with an unchanged address keep their state. */
+  /**
+   * Sets the peers of a new configuration. Peers with an unchanged address keep their state. Their last messages may
+   * have the keyed hash of this configuration, which can be recognised only now.
+   */
   setPeers(endpoints: readonly PeerSyncEndpoint[]): void {
     if (this.#peers.size === 0) this.#sinceMs = this.#clock.now();
     this.#peers = new Map(
-      endpoints.map((endpoint) => {
+      endpoints.map((endpoint): [string, Peer] => {
         const known = this.#peers.get(endpoint.director);
-        return [
-          endpoint.director,
-          known?.address === endpoint.address ? known : { ...endpoint, lastMessage: null, lastRejection: null },
-        ];
+        if (known?.address !== endpoint.address)
+          return [endpoint.director, { ...endpoint, lastMessage: null, lastRejection: null }];
+        const lastMessage = known.lastMessage && this.#revealHashes(known.lastMessage);
+        return [endpoint.director, { ...known, lastMessage }];
       }),
     );
   }
@@ -80,7 +92,7 @@ export class PeerReceiver {
 
   #accept(peer: Peer, message: PeerSyncMessage): AcceptedMessage {
     const { entries, cluster: _, director, ...rest } = message;
-    const updated: Peer = { ...peer, lastMessage: { ...rest, atMs: this.#clock.now() } };
+    const updated: Peer = { ...peer, lastMessage: this.#revealHashes({ ...rest, atMs: this.#clock.now() }) };
     this.#replays.record(message);
     this.#peers = new Map(this.#peers).set(director, updated);
     return { peer: updated, entries, hasRestarted: peer.lastMessage?.startedAt !== rest.startedAt };

@@ -21,6 +21,7 @@ import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
 import { encodePeerMessage, type PeerOverrideEntry, type PeerSyncMessage } from '../wire/peer-message.ts';
 import { FormerPeers } from './former-peers.ts';
 import { findHealthierPeer, type HealthierPeerQuery } from './healthier-peer.ts';
+import { concealHashes, revealHashes } from './keyed-config-hash.ts';
 import { buildOutdatedHolds, findRemovingPeer } from './outdated-config-hold.ts';
 import { OverrideDigests, type SyncedOverrides } from './override-digests.ts';
 import { batchEntries, toEntries, toOverrideSet } from './override-encoding.ts';
@@ -92,7 +93,9 @@ export class PeerSync {
     const { clock, datagrams, keyPath, journal } = options;
     this.#options = options;
     this.#startedAt = clock.wall();
-    this.#receiver = new PeerReceiver(clock, journal);
+    this.#receiver = new PeerReceiver(clock, journal, (message) =>
+      revealHashes(message, [this.#stored?.hash ?? '', ...options.overrides.knownConfigs], this.#transport.keys),
+    );
     this.#monitor = new PeerMonitor(journal);
     this.#digests = new OverrideDigests(options.overrides);
     this.#transport = new SignedTransport({
@@ -261,7 +264,7 @@ export class PeerSync {
    * this director has had it, so that a peer that has not been updated yet needs to know nothing about a rename.
    */
   #chooseNames({ lastMessage }: Peer): string {
-    const isKnown = lastMessage !== null && this.#options.overrides.knowsConfig(lastMessage.hash);
+    const isKnown = lastMessage !== null && this.#options.overrides.knownConfigs.includes(lastMessage.hash);
     return isKnown ? lastMessage.hash : (this.#stored?.hash ?? '');
   }
 
@@ -292,16 +295,19 @@ export class PeerSync {
 
   #send(address: Address, content: Pick<PeerSyncMessage, 'entries' | 'isRecipientRemoved'>, namesOf: string): void {
     const local = this.#getLocalState();
-    const bytes = encodePeerMessage({
+    const message: PeerSyncMessage = {
       ...local,
       ...(namesOf === local.hash ? {} : { namesOf, digest: this.#getDigest(namesOf) }),
       director: this.#stored?.self ?? '',
       startedAt: this.#startedAt,
       counter: ++this.#counter,
       sentAt: this.#options.clock.wall(),
+      acceptsKeyedHashes: true,
       ...content,
-    });
-    this.#transport.send(bytes, address);
+    };
+    const heard = this.#receiver.peers.find((peer) => peer.address === address)?.lastMessage;
+    const isOlderRelease = heard != null && !heard.acceptsKeyedHashes;
+    this.#transport.send((key) => encodePeerMessage(isOlderRelease ? message : concealHashes(message, key)), address);
   }
 
   #receive(bytes: Uint8Array | undefined, source: Address): void {

@@ -62,8 +62,12 @@ export class SignedTransport {
    * Sends one signed copy of a message for each key, oldest key first. During a key change, a peer that has only the
    * old key accepts the first copy and ignores the second.
    */
-  send(bytes: Uint8Array, to: Address): void {
-    for (const key of this.#keys.all.toReversed()) this.#open?.socket.send(signDatagram(bytes, key), to);
+  send(encode: (key: Uint8Array) => Uint8Array, to: Address): void {
+    for (const key of this.#keys.all.toReversed()) this.#open?.socket.send(signDatagram(encode(key), key), to);
+  }
+
+  get keys(): readonly Uint8Array[] {
+    return this.#keys.all;
   }
 
   get hasKey(): boolean {

@@ -14,6 +14,7 @@
  * A string is a length (2) followed by UTF-8. Older releases skip optional parts that they do not know. Type 1 lists
  * the virtual routers with degraded reachability, one address each. Type 2 has the hash of the configuration whose
  * names the digest and the entries use. Type 3 is empty and means that the recipient has been removed from the cluster.
+ * Type 4 is empty and means that the sender understands keyed configuration hashes (peer-sync/keyed-config-hash.ts).
  *
  * The HMAC is added and verified in src/agent/peer-sync. This module handles only the bytes before it.
  */
@@ -63,6 +64,7 @@ export interface PeerSyncMessage {
   readonly namesOf?: string;
   /** Set if the sender's configuration no longer lists the recipient as a director. */
   readonly isRecipientRemoved?: true;
+  readonly acceptsKeyedHashes?: true;
   readonly entries: readonly PeerOverrideEntry[];
 }
 
@@ -75,6 +77,8 @@ const PART_DEGRADED = 1;
 const PART_NAMES_OF = 2;
 /** The type code of the optional message part that stands for `isRecipientRemoved`. */
 const PART_REMOVED = 3;
+/** The type code of the optional message part that stands for `acceptsKeyedHashes`. */
+const PART_KEYED_HASHES = 4;
 /** The flags of a weight override entry. If a flag is not set, the corresponding field of the entry is null. */
 const [HAS_SERVICE, HAS_WEIGHT, HAS_REASON, HAS_UNTIL] = [1, 2, 4, 8] as const;
 
@@ -91,6 +95,7 @@ export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
   if (message.degradedVips !== null) writePart(writer, PART_DEGRADED, message.degradedVips);
   if (message.namesOf !== undefined) writePart(writer, PART_NAMES_OF, [message.namesOf]);
   if (message.isRecipientRemoved) writePart(writer, PART_REMOVED, []);
+  if (message.acceptsKeyedHashes) writePart(writer, PART_KEYED_HASHES, []);
   return writer.done();
 }
 
@@ -151,7 +156,9 @@ export function decodePeerMessage(bytes: Uint8Array): PeerSyncMessage {
   };
 }
 
-function readOptionalParts(reader: Reader): Pick<PeerSyncMessage, 'degradedVips' | 'namesOf' | 'isRecipientRemoved'> {
+type OptionalParts = Pick<PeerSyncMessage, 'degradedVips' | 'namesOf' | 'isRecipientRemoved' | 'acceptsKeyedHashes'>;
+
+function readOptionalParts(reader: Reader): OptionalParts {
   const parts = new Map<number, Uint8Array>();
   while (reader.remaining >= 3) {
     const [type, length] = [reader.u8(), reader.u16()];
@@ -164,6 +171,7 @@ function readOptionalParts(reader: Reader): Pick<PeerSyncMessage, 'degradedVips'
     degradedVips: readTexts(parts.get(PART_DEGRADED)),
     ...(namesOf === undefined ? {} : { namesOf }),
     ...(parts.has(PART_REMOVED) ? { isRecipientRemoved: true } : {}),
+    ...(parts.has(PART_KEYED_HASHES) ? { acceptsKeyedHashes: true } : {}),
   };
 }
 

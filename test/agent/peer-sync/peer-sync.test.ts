@@ -354,3 +354,30 @@ describe('a local address that does not exist yet', () => {
     expect([lb1.peerSync.alarms(), getPeer(lb1)?.agrees]).toEqual([[], true]);
   });
 });
+
+describe('the hash of the configuration', () => {
+  const listHashesFrom = (from: string) =>
+    directors.datagrams.sent
+      .filter((datagram) => datagram.from === from)
+      .map(({ bytes }) => decodePeerMessage(bytes.subarray(0, -32)).hash);
+
+  it('is never readable between two current agents, which agree as soon as both have the configuration', () => {
+    const [lb1, lb2] = startPair();
+    lb1.configure({ self: 'lb1', generation: 2, hash: 'hash-2' });
+    expect(getPeer(lb2)?.agrees).toBe(false);
+    lb2.configure({ self: 'lb2', generation: 2, hash: 'hash-2' });
+    expect([getPeer(lb1)?.agrees, getPeer(lb2)?.agrees, lb2.peerSync.alarms()]).toEqual([true, true, []]);
+    expect(directors.datagrams.sent.filter(({ bytes }) => Buffer.from(bytes).includes('hash-'))).toEqual([]);
+  });
+
+  it('is sent in plain to an agent of release 0.1.0', () => {
+    const [lb1, lb2] = startPair();
+    lb2.peerSync.stop();
+    const { bytes } = directors.datagrams.sent.findLast(({ from }) => from === LB2)!;
+    const { acceptsKeyedHashes: _, ...last } = decodePeerMessage(bytes.subarray(0, -32));
+    const old = encodePeerMessage({ ...last, hash: 'hash-1', startedAt: last.startedAt + 1 });
+    directors.datagrams.deliver(signDatagram(old, KEY), LB2, LB1);
+    expect(listHashesFrom(LB1).at(-1)).toBe('hash-1');
+    expect(getPeer(lb1)?.agrees).toBe(true);
+  });
+});
