@@ -56,14 +56,14 @@ export class ReleaseMissingError extends Error {
   }
 }
 
-/** The `lvs-agent` command on a director, used by operators and by lvsctl. */
+/** The `lvs-agent` command on a director, used by operators and by lvsctl. SELinux may forbid Node's JIT compiler. */
 const AGENT_WRAPPER_SCRIPT = `#!/bin/sh
 # lvs-agent stdio   connects stdin and stdout to the agent's control socket
 # lvs-agent ctl     controls the agent locally, for use when lvsctl is not available
 here=/opt/lvs-agent/current
 case \${1:-} in
   stdio) exec "$here/stdio" /run/lvs-agent/control.sock ;;
-  ctl) exec "$here/node" "$here/agent.mjs" "$@" ;;
+  ctl) exec "$here/node" --jitless "$here/agent.mjs" "$@" ;;
   *)
     echo "usage: lvs-agent stdio | lvs-agent ctl COMMAND" >&2
     exit 64

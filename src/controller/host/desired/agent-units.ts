@@ -5,7 +5,7 @@
  * Stopping lvs-agent also stops lvs-vrrp, through ExecStop. PartOf is not used, because it would restart the VRRP
  * process whenever systemd restarts a crashed agent. PropagatesStopTo is not used, because it requires systemd 249.
  */
-import { MANAGED_PATHS } from './managed-file.ts';
+import { MANAGED_PATHS, toUnitCommand } from './managed-file.ts';
 
 export const AGENT_UNIT = 'lvs-agent.service';
 export const VRRP_UNIT = 'lvs-vrrp.service';
@@ -78,7 +78,12 @@ function toUnsandboxedCommand(script: string): string {
   return `+/bin/sh -c '${script}'`;
 }
 
-export function renderAgentUnit(): string {
+/** Without its JIT compiler, Node needs no memory that is both writable and executable. */
+function renderNodeCommand(isJitless: boolean): string {
+  return `${AGENT_PATHS.current}/node${isJitless ? ' --jitless' : ''}`;
+}
+
+export function renderAgentUnit(isJitless: boolean): string {
   return `[Unit]
 Description=LVS agent: health checks, IPVS and the control socket
 After=network.target systemd-modules-load.service systemd-sysctl.service
@@ -93,8 +98,8 @@ TimeoutStartSec=60
 TimeoutStopSec=20
 # Send SIGTERM only to the agent, which waits for running notify commands and stops them itself.
 KillMode=mixed
-ExecStartPre=-+${MANAGED_PATHS.directorScript}
-ExecStart=${AGENT_PATHS.current}/node ${AGENT_PATHS.current}/agent.mjs --config ${AGENT_PATHS.config} --socket ${AGENT_PATHS.controlSocket} --vrrp-socket ${AGENT_PATHS.vrrpSocket}
+ExecStartPre=-+${toUnitCommand(MANAGED_PATHS.directorScript)}
+ExecStart=${renderNodeCommand(isJitless)} ${AGENT_PATHS.current}/agent.mjs --config ${AGENT_PATHS.config} --socket ${AGENT_PATHS.controlSocket} --vrrp-socket ${AGENT_PATHS.vrrpSocket}
 ExecStop=${toUnsandboxedCommand(buildStopScript(AGENT_UNIT, `; systemctl stop --no-block ${VRRP_UNIT}`))}
 RestrictRealtime=yes
 ProtectSystem=full
@@ -141,7 +146,7 @@ export const VRRP_NODE_OPTIONS = [
  * The process starts no other programs, so its sandbox is stricter than the agent's. Older versions of systemd ignore
  * the settings that they do not know.
  */
-export function renderVrrpUnit(): string {
+export function renderVrrpUnit(isJitless: boolean): string {
   return `[Unit]
 Description=LVS agent: VRRP
 After=network.target
@@ -156,7 +161,7 @@ TimeoutStartSec=60
 # A hand-over takes 5 s at most.
 TimeoutStopSec=10
 ExecStartPre=-/bin/rm -f ${AGENT_PATHS.handover}
-ExecStart=${AGENT_PATHS.current}/twin ${AGENT_PATHS.current}/node ${VRRP_NODE_OPTIONS.join(' ')} ${AGENT_PATHS.current}/vrrp.mjs --config ${AGENT_PATHS.config} --socket ${AGENT_PATHS.vrrpSocket} --in-turn
+ExecStart=${AGENT_PATHS.current}/twin ${renderNodeCommand(isJitless)} ${VRRP_NODE_OPTIONS.join(' ')} ${AGENT_PATHS.current}/vrrp.mjs --config ${AGENT_PATHS.config} --socket ${AGENT_PATHS.vrrpSocket} --in-turn
 ExecReload=/bin/kill -HUP $MAINPID
 ExecStop=${toUnsandboxedCommand(`[ -e ${AGENT_PATHS.handover} ] || { ${buildStopScript(VRRP_UNIT)}; }`)}
 Environment=LVS_REALTIME_PRIORITY=50

@@ -19,19 +19,18 @@ import { needsRouteWatcher, renderRouteWatcherUnit } from './route-watcher.ts';
 import { type OriginalSysctls, renderSysctlFile } from './sysctl-file.ts';
 import { GRE_DEVICE, IPV6_DEVICE } from './tunnels.ts';
 
-/**
- * The network managers that run on the host. They may remove the addresses, routes and rules that lvsctl adds, unless
- * they are configured to keep them.
- */
-export interface NetworkManagers {
+/** The properties of a host on which its files depend. */
+export interface HostTraits {
+  /** A running network manager may remove the addresses, routes and rules that lvsctl adds, unless told to keep them. */
   readonly networkd: boolean;
   readonly networkManager: boolean;
+  readonly deniesExecmem?: boolean;
 }
 
 export function buildManagedFiles(
   desired: DesiredHost,
   originals: OriginalSysctls,
-  managers: NetworkManagers,
+  traits: HostTraits,
   digest: Digest,
   acceptRules: readonly FirewallAcceptRule[] = [],
   preexisting: RealserverNetwork = EMPTY_REALSERVER_NETWORK,
@@ -51,8 +50,8 @@ export function buildManagedFiles(
       : []),
     ...(modules === '' ? [] : [file(MANAGED_PATHS.modules, 0o644, modules)]),
     ...(bits === null ? [] : [file(MANAGED_PATHS.moduleOptions, 0o644, `options ip_vs conn_tab_bits=${bits}\n`)]),
-    ...(managesNetwork && managers.networkd ? [file(MANAGED_PATHS.networkd, 0o644, NETWORKD_CONFIG)] : []),
-    ...(managesNetwork && managers.networkManager
+    ...(managesNetwork && traits.networkd ? [file(MANAGED_PATHS.networkd, 0o644, NETWORKD_CONFIG)] : []),
+    ...(managesNetwork && traits.networkManager
       ? [file(MANAGED_PATHS.networkManager, 0o644, renderNetworkManagerConfig(listManagedInterfaces(desired)))]
       : []),
     ...buildFirewallFiles(acceptRules, digest),
@@ -66,14 +65,18 @@ export function buildManagedFiles(
           file(MANAGED_PATHS.realserverUnit, 0o644, renderRealserverUnit()),
         ]
       : []),
-    ...(needsRouteWatcher(desired.placed) ? [file(MANAGED_PATHS.routeWatcherUnit, 0o644, renderRouteWatcherUnit())] : []),
-    ...(desired.director
-      ? [
-          file(MANAGED_PATHS.directorScript, 0o755, renderDirectorScript()),
-          file(MANAGED_PATHS.agentUnit, 0o644, renderAgentUnit()),
-          file(MANAGED_PATHS.vrrpUnit, 0o644, renderVrrpUnit()),
-        ]
+    ...(needsRouteWatcher(desired.placed)
+      ? [file(MANAGED_PATHS.routeWatcherUnit, 0o644, renderRouteWatcherUnit())]
       : []),
+    ...(desired.director ? buildDirectorFiles(traits, digest) : []),
+  ];
+}
+
+function buildDirectorFiles({ deniesExecmem = false }: HostTraits, digest: Digest): ManagedFile[] {
+  return [
+    createManagedFile(MANAGED_PATHS.directorScript, 0o755, renderDirectorScript(), digest),
+    createManagedFile(MANAGED_PATHS.agentUnit, 0o644, renderAgentUnit(deniesExecmem), digest),
+    createManagedFile(MANAGED_PATHS.vrrpUnit, 0o644, renderVrrpUnit(deniesExecmem), digest),
   ];
 }
 

@@ -2,7 +2,7 @@
  * The systemd unit that restores lvsctl's firewall rules after a reboot, and after the host reloads its own firewall
  * rules.
  */
-import { MANAGED_PATHS } from './managed-file.ts';
+import { MANAGED_PATHS, toUnitCommand } from './managed-file.ts';
 
 export const FIREWALL_UNIT = 'lvs-firewall.service';
 
@@ -28,9 +28,9 @@ ReloadPropagatedFrom=${FIREWALL_LOADER_UNITS}
 [Service]
 Type=oneshot
 RemainAfterExit=yes
-ExecStart=${MANAGED_PATHS.firewallScript} start
-ExecReload=${MANAGED_PATHS.firewallScript} start
-ExecStop=${MANAGED_PATHS.firewallScript} stop
+ExecStart=${toUnitCommand(MANAGED_PATHS.firewallScript)} start
+ExecReload=${toUnitCommand(MANAGED_PATHS.firewallScript)} start
+ExecStop=${toUnitCommand(MANAGED_PATHS.firewallScript)} stop
 
 [Install]
 WantedBy=multi-user.target ${FIREWALL_LOADER_UNITS}

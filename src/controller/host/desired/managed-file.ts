@@ -72,3 +72,11 @@ export function createManagedFile(path: string, mode: number, body: string, dige
   const content = first.startsWith('#!') ? [first, header, ...rest].join('\n') : `${header}\n${body}`;
   return { path, mode, content };
 }
+
+/**
+ * Returns the command with which a systemd unit runs a managed script. With SELinux, a file in /usr/local/lib would run
+ * in systemd's own domain, whereas the shell runs in the domain of ordinary services.
+ */
+export function toUnitCommand(script: string): string {
+  return `/bin/sh ${script}`;
+}

@@ -1,5 +1,5 @@
 /** The systemd unit that restores a realserver's VIPs, tunnels and routes after a reboot. */
-import { MANAGED_PATHS } from './managed-file.ts';
+import { MANAGED_PATHS, toUnitCommand } from './managed-file.ts';
 
 export const REALSERVER_UNIT = 'lvs-realserver.service';
 
@@ -15,8 +15,8 @@ After=network.target systemd-modules-load.service systemd-sysctl.service
 [Service]
 Type=oneshot
 RemainAfterExit=yes
-ExecStart=${MANAGED_PATHS.realserverScript} start
-ExecStop=${MANAGED_PATHS.realserverScript} stop
+ExecStart=${toUnitCommand(MANAGED_PATHS.realserverScript)} start
+ExecStop=${toUnitCommand(MANAGED_PATHS.realserverScript)} stop
 TimeoutStartSec=90
 
 [Install]

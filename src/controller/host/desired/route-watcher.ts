@@ -2,8 +2,8 @@
  * The service that restores a realserver's routes, rules and tunnels while the host is running. The kernel deletes the
  * routes of an interface that loses its address or goes down, and a network manager then adds only its own routes.
  */
-import { type RealserverNetwork, RETURN_TABLE } from './desired-host.ts';
-import { MANAGED_PATHS } from './managed-file.ts';
+import { RETURN_TABLE, type RealserverNetwork } from './desired-host.ts';
+import { MANAGED_PATHS, toUnitCommand } from './managed-file.ts';
 import { REALSERVER_UNIT } from './realserver-unit.ts';
 
 export const ROUTE_WATCHER_UNIT = 'lvs-routes.service';
@@ -37,7 +37,7 @@ After=${REALSERVER_UNIT}
 StartLimitIntervalSec=0
 
 [Service]
-ExecStart=/bin/sh ${MANAGED_PATHS.realserverScript} watch
+ExecStart=${toUnitCommand(MANAGED_PATHS.realserverScript)} watch
 Restart=always
 RestartSec=5
 RestartPreventExitStatus=64

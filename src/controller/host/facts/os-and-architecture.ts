@@ -1,4 +1,4 @@
-/** Reads basic host information: CPU architecture, kernel, distribution, C library and systemd. */
+/** Reads basic host information: CPU architecture, kernel, distribution, C library, systemd and SELinux. */
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
 /** The programs that lvsctl runs on hosts, apart from a shell, coreutils and systemctl. */
@@ -24,6 +24,8 @@ export interface SystemFacts {
   /** The glibc version, such as `2.36`. null if it was not queried or the C library is not glibc. */
   readonly glibc: string | null;
   readonly libstdcxx: boolean;
+  /** Set if the SELinux policy denies executable memory to services, even if SELinux is only permissive at present. */
+  readonly deniesExecmem?: true;
   readonly missingPrograms: readonly Program[];
   /** Whether the system user `lvs-script` exists. The agent runs check and notify scripts as this user. */
   readonly scriptUser: boolean;
@@ -37,6 +39,9 @@ export interface SystemQuery {
   readonly release: string | null;
 }
 
+/** The SELinux booleans that deny `execmem`, in the reference policy (Debian) and in the policy of Fedora and RHEL. */
+const EXECMEM_DENIALS = ['selinux allow_execmem 0', 'selinux deny_execmem 1'];
+
 export const systemFact: Fact<SystemQuery, Omit<SystemFacts, 'scriptUser'>> = {
   name: 'system',
   script: ({ release }) => `read -r v </proc/sys/kernel/osrelease && printf 'kernel %s\\n' "$v"
@@ -46,6 +51,7 @@ export const systemFact: Fact<SystemQuery, Omit<SystemFacts, 'scriptUser'>> = {
 [ ! -e /lib/ld-linux-aarch64.so.1 ] || echo arch arm64
 for v in ${PROGRAMS.join(' ')}; do command -v $v >/dev/null || echo "missing $v"; done
 [ ! -d /run/systemd/system ] || echo systemd
+for f in /sys/fs/selinux/booleans/*_execmem; do [ ! -r "$f" ] || { read -r v k <"$f"; echo "selinux \${f##*/} $v"; }; done
 for f in /usr/lib/*/libstdc++.so.6 /usr/lib64/libstdc++.so.6 /usr/lib/libstdc++.so.6; do [ ! -e "$f" ] || echo libstdcxx; done
 ${release === null ? ':' : `[ -d '/opt/lvs-agent/releases/${release}' ] || getconf GNU_LIBC_VERSION 2>/dev/null || :`}`,
   parse(printed) {
@@ -60,6 +66,7 @@ ${release === null ? ':' : `[ -d '/opt/lvs-agent/releases/${release}' ] || getco
       systemd: lines.includes('systemd'),
       glibc: findValue('glibc') ?? null,
       libstdcxx: lines.includes('libstdcxx'),
+      ...(EXECMEM_DENIALS.some((line) => lines.includes(line)) ? { deniesExecmem: true } : {}),
       missingPrograms: PROGRAMS.filter((program) => lines.includes(`missing ${program}`)),
     };
   },

@@ -93,12 +93,13 @@ export function buildDesiredFiles(desired: DesiredHost, facts: HostFacts, { dige
     ]),
   );
   const active = (unit: string) => facts.units[unit]?.active ?? false;
-  const managers = {
+  const traits = {
     networkd: active('systemd-networkd.service'),
     networkManager: active('NetworkManager.service'),
+    deniesExecmem: facts.system.deniesExecmem ?? false,
   };
   const preexisting = findPreexistingNetwork(desired.placed, facts);
-  return buildManagedFiles(desired, originals, managers, digest, listAcceptRules(desired, facts), preexisting);
+  return buildManagedFiles(desired, originals, traits, digest, listAcceptRules(desired, facts), preexisting);
 }
 
 function buildRemoveCommands(path: string): Command[] {
