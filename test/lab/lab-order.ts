@@ -31,6 +31,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['policy'],
   ['health-and-drains'],
   ['history'],
+  ['units'],
   ['canary'],
   ['ownership'],
   ['sync'],
