@@ -32,8 +32,15 @@ export const sysctl = defineHostModule({
       SCRIPT,
     );
   },
-  result: (output) => ({ changed: parseStepOutput(output.stdout).has('changed'), ...parseFailure(output) }),
+  result(output) {
+    const fields = parseStepOutput(output.stdout);
+    const warning = fields.has('unread') ? { shown: UNREAD_FILE_WARNING } : {};
+    return { changed: fields.has('changed'), ...warning, ...parseFailure(output) };
+  },
 });
+
+const UNREAD_FILE_WARNING =
+  'warning: this host does not read /etc/sysctl.conf at boot, so the setting is lost after a reboot; set sysctl_file to a file in /etc/sysctl.d';
 
 function normalizeValue(value: string): string {
   if (/^(?:true|yes|on)$/i.test(value)) return '1';
@@ -68,6 +75,10 @@ each_line() {
     END { if (!show && !seen[ENVIRON["name"]] && ENVIRON["state"] == "present") print ENVIRON["name"] "=" ENVIRON["value"]
       exit show && !found }' "$2"
 }
+# systemd reads /etc/sysctl.conf only through a link in sysctl.d, which Debian 13 does not have.
+if [ "$file $state" = '/etc/sysctl.conf present' ] && [ -d /run/systemd/system ]; then
+  [ -n "$(find /etc/sysctl.d /usr/lib/sysctl.d -lname '*/sysctl.conf' 2>/dev/null)" ] || print_field unread 1
+fi
 from=$file
 [ -e "$from" ] || from=/dev/null
 differs=0
