@@ -1,5 +1,5 @@
 /**
- * `npm run demo [-- --keep]`: deploys a cluster on the lab's virtual machines, sends traffic and powers off the MASTER,
+ * `npm run demo [-- --keep] [OPTIONS OF lab up]`: deploys a cluster on the lab's virtual machines, sends traffic and powers off the MASTER,
  * using the commands that a user would type. Every figure is measured in this run. Exits with code 1 if a check fails.
  * The failover gap is only reported, because it depends on the load of this machine.
  */
@@ -106,7 +106,7 @@ async function waitForEmptyPlan(): Promise<void> {
 
 async function runDemo(): Promise<void> {
   printHeading('Start five virtual machines: two directors and three realservers.');
-  await lvsctl(['lab', 'up', '--name', LAB]);
+  await lvsctl(['lab', 'up', '--name', LAB, ...process.argv.slice(2).filter((word) => word !== '--keep')]);
   const lab = await openLab(LAB);
   printHeading('Apply the topology. lvsctl shows the plan, then makes the changes.');
   await lvsctl(['apply', ...options, '--yes']);

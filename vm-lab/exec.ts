@@ -21,7 +21,14 @@ export function buildHostCommand(
 ): string[] {
   if (host === 'client') return [...buildClientPrefix(lab.namespace), 'env', `PATH=${SEARCH_PATH}`, ...command];
   const multiplexing = ['ControlMaster=auto', 'ControlPersist=60', `ControlPath=${getControlPath(lab.paths, host)}`];
-  const timeouts = ['ServerAliveInterval=2', 'ServerAliveCountMax=3', 'ConnectTimeout=10', 'LogLevel=ERROR'];
+  // An emulated machine can be busy for a long time.
+  const [aliveSeconds, connectSeconds] = lab.backend === 'qemu' ? [20, 60] : [2, 10];
+  const timeouts = [
+    `ServerAliveInterval=${aliveSeconds}`,
+    'ServerAliveCountMax=3',
+    `ConnectTimeout=${connectSeconds}`,
+    'LogLevel=ERROR',
+  ];
   const settings = [...multiplexing, ...timeouts].flatMap((setting) => ['-o', setting]);
   const line = command.map(shellQuote).join(' ');
   return ['ssh', '-F', lab.paths.sshConfig, ...settings, ...options, '-l', 'root', host, '--', line];

@@ -24,8 +24,8 @@ export async function powerOff(lab: Lab, machine: Machine): Promise<void> {
 /** Boots a machine from its own disk and waits until it is ready. Does nothing if the machine is already on. */
 export async function powerOn(lab: Lab, machine: Machine): Promise<void> {
   if (await machines.isPoweredOn(lab.namespace, machine)) return;
-  await machines.powerOn(lab.paths, lab.namespace, machine, lab.image);
-  await machines.waitUntilBooted(lab.paths, lab.namespace, machine);
+  await machines.powerOn(lab, machine);
+  await machines.waitUntilBooted(lab, machine);
 }
 
 /** Reboots a machine cleanly through systemd and waits until it is ready again. */
@@ -33,7 +33,7 @@ export async function reboot(lab: Lab, machine: Machine): Promise<void> {
   const boots = await machines.countBoots(lab.paths, machine);
   await tryRun(lab, machine, ['systemctl', 'reboot']);
   await dropConnection(lab.paths, machine);
-  await machines.waitUntilBooted(lab.paths, lab.namespace, machine, boots + 1);
+  await machines.waitUntilBooted(lab, machine, boots + 1);
   await forgetImpairments(lab.paths, (impairment) => impairment.machine === machine);
 }
 

@@ -6,13 +6,18 @@ import { access, constants } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { LabError } from './lab-error.ts';
+import type { Backend } from './lab-settings.ts';
 import type { ProgressReporter } from './progress.ts';
 
 /** Maps a program name or a file path to the Debian package that provides it. */
 export type PackageRequirements = Readonly<Record<string, string>>;
 
+const BACKEND_PROGRAMS: Readonly<Record<Backend, PackageRequirements>> = {
+  uml: { 'linux.uml': 'user-mode-linux' },
+  qemu: { 'qemu-system-x86_64': 'qemu-system-x86', 'qemu-img': 'qemu-utils' },
+};
+
 const REQUIRED_PROGRAMS: PackageRequirements = {
-  'linux.uml': 'user-mode-linux',
   mmdebstrap: 'mmdebstrap',
   unshare: 'util-linux',
   nsenter: 'util-linux',
@@ -44,8 +49,17 @@ export const SEARCH_PATH = [process.env['PATH'] || '/usr/bin:/bin', '/usr/sbin',
  * @param extra - requirements in addition to those of the lab
  * @throws LabError with the install command if packages are missing and cannot be installed automatically
  */
-export async function ensureHostPackages(progress: ProgressReporter, extra: PackageRequirements = {}): Promise<void> {
-  const required = { ...REQUIRED_PROGRAMS, ...(process.getuid?.() === 0 ? {} : NON_ROOT_PROGRAMS), ...extra };
+export async function ensureHostPackages(
+  progress: ProgressReporter,
+  extra: PackageRequirements = {},
+  backend: Backend = 'uml',
+): Promise<void> {
+  const required = {
+    ...REQUIRED_PROGRAMS,
+    ...BACKEND_PROGRAMS[backend],
+    ...(process.getuid?.() === 0 ? {} : NON_ROOT_PROGRAMS),
+    ...extra,
+  };
   const missing = await findMissingPackages(required);
   if (missing.length === 0) return;
   const install = ['apt-get', 'install', '--yes', '--no-install-recommends', ...missing];

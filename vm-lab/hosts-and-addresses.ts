@@ -18,10 +18,11 @@ export type Machine = (typeof MACHINES)[number];
 export type Host = Machine | 'client';
 export const HOSTS: readonly Host[] = [...MACHINES, 'client'];
 
-export const PROFILES = ['default', 'hostile'] as const;
+export const PROFILES = ['default', 'hostile', 'stock'] as const;
 /**
  * The configuration profile of the machines. The `hostile` profile resembles production hosts: strict reverse path
- * filtering, a default-deny firewall, and interfaces managed by systemd-networkd.
+ * filtering, a default-deny firewall, and interfaces managed by systemd-networkd. The `stock` profile runs firewalld
+ * and NetworkManager with their defaults.
  */
 export type Profile = (typeof PROFILES)[number];
 

@@ -1,9 +1,8 @@
 /**
- * The contents of the lab image: Debian packages, the systemd unit that configures a machine at first boot, and the
+ * The contents that the lab images of all backends share: Debian packages, the systemd unit that configures a machine at first boot, and the
  * nginx configuration. The image contains no part of lvsctl. The image is cached under a hash of these values, so
  * changing any of them causes a rebuild.
  */
-import { DISK_HEARTBEAT_FILES } from './lost-disk-interrupt-workaround.ts';
 
 export const IMAGE_PACKAGES = [
   'systemd-sysv',
@@ -34,7 +33,7 @@ export const IMAGE_PACKAGES = [
 
 /**
  * The systemd units that are masked in the VM image. They would start background work during a test or slow down the
- * boot. Starting a process is slow in a lab VM: a fork takes about 10 ms.
+ * boot.
  */
 const MASKED_UNITS = [
   'apt-daily.timer',
@@ -45,9 +44,6 @@ const MASKED_UNITS = [
   'e2scrub_reap.service',
   'getty@.service',
   'systemd-pstore.service',
-
-  'modprobe@.service',
-  'systemd-udev-trigger.service',
   'systemd-binfmt.service',
   'systemd-update-utmp.service',
   'dev-mqueue.mount',
@@ -55,8 +51,6 @@ const MASKED_UNITS = [
   'sys-fs-fuse-connections.mount',
   'systemd-journal-flush.service',
   'systemd-random-seed.service',
-  'systemd-remount-fs.service',
-  'kmod-static-nodes.service',
   'proc-sys-fs-binfmt_misc.automount',
   'systemd-ask-password-console.path',
   'systemd-ask-password-wall.path',
@@ -82,7 +76,8 @@ const MASKED_GENERATORS = [
  * The systemd unit that applies a machine's individual settings. At first boot, it unpacks the archive on the second
  * disk (see first-boot-config-disk.ts). At every boot, it runs the boot script from that archive.
  */
-const SEED_UNIT = `[Unit]
+function renderSeedUnit(seedDisk: string): string {
+  return `[Unit]
 Description=Identity and network of this lab machine
 DefaultDependencies=no
 After=systemd-remount-fs.service systemd-tmpfiles-setup-dev.service
@@ -93,11 +88,12 @@ Conflicts=shutdown.target
 [Service]
 Type=oneshot
 RemainAfterExit=yes
-ExecStart=/bin/sh -euc '[ -e /etc/lab/boot ] || tar -xf /dev/ubdb -C /; exec sh -eu /etc/lab/boot'
+ExecStart=/bin/sh -euc '[ -e /etc/lab/boot ] || tar -xf ${seedDisk} -C /; exec sh -eu /etc/lab/boot'
 
 [Install]
 WantedBy=sysinit.target
 `;
+}
 
 /** The line that a machine prints on its console when it has finished booting. `lvsctl lab up` waits for this line. */
 export const READY_MARKER = 'lab-machine-ready';
@@ -147,27 +143,25 @@ const NGINX_CONFIG = `server {
  */
 const SKIP_CONFIG_TEST = '[Service]\nExecStartPre=\n';
 
-/** The contents of the files that are added to the image, keyed by path. */
-export const IMAGE_FILES: Readonly<Record<string, string>> = {
-  ...DISK_HEARTBEAT_FILES,
-  '/etc/systemd/system/lab-seed.service': SEED_UNIT,
-  '/etc/systemd/system/lab-ready.service': READY_UNIT,
-  '/etc/systemd/system/nginx.service.d/lab.conf': SKIP_CONFIG_TEST,
-  '/etc/systemd/system/ssh.service.d/lab.conf': SKIP_CONFIG_TEST,
-  '/etc/systemd/journald.conf.d/lab.conf': '[Journal]\nStorage=volatile\nRuntimeMaxUse=32M\n',
-  '/etc/nginx/conf.d/lab.conf': NGINX_CONFIG,
-  '/etc/sudoers.d/ops': 'ops ALL=(ALL) NOPASSWD: ALL\n',
-};
+/** Returns the contents of the files that are added to the image, keyed by path. */
+export function buildImageFiles(seedDisk: string): Record<string, string> {
+  return {
+    '/etc/systemd/system/lab-seed.service': renderSeedUnit(seedDisk),
+    '/etc/systemd/system/lab-ready.service': READY_UNIT,
+    '/etc/systemd/system/nginx.service.d/lab.conf': SKIP_CONFIG_TEST,
+    '/etc/systemd/system/ssh.service.d/lab.conf': SKIP_CONFIG_TEST,
+    '/etc/systemd/journald.conf.d/lab.conf': '[Journal]\nStorage=volatile\nRuntimeMaxUse=32M\n',
+    '/etc/nginx/conf.d/lab.conf': NGINX_CONFIG,
+    '/etc/sudoers.d/ops': 'ops ALL=(ALL) NOPASSWD: ALL\n',
+  };
+}
 
 /** The script that customizes the image. It runs once as root inside the image during the build. */
 export const CUSTOMIZE_SCRIPT = `set -eu
-# No distribution's kernel has it, and its helper makes every call of iptables wait.
-find /usr/lib/modules -name 'bpfilter*' -delete
-depmod "$(ls /usr/lib/modules)"
 useradd --create-home --shell /bin/bash ops
 chmod 0440 /etc/sudoers.d/ops
 touch /etc/.updated /var/.updated
-# Started when somebody asks for them.
+# These services start on demand.
 rm -f /usr/lib/systemd/system/multi-user.target.wants/systemd-logind.service
 rm -f /usr/lib/systemd/system/multi-user.target.wants/dbus.service
 rm -f /etc/ssh/ssh_host_* /etc/nginx/sites-enabled/default
@@ -175,7 +169,7 @@ mkdir -p /srv/lab
 truncate -s 64M /srv/lab/big
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 3650 -subj /CN=lab \\
   -keyout /etc/nginx/lab.key -out /etc/nginx/lab.crt 2>/dev/null
-systemctl --quiet enable lab-seed.service lab-disk.service lab-ready.service ssh.service nginx.service
+systemctl --quiet enable lab-seed.service lab-ready.service ssh.service nginx.service
 systemctl --quiet disable ipvsadm.service || :
 systemctl --quiet disable keepalived.service
 systemctl --quiet set-default multi-user.target

@@ -4,18 +4,18 @@
  */
 import { createHash } from 'node:crypto';
 import { access, mkdir, mkdtemp, readdir, rename, stat, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname, extname, join } from 'node:path';
 import { execa } from 'execa';
 import { withFileLock } from './file-lock.ts';
 import { SEARCH_PATH } from './host-packages.ts';
-import { CUSTOMIZE_SCRIPT, IMAGE_FILES, IMAGE_PACKAGES } from './image-files.ts';
+import { buildUmlRecipe, type ImageRecipe, QEMU_RECIPE } from './image-recipes.ts';
 import { LabError } from './lab-error.ts';
 import { getCacheDir, getLabPaths, getLabsDir } from './lab-paths.ts';
+import type { Backend } from './lab-settings.ts';
 import { checkIdRanges } from './prerequisites.ts';
 import type { ProgressReporter } from './progress.ts';
 import { readLabState } from './running-lab-state-file.ts';
 
-const SUITE = 'bookworm';
 /**
  * The disk size of a lab machine. It leaves room for several agent releases on a director. The image file is sparse, so
  * unused space takes no room on the local disk.
@@ -25,14 +25,15 @@ const KERNEL = '/usr/bin/linux.uml';
 const MODULES = '/usr/lib/uml/modules';
 
 /** Returns the path of the image, building it if it is not cached. Concurrent callers wait for a single build. */
-export async function ensureImage(progress: ProgressReporter): Promise<string> {
-  const path = join(getCacheDir(), `${await hashImageInputs()}.img`);
+export async function ensureImage(progress: ProgressReporter, backend: Backend = 'uml'): Promise<string> {
+  const recipe = backend === 'qemu' ? QEMU_RECIPE : buildUmlRecipe(join(MODULES, await readKernelVersion()));
+  const path = join(getCacheDir(), `${await hashImageInputs(recipe)}.img`);
   if (await exists(path)) return path;
   await checkIdRanges();
   await mkdir(getCacheDir(), { recursive: true });
   progress.update('image', 'waiting for any other image build to finish');
   await withFileLock(join(getCacheDir(), 'build.lock'), async () => {
-    if (!(await exists(path))) await build(path, progress);
+    if (!(await exists(path))) await build(path, recipe, progress);
   });
   return path;
 }
@@ -44,13 +45,15 @@ function exists(path: string): Promise<boolean> {
   );
 }
 
-async function build(path: string, progress: ProgressReporter): Promise<void> {
+async function build(path: string, recipe: ImageRecipe, progress: ProgressReporter): Promise<void> {
   await pruneCache();
   const workDir = await mkdtemp(join(getCacheDir(), 'build-'));
   try {
-    const tar = await buildTar(workDir, progress);
+    const tar = await buildTar(workDir, recipe, progress);
     progress.update('image', 'creating the disk image');
-    await makeDisk(workDir, tar, join(workDir, 'disk'));
+    await makeDisk(workDir, tar, recipe);
+    for (const name of (await readdir(workDir)).filter((file) => file.startsWith('disk.')))
+      await rename(join(workDir, name), `${path}${extname(name)}`);
     // Never modify an existing image. Each copy-on-write disk records the modification time of its base image, and
     // would become invalid if that time changed.
     await rename(join(workDir, 'disk'), path);
@@ -70,25 +73,19 @@ async function pruneCache(): Promise<void> {
   const labs = await readdir(getLabsDir()).catch(() => []);
   const records = await Promise.all(labs.map((name) => readLabState(getLabPaths(name)).catch(() => undefined)));
   for (const path of names.map((name) => join(getCacheDir(), name))) {
-    const { atimeMs, mtimeMs } = await stat(path);
+    // The kernel and the initramfs of an image are kept for as long as the image.
+    const owner = path.replace(/\.img\.\w+$/, '.img');
+    const { atimeMs = 0, mtimeMs = 0 } = (await stat(owner).catch(() => undefined)) ?? {};
     const isOld = Date.now() - Math.max(atimeMs, mtimeMs) > 86_400_000;
-    if (isOld && !records.some((record) => record?.image === path)) await runAsMappedRoot(['rm', '-rf', path]);
+    if (isOld && !records.some((record) => record?.image === owner)) await runAsMappedRoot(['rm', '-rf', path]);
   }
 }
 
-/** Hashes all inputs of the image: its packages and files, the Debian release, and the kernel with its modules. */
-async function hashImageInputs(): Promise<string> {
-  const kernel = await stat(KERNEL);
-  const recipe = [
-    SUITE,
-    DISK_SIZE,
-    IMAGE_PACKAGES,
-    IMAGE_FILES,
-    CUSTOMIZE_SCRIPT,
-    await readKernelVersion(),
-    kernel.size,
-  ];
-  return createHash('sha256').update(JSON.stringify(recipe)).digest('hex').slice(0, 16);
+/** Hashes all inputs of the image: its recipe, and the User-Mode Linux kernel whose modules it contains. */
+async function hashImageInputs(recipe: ImageRecipe): Promise<string> {
+  const kernelSize = recipe.modules === null ? 0 : (await stat(KERNEL)).size;
+  const inputs = JSON.stringify([recipe, DISK_SIZE, kernelSize]);
+  return createHash('sha256').update(inputs).digest('hex').slice(0, 16);
 }
 
 async function readKernelVersion(): Promise<string> {
@@ -102,26 +99,26 @@ async function readKernelVersion(): Promise<string> {
  * Builds the root file system as a tar archive, which preserves file ownership. For a non-root user, mmdebstrap creates
  * its own user namespace.
  */
-async function buildTar(workDir: string, progress: ProgressReporter): Promise<string> {
+async function buildTar(workDir: string, recipe: ImageRecipe, progress: ProgressReporter): Promise<string> {
+  const { suite, packages, earlyFiles, files, modules, customize } = recipe;
   const tar = join(workDir, 'root.tar');
-  const files = await packImageFiles(workDir);
-  const modules = join(MODULES, await readKernelVersion());
   const hooks = [
-    `mkdir -p "$1/usr/lib/modules"`,
-    `tar-in ${files} /`,
-    `copy-in ${modules} /usr/lib/modules/`,
-    `chroot "$1" sh -c '${CUSTOMIZE_SCRIPT.replaceAll("'", "'\\''")}'`,
+    `tar-in ${await packFiles(join(workDir, 'files'), files)} /`,
+    ...(modules === null ? [] : ['mkdir -p "$1/usr/lib/modules"', `copy-in ${modules} /usr/lib/modules/`]),
+    `chroot "$1" sh -c '${customize.replaceAll("'", "'\\''")}'`,
   ];
   const build = execa(
     'mmdebstrap',
     [
       '--variant=minbase',
-      `--include=${IMAGE_PACKAGES.join(',')}`,
+      `--include=${packages.join(',')}`,
+      `--essential-hook=tar-in ${await packFiles(join(workDir, 'early'), earlyFiles)} /`,
       ...hooks.map((hook) => `--customize-hook=${hook}`),
+      '--dpkgopt=force-unsafe-io',
       '--dpkgopt=path-exclude=/usr/share/doc/*',
       '--dpkgopt=path-exclude=/usr/share/man/*',
       '--dpkgopt=path-exclude=/usr/share/locale/*',
-      SUITE,
+      suite,
       tar,
     ],
     { stdin: 'ignore', all: true, reject: false, env: { PATH: SEARCH_PATH } },
@@ -139,17 +136,19 @@ async function buildTar(workDir: string, progress: ProgressReporter): Promise<st
   return tar;
 }
 
-async function packImageFiles(workDir: string): Promise<string> {
-  const root = join(workDir, 'files');
-  for (const [path, text] of Object.entries(IMAGE_FILES)) {
+async function packFiles(root: string, files: ImageRecipe['files']): Promise<string> {
+  await mkdir(root);
+  for (const [path, text] of Object.entries(files)) {
     await mkdir(dirname(join(root, path)), { recursive: true });
     await writeFile(join(root, path), text);
   }
-  const tar = join(workDir, 'files.tar');
+  const tar = `${root}.tar`;
   // Give tar only file paths, because a directory entry in the archive would overwrite the owner and mode of that
   // directory in the image.
-  const paths = Object.keys(IMAGE_FILES).map((path) => `.${path}`);
-  await execa('tar', ['-cf', tar, '--owner=0', '--group=0', '--mode=0644', '-C', root, ...paths]);
+  const paths = Object.keys(files).map((path) => `.${path}\n`);
+  await execa('tar', ['-cf', tar, '--owner=0', '--group=0', '--mode=0644', '-C', root, '-T', '-'], {
+    input: paths.join(''),
+  });
   return tar;
 }
 
@@ -157,15 +156,17 @@ async function packImageFiles(workDir: string): Promise<string> {
  * Creates the ext4 disk image from the tar archive. For a non-root user, the commands run in a user namespace with
  * subordinate IDs, to preserve file ownership.
  */
-async function makeDisk(workDir: string, tar: string, disk: string): Promise<void> {
+async function makeDisk(workDir: string, tar: string, { finish }: ImageRecipe): Promise<void> {
   const script = `set -eu
 umask 022
-trap 'rm -rf "$1/root"' EXIT
-mkdir "$1/root"
-tar -xf "$2" -C "$1/root" --exclude='./dev/*' --numeric-owner
-truncate -s ${DISK_SIZE} "$3"
-mkfs.ext4 -q -m 0 -J size=16 -E lazy_itable_init=0,nodiscard -d "$1/root" "$3"`;
-  await runAsMappedRoot(['sh', '-c', script, 'sh', workDir, tar, disk]);
+root=$1/root disk=$1/disk
+trap 'rm -rf "$root"' EXIT
+mkdir "$root"
+tar -xf "$2" -C "$root" --exclude='./dev/*' --numeric-owner
+truncate -s ${DISK_SIZE} "$disk"
+mkfs.ext4 -q -m 0 -J size=16 -E lazy_itable_init=0,nodiscard -d "$root" "$disk"
+${finish}`;
+  await runAsMappedRoot(['sh', '-c', script, 'sh', workDir, tar]);
 }
 
 async function runAsMappedRoot(command: readonly string[]): Promise<void> {

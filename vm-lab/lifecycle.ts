@@ -5,20 +5,21 @@ import { mkdir, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { writeSeed } from './first-boot-config-disk.ts';
 import { ensureHostPackages } from './host-packages.ts';
-import { MACHINES, type Machine, type Profile } from './hosts-and-addresses.ts';
+import { MACHINES, type Machine } from './hosts-and-addresses.ts';
 import { ensureImage } from './image.ts';
 import { LabError } from './lab-error.ts';
 import { getMachineDir, type LabPaths } from './lab-paths.ts';
-import { closeNamespace, findNamespace, type Namespace, openNamespace, runInLab } from './namespace.ts';
+import { DEFAULT_SETTINGS, describeMismatch, type LabSettings, validateSettings } from './lab-settings.ts';
+import { closeNamespace, findNamespace, openNamespace, runInLab } from './namespace.ts';
 import { buildNetworkScript } from './network.ts';
+import type { Lab } from './open-running-lab.ts';
 import { checkPrerequisites } from './prerequisites.ts';
 import { type ProgressReporter, SILENT_PROGRESS } from './progress.ts';
-import { readLabState, writeLabState } from './running-lab-state-file.ts';
+import { type LabState, readLabState, writeLabState } from './running-lab-state-file.ts';
 import { generateKeys, writeSshFiles } from './ssh.ts';
 import { isPoweredOn, powerOn, waitUntilBooted } from './virtual-machine.ts';
 
-export interface UpOptions {
-  readonly profile: Profile;
+export interface UpOptions extends Partial<LabSettings> {
   readonly progress?: ProgressReporter;
   /** The machines to power on. @default all */
   readonly machines?: readonly Machine[];
@@ -30,18 +31,21 @@ export interface UpOptions {
  * @throws LabError if the start fails; a partly created lab is removed
  */
 export async function startLab(paths: LabPaths, options: UpOptions): Promise<void> {
-  const { profile, progress = SILENT_PROGRESS, machines = MACHINES } = options;
-  const running = await findRunning(paths, profile);
+  const { progress = SILENT_PROGRESS, machines = MACHINES, ...chosen } = options;
+  const settings = { ...DEFAULT_SETTINGS, ...chosen };
+  validateSettings(settings);
+  const running = await findRunning(paths, settings);
   if (running !== undefined) {
-    await bootMachines(paths, running.namespace, { disk: running.image, progress, machines });
+    await bootMachines(running, machines, progress);
     return;
   }
-  await ensureHostPackages(progress);
-  await checkPrerequisites();
-  const disk = await ensureImage(progress);
+  await ensureHostPackages(progress, {}, settings.backend);
+  await checkPrerequisites(settings.backend, machines);
+  const state = { ...settings, image: await ensureImage(progress, settings.backend) };
   await createLabDir(paths);
   try {
-    await boot(paths, profile, { disk, progress, machines });
+    await bootMachines(await createLab(paths, state), machines, progress);
+    await writeLabState(paths, state);
   } catch (error) {
     await stopLab(paths);
     throw error;
@@ -57,10 +61,7 @@ export async function stopLab(paths: LabPaths): Promise<boolean> {
   return namespace !== undefined || record !== undefined;
 }
 
-async function findRunning(
-  paths: LabPaths,
-  profile: Profile,
-): Promise<{ readonly namespace: Namespace; readonly image: string } | undefined> {
+async function findRunning(paths: LabPaths, settings: LabSettings): Promise<Lab | undefined> {
   const namespace = await findNamespace(paths);
   if (namespace === undefined) return undefined;
   const record = await readLabState(paths);
@@ -68,10 +69,9 @@ async function findRunning(
   if (record === undefined) {
     throw new LabError(`the lab ${paths.name} is still starting, or its start was interrupted`, { hints });
   }
-  if (record.profile !== profile) {
-    throw new LabError(`the lab ${paths.name} is up with the profile ${record.profile}, not ${profile}`, { hints });
-  }
-  return { namespace, image: record.image };
+  const mismatch = describeMismatch(record, settings);
+  if (mismatch !== null) throw new LabError(`the lab ${paths.name} is up with ${mismatch}`, { hints });
+  return { ...record, paths, namespace };
 }
 
 /**
@@ -84,41 +84,32 @@ async function createLabDir(paths: LabPaths): Promise<void> {
   await mkdir(paths.folder, { mode: 0o700 });
 }
 
-async function boot(paths: LabPaths, profile: Profile, bootOptions: BootOptions): Promise<void> {
+/** Creates the namespaces, the networks and the files of the machines. */
+async function createLab(paths: LabPaths, state: LabState): Promise<Lab> {
+  const { profile, backend } = state;
   for (const machine of MACHINES) await mkdir(getMachineDir(paths, machine));
   const [namespace, keys] = await Promise.all([openNamespace(paths), generateKeys(paths)]);
   const seeds = MACHINES.map((machine) =>
     writeSeed(
-      { machine, profile, hostKey: keys.hosts.get(machine) ?? '', loginKey: keys.login },
+      { machine, profile, backend, hostKey: keys.hosts.get(machine) ?? '', loginKey: keys.login },
       getMachineDir(paths, machine),
     ),
   );
   await Promise.all([
-    runInLab(namespace, ['sh'], { input: buildNetworkScript() }),
+    runInLab(namespace, ['sh'], { input: buildNetworkScript(backend) }),
     writeSshFiles(paths, namespace),
     ...seeds,
   ]);
-  await bootMachines(paths, namespace, bootOptions);
-  await writeLabState(paths, { profile, image: bootOptions.disk });
+  return { ...state, paths, namespace };
 }
 
-interface BootOptions {
-  readonly disk: string;
-  readonly progress: ProgressReporter;
-  readonly machines: readonly Machine[];
-}
-
-async function bootMachines(
-  paths: LabPaths,
-  namespace: Namespace,
-  { disk, progress, machines }: BootOptions,
-): Promise<void> {
+async function bootMachines(lab: Lab, machines: readonly Machine[], progress: ProgressReporter): Promise<void> {
   const started = performance.now();
   const bootMachine = async (machine: Machine) => {
-    if (await isPoweredOn(namespace, machine)) return;
+    if (await isPoweredOn(lab.namespace, machine)) return;
     progress.update(machine, 'booting');
-    await powerOn(paths, namespace, machine, disk);
-    await waitUntilBooted(paths, namespace, machine);
+    await powerOn(lab, machine);
+    await waitUntilBooted(lab, machine);
     progress.done(machine, `up after ${((performance.now() - started) / 1000).toFixed(1)} s`);
   };
   await Promise.all(machines.map(bootMachine));

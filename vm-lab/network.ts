@@ -2,7 +2,8 @@
  * Creates the lab's networks. Each network is a bridge in a separate network namespace named `fabric`, and each host is
  * attached to it with a veth pair. A VM's end of the pair has a name like `lb1-front`, and the VM accesses it through
  * an AF_PACKET socket. The bridge's end has a name like `lb1-front.p`. The lab's client is a network namespace, not a
- * VM, so it uses its end directly as ethN.
+ * VM, so it uses its end directly as ethN. A QEMU machine has a tap device instead of the pair, with the name of the
+ * bridge's end.
  */
 import {
   CLIENT_SOURCES,
@@ -18,6 +19,7 @@ import {
   NETWORKS,
   type Network,
 } from './hosts-and-addresses.ts';
+import type { Backend } from './lab-settings.ts';
 
 /**
  * Returns the name of the bridge's end of a host's veth pair. Detaching this interface from the bridge disconnects the
@@ -37,16 +39,13 @@ export function getMachineVeth(host: Host, network: Network): string {
  * because frames would otherwise lack checksums and exceed the MTU. Multicast snooping is disabled so that VRRP
  * advertisements pass without an IGMP querier.
  */
-export function buildNetworkScript(): string {
+export function buildNetworkScript(backend: Backend = 'uml'): string {
   const bridges = NETWORKS.flatMap((network) => [
     `link add ${network} type bridge stp_state 0 forward_delay 0 mcast_snooping 0`,
     `link set ${network} up`,
   ]);
-  const pairs = MACHINES.flatMap((machine) =>
-    NETWORKS.flatMap((network) => [
-      `link add ${getMachineVeth(machine, network)} mtu ${getMtu(network)} type veth peer name ${getBridgePort(machine, network)} mtu ${getMtu(network)}`,
-      `link set ${getMachineVeth(machine, network)} arp off up`,
-    ]),
+  const links = MACHINES.flatMap((machine) =>
+    NETWORKS.flatMap((network) => listLinkCommands(backend, machine, network)),
   );
   const bridgePorts = HOSTS.flatMap((host) =>
     NETWORKS.map((network) => `link set ${getBridgePort(host, network)} master ${network} up`),
@@ -67,7 +66,7 @@ export function buildNetworkScript(): string {
   return `set -eu
 ip netns exec fabric sh -c 'for f in /proc/sys/net/ipv6/conf/*/disable_ipv6; do [ ! -e "$f" ] || echo 1 > "$f"; done'
 ip -n fabric -batch - <<END
-${[...bridges, ...pairs].join('\n')}
+${[...bridges, ...links].join('\n')}
 END
 ip -batch - <<END
 ${NETWORKS.map((network) => `link add ${getInterfaceName(network)} address ${getMacAddress('client', network)} mtu ${getMtu(network)} type veth peer name ${getBridgePort('client', network)} mtu ${getMtu(network)} netns fabric`).join('\n')}
@@ -80,4 +79,10 @@ off='tx off gso off tso off gro off'
 for i in ${NETWORKS.map(getInterfaceName).join(' ')}; do ethtool -K $i $off; done
 ip netns exec fabric sh -c 'for i in /sys/class/net/*-*; do ethtool -K "\${i##*/}" '"$off"'; done'
 `;
+}
+
+function listLinkCommands(backend: Backend, machine: Host, network: Network): string[] {
+  const [veth, port, mtu] = [getMachineVeth(machine, network), getBridgePort(machine, network), getMtu(network)];
+  if (backend === 'qemu') return [`tuntap add ${port} mode tap`, `link set ${port} mtu ${mtu}`];
+  return [`link add ${veth} mtu ${mtu} type veth peer name ${port} mtu ${mtu}`, `link set ${veth} arp off up`];
 }

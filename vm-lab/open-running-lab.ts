@@ -1,17 +1,13 @@
 /** The handle for a running lab, which the other lab functions take as an argument. */
 
-import type { Profile } from './hosts-and-addresses.ts';
 import { LabError } from './lab-error.ts';
 import { getLabPaths, type LabPaths } from './lab-paths.ts';
 import { findNamespace, type Namespace } from './namespace.ts';
-import { readLabState } from './running-lab-state-file.ts';
+import { type LabState, readLabState } from './running-lab-state-file.ts';
 
-export interface Lab {
+export interface Lab extends LabState {
   readonly paths: LabPaths;
   readonly namespace: Namespace;
-  readonly profile: Profile;
-  /** Path of the base image of the machines' disks. */
-  readonly image: string;
 }
 
 /**

@@ -2,13 +2,16 @@
  * Checks the lab's requirements that cannot be met by installing a package: CPU architecture, user namespaces and
  * memory.
  */
-import { readFile } from 'node:fs/promises';
+import { access, constants, readFile } from 'node:fs/promises';
 import { arch, userInfo } from 'node:os';
 import { execa } from 'execa';
+import type { Machine } from './hosts-and-addresses.ts';
 import { LabError } from './lab-error.ts';
+import type { Backend } from './lab-settings.ts';
+import { getQemuMemoryMib } from './qemu.ts';
 
-/** The memory needed for five machines and their disk caches. An idle lab uses about 0.5 GiB. */
-const REQUIRED_MEMORY_MIB = 1024;
+/** The memory needed for five User-Mode Linux machines and their disk caches. An idle lab uses about 0.5 GiB. */
+const UML_MEMORY_MIB = 1024;
 
 /**
  * The sysctls that can block unprivileged user namespaces. Each entry has the sysctl name, the value that blocks the
@@ -24,11 +27,13 @@ const NAMESPACE_SYSCTLS: readonly (readonly [string, string, string])[] = [
  * Checks that the local machine can run the lab.
  * @throws LabError if the platform is unsupported, memory is insufficient, or namespaces cannot be created
  */
-export async function checkPrerequisites(): Promise<void> {
+export async function checkPrerequisites(backend: Backend, machines: readonly Machine[]): Promise<void> {
   if (process.platform !== 'linux' || arch() !== 'x64') {
     throw new LabError(`the lab requires Linux on x86_64, but this machine is ${process.platform} on ${arch()}`);
   }
-  await checkMemory();
+  const qemuMemoryMib = machines.reduce((sum, machine) => sum + getQemuMemoryMib(machine), 0);
+  await checkMemory(backend === 'qemu' ? qemuMemoryMib : UML_MEMORY_MIB);
+  if (backend === 'qemu') await checkTapAccess();
   const probe = await execa('unshare', ['--user', '--map-root-user', '--net', '--mount', '--pid', '--fork', 'true'], {
     reject: false,
   });
@@ -59,13 +64,19 @@ export async function checkIdRanges(): Promise<void> {
   }
 }
 
-async function checkMemory(): Promise<void> {
+async function checkTapAccess(): Promise<void> {
+  await access('/dev/net/tun', constants.R_OK | constants.W_OK).catch(() => {
+    throw new LabError(`QEMU needs /dev/net/tun for its networks, but user ${userInfo().username} cannot open it`, {
+      hints: ['run: sudo modprobe tun && sudo chmod 0666 /dev/net/tun'],
+    });
+  });
+}
+
+async function checkMemory(requiredMib: number): Promise<void> {
   const text = await readFile('/proc/meminfo', 'utf8');
   const availableMib = Math.floor(Number(/^MemAvailable: +(\d+) kB$/m.exec(text)?.[1] ?? 0) / 1024);
-  if (availableMib < REQUIRED_MEMORY_MIB) {
-    throw new LabError(
-      `the lab requires ${REQUIRED_MEMORY_MIB} MiB of memory, but only ${availableMib} MiB are available`,
-    );
+  if (availableMib < requiredMib) {
+    throw new LabError(`the lab requires ${requiredMib} MiB of memory, but only ${availableMib} MiB are available`);
   }
 }
 

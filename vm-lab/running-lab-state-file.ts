@@ -3,11 +3,11 @@
  * after all machines have booted.
  */
 import { readFile, rename, writeFile } from 'node:fs/promises';
-import { isProfile, type Profile } from './hosts-and-addresses.ts';
+import { isProfile } from './hosts-and-addresses.ts';
 import type { LabPaths } from './lab-paths.ts';
+import { DEFAULT_SETTINGS, type LabSettings } from './lab-settings.ts';
 
-export interface LabState {
-  readonly profile: Profile;
+export interface LabState extends LabSettings {
   /** Path of the base image of the machines' disks. */
   readonly image: string;
 }
@@ -23,8 +23,9 @@ export async function writeLabState(paths: LabPaths, record: LabState): Promise<
  */
 export async function readLabState(paths: LabPaths): Promise<LabState | undefined> {
   try {
-    const { profile, image } = JSON.parse(await readFile(paths.upFile, 'utf8'));
-    return isProfile(profile) && typeof image === 'string' ? { profile, image } : undefined;
+    // Release 0.1.0 stored only the profile and the image.
+    const state = { ...DEFAULT_SETTINGS, ...JSON.parse(await readFile(paths.upFile, 'utf8')) };
+    return isProfile(state.profile) && typeof state.image === 'string' ? state : undefined;
   } catch {
     return undefined;
   }

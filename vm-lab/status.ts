@@ -11,6 +11,7 @@ import {
   type Network,
   type Profile,
 } from './hosts-and-addresses.ts';
+import type { Backend } from './lab-settings.ts';
 import type { Lab } from './open-running-lab.ts';
 import { type Impairment, readImpairments } from './packet-delay-and-loss.ts';
 import { getPowerState } from './virtual-machine.ts';
@@ -31,6 +32,7 @@ export interface HostStatus {
 export interface LabStatus {
   readonly name: string;
   readonly profile: Profile;
+  readonly backend: Backend;
   readonly folder: string;
   readonly hosts: readonly HostStatus[];
 }
@@ -52,7 +54,7 @@ export async function readLabStatus(lab: Lab): Promise<LabStatus> {
       };
     }),
   );
-  return { name: lab.paths.name, profile: lab.profile, folder: lab.paths.folder, hosts };
+  return { name: lab.paths.name, profile: lab.profile, backend: lab.backend, folder: lab.paths.folder, hosts };
 }
 
 /** Returns whether the machine sends an SSH banner within 3 s. */

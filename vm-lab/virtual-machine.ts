@@ -1,37 +1,42 @@
-/**
- * Controls one lab machine. A machine is a User-Mode Linux kernel running as an ordinary process; killing it simulates
- * a power failure.
- */
+/** Controls one lab machine. A machine is an ordinary process; killing it simulates a power failure. */
 import { createHash } from 'node:crypto';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { encodeEchoFilter } from './echo-filter.ts';
-import { getMacAddress, getMemoryMib, getMtu, type Machine, NETWORKS } from './hosts-and-addresses.ts';
+import type { Machine } from './hosts-and-addresses.ts';
 import { READY_MARKER } from './image-files.ts';
 import { LabError } from './lab-error.ts';
 import { getMachineDir, type LabPaths } from './lab-paths.ts';
+import type { Backend } from './lab-settings.ts';
 import { findLabProcesses, type Namespace, runInLab, sendSignal } from './namespace.ts';
-import { getMachineVeth } from './network.ts';
-import { chooseProcessor } from './processor-affinity.ts';
+import type { Lab } from './open-running-lab.ts';
+import { getQemuMarker, prepareQemu } from './qemu.ts';
 import { enlargeReceiveQueues } from './socket-receive-buffers.ts';
+import { getUmlMarker, prepareUml } from './user-mode-linux.ts';
 
 /**
- * The time limit for a boot. A boot takes about 30 s on an idle system, and up to ten times as long when other labs are
- * running.
+ * The time limit for a boot. User-Mode Linux takes about 30 s on an idle system, and up to ten times as long when other
+ * labs are running. QEMU without KVM takes minutes.
  */
-const BOOT_TIMEOUT_MS = 300_000;
-
-const ECHO_FILTER_FILE = 'echo-filter';
+const BOOT_TIMEOUT_MS: Readonly<Record<Backend, number>> = { uml: 300_000, qemu: 1_200_000 };
 
 /** Starts a machine without waiting for it to boot. Its disk is created on the first start and reused afterwards. */
-export async function powerOn(paths: LabPaths, namespace: Namespace, machine: Machine, image: string): Promise<void> {
+export async function powerOn(lab: Lab, machine: Machine): Promise<void> {
+  const { paths, namespace, backend, image } = lab;
   const folder = getMachineDir(paths, machine);
-  await writeFile(join(folder, ECHO_FILTER_FILE), encodeEchoFilter());
-  const processor = String(await chooseProcessor(paths.name, machine));
-  const kernel = ['taskset', '--cpu-list', processor, 'linux.uml', ...buildKernelArgs(paths, machine, image)];
+  const kernelArgs = [
+    'rw',
+    `systemd.hostname=${machine}`,
+    `systemd.machine_id=${createHash('md5').update(`${folder} ${image}`).digest('hex')}`,
+    'quiet',
+    'net.ifnames=0',
+    'systemd.show_status=false',
+  ];
+  const program = await (backend === 'qemu'
+    ? prepareQemu(folder, machine, lab, kernelArgs)
+    : prepareUml(paths, machine, image, kernelArgs));
   const script = 'log=$1; shift; : >"$log"; setsid ip netns exec fabric "$@" </dev/null >>"$log" 2>&1 &';
-  const command = ['sh', '-c', script, 'sh', getConsoleLogPath(paths, machine), ...kernel];
+  const command = ['sh', '-c', script, 'sh', getConsoleLogPath(paths, machine), ...program];
   await runInLab(namespace, command, { cwd: folder, env: { TMPDIR: '/run', HOME: '/run' } });
 }
 
@@ -55,8 +60,8 @@ export async function findKernelPids(namespace: Namespace, machine: Machine): Pr
 }
 
 /**
- * Freezes or resumes a lab VM by sending a signal to its User-Mode Linux kernel process. The programs inside the VM
- * need no signal. That kernel controls them through ptrace, so they block while it is stopped.
+ * Freezes or resumes a lab VM by sending a signal to its QEMU or kernel process. The programs inside User-Mode Linux
+ * need no signal. Its kernel controls them through ptrace, so they block while it is stopped.
  */
 export async function signalMachine(
   namespace: Namespace,
@@ -89,23 +94,19 @@ export async function countBoots(paths: LabPaths, machine: Machine): Promise<num
  * Waits until the machine has booted `boots` times since it was powered on. A boot is complete when the console reports
  * that SSH and nginx are ready.
  */
-export async function waitUntilBooted(
-  paths: LabPaths,
-  namespace: Namespace,
-  machine: Machine,
-  boots = 1,
-): Promise<void> {
-  const deadline = performance.now() + BOOT_TIMEOUT_MS;
+export async function waitUntilBooted({ paths, namespace, backend }: Lab, machine: Machine, boots = 1): Promise<void> {
+  const timeoutMs = BOOT_TIMEOUT_MS[backend];
+  const deadline = performance.now() + timeoutMs;
   for (let round = 1; (await countBoots(paths, machine)) < boots; round += 1) {
     if (performance.now() > deadline)
-      throw await buildBootError(paths, machine, `did not finish booting within ${BOOT_TIMEOUT_MS / 1000} s`);
+      throw await buildBootError(paths, machine, `did not finish booting within ${timeoutMs / 1000} s`);
     // Check only once per second whether the machine has exited, because finding its processes requires a scan of all
     // of /proc.
     if (round % 10 === 0 && (await hasExited(namespace, machine)))
       throw await buildBootError(paths, machine, 'stopped unexpectedly during boot');
     await sleep(100);
   }
-  await enlargeReceiveQueues(await findKernelPids(namespace, machine));
+  if (backend === 'uml') await enlargeReceiveQueues(await findKernelPids(namespace, machine));
 }
 
 /**
@@ -121,7 +122,9 @@ async function hasExited(namespace: Namespace, machine: Machine): Promise<boolea
 }
 
 async function buildBootError(paths: LabPaths, machine: Machine, problem: string): Promise<LabError> {
-  const lines = (await readConsole(paths, machine)).split('\n').filter((line) => /panic|can't|fail/i.test(line));
+  const lines = (await readConsole(paths, machine))
+    .split('\n')
+    .filter((line) => /panic|can't|fail|qemu-system/i.test(line));
   return new LabError(`${machine} ${problem}`, {
     hints: [...lines.slice(-3), `console log: ${getConsoleLogPath(paths, machine)}`],
   });
@@ -135,32 +138,6 @@ async function readConsole(paths: LabPaths, machine: Machine): Promise<string> {
   return readFile(getConsoleLogPath(paths, machine), 'utf8').catch(() => '');
 }
 
-function buildKernelArgs(paths: LabPaths, machine: Machine, image: string): string[] {
-  const folder = getMachineDir(paths, machine);
-  const id = createHash('md5').update(`${folder} ${image}`).digest('hex');
-  return [
-    `umid=${machine}`,
-    'uml_dir=/run/uml/',
-    `mem=${getMemoryMib(machine)}M`,
-    `ubd0=${join(folder, 'disk')},${image}`,
-    `ubd1r=${join(folder, 'seed.tar')}`,
-    'root=/dev/ubda',
-    'rw',
-    ...NETWORKS.map(
-      (network, index) =>
-        `vec${index}:transport=raw,ifname=${getMachineVeth(machine, network)},depth=128,bpffile=${join(folder, ECHO_FILTER_FILE)},mtu=${getMtu(network)},mac=${getMacAddress(machine, network)}`,
-    ),
-    `systemd.hostname=${machine}`,
-    `systemd.machine_id=${id}`,
-    'con=null',
-    'con0=null,fd:1',
-    'ssl=null',
-    'quiet',
-    'net.ifnames=0',
-    'systemd.show_status=false',
-  ];
-}
-
 interface MachineProcess {
   readonly pid: number;
   /**
@@ -171,9 +148,7 @@ interface MachineProcess {
   readonly stopped: boolean;
 }
 
-/**
- * Returns the local processes that belong to a machine. They are recognized by `umid=<machine>` in their command line.
- */
+/** Returns the local processes that belong to a machine. They are recognized by an argument in their command line. */
 async function findMachineProcesses(namespace: Namespace, machine: Machine): Promise<MachineProcess[]> {
   const found = await Promise.all((await findLabProcesses(namespace)).map((pid) => inspectProcess(pid, machine)));
   return found.filter((process) => process !== undefined);
@@ -182,7 +157,7 @@ async function findMachineProcesses(namespace: Namespace, machine: Machine): Pro
 async function inspectProcess(pid: number, machine: Machine): Promise<MachineProcess | undefined> {
   try {
     const args = (await readFile(`/proc/${pid}/cmdline`, 'utf8')).split('\0');
-    if (!args.includes(`umid=${machine}`)) return undefined;
+    if (!args.includes(getUmlMarker(machine)) && !args.includes(getQemuMarker(machine))) return undefined;
     const status = await readFile(`/proc/${pid}/status`, 'utf8');
     return { pid, traced: !/^TracerPid:\t0$/m.test(status), stopped: /^State:\tT/m.test(status) };
   } catch {

@@ -1,8 +1,9 @@
 /** The lab that test files share. The first file boots it, and injected faults are cleared after each test. */
 import { afterEach, beforeAll } from 'vitest';
 import { heal, powerOn } from '../../vm-lab/faults.ts';
-import { MACHINES, type Profile } from '../../vm-lab/hosts-and-addresses.ts';
+import { MACHINES, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { getLabPaths } from '../../vm-lab/lab-paths.ts';
+import { DEFAULT_SETTINGS, describeMismatch, type LabSettings } from '../../vm-lab/lab-settings.ts';
 import { startLab, stopLab } from '../../vm-lab/lifecycle.ts';
 import { type Lab, openLab } from '../../vm-lab/open-running-lab.ts';
 import { readLabState } from '../../vm-lab/running-lab-state-file.ts';
@@ -10,18 +11,20 @@ import { readLabState } from '../../vm-lab/running-lab-state-file.ts';
 /** Concurrent test runs need one lab each. Set LVSCTL_TEST_LAB to choose another name. */
 export const TEST_LAB = process.env['LVSCTL_TEST_LAB'] ?? 'test';
 
-/** Generous, for a busy machine. */
-const BOOT_TIMEOUT_MS = 600_000;
+/** Generous, for a busy machine. The first boot also builds the image. */
+const BOOT_TIMEOUT_MS = { uml: 600_000, qemu: 2_400_000 };
 
-export interface LabOptions {
-  /** @default 'default' */
-  readonly profile?: Profile;
+export interface LabOptions extends Partial<LabSettings> {
+  /** @default all */
+  readonly machines?: readonly Machine[];
   /** Boots new machines from the image instead of reusing those of earlier test files. @default false */
   readonly fresh?: boolean;
 }
 
 /** Call this at the top of a test file. The returned function gives the lab inside tests and hooks. */
-export function labForTests({ profile = 'default', fresh = false }: LabOptions = {}): () => Lab {
+export function labForTests({ fresh = false, machines = MACHINES, ...chosen }: LabOptions = {}): () => Lab {
+  // The tests use emulation, so that they behave the same on machines with and without KVM.
+  const settings = { ...DEFAULT_SETTINGS, kvm: false, ...chosen };
   const place = getLabPaths(TEST_LAB);
   let lab: Lab | undefined;
   const current = (): Lab => {
@@ -30,13 +33,13 @@ export function labForTests({ profile = 'default', fresh = false }: LabOptions =
   };
   beforeAll(async () => {
     const record = await readLabState(place);
-    if (fresh || (record !== undefined && record.profile !== profile)) await stopLab(place);
-    await startLab(place, { profile });
+    if (fresh || (record !== undefined && describeMismatch(record, settings) !== null)) await stopLab(place);
+    await startLab(place, { ...settings, machines });
     lab = await openLab(TEST_LAB);
-  }, BOOT_TIMEOUT_MS);
+  }, BOOT_TIMEOUT_MS[settings.backend]);
   afterEach(async () => {
     await heal(current());
-    await Promise.all(MACHINES.map((machine) => powerOn(current(), machine)));
+    await Promise.all(machines.map((machine) => powerOn(current(), machine)));
   });
   return current;
 }

@@ -51,10 +51,10 @@ it('parses durations and percentages, and requires a unit', () => {
 
 it('uses a default-deny firewall in the hostile profile, with HTTP open only on web servers', () => {
   const seed = (machine: 'lb1' | 'web1') =>
-    buildSeedFiles({ machine, profile: 'hostile', hostKey: 'key', loginKey: 'key' });
+    buildSeedFiles({ machine, profile: 'hostile', backend: 'uml', hostKey: 'key', loginKey: 'key' });
   expect(seed('lb1')['/etc/lab/firewall']).toContain(':INPUT DROP');
   expect(seed('lb1')['/etc/lab/firewall']).not.toContain('80,443');
   expect(seed('web1')['/etc/lab/firewall']).toContain('--dports 80,443 -j ACCEPT');
-  const plain = buildSeedFiles({ machine: 'lb1', profile: 'default', hostKey: 'key', loginKey: 'key' });
+  const plain = buildSeedFiles({ machine: 'lb1', profile: 'default', backend: 'uml', hostKey: 'key', loginKey: 'key' });
   expect(Object.keys(plain).filter((path) => path.includes('firewall') || path.includes('network/'))).toEqual([]);
 });

@@ -4,9 +4,17 @@ import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { Command, Option } from 'commander';
 import { buildHostCommand } from '../../../../vm-lab/exec.ts';
-import { getAddress, HOSTS, PROFILES, type Profile, parseHost } from '../../../../vm-lab/hosts-and-addresses.ts';
+import {
+  getAddress,
+  HOSTS,
+  MACHINES,
+  PROFILES,
+  parseHost,
+  parseMachine,
+} from '../../../../vm-lab/hosts-and-addresses.ts';
 import { LabError } from '../../../../vm-lab/lab-error.ts';
 import { getLabPaths, type LabPaths } from '../../../../vm-lab/lab-paths.ts';
+import { BACKENDS, type LabSettings } from '../../../../vm-lab/lab-settings.ts';
 import { startLab, stopLab } from '../../../../vm-lab/lifecycle.ts';
 import { openLab } from '../../../../vm-lab/open-running-lab.ts';
 import { readLabState } from '../../../../vm-lab/running-lab-state-file.ts';
@@ -21,6 +29,7 @@ const EXAMPLES = `
 Examples:
   lvsctl lab up                                   needs no root; images are cached in ~/.cache/lvsctl/lab
   lvsctl lab up --name two --profile hostile      start a second lab, with closed firewalls
+  lvsctl lab up --backend qemu --profile stock    Debian 13 with firewalld and NetworkManager
   lvsctl apply dr.yaml -i inventory/lab.yaml      deploy to the default lab (other labs: \`inventory\` in their folder)
   lvsctl lab exec client -- curl -s 10.77.1.100   send a request from the client
   lvsctl lab exec lb1 -- 'ipvsadm -Ln | head'     a single argument is run by the shell
@@ -49,6 +58,14 @@ export function labCommand(): Command {
         .choices(PROFILES)
         .default('default'),
     )
+    .addOption(
+      new Option('--backend <backend>', '`uml` is Debian 12 on User-Mode Linux; `qemu` is Debian 13 on its own kernel')
+        .choices(BACKENDS)
+        .default('uml'),
+    )
+    .option('--selinux', 'with QEMU: run SELinux in enforcing mode')
+    .option('--no-kvm', 'with QEMU: emulate the processor even if KVM is available')
+    .option('--machines <names>', 'boot only these machines, separated by commas')
     .action(labUp);
   addSubcommand('down', 'stop the lab and delete its machines').action(labDown);
   addSubcommand('status', 'show the state and active faults of each machine').action(printLabStatus);
@@ -67,7 +84,14 @@ export function labCommand(): Command {
   return lab.addCommand(faultCommand());
 }
 
-async function labUp({ name, profile }: LabNameOption & { profile: Profile }, command: Command): Promise<void> {
+interface LabUpOptions extends LabNameOption, Omit<LabSettings, 'selinux'> {
+  readonly selinux?: boolean;
+  readonly machines?: string;
+}
+
+async function labUp(options: LabUpOptions, command: Command): Promise<void> {
+  const { name, profile, backend, kvm, selinux = false } = options;
+  const machines = options.machines?.split(',').map(parseMachine) ?? MACHINES;
   const output = createOutput(command.optsWithGlobals());
   const progress = createProgress(output);
   const reporter = {
@@ -79,7 +103,7 @@ async function labUp({ name, profile }: LabNameOption & { profile: Profile }, co
   // again.
   process.on('SIGINT', () => abortLabUp(paths)).on('SIGTERM', () => abortLabUp(paths));
   try {
-    await startLab(paths, { profile, progress: reporter });
+    await startLab(paths, { profile, backend, kvm, selinux, machines: [...new Set(machines)], progress: reporter });
   } finally {
     progress.end();
   }

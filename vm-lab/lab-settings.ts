@@ -1,0 +1,36 @@
+/** The settings that are chosen when a lab is created. */
+import type { Profile } from './hosts-and-addresses.ts';
+import { LabError } from './lab-error.ts';
+
+export const BACKENDS = ['uml', 'qemu'] as const;
+/** `uml` runs User-Mode Linux with Debian 12. `qemu` runs Debian 13 on its own kernel. */
+export type Backend = (typeof BACKENDS)[number];
+
+export interface LabSettings {
+  readonly backend: Backend;
+  readonly profile: Profile;
+  /** Whether SELinux is enforcing. */
+  readonly selinux: boolean;
+  /** Whether QEMU may use KVM. Without it, or without access to /dev/kvm, QEMU emulates the processor. */
+  readonly kvm: boolean;
+}
+
+export const DEFAULT_SETTINGS: LabSettings = { backend: 'uml', profile: 'default', selinux: false, kvm: true };
+
+/** @throws LabError if the backend does not support the other settings */
+export function validateSettings({ backend, profile, selinux }: LabSettings): void {
+  const needsQemu = [...(profile === 'stock' ? ['--profile stock'] : []), ...(selinux ? ['--selinux'] : [])];
+  if (backend === 'qemu' || needsQemu.length === 0) return;
+  throw new LabError(`User-Mode Linux does not support ${needsQemu.join(' or ')}`, {
+    code: 5,
+    hints: ['add --backend qemu'],
+  });
+}
+
+/** Says how a running lab differs from the requested one. Returns null if it does not. */
+export function describeMismatch(running: LabSettings, requested: LabSettings): string | null {
+  if (running.backend !== requested.backend) return `the backend ${running.backend}, not ${requested.backend}`;
+  if (running.profile !== requested.profile) return `the profile ${running.profile}, not ${requested.profile}`;
+  if (running.selinux !== requested.selinux) return `SELinux ${running.selinux ? 'enforcing' : 'disabled'}`;
+  return null;
+}
