@@ -137,7 +137,7 @@ function showRunEvent(event: RunEvent, progress: ReturnType<typeof createProgres
   if (event.type === 'step')
     progress.doing(event.host, `${event.what === '' ? '' : `${event.what}: `}${event.step} done`);
   if (event.type === 'failed')
-    progress.done(event.host, [stripHostPrefix(event.host, event.message), ...event.hints].join('; '), 'bad');
+    progress.done(event.host, joinHints(stripHostPrefix(event.host, event.message), event.hints), 'bad');
   if (event.type === 'changed') {
     const count = event.changes.length;
     progress.done(
@@ -146,6 +146,10 @@ function showRunEvent(event: RunEvent, progress: ReturnType<typeof createProgres
       'changed',
     );
   }
+}
+
+function joinHints(message: string, hints: readonly string[]): string {
+  return hints.reduce((text, hint) => `${text.replace(/\.$/, '')}; ${hint}`, message);
 }
 
 /** Removes the host name from a message, because the progress line already starts with it. */
