@@ -11,7 +11,7 @@ import { getAgentCore } from '../../host/facts/agent-status.ts';
 import { AGENT_STEP, buildAgentRequest } from '../../host/operations/agent-service.ts';
 import type { Step } from '../../transport/shell/script-step-types.ts';
 import { type ClusterAccess, readDirectors } from '../verify/verify-cluster.ts';
-import { type HostRun, type Run, runSteps } from './execute-host-commands.ts';
+import { type HostRun, type Run, reportActivity, runSteps } from './execute-host-commands.ts';
 
 /** Lists the instances that have not heard their MASTER since the director joined. */
 export function listJoiningInstances(state: AgentState | null | undefined): string[] {
@@ -33,7 +33,7 @@ export async function prepareJoins(run: Run, host: HostRun, access: ClusterAcces
   if (unjoined.length === 0) return true;
   const others = await readOtherDirectors(run, host, access);
   const mustWait = (instance: DesiredInstance): boolean => {
-    if (others.some(({ core }) => findRunning(core, instance)?.state === 'MASTER')) return true;
+    if (others.some(({ core }) => isMasterOfAnyVip(core, instance))) return true;
     const isUnknown = others.some(
       ({ director, core }) => core === null && Object.hasOwn(instance.speech.speakers, director),
     );
@@ -46,7 +46,9 @@ export async function prepareJoins(run: Run, host: HostRun, access: ClusterAcces
     ...held.filter((name) => !joining.includes(name)).map(buildReleaseStep),
     ...(joining.some((name) => !held.includes(name)) || mayHaveStaleFile ? [buildJoiningFileStep(joining)] : []),
   ];
-  return steps.length === 0 || runSteps(run, host, steps);
+  if (steps.length === 0) return true;
+  reportActivity(run, host, 'director');
+  return runSteps(run, host, steps);
 }
 
 async function readOtherDirectors(
@@ -59,6 +61,12 @@ async function readOtherDirectors(
     const agent = hosts.find(({ target }) => target.wanted.host === director)?.facts.agent ?? null;
     return { director, core: state ?? getAgentCore(agent) };
   });
+}
+
+/** The name does not count: an instance whose VIPs all change may also get a VRID that the MASTER does not send yet. */
+function isMasterOfAnyVip(core: AgentStateCore | null, { vips }: DesiredInstance): boolean {
+  const mastered = (core?.vrrp.instances ?? []).flatMap((running) => (running.state === 'MASTER' ? running.vips : []));
+  return vips.some((vip) => mastered.includes(vip));
 }
 
 /** Finds the running instance by its name or, if it was renamed, by its VIPs. */

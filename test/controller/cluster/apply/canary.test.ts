@@ -177,6 +177,14 @@ describe('the verification of an apply', { timeout: 60_000 }, () => {
     expect(cluster.log.indexOf('lb2: joining')).toBeLessThan(cluster.log.indexOf('lb2: agent'));
   });
 
+  it('does not hold a joining director for a MASTER that has none of its VIPs', async () => {
+    const cluster = new SimulatedCluster();
+    await cluster.apply(loadConfig(SHOP.replace(/^ +lb2:.*\n/m, '').replace('[lb1, lb2]', '[lb1]')));
+    await cluster.apply(loadConfig(SHOP.replaceAll('10.77.1.100', '10.77.1.105').replace('vrid: 51', 'vrid: 81')));
+    expect(cluster.log).toContain('lb2: agent');
+    expect(cluster.host('lb2').files.has(JOINING)).toBe(false);
+  });
+
   it('fails and keeps the old settings if a removed realserver does not finish draining', async () => {
     const { cluster, lb1, apply } = await startCluster();
     lb1.onConfig = () => lb1.state?.ipvs.leaving.push('web2');
