@@ -6,6 +6,7 @@ import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vite
 import { startRequests } from '../../vm-lab/traffic.ts';
 import { findVipOwners, lvsctl, sendRequests, sh, situationPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
+import { startLvsctl } from './lvsctl-process.ts';
 
 const lab = labForTests({ fresh: true });
 const VIP = '10.77.1.100';
@@ -78,6 +79,42 @@ it('a drained realserver gets no request while its service is renamed and rename
   const { servers } = await requests.stop();
   expect(stdout).toMatch(/web2 +www +0 +all directors/);
   expect([Object.keys(servers), requests.failures]).toEqual([['web1'], []]);
+}, 180_000);
+
+it('a drained realserver gets no request while it is renamed and renamed back', async () => {
+  const inventory = join(folder, 'inventory.yaml');
+  const hosts = await readFile(lab().paths.inventory, 'utf8');
+  await writeFile(inventory, hosts.replace(/^( +)web2(: .*)$/m, '$&\n$1app2$2'));
+  await succeed('drain', 'web2');
+  const requests = startRequests(lab(), URL, { intervalMs: 20, timeoutMs: 2_000, freshSource: true });
+  onTestFinished(async () => void (await requests.stop()));
+  for (const name of ['app2', 'web2']) {
+    await writeFile(topology, text.replace('web2:', `${name}:`));
+    const { exitCode, stderr } = await startLvsctl(lab(), ['apply', topology, '--yes'], inventory).ended;
+    expect(exitCode, stderr).toBe(0);
+    expect((await succeed('status')).stdout).toMatch(new RegExp(`${name} .* 0 +all directors`));
+  }
+  const { servers } = await requests.stop();
+  expect([Object.keys(servers), requests.failures]).toEqual([['web1'], []]);
+}, 180_000);
+
+it('a realserver gets no request during maintain, although an earlier drain expires meanwhile', async () => {
+  await expect.poll(findAnswering, PATIENT).toEqual(['web1', 'web2']);
+  await succeed('drain', 'web1', '--for', '15s');
+  const requests = startRequests(lab(), URL, { intervalMs: 50, timeoutMs: 2_000, freshSource: true });
+  onTestFinished(async () => void (await requests.stop()));
+  const work = succeed(
+    'maintain',
+    'web1',
+    '--run',
+    'sleep 15; touch /run/late; until [ -e /run/end ]; do sleep 1; done',
+  );
+  await expect.poll(() => sh(lab(), 'web1', 'ls /run/late || :'), { ...PATIENT, timeout: 90_000 }).toBe('/run/late');
+  const { servers } = await requests.stop();
+  await sh(lab(), 'web1', 'touch /run/end');
+  await work;
+  expect([Object.keys(servers), requests.failures]).toEqual([['web2'], []]);
+  await expect.poll(findAnswering, PATIENT).toEqual(['web1', 'web2']);
 }, 180_000);
 
 it('quorum.down and the metrics follow the checks during fail-open, and a dead realserver leaves it at once', async () => {

@@ -12,7 +12,7 @@ const BASE = situationPath('data-path/base');
 async function expectSuccess(...args: string[]): Promise<string> {
   const { exitCode, stdout, stderr } = await lvsctl(lab(), args);
   expect(exitCode, stdout + stderr).toBe(0);
-  return stdout;
+  return stdout + stderr;
 }
 
 async function readOutput(command: string): Promise<string> {
@@ -38,14 +38,14 @@ it('a drain that expires is not reported as a change by another program', async 
     (table) => table.includes('10.77.1.21:80 -g -w 1'),
     30_000,
   );
-  expect(await readOutput('doctor')).not.toContain('another program');
+  expect(await expectSuccess('doctor', '-t', BASE)).not.toContain('another program');
 });
 
 it('every realserver serves after a change to NAT and back, while old connections keep sending', async () => {
   for (const topology of [situationPath('data-path/dr-to-nat'), BASE]) {
     const old = startLongLivedConnections(lab(), URL, { connections: 6, everyMs: 20, freshSource: true });
     await old.until(({ held }) => held.length === 6 && held.every(({ received }) => received > 0), 30_000);
-    await expectSuccess('apply', topology, '--yes');
+    expect(await expectSuccess('apply', topology, '--yes')).toContain('all open connections are cut');
     const [master] = await findVipOwners(lab(), VIP);
     const diagnosis = await sh(lab(), master, 'ipvsadm -Ln; journalctl -u lvs-agent -o cat | grep "kind=ipvs" | tail');
     expect(diagnosis).not.toContain('expire_failed');

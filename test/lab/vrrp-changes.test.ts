@@ -16,12 +16,13 @@ const URL = `http://${VIP}/`;
 const BASE = situationPath('cluster/base');
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-vrrp-changes-'));
 
-beforeAll(() => applyFile(BASE), 600_000);
+beforeAll(async () => void (await applyFile(BASE)), 600_000);
 afterAll(() => rmSync(folder, { recursive: true }));
 
-async function applyFile(path: string, ...flags: string[]): Promise<void> {
+async function applyFile(path: string, ...flags: string[]): Promise<string> {
   const { exitCode, stdout, stderr } = await lvsctl(lab(), ['apply', path, '--yes', ...flags]);
   expect(exitCode, `${stdout}\n${stderr}`).toBe(0);
+  return stdout + stderr;
 }
 
 /** Writes the base topology with other VIPs, and returns its path. */
@@ -60,10 +61,13 @@ it('stops an apply that adds the address of another host as a VIP, and names tha
   await sh(lab(), 'web3', 'ip address add 10.77.1.150/32 dev eth1');
   try {
     const mac = (await sh(lab(), 'web3', 'cat /sys/class/net/eth1/address')).trim();
-    const { exitCode, stdout, stderr } = await lvsctl(lab(), ['apply', withVips(`${VIP}, 10.77.1.150`), '--yes']);
+    const path = withVips(`${VIP}, 10.77.1.150`);
+    writeFileSync(path, readFileSync(path, 'utf8').replace(`${VIP}:80`, `[${VIP}:80, 10.77.1.150:80]`));
+    const { exitCode, stdout, stderr } = await lvsctl(lab(), ['apply', path, '--yes']);
     expect(exitCode, `${stdout}\n${stderr}`).not.toBe(0);
     expect(stdout + stderr).toContain(mac);
     expect(await findArpResponders(lab(), '10.77.1.150')).toEqual([mac]);
+    expect(await sh(lab(), 'web1', 'ip -o address show to 10.77.1.150')).toBe('');
     await expectBothServe();
   } finally {
     await sh(lab(), 'web3', 'ip address del 10.77.1.150/32 dev eth1');
@@ -79,6 +83,7 @@ it('checks from the DIP if the VIP has a longer prefix than its network', async 
   try {
     const readVerdicts = async () => (await readState(master)).checks.map(({ verdict }) => verdict).join();
     await eventually(readVerdicts, (verdicts) => verdicts === 'up,down', 40_000);
+    expect(await sendRequests(lab(), URL, 12)).toEqual({ web1: 12 });
     expect(await readRoles()).toEqual(roles);
   } finally {
     await sh(lab(), 'web2', 'systemctl start nginx');
@@ -90,6 +95,7 @@ it('checks from the DIP if the VIP has a longer prefix than its network', async 
 it('keeps the VIP from a director that was removed while it was powered off', async () => {
   await sh(lab(), 'lb2', 'sync');
   await powerOff(lab(), 'lb2');
+  await applyFile(situationPath('cluster/lb2-takes-no-part'), '--partial');
   await applyFile(situationPath('cluster/without-lb2'));
   await powerOn(lab(), 'lb2');
   const readCause = () => readState('lb2').then(({ vrrp }) => vrrp.instances[0]?.cause, String);
@@ -102,4 +108,28 @@ it('keeps the VIP from a director that was removed while it was powered off', as
   expect((await readState('lb1')).alarms.join('\n')).toContain('lb2 (10.77.1.12) was removed from the topology');
   await expectBothServe();
   await applyFile(BASE);
+});
+
+it('keeps the role while a wrong check path is applied and repaired', async () => {
+  const roles = await readRoles();
+  await lvsctl(lab(), ['apply', situationPath('cluster/wrong-check-path'), '--yes', '--force']);
+  const haveVerdict = (wanted: string) => async () => {
+    const states = await Promise.all([readState('lb1'), readState('lb2')]);
+    return states.every(({ checks }) => checks.every(({ verdict }) => verdict === wanted));
+  };
+  await eventually(haveVerdict('down'), Boolean, 40_000);
+  await applyFile(BASE);
+  await eventually(haveVerdict('up'), Boolean, 40_000);
+  await expectBothServe();
+  expect(await readRoles()).toEqual(roles);
+});
+
+it('replaces a director that is powered off in one apply', async () => {
+  await sh(lab(), 'lb2', 'sync');
+  await powerOff(lab(), 'lb2');
+  const replaced = situationPath('cluster/lb2-replaced');
+  expect(await applyFile(replaced)).toContain('lb2 must be wiped before it comes back');
+  expect((await lvsctl(lab(), ['failover', '-t', replaced, '--to', 'web3', '--no-wait'])).exitCode).toBe(0);
+  expect(await findVipOwners(lab(), VIP, ['lb1', 'web3'])).toEqual(['web3']);
+  await expectBothServe();
 });

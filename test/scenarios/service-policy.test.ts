@@ -188,6 +188,14 @@ describe('fail-open', () => {
     expect(countLogLines('http entered fail-open:')).toBe(0);
   });
 
+  it('keeps the sorry server out of the table although the quorum is lost', async () => {
+    const servers = await startServing('    sorry: local\n    fail_open: { share: 60% }\n');
+    for (const server of servers) server.behaviour = 'fail';
+    await eventually(async () => (await policy()).failOpen?.realservers.length).toBe(3);
+    expect((await policy()).quorum.state).toBe('down');
+    await eventually(() => agent.weights()).toBe(ALL);
+  });
+
   it('is off by default when there is a sorry server', async () => {
     const servers = await startServing('    sorry: local\n');
     for (const server of servers) server.behaviour = 'fail';

@@ -339,6 +339,13 @@ it('reports a VIP that the controller cannot reach as a notice', () => {
   expect(diagnose(buildEvidence({}, { answers }), null)).toMatchObject([{ step: 'answer', severity: 'remark' }]);
 });
 
+it('does not blame routing for a VIP that refuses connections', () => {
+  const answers = [{ service: 'http', listener: '10.77.1.100:80', error: 'refused', isRefused: true }];
+  const [finding] = diagnose(buildEvidence({}, { answers }), null);
+  expect(finding?.what).toContain('the VIP 10.77.1.100:80 refuses connections');
+  expect(finding?.mend.join()).not.toContain('route');
+});
+
 it('parses IPv4 and IPv6 sockets in the proc_net(5) format', () => {
   const text = `listens tcp 0100007F:0050
 listens tcp 00000000000000000000000000000000:01BB
