@@ -68,12 +68,12 @@ it('uses the rule for all ports if ip cannot match ports', async () => {
   expect(planCommands(printed, web1.placed)).toEqual([]);
 });
 
-it('restores the return route and the segment size after the interface is reconfigured', async () => {
+it('restores the return route and the segment size, but no unrelated sysctl, after a reconfiguration', async () => {
   // The tunnel's own set-up is left out, because this kernel may have no tunnel modules.
-  const script = renderRealserverScript({ ...web1.placed, tunnel: true }, {}).replaceAll(
-    /^.*(modprobe|set tunl0).*$/gm,
-    '',
-  );
+  const script = renderRealserverScript(
+    { ...web1.placed, tunnel: true },
+    { 'net.ipv4.tcp_fin_timeout': '7' },
+  ).replaceAll(/^.*(modprobe|set tunl0).*$/gm, '');
   const reconfigure =
     'ip addr flush dev eth1; ip addr add 10.77.1.21/24 dev eth1; ip route add default via 10.77.1.254';
   const waitForRoutes = `timeout 20 sh -c 'until ip route show table 19542 2>/dev/null | grep -q 10.77.1.100 &&
@@ -87,6 +87,7 @@ it('restores the return route and the segment size after the interface is reconf
     waitForRoutes,
     lookUp('10.77.1.254', 80),
     'ip route show default',
+    'cat /proc/sys/net/ipv4/tcp_fin_timeout',
   );
-  expect(printed.trim().split('\n')).toEqual(['gateway', 'default via 10.77.1.254 dev eth1 advmss 1440']);
+  expect(printed.split(/ *\n/)).toEqual(['gateway', 'default via 10.77.1.254 dev eth1 advmss 1440', '60']);
 });

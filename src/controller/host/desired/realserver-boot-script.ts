@@ -18,7 +18,7 @@ import {
 import { MANAGED_PATHS, RECORD_MARK } from './managed-file.ts';
 import { listNetworkRecords } from './network-records.ts';
 import { toPortSelector } from './return-route.ts';
-import { needsRouteWatcher, WATCH_FUNCTION } from './route-watcher.ts';
+import { isWatchedSysctl, needsRouteWatcher, WATCH_FUNCTION } from './route-watcher.ts';
 import { buildGreArguments, GRE_DEVICE, getTunnelOverhead, IPV6_DEVICE } from './tunnels.ts';
 import { getVipAddressOptions } from './vip-address-options.ts';
 
@@ -39,7 +39,7 @@ export function renderRealserverScript(
 ${renderRecords(placed, preexisting)}
 set -u
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
-${isWatched ? 'waits=yes # whether to wait for an interface that is not up yet\n' : ''}
+${isWatched ? 'booting=yes # empty in `watch`\n' : ''}
 value() { # PATH VALUE: sets a sysctl, if it exists on this host
   [ ! -e "/proc/sys/$1" ] || printf '%s\\n' "$2" >"/proc/sys/$1"
 }
@@ -100,7 +100,7 @@ segments() { # OVERHEAD: lowers the MSS so that client packets fit through the t
       # shellcheck disable=SC2086
       ip route change \${route%% linkdown*} advmss $((mtu - $1 - 40)) 2>/dev/null
     done
-    [ -n "$waits" ] && [ -z "$(ip -4 route show default)" ] || break
+    [ -n "$booting" ] && [ -z "$(ip -4 route show default)" ] || break
     tries=$((tries + 1))
     sleep 5
   done
@@ -114,15 +114,14 @@ function renderRecords(placed: RealserverNetwork, preexisting: RealserverNetwork
     .join('\n');
 }
 
-function renderStartLines(
-  { vips, returnRoute, ...tunnels }: RealserverNetwork,
-  sysctls: Readonly<Record<string, string>>,
-): string[] {
+function renderStartLines(placed: RealserverNetwork, sysctls: Readonly<Record<string, string>>): string[] {
+  const { vips, returnRoute, ...tunnels } = placed;
   const path = (key: string) => key.replaceAll(/[./]/g, (letter) => (letter === '.' ? '/' : '.'));
+  const guard = (key: string) => (needsRouteWatcher(placed) && !isWatchedSysctl(key) ? '[ -z "$booting" ] || ' : '');
   return [
     ...renderTunnelLines(tunnels),
     ...Object.entries(sysctls).map(
-      ([key, value]) => `value ${path(key)} '${value.replaceAll("'", `'\\''`)}' || return 1`,
+      ([key, value]) => `${guard(key)}value ${path(key)} '${value.replaceAll("'", `'\\''`)}' || return 1`,
     ),
     ...vips.map((vip) => `vip ${formatVipArguments(vip)} || return 1`),
     ...(getTunnelOverhead(tunnels) > 0 ? [`segments ${getTunnelOverhead(tunnels)} &`] : []),
@@ -167,7 +166,7 @@ function renderRouteLines({ rip, via, direct, ports, hostWide }: ReturnRoute): s
     'tries=0',
     `until ip ${family} route replace default via ${via} table ${RETURN_TABLE} 2>/dev/null; do`,
     '  tries=$((tries + 1))',
-    '  [ -n "$waits" ] && [ "$tries" -lt 60 ] || return 1',
+    '  [ -n "$booting" ] && [ "$tries" -lt 60 ] || return 1',
     '  sleep 1',
     'done',
     ...(hostWide ? renderHostRouteStart(via, MANAGED_PATHS.hostRoute) : []),

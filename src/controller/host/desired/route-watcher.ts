@@ -5,6 +5,7 @@
 import { RETURN_TABLE, type RealserverNetwork } from './desired-host.ts';
 import { MANAGED_PATHS, toUnitCommand } from './managed-file.ts';
 import { REALSERVER_UNIT } from './realserver-unit.ts';
+import { GRE_DEVICE } from './tunnels.ts';
 
 export const ROUTE_WATCHER_UNIT = 'lvs-routes.service';
 
@@ -14,14 +15,24 @@ export function needsRouteWatcher({ tunnel, tunnel6, gre, returnRoute }: Realser
 }
 
 /**
+ * Whether the watcher restores a sysctl. It restores only those that VIPs and tunnel devices need. On a director that is
+ * also a realserver, the agent changes some of the others during a failover.
+ */
+export function isWatchedSysctl(key: string): boolean {
+  return /\.arp_(?:ignore|announce)$/.test(key) || key.includes('.tunl0.') || key.includes(`.${GRE_DEVICE}.`);
+}
+
+/**
  * A function of the realserver's script. A reconfiguration ends with additions, so deletions are ignored, and so are the
- * changes that `start` itself makes. `timeout 1 cat` discards the rest of a burst of events.
+ * changes that `start` itself makes. `timeout 1 cat` discards the rest of a burst of events. The function ends
+ * if the script has been replaced, because an older lvsctl does not stop the service first.
  */
 export const WATCH_FUNCTION = `watch() { # runs \`start\` again whenever an interface is reconfigured
-  waits=
+  booting= version=$(cksum <"$0")
   { echo begin; exec ip -o monitor link address route; } | while read -r event; do
-    case "$event " in *Deleted* | *' advmss '* | *' table ${RETURN_TABLE} '*) continue ;; esac
+    case "$event " in *Deleted* | *' advmss '* | *' table ${RETURN_TABLE} '* | *'::/1 '*) continue ;; esac
     timeout 1 cat >/dev/null
+    [ "$(cksum <"$0")" = "$version" ] || { kill $$; exit; }
     start </dev/null
   done
   return 1
