@@ -24,6 +24,9 @@ const WRAPPERS: ReadonlyMap<string, Wrapper> = new Map([
   ['setsid', { valueOptions: [], operands: 0 }],
 ]);
 
+/** The options of `flock` and `env` that take a whole command line as one word. Only its program is checked. */
+const COMMAND_TEXT_OPTIONS: readonly string[] = ['-c', '--command', '-S', '--split-string'];
+
 /**
  * Returns the files that a command executes: the program, the command behind a wrapper such as `timeout`, and the script
  * of an interpreter. Apart from the program, only absolute paths are listed.
@@ -41,5 +44,7 @@ function findWrappedCommand({ valueOptions, operands }: Wrapper, args: Argv): Ar
   const isOperand = (word: string, index: number): boolean =>
     !word.startsWith('-') && !/^\w+=/.test(word) && !valueOptions.includes(args[index - 1] ?? '');
   const start = args.flatMap((word, index) => (isOperand(word, index) ? [index] : []))[operands];
-  return start === undefined ? [] : args.slice(start);
+  if (start === undefined) return [];
+  const hasCommandText = COMMAND_TEXT_OPTIONS.includes(args[start - 1] ?? '');
+  return hasCommandText ? (args[start] ?? '').split(/[\s;&|<>]/, 1) : args.slice(start);
 }

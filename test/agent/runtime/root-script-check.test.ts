@@ -99,6 +99,13 @@ describe.runIf(process.getuid?.() === 0)('as root', () => {
     expect(findRootScriptProblem([...wrapper, '/bin/cat', script])).toBeUndefined();
   });
 
+  it('checks the program of a command line that flock gets as one word', () => {
+    const command = ['/usr/bin/flock', '/run/lock/check', '-c', `${script} master`];
+    expect(findRootScriptProblem(command)).toBeUndefined();
+    chmodSync(script, 0o777);
+    expect(findRootScriptProblem(command)).toBe(expectedError(script, script));
+  });
+
   it('reports a missing file and a symlink loop', () => {
     expect(findRootScriptProblem([join(folder, 'none')])).toMatch(/none could not be started: ENOENT/);
     const circle = link('circle', 'circle');
