@@ -20,7 +20,6 @@ type Timeouts = { readonly [Key in keyof IpvsTimeouts]: number | null };
 export class IpvsSettings {
   readonly #ipvs: Ipvs;
   readonly #firewall: Firewall;
-  readonly #onMarksRestored: () => void;
   /** The configured timeouts at the last reconciliation. */
   #timeouts: Timeouts = { tcpMs: null, tcpFinMs: null, udpMs: null };
   #sync: SyncState | null = null;
@@ -31,9 +30,9 @@ export class IpvsSettings {
    */
   #appliedMarks = '';
   #relayMarkError: string | null = null;
+  #markRepairs = 0;
 
-  constructor(ipvs: Ipvs, firewall: Firewall, onMarksRestored: () => void = () => {}) {
-    this.#onMarksRestored = onMarksRestored;
+  constructor(ipvs: Ipvs, firewall: Firewall) {
     this.#ipvs = ipvs;
     this.#firewall = firewall;
   }
@@ -45,6 +44,11 @@ export class IpvsSettings {
    */
   get relayMarkError(): string | null {
     return this.#relayMarkError;
+  }
+
+  /** How many reconciliations in a row have found the installed firewall marks changed, and have rewritten them. */
+  get markRepairs(): number {
+    return this.#markRepairs;
   }
 
   /** State of the sync daemons at the last reconciliation, or null if none are needed. */
@@ -94,7 +98,7 @@ export class IpvsSettings {
     const isInstalled = isKnown && (await this.#firewall.hasExactly(desired).catch(() => desired.length === 0));
     const error = isInstalled ? undefined : await this.#firewall.apply(desired);
     if (error !== undefined) throw error;
-    if (!isInstalled && this.#appliedMarks === text) this.#onMarksRestored();
+    this.#markRepairs = !isInstalled && this.#appliedMarks === text ? this.#markRepairs + 1 : 0;
     this.#appliedMarks = text;
     this.#hasNoMarks = desired.length === 0;
   }

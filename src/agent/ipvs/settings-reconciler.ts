@@ -23,6 +23,9 @@ const SETTINGS_INTERVAL_MS = 10_000;
  */
 const RELAY_MARKS_DELAY_MS = 2_000;
 
+/** A repair causes an event too. Rules that never read back as they were written would otherwise cause a busy loop. */
+const MAX_IMMEDIATE_REPAIRS = 3;
+
 const MARKS_RESTORED_MESSAGE = 'another program removed or changed the firewall marks; the agent has restored them';
 
 export interface SettingsReconcilerOptions {
@@ -49,9 +52,7 @@ export class SettingsReconciler {
 
   constructor(options: SettingsReconcilerOptions) {
     this.#options = options;
-    this.#settings = new IpvsSettings(options.ipvs, options.firewall, () =>
-      options.journal.log('warning', 'ipvs.marks_restored', MARKS_RESTORED_MESSAGE),
-    );
+    this.#settings = new IpvsSettings(options.ipvs, options.firewall);
   }
 
   /** Errors of the last reconciliation, one message each. */
@@ -68,8 +69,9 @@ export class SettingsReconciler {
     return this.#settings.hasMarks(config, relayMarks);
   }
 
-  /** Makes the next periodic run due immediately. Returns false if that has been requested already. */
+  /** Makes the next periodic run due immediately. Returns false if no further run is needed for that. */
   makeDue(): boolean {
+    if (this.#settings.markRepairs >= MAX_IMMEDIATE_REPAIRS) return false;
     const wasRequested = this.#isCheckRequested;
     this.#isCheckRequested = true;
     return !wasRequested;
@@ -94,7 +96,10 @@ export class SettingsReconciler {
     if (areMarksStale) this.#dueMs = Math.min(this.#dueMs, clock.now() + RELAY_MARKS_DELAY_MS);
     if (!isUrgent && !this.#isCheckRequested && clock.now() < this.#dueMs) return;
     this.#isCheckRequested = false;
+    const repairsBefore = this.#settings.markRepairs;
     const errors = await this.#settings.reconcile(config, self, relayMarks);
+    if (repairsBefore === 0 && this.#settings.markRepairs > 0)
+      journal.log('warning', 'ipvs.marks_restored', MARKS_RESTORED_MESSAGE);
     for (const error of errors) if (!this.#errors.includes(error)) journal.log('error', 'ipvs.settings_failed', error);
     this.#errors = errors;
     this.#logRelayMarkError(this.#settings.relayMarkError);
