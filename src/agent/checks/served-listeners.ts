@@ -50,7 +50,9 @@ export class ServedListeners {
     this.#listeners = kept;
   }
 
-  record({ listen }: ServiceConfig, members: readonly ServiceMember[]): void {
+  record({ listen, realservers }: ServiceConfig, members: readonly ServiceMember[]): void {
+    // A realserver without checks is always up, even if its application has never run.
+    if (realservers.every(({ checks }) => checks.length === 0)) return;
     if (!members.some(({ verdict, isPresumedUp }) => verdict === 'up' && !isPresumedUp)) return;
     const added = listen.map(toKey).filter((listener) => !this.#listeners.has(listener));
     if (added.length === 0) return;
