@@ -30,7 +30,7 @@ function mapHashes<Message extends Hashes>(message: Message, convert: (hash: str
   return { ...message, hash: convert(hash), ...(namesOf === undefined ? {} : { namesOf: convert(namesOf) }) };
 }
 
-/** The label keeps the result from being the valid signature of a datagram. */
+/** The word `configuration` keeps the result from being the valid signature of a datagram. */
 function toKeyedHash(hash: string, key: Uint8Array): string {
   return PREFIX + createHmac('sha256', key).update(`configuration ${hash}`).digest('hex');
 }

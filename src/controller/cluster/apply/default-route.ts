@@ -32,6 +32,7 @@ export async function switchDefaultRoute(run: Run, host: HostRun): Promise<boole
     '--collect',
     '--quiet',
     `--unit=${UNIT}`,
+    '/bin/sh',
     MANAGED_PATHS.realserverScript,
     'trial',
   );

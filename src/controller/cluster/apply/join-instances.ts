@@ -63,7 +63,7 @@ async function readOtherDirectors(
   });
 }
 
-/** The name does not count: an instance whose VIPs all change may also get a VRID that the MASTER does not send yet. */
+/** Compares VIPs and not names, because an instance with all new VIPs may have a VRID that the MASTER does not send yet. */
 function isMasterOfAnyVip(core: AgentStateCore | null, { vips }: DesiredInstance): boolean {
   const mastered = (core?.vrrp.instances ?? []).flatMap((running) => (running.state === 'MASTER' ? running.vips : []));
   return vips.some((vip) => mastered.includes(vip));
