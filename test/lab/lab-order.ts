@@ -9,6 +9,8 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 const ROWS: readonly (readonly string[])[] = [
   ['maintain'],
   ['trust'],
+  ['stock-hosts'],
+  ['selinux'],
   ['machines', 'faults', 'lifetime', 'kernel-ipvs', 'agent', 'reconcile', 'drain', 'schedulers', 'failover'],
   ['random-actions'],
   ['playbooks'],
