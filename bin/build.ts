@@ -44,6 +44,9 @@ const [cli, agent, skipped] = await Promise.all([
     ...sharedOptions,
     entryPoints: { agent: 'src/agent.ts', vrrp: 'src/vrrp-process.ts' },
     outExtension: { '.js': '.mjs' },
+    // V8 keeps the source in memory, with two bytes per character if a single comment is not ASCII.
+    minifyWhitespace: true,
+    lineLimit: 120,
   }),
   buildNative(isRelease),
 ]);

@@ -65,6 +65,8 @@ async function serve(): Promise<void> {
     },
     (line) => process.stdout.write(line),
   );
+  // Compiling the bundle needs megabytes of temporary memory, which malloc would otherwise keep.
+  rawio.trimHeap();
   for (const signal of ['SIGTERM', 'SIGINT'] as const)
     process.once(signal, () => void stop().finally(() => process.exit(0)));
 }
