@@ -14,6 +14,7 @@ import { type ClusterAccess, readDirectors, verifyCluster, verifyClusterPaths } 
 import { type ApplyBaseline, takeBaseline } from './baseline.ts';
 import { failHost, type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
 import { listJoiningInstances } from './join-instances.ts';
+import { removeAddedVips } from './prepare-realservers.ts';
 import { releaseRestoredBackups, restoreDirector } from './restore-directors.ts';
 import { dependsOnUnprepared, findUnpreparedHosts } from './unprepared-hosts.ts';
 
@@ -189,6 +190,8 @@ export class ApplyVerifier {
     }
     const isUndone = restored.length === new Set([canary, ...updated]).size;
     if (isUndone) await releaseRestoredBackups(run, directors);
+    if (isUndone && findings.some((finding) => hasCode(finding, 'state.address_conflict')))
+      await this.#removeAddedVips(run);
     if (isUndone) await this.#waitForRecovery(baseline, restored);
     const outcome = isUndone
       ? 'the previous configuration was restored'
@@ -198,6 +201,11 @@ export class ApplyVerifier {
       `${outcome} after the change made things worse: ${findings[0]?.message}`,
     );
     failHost(run, canary, { ...failure, kind: isUndone ? 'policy' : 'failed' });
+  }
+
+  async #removeAddedVips(run: Run): Promise<void> {
+    const realservers = [...this.#factsBefore].filter(([host]) => !isDirector(host) && host.changed > 0);
+    await Promise.all(realservers.map(([host, before]) => removeAddedVips(run, host, before)));
   }
 
   /** Waits until the checks that the change has broken pass again, so that the restored directors can take over. */

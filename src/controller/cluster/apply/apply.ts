@@ -13,11 +13,7 @@
 import { narrowsReturnRoute } from '../../host/desired/combine-networks.ts';
 import type { RealserverNetwork } from '../../host/desired/desired-host.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
-import {
-  buildAddOnlyState,
-  buildReturnRouteState,
-  keepDirectorSettingsInUse,
-} from '../../host/operations/realserver-update-phases.ts';
+import { buildReturnRouteState, keepDirectorSettingsInUse } from '../../host/operations/realserver-update-phases.ts';
 import { removesTunnel } from '../../host/operations/tunnels.ts';
 import { createHostFailure } from '../host-failure.ts';
 import { buildHostContext } from '../plan/plan.ts';
@@ -31,6 +27,7 @@ import { convergeHost, failHost, type HostRun, type Run, reportActivity } from '
 import { pinBackups, unpinBackups } from './force-backup-state.ts';
 import { prepareJoins } from './join-instances.ts';
 import { findNewInstances, moveToPreferredDirectors } from './move-to-preferred-master.ts';
+import { prepareRealserver } from './prepare-realservers.ts';
 import { applyDirector, refreshAgent, sortDirectorsForApply } from './update-directors.ts';
 import { stageReleases } from './upload-agent-release.ts';
 
@@ -136,9 +133,7 @@ async function updateDirector(run: Run, host: HostRun, verifier: ApplyVerifier):
 async function prepareHosts(run: Run, directors: readonly HostRun[], others: readonly HostRun[]): Promise<boolean> {
   const [staged, prepared] = await Promise.all([
     stageReleases(run, directors),
-    runInParallel(others, (host) =>
-      convergeHost(run, host, buildAddOnlyState(host.target.wanted, host.facts), 'realserver'),
-    ),
+    runInParallel(others, (host) => prepareRealserver(run, host)),
   ]);
   return staged && prepared;
 }

@@ -1,6 +1,8 @@
 /** Tests apply against simulated hosts: the commands, their order, and invariants that must hold after each command. */
+import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { storedConfig } from '../../../agent/stored-config-fixture.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { SimulatedCluster } from '../simulated-cluster.ts';
 
@@ -52,6 +54,17 @@ describe('apply', { timeout: 60_000 }, () => {
     expect((await cluster.apply(virtual)).ended).toBe('done');
     expect(cluster.host('lb2').sysctls.get('net.ipv6.conf.vrrp/51.accept_ra')).toBe('0');
     expect(await cluster.pendingChanges(virtual)).toEqual([]);
+  });
+
+  it('gives a realserver that joins a NAT cluster its return route before a director uses it', async () => {
+    const nat = readFileSync(new URL('../../../../inventory/topologies/nat.yaml', import.meta.url), 'utf8');
+    const cluster = new SimulatedCluster();
+    cluster.host('lb2').role = () => 'BACKUP';
+    await cluster.apply(storedConfig(nat.replaceAll(/^.*web2.*\n/gm, '')).config);
+    cluster.log.length = 0;
+    expect((await cluster.apply(storedConfig(nat).config)).ended).toBe('done');
+    const steps = cluster.log.filter((line) => /^web2: return route|^lb\d: agent/.test(line));
+    expect(steps).toEqual(['web2: return route', 'lb2: agent', 'lb1: agent']);
   });
 
   it('adds return routes after updating directors, and removes old VIPs and sysctls last', async () => {
