@@ -95,7 +95,8 @@ it('checks from the DIP if the VIP has a longer prefix than its network', async 
 it('keeps the VIP from a director that was removed while it was powered off', async () => {
   await sh(lab(), 'lb2', 'sync');
   await powerOff(lab(), 'lb2');
-  await applyFile(situationPath('cluster/lb2-takes-no-part'), '--partial');
+  const partial = await lvsctl(lab(), ['apply', situationPath('cluster/lb2-takes-no-part'), '--yes', '--partial']);
+  expect(partial.exitCode, partial.stderr).toBe(4);
   await applyFile(situationPath('cluster/without-lb2'));
   await powerOn(lab(), 'lb2');
   const readCause = () => readState('lb2').then(({ vrrp }) => vrrp.instances[0]?.cause, String);
