@@ -39,7 +39,13 @@ export const realserverUnitOperation: Operation = {
     return toOperationResult(
       [
         ...disabled.map((name): Change => ({ sign: '+', what: `${name} enabled`, why: 'would not start at boot' })),
-        ...inactive.map((name): Change => ({ sign: '+', what: `${name} started`, why: 'not active' })),
+        ...inactive.map(
+          (name): Change => ({
+            sign: '+',
+            what: `${name} started`,
+            why: name === stopped ? 'with its new script' : 'not active',
+          }),
+        ),
       ],
       [
         ...disabled.map((name) => runCommand('systemctl', 'enable', '--quiet', name)),
