@@ -153,12 +153,14 @@ describe('tunnels in the lab', () => {
   it('repairs a tunnel interface that was brought down or recreated manually', async () => {
     const path = await writeVariant(8, '{ type: gre }');
     await sh(lab(), 'web1', 'ip link set lvs-gre down');
+    await expect.poll(() => sh(lab(), 'web1', 'ip -o link show up dev lvs-gre'), { timeout: 20_000 }).not.toBe('');
+    await sh(lab(), 'web1', 'systemctl stop lvs-routes; ip link set lvs-gre down');
     expect((await lvsctl(lab(), ['plan', path])).stdout).toContain('interface lvs-gre up');
     await applyFile(path);
     await sh(
       lab(),
       'web1',
-      'ip link del lvs-gre && ip link add lvs-gre type gre local 10.77.1.21 && ip link set lvs-gre up',
+      'systemctl stop lvs-routes && ip link del lvs-gre && ip link add lvs-gre type gre local 10.77.1.21 && ip link set lvs-gre up',
     );
     await applyFile(path);
     await expectBalanced();
