@@ -86,23 +86,17 @@ const PORT_RULE_FUNCTION = `replies() { # FAMILY RIP ipproto NUMBER sport PORT: 
 const TUNNEL_FUNCTIONS = `gue() { # PORT
   case "$(ip fou show 2>/dev/null)" in *"port $1 gue"*) ;; *) ip fou add port "$1" gue ;; esac
 }
-segments() { # OVERHEAD: lowers the MSS so that client packets fit through the tunnel. Retries until a default route exists.
-  tries=0
-  while [ "$tries" -lt 12 ]; do
-    ip -4 route show | while read -r route; do
-      case "$route " in
-        *' advmss '* | *' mtu '* | nexthop* | *' dev lo '* | *' dev tunl0 '* | *' dev ${GRE_DEVICE} '*) continue ;;
-        default*' dev '* | [0-9]*' dev '*) ;;
-        *) continue ;;
-      esac
-      device=\${route#* dev }
-      read -r mtu <"/sys/class/net/\${device%% *}/mtu" || continue
-      # shellcheck disable=SC2086
-      ip route change \${route%% linkdown*} advmss $((mtu - $1 - 40)) 2>/dev/null
-    done
-    [ -n "$booting" ] && [ -z "$(ip -4 route show default)" ] || break
-    tries=$((tries + 1))
-    sleep 5
+segments() { # OVERHEAD: lowers the MSS so that client packets fit through the tunnel. \`watch\` covers later routes.
+  ip -4 route show | while read -r route; do
+    case "$route " in
+      *' advmss '* | *' mtu '* | nexthop* | *' dev lo '* | *' dev tunl0 '* | *' dev ${GRE_DEVICE} '*) continue ;;
+      default*' dev '* | [0-9]*' dev '*) ;;
+      *) continue ;;
+    esac
+    device=\${route#* dev }
+    read -r mtu <"/sys/class/net/\${device%% *}/mtu" || continue
+    # shellcheck disable=SC2086
+    ip route change \${route%% linkdown*} advmss $((mtu - $1 - 40)) 2>/dev/null
   done
 }
 `;
@@ -124,7 +118,7 @@ function renderStartLines(placed: RealserverNetwork, sysctls: Readonly<Record<st
       ([key, value]) => `${guard(key)}value ${path(key)} '${value.replaceAll("'", `'\\''`)}' || return 1`,
     ),
     ...vips.map((vip) => `vip ${formatVipArguments(vip)} || return 1`),
-    ...(getTunnelOverhead(tunnels) > 0 ? [`segments ${getTunnelOverhead(tunnels)} &`] : []),
+    ...(getTunnelOverhead(tunnels) > 0 ? [`segments ${getTunnelOverhead(tunnels)}`] : []),
     ...(returnRoute ? renderRouteLines(returnRoute) : []),
     'return 0',
   ];

@@ -88,8 +88,8 @@ describe('realserver tunnels', () => {
   });
 
   it('sets the MSS only if there is a tunnel', () => {
-    expect(script(host('web1', withTunnels(GUE)))).toContain('\n  segments 32 &\n');
-    expect(script(host('web1', withTunnels(GRE)))).toContain('\n  segments 28 &\n');
+    expect(script(host('web1', withTunnels(GUE)))).toContain('\n  segments 32\n');
+    expect(script(host('web1', withTunnels(GRE)))).toContain('\n  segments 28\n');
     expect(script(host('web1', loadExampleTopology('dr')))).not.toContain('segments');
   });
 
