@@ -9,7 +9,7 @@ import type { HostSnapshot } from './read-hosts.ts';
 
 export interface ExpectedOwner {
   readonly cluster: string;
-  /** The name that `--rename-from` gives, which is accepted too. */
+  /** The cluster's previous name, from `--rename-from`. A director that still uses this name is accepted too. */
   readonly formerName: string | null;
   readonly directors: readonly string[];
 }

@@ -29,11 +29,14 @@ export class ApplyVerifier {
   #baseline: ApplyBaseline | null = null;
   #history: ChangeHistory = {};
   #factsBefore = new Map<HostRun, HostFacts>();
-  /** The path findings of each canary. They stay valid for as long as `conditions` is the same. */
+  /**
+   * The cached path findings of each director. `conditions` describes the cluster at the time of the test. An entry is
+   * valid until that description changes.
+   */
   readonly #pathResults = new Map<string, { readonly conditions: string; readonly findings: VerificationFinding[] }>();
   #result: ApplyVerification | null = null;
 
-  /** @param isForced - continues although a canary is worse than before */
+  /** @param isForced - whether to skip the verification of each updated director, so that the apply always continues */
   constructor(access: ClusterAccess, isForced: boolean) {
     this.access = access;
     this.#isForced = isForced;
@@ -138,7 +141,10 @@ export class ApplyVerifier {
     return judge({ ...state, findings: await this.#verifyPaths(run, state.views, [director]) });
   }
 
-  /** Tests the paths through the directors. A result is used again unless a realserver, a role or a verdict has changed. */
+  /**
+   * Tests the paths through the directors. A cached result is reused unless the apply has changed the director or a
+   * realserver since then, or a VRRP state or health status has changed.
+   */
   async #verifyPaths(
     run: Run,
     views: Verification['views'],

@@ -58,8 +58,8 @@ interface RunningDirector {
 }
 
 /**
- * Chooses the director whose configuration counts as the previous one. It is the one with the most MASTER roles. Among
- * equals the oldest generation wins, because a newer one comes from an apply that did not finish.
+ * Chooses the director whose configuration counts as the previous one: the director with the most MASTER roles. In a
+ * tie, the oldest generation wins, because a newer one comes from an apply that did not finish.
  */
 function chooseReference(running: readonly RunningDirector[], configHash: string): RunningDirector | undefined {
   const outdated = running.filter(({ state }) => state.config.hash !== configHash);

@@ -133,7 +133,10 @@ function checkInstance(instance: InstanceState, state: AgentState, isPinned: boo
   return notReady(`VRRP instance ${instance.name} receives no advertisements from a MASTER${gate}`);
 }
 
-/** Lists the instances that do not hear the MASTER that they are held for, or whose VIPs another host uses. */
+/**
+ * Lists the instances that are held as BACKUP because they have not yet received an advertisement from the MASTER, and
+ * the instances whose VIPs another host uses.
+ */
 export function listFaultyInstances(agent: AgentFacts | null): string[] {
   const state = agent?.state;
   if (!state) return [];

@@ -20,7 +20,10 @@ export function listJoiningInstances(state: AgentState | null | undefined): stri
   );
 }
 
-/** Sets the holds that a director needs before its update, and ends those whose MASTER is gone. */
+/**
+ * Before a director is updated, sets a hold (a request to stay BACKUP) on each new instance that already has a MASTER
+ * on another director. Releases earlier holds of this kind if their MASTER is gone.
+ */
 export async function prepareJoins(run: Run, host: HostRun, access: ClusterAccess): Promise<boolean> {
   const { agent } = host.facts;
   const held = listJoiningInstances(agent?.state);
@@ -63,7 +66,10 @@ async function readOtherDirectors(
   });
 }
 
-/** Compares VIPs and not names, because an instance with all new VIPs may have a VRID that the MASTER does not send yet. */
+/**
+ * Whether the director is MASTER for any VIP of the instance. Compares VIPs instead of names, because an instance whose
+ * VIPs are all new may have a VRID that the MASTER does not advertise yet.
+ */
 function isMasterOfAnyVip(core: AgentStateCore | null, { vips }: DesiredInstance): boolean {
   const mastered = (core?.vrrp.instances ?? []).flatMap((running) => (running.state === 'MASTER' ? running.vips : []));
   return vips.some((vip) => mastered.includes(vip));

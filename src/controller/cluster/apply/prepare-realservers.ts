@@ -1,4 +1,6 @@
-/** Adds the new settings to a realserver before the directors use them, and takes back what must not stay. */
+/**
+ * Adds the new settings to a realserver before the directors use them. Removes added VIPs after an address conflict.
+ */
 import { getFamily } from '../../../model/address.ts';
 import type { ReturnRoute } from '../../host/desired/desired-host.ts';
 import { FORWARDING_SYSCTLS } from '../../host/desired/director-state.ts';

@@ -51,7 +51,7 @@ export async function restoreDirector(
     (await runSteps(earlierRun, earlierHost, [request], [change])) &&
     (await convergeHost(earlierRun, earlierHost, wanted, 'previous settings'));
   host.failure = earlierHost.failure;
-  // Read the host again, because the facts of `earlierHost` answer the questions of the previous configuration.
+  // Read the host again, because the facts of `earlierHost` were collected for the previous configuration.
   return isRestored && (await runSteps(run, host, []));
 }
 

@@ -1,4 +1,7 @@
-/** Finds the realservers that cannot work yet in the middle of an apply, and excuses their findings. Does no I/O. */
+/**
+ * Finds the realservers that cannot work until a later stage of the apply, so that the verification can ignore the
+ * findings about them. Does no I/O.
+ */
 import type { Config } from '../../../model/config/config.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { hostRouteOperation } from '../../host/operations/default-route.ts';

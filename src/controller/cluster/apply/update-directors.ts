@@ -72,7 +72,10 @@ export async function waitUntilReady(run: Run, host: HostRun, faulty: readonly s
   }
 }
 
-/** Quotes the journal of a process that does not respond. The state of a running one already gives the cause. */
+/**
+ * Returns hints that quote the journal of the agent or the VRRP process, whichever does not respond. If both respond,
+ * the journal is not quoted, because the agent's state already gives the cause.
+ */
 async function listJournalHints({ connection, facts }: HostRun): Promise<string[]> {
   const state = facts.agent?.state;
   return state?.vrrp.alive ? [JOURNAL_HINT] : quoteJournal(connection, [state ? VRRP_UNIT : AGENT_UNIT]);

@@ -105,7 +105,7 @@ async function collectHostEvidence(
     facts.agent?.state ? fetchRecentEvents(snapshot) : [],
   ]);
   const differences = plan.unmanaged ? [] : listOperationDiffs(wanted, facts, buildHostContext(facts, shared));
-  // The verification reports these faults itself, as problems.
+  // Omit the plan's path warnings, because the verification reports the same faults as problems.
   const repeated = listPathWarnings(
     snapshot,
     hostSnapshots.filter(({ target }) => target.wanted.director !== null),

@@ -68,8 +68,9 @@ function isStandbyFor(vip: string, own: AgentState, states: readonly AgentState[
 }
 
 /**
- * Whether the realserver is this director, and has no open connection. Its own table sees the packets of all its
- * connections. Another director may still list a closed one, because both directors sync these connections.
+ * Whether this director is also the realserver being drained, and has no open connection. Its own IPVS table is
+ * reliable, because all packets of these connections pass through it. Another director may still list a closed
+ * connection, because both directors sync these connections.
  */
 function isIdleLocalRealserver(state: AgentState, { realserver, services }: DrainTarget): boolean {
   if (state.director !== realserver || state.ipvs.delivered !== 0) return false;

@@ -12,7 +12,7 @@ export interface WorkDrainReason {
   readonly replaced: ReplacedOverride | null;
 }
 
-/** Peer sync transmits 1,000 characters of a reason. This limit on each quoted text keeps the record within them. */
+/** Peer sync transmits at most 1,000 characters of a reason. Each quoted text is limited so that the reason fits. */
 const MAX_QUOTED_LENGTH = 300;
 const QUOTED = String.raw`"(?:[^"\\\x00-\x1f]|\\["\\bfnrt]|\\u[0-9a-f]{4})*"`;
 const RECORD = new RegExp(

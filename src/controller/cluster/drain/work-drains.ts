@@ -1,9 +1,10 @@
 /**
- * The rule for who owns a drain, shared by `lvsctl maintain` and the playbook modules. Does no I/O.
+ * Decides who owns a drain. "Work" means a run of `lvsctl maintain` or of a playbook. Does no I/O.
  *
- * - A drain belongs to the work whose reason it has.
- * - Another drain without an end time is left alone, because it already keeps traffic away.
- * - A weight override or a drain with an end time does not. If the work's drain takes its place, it is restored later.
+ * - A drain belongs to the work that is identified by the drain's reason text.
+ * - Someone else's drain without an end time is left unchanged, because it already keeps traffic away.
+ * - A weight override or a drain with an end time does not keep traffic away reliably. If the work's drain replaces
+ *   such an override, the override is restored later.
  */
 import type { AgentState, OverrideState } from '../../../model/status/agent-state.ts';
 import { findActiveDrain } from '../../../model/status/drain.ts';
@@ -48,7 +49,7 @@ export function planWorkDrains(
   );
 }
 
-/** Returns `[null]` for a single drain in all services. */
+/** Lists the services in which the realserver must be drained. `[null]` means one drain that covers all services. */
 function listServicesToDrain(states: readonly AgentState[], target: DrainTarget, claim: DrainClaim): (string | null)[] {
   const isDrainedByOthers = (service: string): boolean =>
     states.every((state) => {

@@ -10,7 +10,10 @@ interface Move {
   readonly to: string;
 }
 
-/** Returns the target's failures in the services that move, except those in which the MASTER does no better. */
+/**
+ * Returns the failures of the failover target in the services that move to it. A service is left out if the current
+ * MASTER serves it equally badly or worse.
+ */
 export function findTargetObjections(config: Config, move: Move, verification: Verification): VerificationFinding[] {
   const failures = verification.findings.filter(({ severity }) => severity === 'failure');
   const objections = listMovingServices(config, move).flatMap((service) => {

@@ -89,8 +89,8 @@ export function getNextRevision(history: readonly HistoryHeader[], generation: n
 }
 
 /**
- * Returns the name by which an operator selects an entry: `7`, or `7.1` for a later revision. If directors that were
- * apart have used the same number for different configurations, a part of the hash follows.
+ * Returns the name by which an operator selects an entry: `7`, or `7.1` for a later revision. Directors that were
+ * updated separately may have used the same number for different configurations. A part of the hash is then appended.
  */
 export function getEntryLabel(entry: HistoryHeader, history: readonly HistoryHeader[]): string {
   const { generation, revision, hash } = entry;

@@ -30,7 +30,10 @@ export interface RunningConfig {
   readonly generation: number;
   readonly hash: string;
   readonly config: Config;
-  /** The run that sent this configuration according to the change log, which releases without a history wrote too. */
+  /**
+   * The run that sent this configuration, according to the host's change log. Older lvsctl releases keep no history,
+   * but they do write that log.
+   */
   readonly logged: LoggedRun | null;
 }
 

@@ -53,7 +53,7 @@ async function saveUnrecordedConfigs(run: Run, directors: readonly HostRun[], re
   const stored = mergeEntries(heads.flatMap(({ entries }) => entries));
   if (heads.every(({ running }) => running === null || findRunningEntry(stored, running) !== undefined)) return;
   const records = await readAll(run, directors, request);
-  // What an interrupted run has left on a BACKUP is recorded only if a later run completes it.
+  // A configuration that an interrupted run has left only on BACKUPs is not recorded until a later run completes it.
   const history = buildHistory(records).filter(
     (entry) => !entry.standbyOnly || findRunningEntry(stored, entry) !== undefined,
   );

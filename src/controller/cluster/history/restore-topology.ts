@@ -52,7 +52,10 @@ function listHostNames({ directors, realservers }: Config): string[] {
   return [...new Set([...directors, ...realservers].map(({ name }) => name))];
 }
 
-/** The name of the cluster is local too, so that a rollback neither renames a cluster nor reaches another one. */
+/**
+ * Copies the SSH settings, the inventory and `hostKeys` from the local topology. The cluster name is copied too, so
+ * that a rollback neither renames a cluster nor changes another one.
+ */
 function copyLocalKeys(stored: YamlTree, local: YamlTree, hostKeys: readonly string[]): YamlTree {
   const root = copyKeys(stored, local, ['cluster', 'ssh', 'inventory']);
   return mapEntries(root, (section, hosts) => {

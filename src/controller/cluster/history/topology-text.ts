@@ -18,7 +18,7 @@ import type { PathStep, Raw, RawScalar } from '../../../model/config/parser/yaml
 import { topology } from '../../../model/config/schema/topology.ts';
 import { findSecrets } from '../redact-secrets.ts';
 
-/** A secret of this length is also masked inside other values. A shorter one would match ordinary words. */
+/** A secret of at least this length is also masked inside other values. A shorter one would match ordinary words. */
 const MIN_EMBEDDED_LENGTH = 8;
 
 /** References that name where a secret is kept. `${cmd:…}` is not among them, because a command can contain a token. */
@@ -34,7 +34,7 @@ const UNKNOWN_SECRET = `\${env:MASKED}`;
 export function maskTopology(text: string, config: Config): string {
   const root = parseTopology(text);
   const secrets = listScalars(root).filter(({ isSecret }) => isSecret);
-  // An alias has the position of its anchor.
+  // A YAML alias has the source position of its anchor, so the position identifies every copy of a secret.
   const positions = new Set(secrets.map(({ scalar }) => formatPosition(scalar)));
   const values = [...findSecrets(config), ...secrets.map(({ scalar }) => scalar.source)]
     .map((value) => value.trim())

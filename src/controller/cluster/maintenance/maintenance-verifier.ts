@@ -39,7 +39,10 @@ export async function verifyDrainedRealserver(
   return findings.filter((finding) => finding.severity !== 'failure' || finding.realserver === realserver);
 }
 
-/** A failure in a service that another director has too is not the fault of this director, and is left out. */
+/**
+ * Returns the failures of one director. A service failure that also occurs on another director is left out, because
+ * this director is not its cause.
+ */
 export function findOwnFailures(findings: readonly VerificationFinding[], director: string): VerificationFinding[] {
   const failures = findings.filter(({ severity }) => severity === 'failure');
   const isShared = ({ code, service, realserver }: VerificationFinding): boolean =>

@@ -8,7 +8,10 @@ import { findDirectorProblem } from './move-master-roles.ts';
 import { findHealthProblem } from './realserver-health.ts';
 
 const DEFAULT_HEALTH_TIMEOUT_MS = 300_000;
-/** The checks already pass, so only a VIP or a service without checks can still be starting. */
+/**
+ * How long to wait for the paths to work. The health checks already pass at this point, so only a VIP or a service
+ * without checks can still be starting.
+ */
 const DEFAULT_PATH_TIMEOUT_MS = 30_000;
 const POLL_MS = 1_000;
 

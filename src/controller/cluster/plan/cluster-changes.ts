@@ -55,7 +55,7 @@ export function listClusterChanges(running: Config | null, wanted: Config): Clus
   return [...changes, ...warnings].map((change) => ({ ...change, what: redact(change.what) }));
 }
 
-/** A secret that also appears under another key is hidden from this length. A shorter one would match names. */
+/** A secret of at least this length is also hidden under other keys. A shorter one would match names. */
 const MIN_REDACTED_LENGTH = 8;
 
 function omitEntries(config: Config): Config {
@@ -121,7 +121,7 @@ function describeNewValue(
 ): string {
   const [from, to] = [before, after].map((value) => (value === undefined ? '(not set)' : formatSetting(value, path)));
   const label = path[0] === 'services' ? formatServiceKeys(keys) : keys.join('.');
-  // Two hidden values look the same.
+  // If both values are hidden, their texts are equal, so the line says only that the value changes.
   const values = from === to ? 'changes' : `${from} -> ${to}`;
   return label === '' ? `${subject}: ${values}` : `${subject}: ${label} ${values}`;
 }

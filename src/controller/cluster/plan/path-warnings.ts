@@ -14,7 +14,7 @@ export function listPathWarnings(host: ReadHost, directors: readonly HostSnapsho
   return [...listCaptureWarnings(host), ...listAnswerRouteWarnings(host, directors)];
 }
 
-/** One rule often takes the requests for several VIPs. It is named once. */
+/** Warns about NAT rules that redirect requests for a VIP. A rule that matches several VIPs is reported once. */
 function listCaptureWarnings({ target: { wanted }, facts }: ReadHost): string[] {
   const captures = (wanted.director?.endpoints ?? []).flatMap((endpoint) => {
     const device = wanted.director?.vips.find(({ address }) => address === endpoint.address)?.interface;

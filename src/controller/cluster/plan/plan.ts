@@ -75,7 +75,7 @@ export function planHosts(snapshots: readonly HostSnapshot[], shared: ClusterCon
   const plans = snapshots.map((snapshot) =>
     'failure' in snapshot ? planUnreadableHost(snapshot, directors) : planHost(snapshot, shared, clocks, directorHosts),
   );
-  // All directors list the same left-over hosts, so one of them reports them.
+  // Every director lists the same removed hosts that could not be cleaned up, so only one director reports them.
   const reporter = plans.find(({ role, failure }) => role === 'director' && failure === null);
   const leftOver = listLeftOverWarnings(shared.removed);
   return plans.map((plan) => (plan === reporter ? { ...plan, warnings: [...plan.warnings, ...leftOver] } : plan));

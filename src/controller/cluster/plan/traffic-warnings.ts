@@ -50,7 +50,10 @@ function listInstanceVips({ vips, extraVips }: InstanceConfig): InstanceConfig['
   return [...vips, ...extraVips];
 }
 
-/** Follows each address and port of a service, because another service may take it over. */
+/**
+ * Returns the warnings for one service. Each address and port is checked separately, because it may move to another
+ * service.
+ */
 function warnOfService(
   old: ServiceConfig,
   owners: ReadonlyMap<string, ServiceConfig>,
@@ -115,7 +118,7 @@ function warnOfScheduling(old: ServiceConfig, next: ServiceConfig): string[] {
   return isRehashed ? [`the ${old.scheduler} hash changes: ${moves}`] : [];
 }
 
-/** Follows each VIP of an instance, because another instance may take it over. */
+/** Returns the warnings for one instance. Each VIP is checked separately, because it may move to another instance. */
 function warnOfInstance(old: InstanceConfig, after: Config): string[] {
   const warnings = listInstanceVips(old).flatMap((vip) => {
     const isSameAddress = ({ address }: { readonly address: Address }): boolean => address === vip.address;

@@ -98,7 +98,7 @@ async function unpack(architecture: Architecture, file: string, folder: string):
 }
 
 async function runProgram(program: string, args: readonly string[], cwd: string): Promise<void> {
-  // Every plan loads this module, but hardly any needs execa.
+  // Import execa only here, because every plan loads this module but few plans run a program.
   const { execa } = await import('execa');
   const result = await execa(program, args, { cwd, stdin: 'ignore', timeout: TIMEOUT_MS, reject: false });
   if (result.code === 'ENOENT') throw new Error(`${program} is not installed`);

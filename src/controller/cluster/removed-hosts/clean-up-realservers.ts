@@ -44,7 +44,7 @@ function listOutdatedDirectors(run: Run, directors: readonly HostRun[], members:
   return members.filter(({ name, role }) => role === 'director' && !updated.includes(name)).map(({ name }) => name);
 }
 
-/** Returns why the realserver is left over, or null if nothing of the cluster remains on it. */
+/** Cleans up a removed realserver. Returns why that failed, or null if nothing of the cluster remains on the host. */
 async function cleanUpRealserver(
   run: Run,
   directors: readonly HostRun[],
@@ -56,7 +56,7 @@ async function cleanUpRealserver(
   if (isStillMember(members, describeMachine(session)) || planDestroy(host, run.shared).length === 0) return null;
   reportActivity(run, host, 'removed from the topology; waiting for its connections to end');
   if (!(await waitUntilDrained(run, directors, removed, deadline))) return 'it still has connections';
-  // The warning reports a failure, and the run history must not count the apply as failed.
+  // Drop `failed` events. A failure is reported as a warning, and the run history must not count the apply as failed.
   const emit: Run['emit'] = (event) => (event.type === 'failed' ? undefined : run.emit(event));
   await destroyHost({ ...run, emit }, host);
   return host.failure?.message ?? null;

@@ -1,7 +1,7 @@
 /**
  * The first stage of an apply: takes the directors that have left the topology out of service. This must happen before
- * the others are updated. They then stop sending advertisements to a removed director, which would become a second
- * MASTER.
+ * the remaining directors are updated. After their update, they send no advertisements to a removed director, so it
+ * would become a second MASTER.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { AgentState } from '../../../model/status/agent-state.ts';

@@ -1,4 +1,7 @@
-/** Asks a director's kernel what it would do with an off-segment client's request, and with a NAT realserver's answer. */
+/**
+ * Asks a director's kernel how it would route a request from an off-segment client (a client on another network), and
+ * an answer from a NAT realserver.
+ */
 import { type Address, getFamily } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
@@ -52,7 +55,10 @@ export function describeStrictFilter(
   };
 }
 
-/** Only IPv4 has a reverse-path filter. On a BACKUP, its own address in the network of the VIP stands in for the VIP. */
+/**
+ * Checks whether the director's reverse-path filter would drop a client's request. Only IPv4 has this filter. A BACKUP
+ * does not have the VIP, so the lookup uses the BACKUP's own address in the network of the VIP.
+ */
 async function judgeRequest(context: PathContext, path: DirectorPath): Promise<PathProblem | undefined> {
   const { director, config, hosts } = context;
   const { vip, client, routing } = path;
@@ -108,7 +114,10 @@ export function isForwarding({ ipv4Forwarding, forwardsIpv6 }: RoutingFacts, cli
   return getFamily(client) === 4 ? ipv4Forwarding.includes(device) : forwardsIpv6;
 }
 
-/** A cluster whose clients are all on its own networks needs no default route. Another director shows what is intended. */
+/**
+ * Judges a director that has no route to clients on other networks. A cluster with only local clients needs no default
+ * route, so the routes of the other directors are used to decide whether one is expected.
+ */
 async function judgeMissingRoute(
   { director, config, hosts }: PathContext,
   { service, client, routing }: DirectorPath,

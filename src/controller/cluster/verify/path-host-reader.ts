@@ -1,6 +1,6 @@
 /**
- * Reads from the hosts what the rules of the path verification ask for. Each question is asked once, and the questions
- * that the rules ask of one host at the same time share one round trip.
+ * Reads host facts for the rules of the path verification. Each query runs only once per host. Queries that are made
+ * for one host at the same time are sent in one round trip.
  */
 import { setImmediate } from 'node:timers/promises';
 import type { Fact } from '../../host/facts/host-fact-interface.ts';
@@ -17,7 +17,7 @@ interface Batch {
 }
 
 const TIMEOUT_MS = 60_000;
-/** Each question starts a process on the host. The limit bounds the time for a host with very many VIPs. */
+/** Each query starts a process on the host. This limit bounds the time spent on a host with very many VIPs. */
 const MAX_QUESTIONS_PER_HOST = 300;
 
 export function createHostReader(connections: ReadonlyMap<string, Connection>, signal?: AbortSignal): HostReader {

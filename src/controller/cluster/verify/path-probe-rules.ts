@@ -76,7 +76,7 @@ async function judgeProbe(
   const { result, service, destination } = probe;
   const subject = { service: service.name, realserver: destination.name };
   const severity = rateFault(context, service.name, destination);
-  // The reason is an addition. The result of the probe stands even if the realserver cannot be asked.
+  // The lookup only adds a cause. The result of the probe is valid even if the realserver cannot be queried.
   const fault = await findRealserverFault(context.hosts, service.mode, result).catch(() => undefined);
   if (result.outcome === 'skipped') return describeProvenFault(fault, { ...subject, severity });
   if (result.outcome === 'unhealthy') {
@@ -104,7 +104,10 @@ async function judgeProbe(
   return [{ ...subject, code: 'path.probe_failed', severity, message, hints }];
 }
 
-/** A missing RIP proves nothing without a failed probe, because the address may be forwarded to the host. */
+/**
+ * Reports a realserver fault only if it is certain without a failed probe. A RIP that is missing on the host is not
+ * such a fault, because the address may be forwarded to the host.
+ */
 function describeProvenFault(
   fault: RealserverFault | undefined,
   subject: Pick<PathProblem, 'service' | 'realserver' | 'severity'>,
@@ -113,8 +116,8 @@ function describeProvenFault(
 }
 
 /**
- * Looks for something that can drop the answer to a probe but not the answer to a client. It is ruled out as soon as
- * the director has received an answer of the same kind.
+ * Looks for a router or firewall that may drop the answer to a probe, but not the answer to a client. Such a cause is
+ * ruled out if the director has received the answer to a similar probe.
  */
 async function findProbeObstacle(
   { director, hosts }: PathContext,

@@ -1,6 +1,7 @@
 /**
- * Asks each realserver's kernel what it would do with an off-segment client's request and with its own answer. A probe
- * cannot find these faults, because the director that sends it is on the realserver's own network.
+ * Asks each realserver's kernel how it would route a request from an off-segment client (a client on another network),
+ * and the answer to it. A probe cannot find these routing faults, because the director that sends the probe is on the
+ * realserver's own network.
  */
 import { type Address, getFamily } from '../../../model/address.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
@@ -170,7 +171,8 @@ async function findDirectFault(
 ): Promise<Fault | undefined> {
   const { destination, client, answer } = path;
   if (answer !== null) return findDroppingDirector(context, path, answer);
-  // A cluster whose clients are all on its own networks needs no default route. The other hosts show what is intended.
+  // A cluster with only local clients needs no default route. Expect one only if the director or another realserver has
+  // a route to the client.
   const directorRoute = await context.hosts.read(context.director, routeLookupFact, { to: client });
   const routed = await findRoutedSibling(context, siblings);
   if (directorRoute === null && routed === undefined) return describeNoOffSegmentRoute(client);
@@ -215,7 +217,8 @@ async function findDroppingDirector(
   const [gateway] = gateways.flat();
   if (gateway === undefined) return undefined;
   const { name, routing, device } = gateway;
-  // An IPv4 host drops packets from any of its own addresses alike, so the gateway address stands in for the VIP.
+  // An IPv4 host drops forwarded packets whose source is any of its own addresses. If the director does not have the
+  // VIP now, a lookup from the gateway address therefore gives the result that the VIP would give.
   const isVipLocal = routing.addresses.some(({ address }) => address === source);
   const from = isVipLocal || getFamily(source) === 6 ? source : via;
   const forwarded = await hosts.read(name, routeLookupFact, { to: client, from, arrivesOn: device });

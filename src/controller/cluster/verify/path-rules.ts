@@ -29,8 +29,9 @@ export async function judgePaths(context: PathContext, probes: ProbeOutcome): Pr
 }
 
 /**
- * A route that fails only off-segment clients is harmless in a cluster that has none. Stalled handshakes alone may be a
- * SYN flood. Together they show that such clients exist and fail.
+ * Treats a route warning as a failure if real traffic confirms it. A route that fails only for clients on other
+ * networks is harmless if there are no such clients. Stalled handshakes alone may be a SYN flood. Both findings
+ * together show that such clients exist and fail.
  */
 function confirmByTraffic(problem: PathProblem, all: readonly PathProblem[]): PathProblem {
   if (!problem.failsOffSegmentClients) return problem;

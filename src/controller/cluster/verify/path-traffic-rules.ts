@@ -27,7 +27,10 @@ export async function findCapturedTraffic({ director, services, hosts }: PathCon
   );
 }
 
-/** Fewer stalled handshakes are normal on a lossy network. */
+/**
+ * Stalled handshakes are reported only if they reach both this number and this fraction of a realserver's connections.
+ * Fewer are normal on a lossy network.
+ */
 const MIN_STALLED = 3;
 const MIN_STALLED_SHARE = 0.2;
 

@@ -102,13 +102,19 @@ function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding:
   return !wasUntested || describePath(previous, realserver) !== describePath(service, finding.realserver);
 }
 
-/** A new service may fail because its application is not running yet. A passing check of its port rules that out. */
+/**
+ * Whether a finding about a new service counts as a fault. It does not if the application may simply not be running
+ * yet. A passing health check of the service's port shows that the application is running.
+ */
 function isFaultOfNewService(service: ServiceConfig, finding: VerificationFinding): boolean {
   if (hasCode(finding, 'state.no_healthy_realserver', 'state.realserver_down')) return false;
   return !showsMissingApplication(finding) || checksEveryListener(service);
 }
 
-/** Prefers the director's own earlier results. With `only_when_master`, only the MASTER had any. */
+/**
+ * Returns the directors whose baseline results are used for comparison, preferably the director itself. With
+ * `only_when_master`, only the MASTER has results for the service.
+ */
 function findReferenceDirectors({ directors, views }: Baseline, director: string, service: string): string[] {
   const active = directors.filter(
     (name) => !views.find((view) => view.director === name)?.state?.waiting?.includes(service),

@@ -93,7 +93,7 @@ function verifyHealth(
     checks.filter(({ verdict, lastError }) => verdict === 'down' && lastError !== null),
   );
   const isServed = [...weighted].some((name) => !failing.has(name));
-  // A check that has passed but needs more results to come up matters only if the service depends on it.
+  // A check that has passed but has not yet reached `rise` is pending only if nothing else serves the service.
   const pending = pickOnePerRealserver(
     checks.filter((check) => isPending(check) && (!isServed || check.latencyMs === null)),
   );
@@ -137,7 +137,7 @@ function pickOnePerRealserver(checks: readonly CheckState[]): Map<string, CheckS
   return new Map(checks.map((check) => [formatDestinationLabel(check), check]));
 }
 
-/** The error of a probe names its target. */
+/** Returns the last error of a check, which already names the probed target, or else the name of the check. */
 function describeCause({ lastError, check }: CheckState): string {
   return lastError ?? check;
 }

@@ -11,7 +11,7 @@ import { verifyServices } from './service-state.ts';
 import { createStateFinding } from './state-finding.ts';
 import { verifyInstance } from './vrrp-state.ts';
 
-/** Agents send a peer sync message every second. They too count a peer as lost after this time. */
+/** A peer counts as lost after this time, as it does in the agents. Agents send a peer sync message every second. */
 const PEER_TIMEOUT_MS = 10_000;
 
 export interface Verification {

@@ -106,7 +106,10 @@ function hasHealthyRealserver({ checks }: AgentState, name: string): boolean {
   return [...byRealserver.values()].some((all) => all.every(({ verdict }) => verdict === 'up'));
 }
 
-/** The counters are needed for an agent of release 0.1.0, and for the first moments after its upgrade. */
+/**
+ * Whether the service has ever worked on this director. An agent of release 0.1.0 does not report `neverServed`, so the
+ * check results and connection counters are used too. They are also needed just after such an agent is upgraded.
+ */
 function hasEverServed({ checks, policies = [], ipvs, neverServed }: AgentState, name: string): boolean {
   const own = checks.filter(({ service }) => service === name);
   const byRealserver = Map.groupBy(own, ({ realserver }) => realserver);

@@ -81,7 +81,7 @@ async function waitUntilSettled(access: ClusterAccess, options: VerificationOpti
     const views = await readDirectors(access);
     signal?.throwIfAborted();
     const state = { findings: verifyState(config, views), views };
-    // Each kind of finding gets its own time, because one can follow another: a failed check, then a FAULT.
+    // Each finding code has its own timeout, because one finding can follow another: a failed check, then a FAULT.
     const unsettled = state.findings.filter((finding) => {
       const sinceMs = firstSeenMs.get(finding.code) ?? time.now();
       if (time.now() - sinceMs >= getSettleMs(finding) || !isAwaited(finding, state)) return false;
