@@ -66,7 +66,7 @@ END
 ${isDirector(machine) ? DISABLE_GRO : ''}`;
 }
 
-/** Unpacking the seed gives its files the SELinux label of their folder. */
+/** Restores the SELinux labels of the files from the seed. Unpacking gives each file the label of its folder. */
 const RESTORE_LABELS = `! selinuxenabled || restorecon -R /etc/ssh /etc/hosts /etc/hostname /root /home /etc/NetworkManager /etc/firewalld
 `;
 

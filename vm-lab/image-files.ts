@@ -1,7 +1,7 @@
 /**
- * The contents that the lab images of all backends share: Debian packages, the systemd unit that configures a machine at first boot, and the
- * nginx configuration. The image contains no part of lvsctl. The image is cached under a hash of these values, so
- * changing any of them causes a rebuild.
+ * The contents that the lab images of all backends share: Debian packages, the systemd unit that configures a machine
+ * at first boot, and the nginx configuration. The image contains no part of lvsctl. The image is cached under a hash of
+ * these values, so changing any of them causes a rebuild.
  */
 
 export const IMAGE_PACKAGES = [

@@ -29,7 +29,8 @@ export async function prepareQemu(
     'root=/dev/vda',
     'console=ttyS0',
     'mitigations=off',
-    // Debian's policy does not let a minimal system boot in enforcing mode. lab-ready.service switches to it.
+    // Debian's SELinux policy does not let a minimal system boot in enforcing mode. The machine therefore boots in
+    // permissive mode, and lab-ready.service switches to enforcing mode.
     ...(selinux ? ['security=selinux', 'enforcing=0'] : ['selinux=0']),
     ...commonKernelArgs,
   ];
@@ -37,7 +38,7 @@ export async function prepareQemu(
   const options = [
     ['-name', getQemuMarker(machine)],
     ['-accel', hasKvm ? 'kvm' : 'tcg'],
-    // Newer models are slower to emulate, and Node needs no more than this one has.
+    // Under emulation, Westmere has all the CPU features that Node needs. Newer models are slower to emulate.
     ['-cpu', hasKvm ? 'host' : 'Westmere'],
     ['-m', String(getQemuMemoryMib(machine))],
     ['-display', 'none'],

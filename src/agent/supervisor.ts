@@ -38,7 +38,7 @@ export class Supervisor {
   readonly #components: Components;
   readonly #stateCollector: StateCollector;
   #isReady = false;
-  /** Since when the IPVS table has been programmed without errors, in monotonic ms. Not updated once ready. */
+  /** Since when the IPVS table has had no errors, in monotonic ms. Not updated after the supervisor is ready. */
   #programmedSinceMs: number | null = null;
   /** The configuration that the components were last given. */
   #configured: StoredConfig | null = null;
@@ -199,7 +199,10 @@ export class Supervisor {
     vrrpClient.send({ type: 'ready' });
   }
 
-  /** The wait for the first health check results is limited. The wait for the IPVS table is not. */
+  /**
+   * Whether the IPVS table is programmed and the first health check results have arrived. The wait for the results ends
+   * after FIRST_RESULTS_TIMEOUT_MS. The wait for the table has no time limit.
+   */
   #checkReadiness(): boolean {
     const { ipvsController } = this.#components;
     const nowMs = this.#options.clock.now();

@@ -22,7 +22,8 @@ export type PreviousHealthLookup = (
 
 /**
  * Returns a function that looks up a realserver's health status under the current check configuration. Use that
- * function before the prober receives a new configuration. The function takes the names after `renames`.
+ * function before the prober receives a new configuration. Pass it the new service and realserver names, as given by
+ * `renames`.
  */
 export function snapshotHealth(
   prober: Pick<Prober, 'plan' | 'getCombinedHealth'>,

@@ -131,7 +131,10 @@ export class PathProber {
     return this.#classifyFailure(spec, verdict, await (directError ?? this.#findDirectError(probe, run)));
   }
 
-  /** A failed probe counts against the path only if the application works and the answer could have been received. */
+  /**
+   * Decides the outcome of a failed probe. The path is reported as broken only if the application passes its ordinary
+   * checks and the director was able to receive the answer.
+   */
   #classifyFailure(spec: ProbeSpec, verdict: Verdict, directError: string | undefined): Verdict {
     if (directError !== undefined) return { outcome: 'unhealthy', detail: directError };
     if (isAnsweredFromIpv4Vip(spec) && this.#options.sysctls.read(ACCEPT_LOCAL) !== '1')

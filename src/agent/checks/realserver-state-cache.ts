@@ -164,7 +164,7 @@ function isRecovering(state: ProbeSummary): boolean {
   return state?.verdict === 'down' && state.contraryResults > 0;
 }
 
-/** Only a successful probe sets the latency. */
+/** Whether the status is `up` although no probe has passed yet. Only a successful probe sets the latency. */
 function isPresumedUp(state: ProbeSummary): boolean {
   return state?.verdict === 'up' && state.latencyMs === null;
 }

@@ -13,7 +13,7 @@ import type { ServiceMember } from './health/service-health.ts';
 
 export class ServedListeners {
   readonly #file: StateFile<readonly string[]>;
-  /** Listeners are stored instead of service names, so that a renamed service keeps its record. */
+  /** The addresses and ports that have had a healthy realserver. Unlike service names, they survive a rename. */
   #listeners: Set<string>;
   #services: readonly ServiceConfig[] = [];
   #isUnsaved = false;

@@ -17,8 +17,8 @@ export interface HmacStatePaths {
 
 /**
  * Reads the key rotation state from hmac.json. If hmac.json does not exist, the state is derived from last-good.json.
- * Returns undefined if neither file exists.
- * Invalid entries are left out. The files are not changed, because only the supervisor may set them aside.
+ * Returns undefined if neither file exists. Invalid entries are left out. The files are not changed, because only the
+ * supervisor may rename a damaged file (see runtime/set-aside-files.ts).
  * @throws if nothing in a file is valid
  */
 export function readHmacState({ hmacState, lastGood }: HmacStatePaths): KeyRotations | undefined {

@@ -1,6 +1,7 @@
 /**
- * Reads replaced-config.json. When lvsctl writes config.json and restarts the agent, it keeps the configuration that
- * ran before under this name. Release 0.2 and older have no names.json, so the names in their drains refer to this file.
+ * Reads replaced-config.json. When lvsctl writes config.json and restarts the agent, it saves the previous
+ * configuration in this file. Release 0.2 and older do not write names.json. The agent then needs the previous
+ * configuration to find out which realservers and services the names in the stored drains refer to.
  */
 import { join } from 'node:path';
 import type { Journal } from '../runtime/journal.ts';

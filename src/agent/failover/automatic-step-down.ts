@@ -25,9 +25,15 @@ import type { Journal } from '../runtime/journal.ts';
 import type { InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 import { StepDownDamping } from './step-down-damping.ts';
 
-/** How long errors in the IPVS table must last to count. A rejected configuration is rolled back sooner. */
+/**
+ * How long errors in the IPVS table must last before they cause a step-down. A configuration that the kernel rejects is
+ * rolled back within this time.
+ */
 const TABLE_FAILURE_MS = 10_000;
-/** Added to the time in which checks recover: both directors evaluate and report their health once a second. */
+/**
+ * Added to the time that health checks need to recover, because both directors evaluate and report their health only
+ * once a second.
+ */
 const RECOVERY_MARGIN_MS = 3_000;
 
 /** A reason to leave the MASTER role to a peer, with its text for each message. */

@@ -290,7 +290,7 @@ export class HandOverManager {
     const isConfigured = config.instances.some(({ name }) => name === order.instance);
     return {
       wall: this.#options.wall(),
-      // The report of a renamed instance has the old name for a moment.
+      // Just after a rename, the VRRP process still reports the instance under its old name, so its role is unknown.
       isMaster: instances === null || (isConfigured && report === undefined) ? undefined : report?.state === 'MASTER',
       connections: countRelayedConnections(config, order, this.#options.entries()),
       syncs: isSyncEnabled(config),

@@ -1,7 +1,7 @@
 /**
- * Keeps a director that joins a running VRRP instance from becoming MASTER until it has heard that instance's MASTER.
- * If VRRP is blocked between the directors, the newcomer would otherwise become a second MASTER. These holds do not
- * expire, and they survive a reboot.
+ * Keeps a director that joins a running VRRP instance from becoming MASTER until it has received an advertisement from
+ * that instance's MASTER. If VRRP is blocked between the directors, the new director would otherwise become a second
+ * MASTER. This restriction is called a join hold. Join holds do not expire, and they survive a reboot.
  */
 import type { Renames } from '../../model/config/renamed-instances.ts';
 import type { HoldState } from '../../model/status/agent-state.ts';

@@ -1,12 +1,16 @@
 /**
- * Damps automatic hand-overs. After a director has stepped down, it rests: it neither steps down again nor offers to
- * take the role back. A fault that follows the MASTER role would otherwise move the role back and forth. Each rest is
- * twice as long as the one before, until the role has stayed in place for a long time. Does no I/O.
+ * Limits the rate of automatic hand-overs. After a director has stepped down, a rest period begins, during which it
+ * neither steps down again nor offers to take the MASTER role back. A fault that affects whichever director is MASTER
+ * would otherwise move the role back and forth. Each rest period is twice as long as the one before, until the role has
+ * stayed in place for a long time. Does no I/O.
  */
 
 const FIRST_REST_MS = 300_000;
 const MAX_REST_MS = 6 * 3_600_000;
-/** While a fault persists, a director steps down again after two rests: its own and its peer's. */
+/**
+ * The rest period returns to FIRST_REST_MS after this many rest periods without a step-down. The number must be above
+ * 2, because during a lasting fault a director steps down again after two periods: its own and its peer's.
+ */
 const FORGET_AFTER_RESTS = 4;
 
 interface StepDown {

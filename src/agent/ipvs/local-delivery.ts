@@ -30,7 +30,10 @@ export interface LocalDeliveryOptions {
   readonly onChange: (cause: string) => void;
 }
 
-/** Shorter than the time that a director needs from its boot to becoming MASTER. */
+/**
+ * The interval for looking up the MAC addresses of the other directors. It is shorter than the time that a director
+ * needs from its boot to becoming MASTER.
+ */
 const REFRESH_INTERVAL_MS = 2_000;
 
 export class LocalDelivery {
@@ -87,7 +90,7 @@ export class LocalDelivery {
     this.#store.expire(clock.now());
     if (this.#store.listeners.length > 0) await this.#learnMacs();
     const services = buildLocalDeliveryServices(this.#store.listeners);
-    // The same objects let the reconciler skip an unchanged table.
+    // Keep the old array if nothing has changed, so that the reconciler can skip an unchanged table.
     if (JSON.stringify(services) !== JSON.stringify(this.#services)) this.#services = services;
     const rules = listLocalDeliveryRules(this.#store.listeners, [...this.#macs.values()]);
     this.#rules = rules.toSorted((a, b) => JSON.stringify(a).localeCompare(JSON.stringify(b)));

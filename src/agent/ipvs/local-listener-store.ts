@@ -1,7 +1,8 @@
 /**
- * Keeps the listeners of local delivery, including those of earlier configurations. The other directors get a new
- * configuration later than this one, and then still drain this host's connections. The list is stored until the next
- * reboot, because the agent can restart during that time.
+ * Stores the local listeners: the VIPs and ports on which this director also serves as a realserver. A listener that is
+ * removed from the configuration is kept for a while, because the other directors get the new configuration later and
+ * then still drain this host's connections. The list is stored until the next reboot, because the agent can restart
+ * during that time.
  */
 import * as z from 'zod/mini';
 import { toCanonicalJson } from '../../model/config/canonical-json.ts';
@@ -15,7 +16,7 @@ const ROLLOUT_MARGIN_MS = 300_000;
 
 interface Entry {
   readonly listener: LocalListener;
-  /** When a former listener ends, in monotonic ms. Null for a listener of the current configuration. */
+  /** When a listener that is no longer configured expires, in monotonic ms. Null while it is still configured. */
   readonly untilMs: number | null;
 }
 
@@ -48,7 +49,10 @@ export class LocalListenerStore {
     this.#entries = this.#file.read() ?? [];
   }
 
-  /** Former listeners come first, so that a changed RIP replaces the old one. */
+  /**
+   * The listeners from earlier configurations that have not expired, followed by the configured ones. The order
+   * matters: if this host's RIP has changed, the later entry with the new RIP overrides the earlier one.
+   */
   get listeners(): LocalListener[] {
     return this.#entries.map(({ listener }) => listener);
   }

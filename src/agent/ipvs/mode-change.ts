@@ -75,7 +75,8 @@ async function replaceDestinations(ipvs: Ipvs, changes: readonly ModeChange[]): 
     if (pending.length === 0) break;
     await apply(pending.map((change) => ({ ...change, op: 'delete-destination' })));
     await pause(waitMs);
-    // A destination that returns keeps its counters. At weight 0 it gets no new connection, so they count old entries.
+    // A destination that is added again keeps its connection counters. At weight 0 it gets no new connections, so the
+    // counters show how many old entries remain.
     await apply(
       pending.map(({ id, destination }) => ({ op: 'new-destination', id, destination: { ...destination, weight: 0 } })),
     );

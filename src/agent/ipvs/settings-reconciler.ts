@@ -23,7 +23,11 @@ const SETTINGS_INTERVAL_MS = 10_000;
  */
 const RELAY_MARKS_DELAY_MS = 2_000;
 
-/** A repair causes an event too. Rules that never read back as they were written would otherwise cause a busy loop. */
+/**
+ * The maximum number of consecutive repairs of the firewall marks after which an nftables event still triggers a check.
+ * Each repair causes such an event itself. Without a limit, rules that never read back as they were written would cause
+ * a busy loop.
+ */
 const MAX_IMMEDIATE_REPAIRS = 3;
 
 const MARKS_RESTORED_MESSAGE = 'another program removed or changed the firewall marks; the agent has restored them';
@@ -47,7 +51,10 @@ export class SettingsReconciler {
   #errors: readonly string[] = [];
   #relayMarkError: string | null = null;
   #dueMs = 0;
-  /** Set by an event from the kernel. Unlike `#dueMs`, it outlasts a reconciliation that is already running. */
+  /**
+   * True if a kernel event has requested a check. Unlike a change of `#dueMs`, the request is not lost when a
+   * reconciliation that is already running ends.
+   */
   #isCheckRequested = false;
 
   constructor(options: SettingsReconcilerOptions) {
@@ -69,7 +76,10 @@ export class SettingsReconciler {
     return this.#settings.hasMarks(config, relayMarks);
   }
 
-  /** Makes the next periodic run due immediately. Returns false if no further run is needed for that. */
+  /**
+   * Makes the next periodic run due immediately. Returns false if a run has already been requested, or if
+   * MAX_IMMEDIATE_REPAIRS has been reached.
+   */
   makeDue(): boolean {
     if (this.#settings.markRepairs >= MAX_IMMEDIATE_REPAIRS) return false;
     const wasRequested = this.#isCheckRequested;

@@ -39,8 +39,8 @@ export class SysctlMonitor {
   }
 
   /**
-   * Compares the sysctls if a check is due. A difference counts at its second check, because an apply writes the file
-   * shortly before it sets the values.
+   * Compares the sysctls if a check is due. A difference is reported only if two consecutive checks find it, because
+   * `lvsctl apply` writes the file shortly before it sets the values.
    */
   check(): void {
     const { journal, clock } = this.#options;

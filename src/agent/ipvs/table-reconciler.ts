@@ -200,7 +200,8 @@ export class TableReconciler {
     // Update the sysctl expire_nodest_conn before changing the table, and not only afterwards. If the sysctl were left
     // on needlessly, deleting a realserver would drop its connections.
     this.#updateRescheduling(entries, desired);
-    // A repair keeps the connections, because nearly all of them started with the right forwarding method.
+    // If another program has changed a forwarding method, restoring it does not expire the connections, because nearly
+    // all of them started with the right method.
     const modeChanges = findModeChanges(own, entries);
     const errors = await this.#apply(changes, modeChanges, leavesStaleUdpFlows(changes, desired, entries));
     if (errors.length === 0) this.#setOwnership(owned);

@@ -25,8 +25,9 @@ export interface StoredNames {
   /** The names of recent configurations. overrides.json and removals.json use the first entry. */
   readonly history: readonly Naming[];
   /**
-   * The renamed entries, until overrides.json and removals.json both contain them. Without this copy, a crash between
-   * the writes would leave it unknown which names these files use.
+   * A copy of the overrides with their new names. It is kept during a rename, until both overrides.json and
+   * removals.json have been written. After a crash between the writes, it would otherwise be unknown which names each
+   * file uses.
    */
   readonly pending?: OverrideSet | undefined;
 }

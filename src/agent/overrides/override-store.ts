@@ -56,7 +56,10 @@ export class OverrideStore {
   #names: StoredNames;
   /** The renames between the current names and those of other configurations, computed when first needed. */
   readonly #renames = new Map<Naming, { readonly outgoing: Renames; readonly incoming: Renames }>();
-  /** The overrides whose names the last configuration gave to others. They return if that change is rolled back. */
+  /**
+   * The overrides that the last configuration change removed, because their names now belong to other realservers or
+   * services. They are restored if that change is rolled back.
+   */
   #displaced: { readonly hashes: readonly string[]; readonly overrides: readonly Override[] } | null = null;
 
   constructor(options: OverrideStoreOptions) {
@@ -137,8 +140,8 @@ export class OverrideStore {
   }
 
   /**
-   * Declares that the stored overrides use the names of this configuration, unless the store has seen it. That is the
-   * case if a release without names.json ran the configuration.
+   * Adds a configuration to the name history, and declares that the stored overrides use its names. Does nothing if the
+   * history already has the configuration. It is missing if it was run by a release that does not write names.json.
    */
   adoptNames({ hash, config }: Pick<StoredConfig, 'hash' | 'config'>): void {
     if (this.knownConfigs.includes(hash)) return;

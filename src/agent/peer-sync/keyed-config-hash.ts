@@ -30,7 +30,9 @@ function mapHashes<Message extends Hashes>(message: Message, convert: (hash: str
   return { ...message, hash: convert(hash), ...(namesOf === undefined ? {} : { namesOf: convert(namesOf) }) };
 }
 
-/** The word `configuration` keeps the result from being the valid signature of a datagram. */
+/**
+ * Computes the HMAC of a hash. The prefix `configuration` ensures that the result is not a valid datagram signature.
+ */
 function toKeyedHash(hash: string, key: Uint8Array): string {
   return PREFIX + createHmac('sha256', key).update(`configuration ${hash}`).digest('hex');
 }

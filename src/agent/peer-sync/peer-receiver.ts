@@ -82,7 +82,8 @@ export class PeerReceiver {
     if (senderProblem !== null) return this.#reject(peer, senderProblem);
     const clockProblem = findClockProblem(message, this.#clock.wall());
     if (clockProblem === null) return this.#accept({ ...peer, lastRejection: null }, message);
-    // A peer that returns to an older configuration must be heard too, or it would count as newer forever.
+    // Despite the clock problem, accept the message if the peer has a newer configuration, or had one in its last
+    // message. Otherwise, a peer that returns to an older configuration would count as newer forever.
     const generation = Math.max(message.generation, peer.lastMessage?.generation ?? 0);
     if (generation <= local.generation) return this.#reject(peer, clockProblem);
     // The signature proves that a newer configuration exists, however old the message is. Drains are ordered by their

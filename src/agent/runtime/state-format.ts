@@ -10,8 +10,8 @@ export interface StateFormat<T> {
   readonly name: string;
   readonly schema: z.ZodMiniType<T>;
   /**
-   * The number of keys that lead to one independent entry: 1 for the items of a list or map. An invalid entry is left
-   * out, and the others are used. Without this number, the file is used either completely or not at all.
+   * The nesting depth of the entries that are validated independently: 1 for the items of a top-level list or map. An
+   * invalid entry is left out, and the others are used. If this is unset, any error makes the whole file unusable.
    */
   readonly entryDepth?: number;
   /**

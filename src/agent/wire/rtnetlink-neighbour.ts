@@ -11,7 +11,10 @@ const MAC_BYTES = 6;
 export interface Neighbour {
   readonly address: Address;
   readonly mac: string;
-  /** Whether the kernel has not confirmed the entry recently. It does so when it next sends a packet there. */
+  /**
+   * True if the entry is in the state NUD_STALE: the MAC address has not been confirmed recently. The kernel verifies
+   * the MAC address after it next sends a packet to this neighbour.
+   */
   readonly isStale: boolean;
 }
 

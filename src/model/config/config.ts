@@ -86,7 +86,10 @@ const connectionSyncSchema = z.object({
    * synchronized. The second is the number of packets between later synchronizations.
    */
   threshold: unchecked<[number, number]>(),
-  /** Set if a threshold of [2, 50] counts packets. Otherwise that value means sync by time; see `isSyncedByTime`. */
+  /**
+   * Set if the threshold [2, 50] really means syncing by packet count. Without this flag, [2, 50] stands for the
+   * default, which is syncing by time (see `isSyncedByTime`).
+   */
   byPackets: z.optional(z.literal(true)),
   /** Maximum size of a sync message, in bytes. */
   maxlen: integer(0, 65_535),

@@ -10,7 +10,10 @@ type SyncSettings = Pick<Config, 'ipvs' | 'sync' | 'services'>;
 
 /** The value of net.ipv4.vs.sync_threshold that ignores packet counts. Without a refresh period it syncs nothing. */
 const SYNC_BY_TIME = [0, 0] as const;
-/** The threshold that syncs a connection right after its handshake, for use without a refresh period. */
+/**
+ * The value of net.ipv4.vs.sync_threshold for syncing by packet count, without a refresh period. The kernel syncs a
+ * connection at its 2nd incoming packet, which completes the TCP handshake, and then after every 50 packets.
+ */
 export const SYNC_BY_PACKETS = [2, 50] as const;
 
 /** The kernel's default IPVS timeouts, from net/netfilter/ipvs/ip_vs_proto_tcp.c and ip_vs_proto_udp.c. */
@@ -21,12 +24,16 @@ export const KERNEL_DEFAULT_TIMEOUTS = { tcpMs: 900_000, tcpFinMs: 120_000, udpM
  * and a planned failover of a NAT service waits for that.
  */
 export const MAX_REFRESH_PERIOD_MS = 10_000;
-/** A copy can expire one refresh period before its original, so the period is a small part of the timeout. */
+/**
+ * The number of refresh periods per IPVS timeout. The copy of a connection entry on another director can expire one
+ * refresh period before the original, so the period must be a small fraction of the timeout.
+ */
 const REFRESHES_PER_TIMEOUT = 6;
 
 /**
- * Whether connections are synced by time. The default is stored as the threshold [2, 50], as in release 0.1.0, so that
- * an upgrade does not change the configuration hash. A planned failover needs the same hash on both directors.
+ * Whether connections are synced by time instead of by packet count. Syncing by time is the default. A Config
+ * represents it as the threshold [2, 50] without `byPackets`. That was the default of release 0.1.0, so an upgrade does
+ * not change the configuration hash. A planned failover needs the same hash on both directors.
  */
 export function isSyncedByTime({ threshold, byPackets }: ConnectionSyncConfig): boolean {
   return byPackets !== true && isDefaultThreshold(threshold);

@@ -4,7 +4,10 @@
  */
 import type { ServiceConfig } from './virtual-service.ts';
 
-/** The endpoints that each name stands for. The first word of an endpoint is the part that identifies its owner. */
+/**
+ * The endpoints of each realserver or service, by name. The text before an endpoint's first space identifies the
+ * realserver or service.
+ */
 type EndpointsByName = Readonly<Record<string, readonly string[]>>;
 
 export interface NameTable {
@@ -57,14 +60,21 @@ export function getNewName(newNames: NewNames, name: string): string | null {
   return newName === undefined ? name : newName;
 }
 
-/** The ways to recognise an owner, the most exact one first. The ports tell apart realservers that share an address. */
+/**
+ * The ways to match a realserver or service between two configurations, the most exact one first: by all endpoints, by
+ * one endpoint, and by the first word of one endpoint. The first two include the ports, which distinguish realservers
+ * that have the same address.
+ */
 const IDENTIFIERS: readonly ((endpoints: readonly string[]) => readonly string[])[] = [
   (endpoints) => [endpoints.join()],
   (endpoints) => endpoints,
   (endpoints) => endpoints.map((endpoint) => endpoint.split(' ')[0] ?? endpoint),
 ];
 
-/** A name whose endpoints have all changed is not renamed, because the address has changed, not the name. */
+/**
+ * Returns the new name for each old name. If a name remains but all its endpoints have changed, that counts as a change
+ * of address and not as a rename.
+ */
 function findNewNames(from: EndpointsByName, to: EndpointsByName): NewNames {
   const unmatched = new Map(Object.entries(from));
   const unclaimed = new Map(Object.entries(to));

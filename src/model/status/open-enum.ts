@@ -1,4 +1,4 @@
-/** Enumerations in the output of an agent are open, because a later release may add values. */
+/** Schemas for enumerations in the agent's output. They accept unknown values, because a later release may add some. */
 import { z } from 'zod';
 
 /** Accepts any string. The known values appear in the JSON Schema and in the type. */

@@ -32,7 +32,7 @@ export interface PlannedPathProbe {
 
 /** A shorter timeout could fail a working path while the director resolves the realserver's MAC address. */
 const MIN_TIMEOUT_MS = 1_000;
-/** How long to wait for an answer that a working server need not send. */
+/** How long to wait for the answer to a UDP check without `expect`. A working server need not answer such a check. */
 const SILENCE_MS = 500;
 const CONNECT_TIMING: CheckTiming = {
   intervalMs: 2_000,
@@ -85,7 +85,7 @@ function planProbe(
 /** Fills in the defaults of a check, so that the realserver gets the same request as from the ordinary check. */
 function keepRequest(check: CheckConfig, { address }: DestinationConfig, port: number, self: string): CheckConfig {
   if (check.kind === 'smtp') return { ...check, helo: check.helo ?? self };
-  // Every answer starts with the empty string. Silence is then a timeout, and not a pass.
+  // An empty `expectHex` matches every answer. A probe without an answer then times out instead of passing.
   if (check.kind === 'udp') return { ...check, expectHex: check.expectHex ?? '' };
   if ((check.kind !== 'http' && check.kind !== 'https') || check.target.via === 'vip') return check;
   const defaultPort = check.kind === 'https' ? 443 : 80;
@@ -93,7 +93,10 @@ function keepRequest(check: CheckConfig, { address }: DestinationConfig, port: n
   return { ...check, host: check.host ?? (port === defaultPort ? endpoint.replace(/:\d+$/, '') : endpoint) };
 }
 
-/** Lists the ordinary network probes of the realserver. They tell a broken path from a broken application. */
+/**
+ * Lists the realserver's ordinary network probes, which bypass IPVS. Their results show whether a failed path probe was
+ * caused by the path or by the application.
+ */
 export function listDirectProbes(config: Config, self: string, planned: PlannedPathProbe): ProbeSpec[] {
   const services = [{ ...planned.service, realservers: [planned.destination], sorry: null }];
   return [...buildProbePlan({ ...config, services }, self).probes.values()].filter(

@@ -44,9 +44,11 @@ interface RelayedListener {
 }
 
 /**
- * Finds the director that sends advertisements from `source`. A director that uses a link-local source address has no
- * source in the configuration. If exactly one other director is in that situation, an unknown address is attributed to
- * it. Addresses of routers that lvsctl does not manage are never attributed this way.
+ * Returns the name of the other director that sends the advertisements of instance `name` from the address `source`.
+ *
+ * The configuration does not contain link-local source addresses. If `source` matches no director, and exactly one
+ * other director has no configured source address, that director is returned. This fallback does not apply if `source`
+ * belongs to a configured router that lvsctl does not manage.
  */
 export function findDirectorBySource(config: Config, self: string, name: string, source: Address): string | undefined {
   const { speakers = [], foreignPeers = [] } = config.instances.find((instance) => instance.name === name) ?? {};
@@ -102,7 +104,7 @@ export function countRelayedConnections(
 
 /** Whether the mark is reserved for the agent's own IPVS services. */
 export function isReservedMark({ ipvs, services }: Config, mark: number): boolean {
-  // A topology without a director that is also a realserver may use this mark for a service.
+  // If no director is also a realserver, the topology may use the local delivery mark for one of its services.
   if (mark === LOCAL_DELIVERY_MARK) return !services.some((service) => service.mark === mark);
   const { first, last } = getReservedMarks(ipvs);
   return mark >= first && mark <= last;
@@ -166,8 +168,9 @@ const PERSISTENCE_MS = 60_000;
  */
 const DRAIN_MS = 0;
 /**
- * The drain timeout if the old MASTER is also a realserver. Connection sync does not replace a relayed entry that
- * already has the right destination (ip_vs_proc_conn), so the entry needs this service until its connection ends.
+ * The drain timeout of a relay service if the old MASTER is also a realserver. The connection entry of a relayed
+ * connection then already has the right destination, so connection sync does not replace it (ip_vs_proc_conn). The
+ * entry therefore needs the relay service until its connection ends.
  */
 const REALSERVER_DRAIN_MS = 86_400_000;
 

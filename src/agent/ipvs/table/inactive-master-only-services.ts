@@ -12,7 +12,7 @@ import { buildDesiredTable } from './desired-table.ts';
 export interface InstanceRole {
   readonly name: string;
   readonly state: string;
-  /** Identifies the instance while a new configuration has renamed it, but the VRRP process has not. */
+  /** The VIPs identify a renamed instance while the VRRP process still reports its old name. */
   readonly vips?: readonly string[];
   readonly lameDuckUntil?: number | undefined;
 }

@@ -112,8 +112,8 @@ export function countDeliveredConnections(entries: readonly ServiceEntry[]): num
 const SYNC_ONLY_CLOSING = { 'net.ipv4.vs.sync_threshold': '0 0', 'net.ipv4.vs.sync_refresh_period': '0' };
 
 /**
- * A former MASTER deletes its `only_when_master` services, but may still serve connections that it scheduled to
- * itself. Without this sysctl, the kernel would drop their packets.
+ * A director that stops being MASTER deletes its `only_when_master` services. It may still serve connections that it
+ * scheduled to its own realserver. Without this sysctl, the kernel would drop the packets of those connections.
  */
 const FORGET_DELETED_DESTINATIONS = { 'net.ipv4.vs.expire_nodest_conn': '1' };
 

@@ -69,7 +69,7 @@ export function startVrrpProcess(
     else if (message.type === 'protections') loadKeyRotations(loop, paths, dependencies);
     else if (message.type === 'holds') {
       loop.handleMessage(message);
-      reply(loop.report()); // The state must not show a released hold until the next periodic report.
+      reply(loop.report()); // Report now, so that the agent's state stops listing a released hold at once.
     } else if (message.type !== 'record') loop.handleMessage(message);
     else if (message.on) reply(recording.start());
     else void recording.end('asked').then(reply);

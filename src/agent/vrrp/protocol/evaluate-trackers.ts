@@ -75,7 +75,10 @@ function listInterfaceFaults(setup: InstanceSetup, tracked: TrackedState, nowMs:
   return [`address ${source} is not on interface ${name}`];
 }
 
-/** An instance without a socket cannot hear the MASTER, so it would become a second one. */
+/**
+ * Returns a fault if the instance's VRRP socket cannot be opened. Such an instance receives no advertisements, so it
+ * would become a second MASTER.
+ */
 function listSocketFaults({ name }: InstanceSetup, { socketProblems = {} }: TrackedState): string[] {
   return Object.entries(socketProblems).flatMap(([instance, problem]) => (instance === name ? [problem] : []));
 }

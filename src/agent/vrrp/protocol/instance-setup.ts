@@ -75,7 +75,7 @@ export interface InstanceSetup {
     readonly files: readonly Tracker[];
   };
   readonly startAfter: { readonly linkUpMs: number; readonly verdicts: boolean };
-  /** Set if the director has services, so that it cannot serve clients without its IPVS table. */
+  /** Set if the director has services. It then needs its IPVS table to serve clients. */
   readonly needsTable?: true;
   /** Name of the instance's sync group, or null. */
   readonly syncGroup: string | null;

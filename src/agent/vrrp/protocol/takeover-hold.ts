@@ -1,8 +1,8 @@
 /**
  * Implements holds (an extension to the RFC). A hold prevents an instance from becoming MASTER, but normally does not
- * affect an instance that is already MASTER. The supervisor always sends the complete list of holds, so a hold that is missing
- * from the list has ended. Holds can also expire, so that a dead supervisor does not block an instance permanently.
- * Does no I/O.
+ * affect an instance that is already MASTER. The supervisor always sends the complete list of holds, so a hold that is
+ * missing from the list has ended. Holds can also expire, so that a dead supervisor does not block an instance
+ * permanently. Does no I/O.
  */
 import type { Instance } from './instance-state.ts';
 import { masterDownMs } from './timer-intervals.ts';

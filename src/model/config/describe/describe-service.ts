@@ -33,7 +33,7 @@ export function describeListener({ address, port, protocol }: Listener): string 
   return `${formatEndpoint(address, port)}${protocol === 'tcp' ? '' : `/${protocol}`}`;
 }
 
-/** Returns the checks with which the list of every realserver starts. They are the checks of the service. */
+/** Returns the service-level checks: the longest common prefix of the check lists of all realservers. */
 function findCommonChecks([first, ...others]: readonly DestinationConfig[]): readonly CheckConfig[] {
   const checks = first?.checks ?? [];
   const end = checks.findIndex((check, index) => {

@@ -28,7 +28,10 @@ function resolveThreshold(rawTopology: RawTopology): Pick<ConnectionSyncConfig, 
   return isDefaultThreshold(threshold) ? { threshold, byPackets: true } : { threshold };
 }
 
-/** Whether the topology turns off syncing by time, for the cluster or for a director. */
+/**
+ * Whether the topology sets the sysctl net.ipv4.vs.sync_refresh_period to 0, for the cluster or for any director. The
+ * kernel can then sync connections only by packet count, not at time intervals (see ../connection-sync.ts).
+ */
 export function hasZeroRefreshPeriod({ ipvs, directors }: RawTopology): boolean {
   return [...ipvs.sysctl, ...directors.flatMap(([, { sysctl }]) => sysctl)].some(
     ([key, value]) => key.replace('net.ipv4.vs.', '') === 'sync_refresh_period' && Number(value) === 0,

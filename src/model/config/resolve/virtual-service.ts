@@ -119,8 +119,8 @@ function expandRealserverEntries(raw: RawService, { rawTopology, groups }: Looku
 }
 
 /**
- * Finds the earlier entries of a NAT realserver that `entry` overrides. Two different ports stay apart, unless a
- * realserver's entry changes the port of its group.
+ * Finds the earlier entries of a NAT realserver that `entry` overrides. Entries with different ports are separate
+ * destinations. As an exception, an entry that names the realserver overrides the port that it got from its group.
  */
 function findOverridden(earlier: readonly ExpandedEntry[], entry: RawRealserverEntry, member: string): ExpandedEntry[] {
   const changesGroupPort = entry.name === member && earlier.length === 1 && earlier[0]?.source !== member;

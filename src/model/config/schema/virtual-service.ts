@@ -35,7 +35,10 @@ const failOpenSettings = record('{ share }', {
   ),
 });
 
-/** `false` is the share 100%, which disables fail-open. `true` enables it even if the service has a sorry server. */
+/**
+ * `false` sets the threshold `share` to 100%, which disables fail-open. `true` sets the default threshold, which
+ * enables fail-open even if the service has a sorry server.
+ */
 const failOpen = alternatives<Parsed<typeof failOpenSettings>>('true, false or { share }', {
   scalar: mapped(flag, (isEnabled) => ({ share: isEnabled ? DEFAULT_FAIL_OPEN_SHARE : 1 })),
   map: failOpenSettings,

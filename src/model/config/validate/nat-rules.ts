@@ -121,7 +121,10 @@ function checkSctpWithNat({ config, report }: RuleContext): void {
   }
 }
 
-/** With `scope: host`, the answers of DR and TUN services also go to the director, which drops packets from its own VIP. */
+/**
+ * Reports a gateway with `scope: host` on a realserver that is also in a DR or TUN service. The answers of that service
+ * would go to the director too, which drops packets whose source is its own VIP.
+ */
 function checkHostWideGateways({ config, report }: RuleContext): void {
   for (const { name, gateway } of config.realservers) {
     if (gateway?.scope !== 'host') continue;
