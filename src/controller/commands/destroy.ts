@@ -88,7 +88,7 @@ async function destroySelection(
   output: Output,
 ): Promise<number> {
   if (isSelected !== null) requireNoMembers(members, outside);
-  // A left-over host that is still unreachable must not block the removal of the whole cluster.
+  // An unreachable host that has already left the topology must not block the removal of the whole cluster.
   const included = isSelected === null ? outside.filter((reading) => 'facts' in reading) : outside;
   if (isSelected === null) warnOfUnreachableHosts(members, outside, output);
   const snapshot = { ...members, hostSnapshots: [...members.hostSnapshots, ...included] };

@@ -228,7 +228,7 @@ async function applyPlans(
   }))
     output.note(note);
   if (ended !== 'done') for (const note of formatRemainingHosts(planRemainingChanges(run))) output.note(note);
-  // The warnings of the first plan may describe a fault that this run has repaired.
+  // Use the current warnings, because those of the original plan may describe a fault that this run has repaired.
   const current = new Map(planRemainingChanges(run).map(({ host, warnings }) => [host, warnings]));
   printPlanProblems(
     plans.map((plan) => ({ ...plan, warnings: current.get(plan.host) ?? plan.warnings })),

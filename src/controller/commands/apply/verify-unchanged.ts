@@ -1,4 +1,4 @@
-/** The verification of an apply that has nothing to change. It runs only the state part. */
+/** Verifies the cluster after an apply that has nothing to change. Checks the state, but not the packet paths. */
 import type { ApplyVerification } from '../../cluster/apply/apply-verifier.ts';
 import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
 import { listConnections } from '../../cluster/read-hosts.ts';

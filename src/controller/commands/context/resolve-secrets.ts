@@ -20,8 +20,9 @@ import { describeFileError } from './load-topology.ts';
  * value
  */
 export async function resolveSecrets(config: Config): Promise<Config> {
-  // Only these fields are secrets. A map of the user's own keys, such as the headers of a check, can look like a
-  // reference too, and `lvsctl rollback` takes its configuration from a director.
+  // Resolve references only in the fields that can contain secrets. Other values, such as the HTTP headers of a health
+  // check, can look like a secret reference too. They must not be resolved, especially because `lvsctl rollback` takes
+  // its configuration from a director.
   const resolvedConfig: Config = {
     ...config,
     instances: await Promise.all(config.instances.map(resolveInstanceSecrets)),

@@ -3,7 +3,10 @@ import type { VerificationFinding, VerificationReport } from '../../../model/sta
 import type { Output } from '../../output/output.ts';
 import type { Connect, Connection, HostConnection } from '../../transport/ssh/connection.ts';
 
-/** The command does not need these hosts, and one of them may be down. */
+/**
+ * The timeout for connecting to hosts that only the verification uses. It is short, because the command itself does not
+ * need these hosts, and one of them may be down.
+ */
 const CONNECT_TIMEOUT_MS = 3_000;
 /** The number of findings of each severity that are printed without -v. */
 const MAX_PRINTED = { failure: 10, warning: 10, 'not-verified': 1 } as const;
@@ -54,7 +57,7 @@ export function describeFailures({ findings }: VerificationReport): string {
     .join('; ');
 }
 
-/** Each director reports a fault of a realserver with the same message. */
+/** Removes findings with duplicate messages. Every director reports a realserver's fault with the same message. */
 function pickDistinct(findings: readonly VerificationFinding[]): VerificationFinding[] {
   return [...new Map(findings.map((finding) => [finding.message, finding])).values()];
 }

@@ -41,7 +41,8 @@ function formatHostPlan(plan: HostPlan, style: Style, verbose: boolean): string[
   const problems = plan.problems.map((problem) => `  ${style.bad('!')} ${getFirstLine(problem)}`);
   if (plan.failure) return [`  ${escapeControlChars(plan.failure.message)}`, ...problems];
   const reasons = verbose ? Object.entries(plan.reasons).map(([name, why]) => style.dim(`    ${name}: ${why}`)) : [];
-  // On a host that lvsctl has not set up yet, additions and sysctls need no reason, so they share lines.
+  // On a host that lvsctl has not set up yet, additions and sysctl changes are shown without a reason, several per
+  // line.
   const packed =
     plan.isNew && !verbose ? plan.changes.filter(({ sign, code }) => sign === '+' || code === 'sysctl') : [];
   const single = plan.changes.filter((change) => !packed.includes(change));
@@ -56,7 +57,7 @@ function formatHostPlan(plan: HostPlan, style: Style, verbose: boolean): string[
   ];
 }
 
-/** Joins the changes that have the same sign into lines of at most {@link MAX_COLUMNS} columns. */
+/** Joins changes with the same sign, such as `+`, into lines of at most {@link MAX_COLUMNS} columns. */
 function packChanges(changes: readonly Change[]): Pick<Change, 'sign' | 'what'>[] {
   const lines: { readonly sign: Change['sign']; what: string }[] = [];
   for (const { sign, what } of [...Map.groupBy(changes, (change) => change.sign).values()].flat()) {

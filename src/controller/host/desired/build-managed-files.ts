@@ -43,7 +43,8 @@ export function buildManagedFiles(
   const virtualSysctls = (desired.director ?? desired.shares?.find(({ isDirector }) => isDirector))?.virtualSysctls;
   const managesNetwork = needsRealserverScript || desired.director !== null;
   return [
-    // This file is written first, so that an interrupted run leaves no setting without an owner.
+    // The file that records each cluster's settings is written first. Even after an interrupted run, it is then known
+    // which cluster needs each setting.
     ...(shares === '' ? [] : [file(MANAGED_PATHS.shares, 0o644, shares)]),
     ...(Object.keys(desired.sysctls).length > 0
       ? [file(MANAGED_PATHS.sysctl, 0o644, renderSysctlFile(desired.sysctls, originals, virtualSysctls))]

@@ -30,7 +30,8 @@ function buildDesiredHost(config: Config, identity: ClusterIdentity, name: strin
   const director = config.directors.find((candidate) => candidate.name === name);
   const realserver = config.realservers.find((candidate) => candidate.name === name);
   const asDirector = director && buildDirectorRequirements(config, director);
-  // A director needs a realserver's settings only for requests from another director. Its own IPVS delivers locally.
+  // A director that is also a realserver needs the realserver settings only for requests that another director forwards
+  // to it. Requests that its own IPVS schedules to it are delivered locally.
   const services = director ? listPeerForwardedServices(config, name) : config.services;
   const asRealserver = realserver && buildRealserverRequirements({ ...config, services }, realserver);
   return {

@@ -172,7 +172,10 @@ export interface InboundTraffic {
   readonly destination?: Address;
   /** The ingress interface, if the traffic cannot arrive on another one. */
   readonly interface?: string;
-  /** The interface on which the traffic arrives in a usual network, by its name or by an address that it has. */
+  /**
+   * The interface on which the traffic is expected, although it may arrive on another one. `usualInterface` gives the
+   * name of the interface, and `usualAddress` gives one of its addresses.
+   */
   readonly usualInterface?: string;
   readonly usualAddress?: Address;
   /**

@@ -13,7 +13,7 @@ import { findVirtualInterfaceForVip, type InstanceMembership, listVirtualInterfa
 const NEIGHBOUR_SOLICITATION = 135;
 const NEIGHBOUR_ADVERTISEMENT = 136;
 
-/** The topology does not contain the link-local addresses of the directors. */
+/** Stands for a director's link-local source address, which the topology does not contain. */
 const LINK_LOCAL_NETWORK = 'fe80::/10';
 
 /**
@@ -43,7 +43,7 @@ export function listDirectorInboundTraffic(
   ];
 }
 
-/** With this sysctl, IPVS keeps conntrack entries, so the firewall sees both directions of a NAT connection. */
+/** Whether IPVS keeps conntrack entries. If it does, the firewall sees both directions of a NAT connection. */
 function tracksNatConnections({ ipvs }: Config): boolean {
   return ipvs.sysctl['conntrack'] === '1';
 }

@@ -10,7 +10,10 @@ import { RECORD_MARK } from './managed-file.ts';
 
 export const FIREWALLD_PROGRAM = 'firewall-cmd';
 
-/** firewalld stores and restores such a rule itself. The script only has a record of it. */
+/**
+ * Whether a rule is added through firewalld, which stores and restores the rule itself. The firewall script does not
+ * load such a rule, and only records that lvsctl has added it.
+ */
 export function isFirewalldRule({ program }: FirewallAcceptRule): boolean {
   return program === FIREWALLD_PROGRAM;
 }

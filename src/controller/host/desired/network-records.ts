@@ -1,6 +1,7 @@
 /**
- * Describes a realserver's VIPs, tunnels and routes as records, which later runs read (see parse-applied-settings.ts).
- * The existing forms must not change, because other releases read them too.
+ * Describes a realserver's VIPs, tunnels and routes as one-line records, such as `vip lo 192.0.2.10/32`. The records
+ * are stored in comments in managed files, so that later runs know what lvsctl has configured (see
+ * parse-applied-settings.ts). Do not change the existing formats, because other lvsctl releases read them too.
  */
 import type { RealserverNetwork, ReturnRoute } from './desired-host.ts';
 import { IPV6_DEVICE } from './tunnels.ts';

@@ -9,7 +9,10 @@ const CANDIDATES = {
 /** The usual prefix length of a network. */
 const NETWORK_BITS = { 4: 24, 6: 48 } as const;
 
-/** @param nearby - further addresses of the cluster. Test clusters use the networks for documentation themselves. */
+/**
+ * Returns a documentation address that is outside the networks of `vip` and `nearby`, if there is one.
+ * @param nearby - other addresses of the cluster. They matter because test clusters use documentation addresses too.
+ */
 export function chooseOffSegmentClient(vip: Address, nearby: readonly Address[]): Address {
   const family = getFamily(vip);
   const isFar = (candidate: string): boolean =>

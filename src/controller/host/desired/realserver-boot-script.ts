@@ -26,7 +26,10 @@ export function needsRealserverUnit({ vips, tunnel, tunnel6, returnRoute }: Real
   return vips.length > 0 || tunnel || tunnel6 || returnRoute !== null;
 }
 
-/** @param preexisting - the part of `placed` that the host had before; `stop` keeps it */
+/**
+ * Returns the script that configures a realserver at boot.
+ * @param preexisting - the VIPs and tunnels in `placed` that existed before lvsctl needed them; `stop` keeps them
+ */
 export function renderRealserverScript(
   placed: RealserverNetwork,
   sysctls: Readonly<Record<string, string>>,
@@ -72,7 +75,10 @@ esac
 `;
 }
 
-/** Linux or iproute2 before 4.17, and busybox, cannot match ports. The function then fails. */
+/**
+ * The shell function that adds the policy rule for replies from one source port. It fails where rules cannot match
+ * ports: with busybox, and with Linux or iproute2 before 4.17.
+ */
 const PORT_RULE_FUNCTION = `replies() { # FAMILY RIP ipproto NUMBER sport PORT: adds the policy rule for one port, unless it exists
   ip "$1" rule add from "$2" "$3" "$4" "$5" "$6" lookup ${RETURN_TABLE} priority ${RETURN_TABLE} 2>/dev/null ||
     case "$(ip "$1" rule)" in *"from $2 ipproto "*" sport $6 lookup "*) ;; *) return 1 ;; esac

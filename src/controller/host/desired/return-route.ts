@@ -4,9 +4,15 @@ import type { Config, RealserverConfig } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { ReturnRoute } from './desired-host.ts';
 
-/** The kernel tests policy rules one after another, so a larger pool gets no rules for its members. */
+/**
+ * The maximum number of other realservers that get a policy rule to bypass the gateway. The kernel tests policy rules
+ * one after another, so in a larger pool no realserver gets such a rule.
+ */
 const MAX_DIRECT_REALSERVERS = 32;
-/** The kernel's FTP helper (ip_vs_ftp) also translates the data connections of this port, which use any port. */
+/**
+ * The FTP control port. For a service on this port, the kernel's FTP helper (ip_vs_ftp) also translates the data
+ * connections, so the realserver's replies can come from any port.
+ */
 const FTP_PORT = 21;
 
 /** @param services - the services that use the realserver */
@@ -31,8 +37,9 @@ export function buildReturnRoute(
 }
 
 /**
- * Lists the other realservers that are in all of these services. A routing rule cannot tell whether a request came
- * through the VIP. These hosts cannot use the VIP anyway, because IPVS would send some of their requests back to them.
+ * Lists the other realservers that belong to every one of `services`. Packets to them bypass the gateway. A routing
+ * rule cannot tell whether a request came through the VIP, so the bypass is safe only for hosts that never use the VIP.
+ * These realservers cannot use it, because IPVS would send some of their requests back to them.
  */
 function listPoolMembers(services: readonly ServiceConfig[], rip: Address): Address[] {
   const pools = services.map(({ realservers }) => new Set(realservers.map(({ address }) => address)));

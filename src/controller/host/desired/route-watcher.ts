@@ -9,7 +9,10 @@ import { GRE_DEVICE } from './tunnels.ts';
 
 export const ROUTE_WATCHER_UNIT = 'lvs-routes.service';
 
-/** Direct routing needs only VIPs on lo, which does not depend on any other interface. */
+/**
+ * Whether the realserver has a tunnel or a NAT return route to restore. Direct routing needs no watcher, because its
+ * VIPs are on lo, which does not depend on any other interface.
+ */
 export function needsRouteWatcher({ tunnel, tunnel6, gre, returnRoute }: RealserverNetwork): boolean {
   return tunnel || tunnel6 || Boolean(gre) || returnRoute !== null;
 }
@@ -23,9 +26,11 @@ export function isWatchedSysctl(key: string): boolean {
 }
 
 /**
- * A function of the realserver's script. A reconfiguration ends with additions, so deletions are ignored, and so are the
- * changes that `start` itself makes. `timeout 1 cat` discards the rest of a burst of events. The function ends
- * if the script has been replaced, because an older lvsctl does not stop the service first.
+ * The shell function `watch` of the realserver's script. It runs `start` again after each network change.
+ * - Deletion events are ignored, because the reconfiguration of an interface always ends with additions.
+ * - Events that `start` itself causes are ignored too.
+ * - `timeout 1 cat` discards the rest of a burst of events.
+ * - The function exits if the script file has been replaced, because an older lvsctl does not stop the service first.
  */
 export const WATCH_FUNCTION = `watch() { # runs \`start\` again whenever an interface is reconfigured
   booting= version=$(cksum <"$0")
@@ -39,7 +44,10 @@ export const WATCH_FUNCTION = `watch() { # runs \`start\` again whenever an inte
 }
 `;
 
-/** Exit code 64 means that the script has no `watch`, as after an apply by release 0.1.0. */
+/**
+ * Returns the systemd unit of the route watcher. The unit is not restarted after exit code 64, which means that the
+ * script has no `watch` command. That is the case after an apply by release 0.1.0.
+ */
 export function renderRouteWatcherUnit(): string {
   return `[Unit]
 Description=LVS realserver: restore routes after network changes

@@ -13,6 +13,7 @@ export const directorOwnerFact: Fact<readonly string[], string | null> = {
   if [ -e "$f" ] && grep -o '"cluster": *"[^"]*"' "$f"; then break; fi
 done
 :`,
-  // A later match can only be an HTTP header of a health check, because the services follow the cluster name.
+  // Use only the first `"cluster"` key. The services come after the cluster name in the file, so a later key of that
+  // name can only be an HTTP header of a health check.
   parse: (printed) => /^"cluster": *"([\w.-]+)"/.exec(printed)?.[1] ?? null,
 };

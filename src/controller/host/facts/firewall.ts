@@ -17,10 +17,13 @@ export interface FirewallFacts {
   readonly unreadable: readonly { readonly program: string; readonly table: string }[];
 }
 
-/** A larger listing of an nftables table is read again without the elements of its sets. */
+/** If the listing of an nftables table exceeds this size, the table is read again without its set elements. */
 const MAX_LISTING_BYTES = 1_000_000;
 
-/** Running iptables for a legacy table that is not listed in /proc would create that table. */
+/**
+ * Prints the filter and raw tables of iptables-legacy. A table that is not listed in /proc is skipped, because running
+ * iptables for it would create it.
+ */
 const LIST_LEGACY_TABLES = `for n in ip ip6; do
   [ ! -r "/proc/net/\${n}_tables_names" ] || while read -r t; do
     case $t in filter | raw) ;; *) continue ;; esac
@@ -69,7 +72,10 @@ const LIST_WITH_NFT = `l=
   esac
 done`;
 
-/** Without nft, tables of its own can come only from firewalld, which uses the library. */
+/**
+ * Prints the rules of iptables-nft on a host without the `nft` program. On such a host, native nftables tables can come
+ * only from firewalld, which uses the nftables library directly.
+ */
 const LIST_WITHOUT_NFT = `for f in ip ip6; do
   lvs_find_iptables_nft $f
   [ -z "$p" ] || for t in filter raw; do echo "table $p $t"; "$p" -t $t -S 2>/dev/null; done

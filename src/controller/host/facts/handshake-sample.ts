@@ -11,7 +11,10 @@ export interface SampledConnection {
   readonly isStalled: boolean;
 }
 
-/** Older kernels need quadratic time to list the table. The entries are in hash order, so the first ones are random. */
+/**
+ * The maximum number of entries that are read, because older kernels need quadratic time to list the whole table. The
+ * entries are listed in hash order, so the first ones are a random sample.
+ */
 const SAMPLE_SIZE = 2_000;
 /** The lifetime of an entry in the state SYN_RECV, which every SYN restarts (ip_vs_proto_tcp.c). */
 const SYN_RECV_TIMEOUT_SECONDS = 60;

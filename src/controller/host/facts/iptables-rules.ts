@@ -22,10 +22,10 @@ const NEUTRAL_MATCHES = /^(tcp|udp|sctp|icmp6?|multiport|conntrack|state|comment
 const HOOKS = { PREROUTING: 'raw', INPUT: 'input', FORWARD: 'forward' } as const;
 
 /**
- * Parses the output of `iptables -S` into the filter for one base chain. Returns undefined if the base chain does not
- * exist.
- * @param program - the command that printed the rules; `ip6tables` implies IPv6
- * @param base - PREROUTING is the chain of the raw table
+ * Parses the output of `iptables -S` into the filter for one base chain (a built-in chain, such as INPUT). Returns
+ * undefined if the output does not contain that chain.
+ * @param program - the command that printed the rules; a name that starts with `ip6` means IPv6 rules
+ * @param base - the base chain: INPUT or FORWARD of the filter table, or PREROUTING of the raw table
  */
 export function parseIptablesFilter(
   program: string,

@@ -17,7 +17,10 @@ const TRANSPORTS = new Set(['tcp', 'udp', 'udplite', 'sctp', 'dccp', 'icmp', 'ic
 const FAMILY_NAMES: Readonly<Record<string, string>> = { ip: 'ipv4', ip6: 'ipv6' };
 const TCP_FLAGS = ['fin', 'syn', 'rst', 'psh', 'ack', 'urg', 'ecn', 'cwr'];
 
-/** nft's names for the neighbour discovery types (RFC 4861 section 4). Other names stand for no required traffic. */
+/**
+ * nft's names for the ICMPv6 types of neighbour discovery (RFC 4861 section 4). The other types are omitted, because
+ * the traffic that lvsctl checks does not use them.
+ */
 const ICMPV6_TYPES: Readonly<Record<string, number>> = { 'nd-neighbor-solicit': 135, 'nd-neighbor-advert': 136 };
 
 const NAME_FIELDS: Readonly<Record<string, NameField>> = {

@@ -16,7 +16,7 @@ import { normalizeProtocol } from './packet-filter.ts';
 type NamedSets = ReadonlyMap<unknown, unknown>;
 
 const UNKNOWN: NatCondition = { field: 'unknown', isNegated: false };
-/** Statements that match only some packets, although they are no comparison. `xt` is a match of iptables-nft. */
+/** Statements other than comparisons that restrict a rule to some packets. `xt` is a match of iptables-nft. */
 const LIMITING_STATEMENTS = ['limit', 'quota', 'meter', 'xt'];
 
 export function parseNftablesNat(text: string): NatTable[] {
@@ -38,7 +38,7 @@ export function parseNftablesNat(text: string): NatTable[] {
     }));
 }
 
-/** A verdict map gives one result per entry, and a rule without a verdict gives none. */
+/** Parses one rule. Returns one NatRule for each entry of a verdict map, and none for a rule without a verdict. */
 function parseRule(rule: Json, sets: NamedSets): NatRule[] {
   const conditions: NatCondition[] = [];
   const place = `table ${rule['family']} ${rule['table']}, chain ${rule['chain']}, handle ${rule['handle']}`;
@@ -98,7 +98,8 @@ function parseComparison(left: unknown, operator: unknown, elements: readonly un
   if (operator !== '==' && operator !== 'in' && operator !== '!=') return [UNKNOWN];
   const concatenated = isObject(left) ? left['concat'] : undefined;
   if (Array.isArray(concatenated) && operator !== '!=') {
-    // Each field is compared by itself. With several elements, that also accepts combinations that the set lacks.
+    // Each field of a concatenation is compared separately. If the set has several elements, this also accepts
+    // combinations of values that are not in the set, so an unknown condition is added.
     const column = (index: number) => elements.map((element) => (element as { concat?: unknown[] }).concat?.[index]);
     const fields = concatenated.flatMap((field, index) => parseComparison(field, '==', column(index)));
     return elements.length > 1 ? [...fields, UNKNOWN] : fields;

@@ -47,7 +47,10 @@ function listItems(items: readonly Json[], kind: string): readonly Json[] {
   return toObjectList(items.map((item) => item[kind]));
 }
 
-/** Leaves out the sets that packets fill, because their content changes at any time. */
+/**
+ * Lists the named sets and maps. Dynamic sets, which rules fill as packets arrive, can change at any time and are
+ * omitted.
+ */
 function listNamedSets(items: readonly Json[]): NamedSets {
   const sets = [...listItems(items, 'set'), ...listItems(items, 'map')];
   return new Map(
@@ -94,7 +97,7 @@ function parseVerdict(statement: Json): FilterRule['verdict'] | null {
   const [jump, goto] = [getObject(statement, 'jump'), getObject(statement, 'goto')];
   const to = (jump ?? goto)?.['target'];
   if (typeof to === 'string') return { to, returns: jump !== undefined };
-  // nft before 1.0.6 prints every iptables extension as `"xt": null`, so that can be a match as well.
+  // nft before 1.0.6 prints every iptables extension as `"xt": null`, whether it is a match or a target.
   const isIptablesTarget = getObject(statement, 'xt')?.['type'] === 'target';
   return 'queue' in statement || 'synproxy' in statement || isIptablesTarget ? 'unknown' : null;
 }

@@ -44,10 +44,13 @@ export interface RoutingFacts {
   readonly forwardsIpv6: boolean;
 }
 
-/** A host with a full BGP table has about a million routes. */
+/** The maximum number of routes that are read. A host with a full BGP table has about a million routes. */
 const MAX_ROUTES = 500;
 
-/** The status of `read` is ignored: dash reads one byte at a time, and a sysctl file then ends before its newline. */
+/**
+ * Reads the host's addresses, routes and forwarding sysctls. The script ignores the exit status of `read`: dash reads
+ * one byte at a time, and a sysctl file that is read in this way reports end of file before its newline.
+ */
 export const routingFact: Fact<null, RoutingFacts> = {
   name: 'routing',
   script: () => `ip -o addr show 2>/dev/null
@@ -80,7 +83,10 @@ export interface AnswerRoute extends RouteLookup {
   readonly vip: Address;
 }
 
-/** Before the first apply, the host cannot send from the VIP, so the route is looked up without a source. */
+/**
+ * Looks up the route of a realserver's replies from each VIP to a client. If the lookup with the VIP as the source
+ * fails, it is repeated without a source. This is needed before the first apply, when the host does not have the VIP.
+ */
 export const answerRoutesFact: Fact<
   readonly { readonly vip: Address; readonly client: Address }[],
   readonly AnswerRoute[]

@@ -63,8 +63,9 @@ export const agentOperation: Operation = {
 };
 
 /**
- * Keeps the running configuration for the restarted agent, which needs the old names to move drains to renamed
- * realservers and services. The copy of an interrupted run is not replaced, because its successor never ran.
+ * Saves a copy of the running configuration. The restarted agent needs the old names in it to move drains to renamed
+ * realservers and services. A copy left by an interrupted run is not overwritten, because the agent never ran the
+ * configuration that the interrupted run wrote.
  */
 function keepReplacedConfig({ agent }: HostFacts): Command[] {
   if (!agent?.current || agent.state?.overrides.length === 0) return [];

@@ -23,8 +23,8 @@ export const UNNAMED_CLUSTER = 'lvsctl-0.1.0';
 /** Returns the desired state that satisfies the cluster of `desired` and all other clusters on the host. */
 export function addOtherShares(desired: DesiredHost, facts: HostFacts): DesiredHost {
   const others = listOtherShares(desired, facts);
-  // The order must not depend on the cluster that runs, or the clusters would keep rewriting each other's files. The
-  // director is first, because its ip_forward resets other sysctls.
+  // The order must be the same whichever cluster is applied, or the clusters would keep rewriting each other's files.
+  // The director's share comes first, because setting its ip_forward resets other sysctls.
   const shares = [buildShare(desired, facts), ...others].sort(
     (a, b) => Number(b.isDirector) - Number(a.isDirector) || (a.cluster < b.cluster ? -1 : 1),
   );
@@ -84,8 +84,12 @@ function deriveShare({ files, originals, placed, opened, directorOf }: HostFacts
 }
 
 /**
- * Whether a recorded share belongs to the cluster of `desired`. A share without a name, or with the cluster's former
- * name, must also use one of the cluster's addresses. A wrong `--rename-from` then cannot take another cluster's VIPs.
+ * Whether a share (the settings that one cluster needs on this host) belongs to the cluster of `desired`.
+ *
+ * A realserver's share that has the cluster's former name (`--rename-from`) matches only if it contains one of the
+ * cluster's addresses, or no address at all. This prevents a wrong `--rename-from` from taking over another cluster's
+ * VIPs. A share from release 0.1.0 has no cluster name. It matches by the same address test, or if `--rename-from`
+ * names {@link UNNAMED_CLUSTER}.
  */
 function isOwnShare(share: ClusterShare, { cluster, identity, director, wasDirector }: DesiredHost): boolean {
   if (share.cluster === cluster) return true;

@@ -52,7 +52,10 @@ export function listConflictWarnings({ director }: DesiredHost, { rivals, units,
   ];
 }
 
-/** The .network file itself may be generated, for example by netplan, so a change to it would not last. */
+/**
+ * Returns the path of a drop-in for a .network file. The .network file itself may be generated, for example by netplan,
+ * so a change to it would not last.
+ */
 function toDropInPath(networkFile: string): string {
   return `/etc/systemd/network/${networkFile.slice(networkFile.lastIndexOf('/') + 1)}.d/keep.conf`;
 }
@@ -63,8 +66,8 @@ function describeKubeProxy({ endpoints }: DesiredDirector): string {
 }
 
 /**
- * Warns if a realserver lacks its RIP, which is usually a typing error. The ordinary checks then test another host. It is
- * no error, because the address may be forwarded to the realserver.
+ * Warns if a realserver does not have its RIP on any interface. This is usually a typo, and the health checks then test
+ * another host. It is only a warning, because the address may be forwarded to the realserver.
  */
 export function listMissingRipWarnings({ serves }: DesiredHost, { network: { addresses } }: HostFacts): string[] {
   const missing = serves.map(({ rip }) => rip).filter((rip) => !addresses.some(({ address }) => address === rip));

@@ -43,7 +43,7 @@ export const managedFilesOperation: Operation = {
   },
 };
 
-/** The files that belong to the cluster whose director the host is, even if another cluster uses the host too. */
+/** The files of a director. They belong to the director's own cluster, even if another cluster also uses the host. */
 const DIRECTOR_PATHS = [
   MANAGED_PATHS.agentUnit,
   MANAGED_PATHS.vrrpUnit,

@@ -35,7 +35,10 @@ function listArpSysctls(name: string): string[] {
   return [`net.ipv4.conf.${name}.arp_ignore`, `net.ipv4.conf.${name}.arp_announce`];
 }
 
-/** One VIP of each address family stands for all. The path verification looks up every VIP. */
+/**
+ * Lists the reply routes to look up on a DR or TUN realserver. One VIP of each address family is enough here, because
+ * the path verification looks up every VIP.
+ */
 function listAnswerQueries({ serves }: DesiredHost): HostQuery['answers'] {
   const direct = serves.filter(({ forward }) => forward !== 'nat');
   const byFamily = new Map(direct.map((served) => [getFamily(served.address), served]));

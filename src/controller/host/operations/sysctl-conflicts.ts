@@ -64,7 +64,10 @@ function listWanted({ sysctls, director }: DesiredHost): Record<string, string> 
   return { ...director?.virtualSysctls, ...sysctls };
 }
 
-/** A realserver forwards packets only for its own purposes, so forwarding has no known effect there. */
+/**
+ * Returns the effect of a wrong sysctl value on the cluster, or null if none is known. Forwarding sysctls have no known
+ * effect on a host that is only a realserver, because the cluster does not need that host to forward packets.
+ */
 function findEffect({ director }: DesiredHost, key: string, wanted: string): string | null {
   return director === null && key.includes('forward') ? null : findSysctlEffect(key, wanted);
 }
@@ -82,7 +85,10 @@ function listRuns(desired: DesiredHost, files: FileContents): FileLine[][] {
   return [boot, [...boot, ...read(SYSCTL_CONF)], read(SYSCTL_CONF)];
 }
 
-/** Returns the sysctl.d files that are not hidden, in the order in which they are read. */
+/**
+ * Returns the sysctl.d files in the order in which they are read. Of several files with the same name, only the one in
+ * the folder with the highest precedence is read.
+ */
 function sortSysctlFiles(paths: readonly string[]): string[] {
   const byName = new Map(
     SYSCTL_FOLDERS.toReversed().flatMap((folder) =>

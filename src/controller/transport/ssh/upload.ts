@@ -81,7 +81,9 @@ async function transfer(
   throw createConnectionFailure(session.host, 'command', { kind: 'upload', path, stderr: remoteMessage }, cause);
 }
 
-/** Returns the error of a local file. The remote side can report only its effect, a short file. */
+/**
+ * Returns the error from reading the local file, if any. The remote side can report only that the file is too short.
+ */
 function findReadError(source: Buffer | Readable): Error | undefined {
   const error = Buffer.isBuffer(source) ? null : source.errored;
   return error !== null && 'syscall' in error ? error : undefined;

@@ -144,7 +144,8 @@ function buildRealServerBlock(
 function reportServiceSettings(service: ServiceConfig, unsupported: UnsupportedSettings): void {
   const { name, slowStartMs, onFail, sorry, onlyWhenMaster, drain, failOpenShare } = service;
   const path = `services.${name}`;
-  // The default is not reported, because every export would then fail.
+  // The default value of `fail_open` is reported as unsupported only if the service has a sorry server. Otherwise,
+  // every export would fail.
   unsupported.addIf(
     failOpenShare < 1 && (failOpenShare !== DEFAULT_FAIL_OPEN_SHARE || sorry !== null),
     `${path}.fail_open`,

@@ -34,7 +34,10 @@ export function listRules(filter: PacketFilter, assessment: Assessment, facts: H
   return needsRule(assessment) || (verdict !== 'open' && includesRule(facts.opened, rule)) ? [rule] : [];
 }
 
-/** Assesses the host's own rules. The rules that lvsctl has given to firewalld cannot be told apart from them. */
+/**
+ * Assesses a filter as if it did not have the chain of rules that lvsctl manages. Rules that lvsctl has added through
+ * firewalld still count, because they cannot be distinguished from the host's own rules.
+ */
 export function assessWithoutManagedRules(
   filter: PacketFilter,
   inbound: readonly InboundTraffic[],
@@ -46,7 +49,10 @@ export function assessWithoutManagedRules(
   return assessFilter({ ...filter, chains: { ...chains, [base]: others ?? [] } }, inbound, facts);
 }
 
-/** Returns the earlier rules whose need cannot be checked, because a table is unreadable or firewalld is stopped. */
+/**
+ * Returns the rules that lvsctl added earlier and must keep, because it cannot check whether they are still needed.
+ * This happens if a table is unreadable or firewalld is stopped.
+ */
 function listUncheckedRules(
   { cluster }: DesiredHost,
   { firewall, opened, shares }: HostFacts,

@@ -48,7 +48,10 @@ function canPass(outcomes: ReadonlySet<Outcome>): boolean {
   return outcomes.has('accept');
 }
 
-/** Traffic counts as blocked only if no client on any interface gets through, because all clients may be there. */
+/**
+ * Generalizes a sample packet to any client and, unless the interface is certain, to any interface. Traffic counts as
+ * blocked only if even this packet cannot pass, because the firewall may allow exactly the clients that matter.
+ */
 function widen(packet: Packet, traffic: InboundTraffic): Packet {
   const isInterfaceCertain = traffic.interface !== undefined || traffic.forwarded !== undefined;
   return {
@@ -59,8 +62,9 @@ function widen(packet: Packet, traffic: InboundTraffic): Packet {
 }
 
 /**
- * Assumes that a rule that lvsctl does not understand is about other traffic. The exception is a rule that accepts this
- * very port from some sources or at some rate: the operator wants that limit, and an added rule would lift it.
+ * Whether a rule is probably meant to match the packet. A rule that lvsctl does not understand is assumed to be for
+ * other traffic. The exception is a rule that accepts the packet's destination port only from some sources or at a
+ * limited rate. It counts as a match, because the operator wants that limit, and a rule from lvsctl would remove it.
  */
 function matchAsIntended(rule: FilterRule, packet: Packet): boolean {
   const namesPort = rule.conditions.some(

@@ -9,8 +9,9 @@ import { FIREWALLD_POLICY } from './firewalld-rules.ts';
 const EXIT = { nameConflict: 26, invalidZone: 112, invalidPolicy: 140, notInstalled: 127 } as const;
 
 /**
- * The permanent rule comes first. lvsctl reads only the active rules, so an interrupted run then repeats both.
- * @param hasPolicy - whether the policy is active. firewalld activates a new policy only when it is reloaded.
+ * Returns the commands that add rules, first to the permanent configuration and then to the active one. lvsctl reads
+ * only the active rules, so after an interruption the next run repeats both steps.
+ * @param hasPolicy - whether lvsctl's firewalld policy is active. firewalld activates a new policy only on a reload.
  */
 export function buildAddCommands(rules: readonly FirewallAcceptRule[], hasPolicy: boolean): Command[] {
   const lists = listArguments(rules, 'add');
@@ -33,7 +34,11 @@ export function needsReload(rules: readonly FirewallAcceptRule[], hasPolicy: boo
   return !hasPolicy && rules.some(isInPolicy);
 }
 
-/** @param kept - the rules that stay. The policy is deleted with its last rule, and stays active but empty until a reload. */
+/**
+ * Returns the commands that remove rules. lvsctl's firewalld policy is deleted together with its last rule, but stays
+ * active and empty until firewalld is reloaded.
+ * @param kept - the rules that are not removed
+ */
 export function buildRemoveCommands(
   rules: readonly FirewallAcceptRule[],
   kept: readonly FirewallAcceptRule[],

@@ -10,7 +10,10 @@ import { buildAddCommands } from './firewalld-commands.ts';
 import { hasFirewalldPolicy, isFirewalld, listFirewalldRules } from './firewalld-rules.ts';
 import { describeTraffic, formatAcceptRule } from './rule-text.ts';
 
-/** The problems of `firewall: check`. An apply in that mode removes the rules that `manage` has added. */
+/**
+ * Lists the problems to report with `firewall: check`. Rules that were added with `firewall: manage` do not count,
+ * because an apply with `check` removes them.
+ */
 export function listFirewallProblems({ inbound }: DesiredHost, facts: HostFacts): string[] {
   const problems = facts.firewall.filters.flatMap((filter) => {
     const blocked = assessWithoutManagedRules(filter, inbound, facts).filter(({ verdict }) => verdict === 'blocked');
@@ -22,7 +25,10 @@ export function listFirewallProblems({ inbound }: DesiredHost, facts: HostFacts)
   return [...problems, ...listManagedFirewalldProblems(inbound, facts)];
 }
 
-/** firewalld does not show who added a rule, so the traffic looks open although it depends on rules that will go. */
+/**
+ * Reports traffic that depends on firewalld rules that lvsctl added and is about to remove. firewalld does not show who
+ * added a rule, so the normal assessment considers this traffic allowed.
+ */
 function listManagedFirewalldProblems(inbound: DesiredHost['inbound'], facts: HostFacts): string[] {
   const dependent = facts.firewall.filters
     .filter(isFirewalld)
@@ -54,7 +60,10 @@ export function listFirewallWarnings(desired: DesiredHost, facts: HostFacts): st
   return [...unreadable, ...doubts, ...listSyncSourceWarnings(desired, facts)];
 }
 
-/** The kernel sends sync messages from the first address of the interface (ip_vs_sync.c, bind_mcastif_addr). */
+/**
+ * Warns if the first IPv4 address of the sync interface is not in the topology. The kernel sends connection sync
+ * messages from that address (ip_vs_sync.c, bind_mcastif_addr).
+ */
 function listSyncSourceWarnings({ director, inbound, opens }: DesiredHost, { network }: HostFacts): string[] {
   const sync = inbound.find(({ protocol, source, interface: device }) => protocol === 'udp' && source && device);
   const first = network.addresses.find(({ device, address }) => device === sync?.interface && getFamily(address) === 4);

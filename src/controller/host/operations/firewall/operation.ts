@@ -42,7 +42,10 @@ export const firewallOperation: Operation = {
   },
 };
 
-/** This runs after the rules have been recorded on the host, so that an interrupted run leaves no unrecorded rule. */
+/**
+ * Adds the missing firewalld rules. It runs after the rules have been recorded in the firewall script on the host, so
+ * that an interrupted run leaves no rule that later runs do not know about.
+ */
 export const addFirewalldRules: Operation = {
   name: 'firewalld',
   decide(desired, facts) {
@@ -60,7 +63,7 @@ export const addFirewalldRules: Operation = {
   },
 };
 
-/** This runs before the record of the rules is rewritten. */
+/** Removes obsolete firewalld rules. It runs before the firewall script, which records those rules, is rewritten. */
 export const removeFirewalldRules: Operation = {
   name: 'old firewalld rules',
   decide(desired, facts) {
