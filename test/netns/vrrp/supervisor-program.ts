@@ -29,6 +29,7 @@ await runAgent(
   {
     ipvs: new FakeIpvs(),
     firewall: new FakeFirewall(),
+    watchMarkRules: () => () => {},
     manager: new FakeServiceManager(),
     sysctls: new FakeSysctls(),
     closed: new FakeClosedConnections(),
