@@ -7,6 +7,7 @@ import type { Config } from '../../../model/config/config.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import { ROUTE_TRIAL_FILE } from '../../host/desired/default-route-script.ts';
 import { MANAGED_PATHS } from '../../host/desired/managed-file.ts';
+import { REALSERVER_UNIT } from '../../host/desired/realserver-unit.ts';
 import {
   buildEmptyDesiredHost,
   REMOVE_AGENT_RULES_SCRIPT,
@@ -135,11 +136,12 @@ const STATE_FOLDER = '/var/lib/lvsctl';
 /**
  * The script that removes the remaining lvsctl files from a host that no other cluster uses. It also removes the host's
  * change log, because the run history on the controller has the same information. Folders are removed only if they are
- * empty.
+ * empty. systemd lists the realserver's unit as failed, because its script was removed before the unit was stopped.
  */
 const REMOVE_LEFTOVERS_SCRIPT = `if [ ! -e ${MANAGED_PATHS.shares} ]; then
   rm -f ${HOST_LOG} ${HOST_LOG}.1 ${ROUTE_TRIAL_FILE}.*
   rm -rf ${STATE_FOLDER}/maintenance
+  systemctl reset-failed ${REALSERVER_UNIT} 2>/dev/null
   rmdir ${STATE_FOLDER}/notified ${STATE_FOLDER} ${getFolder(MANAGED_PATHS.shares)} ${getFolder(MANAGED_PATHS.networkd)} 2>/dev/null
 fi
 :`;
