@@ -24,7 +24,7 @@ const WRAPPERS: ReadonlyMap<string, Wrapper> = new Map([
   ['setsid', { valueOptions: [], operands: 0 }],
 ]);
 
-/** The options of `flock` and `env` that take a whole command line as one word. Only its program is checked. */
+/** The options of `flock` and `env` that take a whole command line as one word. */
 const COMMAND_TEXT_OPTIONS: readonly string[] = ['-c', '--command', '-S', '--split-string'];
 
 /**
@@ -46,5 +46,13 @@ function findWrappedCommand({ valueOptions, operands }: Wrapper, args: Argv): Ar
   const start = args.flatMap((word, index) => (isOperand(word, index) ? [index] : []))[operands];
   if (start === undefined) return [];
   const hasCommandText = COMMAND_TEXT_OPTIONS.includes(args[start - 1] ?? '');
-  return hasCommandText ? (args[start] ?? '').split(/[\s;&|<>]/, 1) : args.slice(start);
+  return hasCommandText ? splitFirstCommand(args[start] ?? '') : args.slice(start);
+}
+
+/** Returns the words of a command line's first command, up to the first word that a shell would expand or unquote. */
+function splitFirstCommand(text: string): Argv {
+  const [command = ''] = text.split(/[;&|<>\n]/, 1);
+  const words = command.trim().split(/\s+/);
+  const end = words.findIndex((word) => /["'`$\\*?[{(]/.test(word));
+  return end < 0 ? words : words.slice(0, end);
 }

@@ -104,6 +104,8 @@ describe.runIf(process.getuid?.() === 0)('as root', () => {
     expect(findRootScriptProblem(command)).toBeUndefined();
     chmodSync(script, 0o777);
     expect(findRootScriptProblem(command)).toBe(expectedError(script, script));
+    expect(findRootScriptProblem(['/usr/bin/env', '-S', `/bin/sh ${script}`])).toBe(expectedError(script, script));
+    expect(findRootScriptProblem([...command.slice(0, 3), '/opt/$NAME/check'])).toBeUndefined();
   });
 
   it('reports a missing file and a symlink loop', () => {
