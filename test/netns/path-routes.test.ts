@@ -83,8 +83,9 @@ const probe = (realserver, outcome, rip = `10.77.1.2${realserver.at(-1)}`) => ({
   detail: outcome === 'passed' ? null : 'the cause',
 });
 
-async function listen(host, address) {
-  const server = spawn('nsenter', ['-t', pids.get(host), '-n', 'socat', `TCP-LISTEN:80,bind=${address}`, '-']);
+async function listen(host, address, options = '') {
+  const socket = `TCP${address.includes(':') ? 6 : 4}-LISTEN:80,bind=${address}${options}`;
+  const server = spawn('nsenter', ['-t', pids.get(host), '-n', 'socat', socket, '-']);
   pids.set(`server on ${host}`, String(server.pid));
   await vi.waitFor(() => expect(on(host, 'ss -ltnH')).toContain(':80'), 10_000);
 }
@@ -155,6 +156,15 @@ it('says why a probe failed', async () => {
     expect.stringMatching(
       /^failure path.probe_failed: .* nothing is listening on 10.77.1.100 port 80 on web2; .* only to 10.77.1.22/,
     ),
+  ]);
+});
+
+it('tells a dual-stack listener from one that accepts only IPv6', async () => {
+  await listen('web1', '[::]', ',ipv6only=0');
+  await listen('web2', '[::]', ',ipv6only=1');
+  expect(await verify({ probes: [probe('web1', 'failed'), probe('web2', 'failed')] })).toEqual([
+    expect.stringMatching(/ to web1 fails: the cause$/),
+    expect.stringContaining('port 80 on web2; the port is bound only to :: (IPv6 only)'),
   ]);
 });
 

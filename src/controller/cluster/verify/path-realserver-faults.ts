@@ -2,7 +2,7 @@
 import { type Address, getFamily } from '../../../model/address.ts';
 import type { Mode } from '../../../model/config/virtual-service.ts';
 import type { PathProbeResult } from '../../../model/status/path-probe-report.ts';
-import { listeningSocketsFact } from '../../host/facts/listening-sockets.ts';
+import { type ListeningSocket, listeningSocketsFact } from '../../host/facts/listening-sockets.ts';
 import { natTablesFact } from '../../host/facts/nat-tables.ts';
 import { routingFact } from '../../host/facts/route-lookup.ts';
 import { findCapture } from '../../host/operations/captured-traffic.ts';
@@ -51,13 +51,10 @@ async function findMissingListener(
     hosts.read(realserver, listeningSocketsFact, null),
     hosts.read(realserver, natTablesFact, null),
   ]);
-  const bound = sockets
-    .filter((socket) => socket.protocol === protocol && socket.port === port)
-    .map((socket) => socket.address);
-  const accepting = [address, '::', ...(getFamily(address) === 4 ? ['0.0.0.0'] : [])];
+  const bound = sockets.filter((socket) => socket.protocol === protocol && socket.port === port);
   // A container with a published port gets its requests through a NAT rule, and needs no socket on the host.
   const isPublished = findCapture(tables, { protocol, address, port, device: undefined }) !== undefined;
-  if (isPublished || bound.some((own) => accepting.includes(own))) return undefined;
+  if (isPublished || bound.some((socket) => acceptsRequestsFor(socket, address))) return undefined;
   const missing = `nothing is listening on ${address} port ${port} on ${realserver}`;
   return bound.length === 0
     ? {
@@ -69,7 +66,17 @@ async function findMissingListener(
       }
     : {
         code: 'path.not_listening',
-        message: `${missing}; the port is bound only to ${formatNames(bound)}`,
+        message: `${missing}; the port is bound only to ${formatNames(bound.map(formatBoundAddress))}`,
         hints: [`make the program on ${realserver} listen on ${address} too, or on all addresses`],
       };
+}
+
+function acceptsRequestsFor(socket: ListeningSocket, address: Address): boolean {
+  if (socket.address === address) return true;
+  if (getFamily(address) === 6) return socket.address === '::';
+  return socket.address === '0.0.0.0' || (socket.address === '::' && !socket.isIpv6Only);
+}
+
+function formatBoundAddress({ address, isIpv6Only }: ListeningSocket): string {
+  return isIpv6Only ? `${address} (IPv6 only)` : address;
 }
