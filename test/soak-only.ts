@@ -12,6 +12,7 @@ export const SOAK_ONLY = {
     'ownership',
     'play-drains',
     'site-playbooks',
+    'uutils',
   ],
   netns: ['dead-gateway', 'vrrp-pinned', 'vrrp-virtual-mac'],
   lab: LAB_ORDER.filter((name) => !QUICK_LAB_FILES.includes(name)),

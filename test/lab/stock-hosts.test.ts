@@ -76,6 +76,11 @@ describe('a cluster of stock hosts', { timeout: STOCK_TIMEOUT_MS }, () => {
     await expectToRecover();
   });
 
+  it('warns that Debian 13 does not read the default file of the sysctl module', async () => {
+    const output = await succeed(lab(), 'play', situationPath('stock/sysctl-play'), '-t', TOPOLOGY);
+    expect(output).toContain('does not read /etc/sysctl.conf at boot');
+  });
+
   it('is removed without a trace by destroy', async () => {
     await succeed(lab(), 'destroy', TOPOLOGY, '--yes');
     expect(await listTraces(lab(), MACHINES)).toEqual(tracesBefore);

@@ -1,5 +1,5 @@
 /**
- * Runs inside User-Mode Linux: `checks-program.ts ROUNDS CHECKS SECONDS`. Runs lvs-agent and keepalived alternately
+ * Runs inside User-Mode Linux: `checks-program.ts ROUNDS CHECKS SECONDS JIT`. Runs lvs-agent and keepalived alternately
  * with the same health checks against one nginx, which counts them. Prints one RESULT line.
  */
 import { execFileSync } from 'node:child_process';
@@ -21,7 +21,7 @@ import { buildStoredConfig, DIP } from '../director/topology.ts';
 import { renderKeepalivedConfig } from './keepalived.ts';
 import { type CheckRound, KINDS, type Kind, PEERS, type Peer } from './results.ts';
 
-const [rounds = 1, checks = 1, seconds = 1] = process.argv.slice(2).map(Number);
+const [rounds = 1, checks = 1, seconds = 1, jit = 1] = process.argv.slice(2).map(Number);
 const SERVICES = 5;
 /** Long enough for every check to run and for V8 to optimise the hot code. */
 const WARMUP_MS = 10_000;
@@ -61,7 +61,7 @@ async function countAccepted(): Promise<number> {
 }
 
 function startPeer(peer: Peer, kind: Kind) {
-  if (peer === 'lvs-agent') return startSupervisor(folder);
+  if (peer === 'lvs-agent') return startSupervisor(folder, jit === 0 ? ['--jitless'] : []);
   const conf = join(folder, 'keepalived.conf');
   writeFileSync(conf, renderKeepalivedConfig(kind, SERVICES, realservers), { mode: 0o600 });
   const pids = ['-p', join(folder, 'keepalived.pid'), '-c', join(folder, 'checkers.pid')];

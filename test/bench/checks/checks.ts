@@ -14,16 +14,17 @@ import { buildRows, evaluateGoals } from './summary.ts';
 import { formatTable } from './table.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
-const DEFAULTS = { rounds: 3, checks: 500, rate: 10_000, seconds: 15, minutes: 12 };
+const DEFAULTS = { rounds: 3, checks: 500, rate: 10_000, seconds: 15, minutes: 12, jit: 1 };
 
-const USAGE = `npm run bench -- checks [--rounds N] [--checks N] [--rate N] [--seconds N] [--minutes N] [--json]
+const USAGE = `npm run bench -- checks [--rounds N] [--checks N] [--rate N] [--seconds N] [--minutes N] [--jit 0] [--json]
 Compares the cost of TCP and HTTP checks in lvs-agent and keepalived in one virtual machine. Then runs TCP checks at a
 high rate on one local core, shared with the VRRP process (requires root). Takes about six minutes.
   --rounds   rounds of the comparison; 0 skips it (default ${DEFAULTS.rounds})
   --checks   checks per second in the comparison (default ${DEFAULTS.checks})
   --rate     checks per second on one core; 0 skips this part (default ${DEFAULTS.rate})
   --seconds  duration of each measurement (default ${DEFAULTS.seconds})
-  --minutes  timeout for each part (default ${DEFAULTS.minutes})`;
+  --minutes  timeout for each part (default ${DEFAULTS.minutes})
+  --jit      0 runs the agent of the comparison with --jitless, as under SELinux`;
 
 export async function benchChecks(args: readonly string[]): Promise<void> {
   const { numbers, json } = parseOptionsOrExit(args, DEFAULTS, USAGE);
@@ -40,10 +41,13 @@ export async function benchChecks(args: readonly string[]): Promise<void> {
 
 type Numbers = Readonly<Record<keyof typeof DEFAULTS, number>>;
 
-async function compareWithKeepalived({ rounds, checks, seconds }: Numbers, timeoutMs: number): Promise<CheckRound[]> {
+async function compareWithKeepalived(
+  { rounds, checks, seconds, jit }: Numbers,
+  timeoutMs: number,
+): Promise<CheckRound[]> {
   if (rounds === 0) return [];
   const program = resolve(import.meta.dirname, 'checks-program.ts');
-  return (await runInUml(program, timeoutMs, [rounds, checks, seconds].map(String))) as CheckRound[];
+  return (await runInUml(program, timeoutMs, [rounds, checks, seconds, jit].map(String))) as CheckRound[];
 }
 
 async function measureSingleCoreRate({ rate, seconds }: Numbers, timeout: number): Promise<RateRound> {

@@ -20,10 +20,11 @@ export function getDirectorFiles(folder: string): DirectorFiles {
 }
 
 /** @param folder - the directory that contains config.json */
-export function startSupervisor(folder: string): ChildProcess {
+export function startSupervisor(folder: string, nodeOptions: readonly string[] = []): ChildProcess {
   const { config, vrrpSocket } = getDirectorFiles(folder);
   const paths = ['--config', config, '--socket', join(folder, 'control.sock'), '--vrrp-socket', vrrpSocket];
-  return startProcess([process.execPath, join(DIST, 'agent.mjs'), ...paths, '--handover', join(folder, 'handover')]);
+  const program = [process.execPath, ...nodeOptions, join(DIST, 'agent.mjs')];
+  return startProcess([...program, ...paths, '--handover', join(folder, 'handover')]);
 }
 
 /**

@@ -1,0 +1,24 @@
+/** Tests the shell prelude with uutils, the coreutils of Ubuntu 25.10 and later. */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { PRELUDE } from '../../src/controller/transport/shell/prelude.ts';
+import { renderScript } from '../../src/controller/transport/shell/render-script.ts';
+import { unpackPackages } from '../unpack-packages.ts';
+
+it('writes a file durably without syncing every file system', async () => {
+  const root = await unpackPackages(['rust-coreutils', 'strace']);
+  const folder = mkdtempSync(join(tmpdir(), 'lvsctl-uutils-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const path = join(folder, 'file');
+  const write = { kind: 'write', path, content: 'content', mode: 0o644 };
+  const useUutils = `PATH=${root}/usr/lib/cargo/bin/coreutils:$PATH\n`;
+  const input = PRELUDE + useUutils + renderScript([{ name: 'write', commands: [write] }], 'a'.repeat(32));
+  const env = { PATH: `${process.env['PATH']}:${root}/usr/bin` };
+  const trace = ['-f', '-e', 'trace=sync,syncfs,fsync,fdatasync', 'sh'];
+  const { stderr } = spawnSync('strace', trace, { input, env, encoding: 'utf8' });
+  expect(readFileSync(path, 'utf8')).toBe('content');
+  expect(stderr.match(/\b\w*sync\w*(?=\()/g), stderr).toEqual(['fdatasync', 'syncfs']);
+});
