@@ -18,6 +18,8 @@ export type Command =
       readonly argv: readonly CommandArgument[];
       readonly stdin?: CommandArgument;
       readonly ok?: readonly number[];
+      /** How much a slow program extends the default time limit of its script. */
+      readonly extraTimeMs?: number;
     }
   /** Writes a file atomically (temporary file, fsync, rename) and creates missing parent folders. */
   | { readonly kind: 'write'; readonly path: string; readonly content: CommandArgument; readonly mode: number }

@@ -21,6 +21,13 @@ export interface RootShell {
 
 const SCRIPT_TIMEOUT_MS = 120_000;
 
+/** Returns the time limit of a script whose caller sets none. */
+export function getDefaultTimeoutMs(steps: readonly Step[]): number {
+  return steps
+    .flatMap((step) => ('commands' in step ? step.commands : []))
+    .reduce((sum, command) => sum + (command.kind === 'run' ? (command.extraTimeMs ?? 0) : 0), SCRIPT_TIMEOUT_MS);
+}
+
 export function createRootShell(session: Session): RootShell {
   let started: LaunchedProgram | undefined;
   let broken: Error | undefined;
@@ -35,7 +42,7 @@ export function createRootShell(session: Session): RootShell {
       const shell = started ?? (await begin(script, options));
       if (started) shell.channel.write(script);
       started = shell;
-      await readUntilDone(session, shell, transcript, options);
+      await readUntilDone(session, shell, transcript, { timeoutMs: getDefaultTimeoutMs(steps), ...options });
       return transcript.result();
     } catch (error) {
       broken = error instanceof Error ? error : new Error(String(error));
@@ -63,9 +70,8 @@ function readUntilDone(
   session: Session,
   shell: LaunchedProgram,
   transcript: Transcript,
-  options: RunOptions,
+  { signal, timeoutMs, onStep }: RunOptions & { readonly timeoutMs: number },
 ): Promise<void> {
-  const { signal, timeoutMs = SCRIPT_TIMEOUT_MS, onStep } = options;
   return waitFor<void>(
     { signal, timeoutMs },
     (reason) => createConnectionFailure(session.host, 'command', reason),

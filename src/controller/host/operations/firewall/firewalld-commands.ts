@@ -2,7 +2,6 @@
 import type { Command } from '../../../transport/shell/command.ts';
 import type { FirewallAcceptRule } from '../../desired/desired-host.ts';
 import { FIREWALLD_PROGRAM } from '../../desired/firewall-script.ts';
-import { runCommand } from '../host-operation-interface.ts';
 import { FIREWALLD_POLICY } from './firewalld-rules.ts';
 
 /** Exit codes of firewall-cmd (firewall/errors.py) and of the shell. */
@@ -18,11 +17,7 @@ export function buildAddCommands(rules: readonly FirewallAcceptRule[], hasPolicy
   if (!needsReload(rules, hasPolicy)) return [...lists.map(toPermanent), ...lists.map(toRuntime)];
   const policy = `--policy=${FIREWALLD_POLICY}`;
   return [
-    {
-      kind: 'run',
-      argv: [FIREWALLD_PROGRAM, '--permanent', `--new-policy=${FIREWALLD_POLICY}`],
-      ok: [0, EXIT.nameConflict],
-    },
+    toCommand([FIREWALLD_PROGRAM, '--permanent', `--new-policy=${FIREWALLD_POLICY}`], [0, EXIT.nameConflict]),
     toPermanent([policy, '--add-ingress-zone=ANY']),
     toPermanent([policy, '--add-egress-zone=ANY']),
     ...lists.map(toPermanent),
@@ -51,7 +46,7 @@ export function buildRemoveCommands(
     ...(isRunning ? lists.map((list) => [FIREWALLD_PROGRAM, ...list]) : []),
     ...[...lists, ...deletion].map((list) => [...permanent, ...list]),
   ];
-  return calls.map((argv) => ({ kind: 'run', argv, ok: [0, EXIT.invalidZone, EXIT.invalidPolicy, EXIT.notInstalled] }));
+  return calls.map((argv) => toCommand(argv, [0, EXIT.invalidZone, EXIT.invalidPolicy, EXIT.notInstalled]));
 }
 
 function isInPolicy({ table }: FirewallAcceptRule): boolean {
@@ -82,9 +77,16 @@ function listArguments(rules: readonly FirewallAcceptRule[], verb: 'add' | 'remo
 }
 
 function toPermanent(list: readonly string[]): Command {
-  return runCommand(FIREWALLD_PROGRAM, '--permanent', ...list);
+  return toCommand([FIREWALLD_PROGRAM, '--permanent', ...list]);
 }
 
 function toRuntime(list: readonly string[]): Command {
-  return runCommand(FIREWALLD_PROGRAM, ...list);
+  return toCommand([FIREWALLD_PROGRAM, ...list]);
+}
+
+/** Each call starts Python, and each listener needs its own call. Many listeners would exceed a fixed time limit. */
+const CALL_TIME_MS = 15_000;
+
+function toCommand(argv: readonly string[], ok: readonly number[] = [0]): Command {
+  return { kind: 'run', argv, ok, extraTimeMs: CALL_TIME_MS };
 }
