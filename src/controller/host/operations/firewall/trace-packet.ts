@@ -22,7 +22,28 @@ export function matchRule({ conditions }: FilterRule, packet: Packet): Match {
   return matches.includes(false) ? false : matches.includes(undefined) ? undefined : true;
 }
 
+/**
+ * Follows the packet once for each pair of interfaces that it may use. firewalld 2 has rules for every such pair, and
+ * none of them would match for certain if the pairs were followed together.
+ */
 export function tracePacket(filter: PacketFilter, packet: Packet, match: RuleMatcher = matchRule): Trace {
+  const { names } = packet;
+  const traces = listAlternatives(names.inInterface).flatMap((inInterface) =>
+    listAlternatives(names.outInterface).map((outInterface) =>
+      traceOnePath(filter, { ...packet, names: { ...names, inInterface, outInterface } }, match),
+    ),
+  );
+  return {
+    outcomes: new Set(traces.flatMap(({ outcomes }) => [...outcomes])),
+    jumps: traces.flatMap(({ jumps }) => jumps),
+  };
+}
+
+function listAlternatives(interfaces: readonly string[] | null): (readonly string[] | null)[] {
+  return interfaces === null || interfaces.length === 0 ? [interfaces] : interfaces.map((name) => [name]);
+}
+
+function traceOnePath(filter: PacketFilter, packet: Packet, match: RuleMatcher): Trace {
   const outcomes = new Set<Outcome>();
   const jumps: { from: string; to: string }[] = [];
   /** Whether the packet may come back from a chain. Each chain is followed once. The kernel allows no loops. */

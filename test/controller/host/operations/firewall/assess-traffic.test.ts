@@ -296,3 +296,12 @@ describe('nftables analysis', () => {
       expect(listBlocked(nft('accept', [expr as Statement[]]), http)).toEqual([]);
   });
 });
+
+it('finds forwarded traffic open if a rule accepts it for each pair of interfaces, as in firewalld 2', () => {
+  const interfaces = ['eth1', 'eth2'];
+  const rules = interfaces.flatMap((from) => interfaces.map((to) => `-A FORWARD -i ${from} -o ${to} -j ACCEPT`));
+  const replies = { ...http, forwarded: { from: '10.77.2.21', interfaces } };
+  const forward = (lines) => parseIptablesFilter('iptables', ['-P FORWARD DROP', ...lines], 'FORWARD');
+  expect(findTraffic('open', forward(rules), [replies])).toHaveLength(1);
+  expect(findTraffic('unknown', forward(rules.slice(1)), [replies])).toHaveLength(1);
+});
