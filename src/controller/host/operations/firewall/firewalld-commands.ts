@@ -46,8 +46,12 @@ export function buildRemoveCommands(
     ...(isRunning ? lists.map((list) => [FIREWALLD_PROGRAM, ...list]) : []),
     ...[...lists, ...deletion].map((list) => [...permanent, ...list]),
   ];
-  return calls.map((argv) => toCommand(argv, [0, EXIT.invalidZone, EXIT.invalidPolicy, EXIT.notInstalled]));
+  const allowed = [0, EXIT.invalidZone, EXIT.invalidPolicy, EXIT.notInstalled];
+  return [...calls.map((argv) => toCommand(argv, allowed)), ...(deletion.length > 0 ? [REMOVE_POLICY_BACKUP] : [])];
 }
+
+/** firewalld deletes a policy by renaming its file. */
+const REMOVE_POLICY_BACKUP: Command = { kind: 'remove', path: `/etc/firewalld/policies/${FIREWALLD_POLICY}.xml.old` };
 
 function isInPolicy({ table }: FirewallAcceptRule): boolean {
   return table === 'policy';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { buildAddCommands } from '../../../../../src/controller/host/operations/firewall/firewalld-commands.ts';
+import { buildAddCommands, buildRemoveCommands } from '../../../../../src/controller/host/operations/firewall/firewalld-commands.ts';
 import { getDefaultTimeoutMs } from '../../../../../src/controller/transport/ssh/root-shell.ts';
 
 it('allows at least a second for each firewall-cmd call, however many listeners there are', () => {
@@ -11,4 +11,16 @@ it('allows at least a second for each firewall-cmd call, however many listeners 
   }));
   const commands = buildAddCommands(rules, true);
   expect(getDefaultTimeoutMs([{ name: 'firewalld', commands }])).toBeGreaterThan(commands.length * 1000);
+});
+
+it("removes firewalld's backup of the policy together with the last rule", () => {
+  const [first, second] = [80, 443].map((port) => ({
+    program: 'firewall-cmd',
+    table: 'policy',
+    base: 'lvsctl',
+    rule: `rule family=ipv4 source-port port=${port} protocol=tcp accept`,
+  }));
+  const removal = { kind: 'remove', path: '/etc/firewalld/policies/lvsctl.xml.old' };
+  expect(buildRemoveCommands([first], [second], true)).not.toContainEqual(removal);
+  expect(buildRemoveCommands([first, second], [], true).at(-1)).toEqual(removal);
 });
