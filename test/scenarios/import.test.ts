@@ -37,7 +37,9 @@ describe('lvsctl import', () => {
     const files = ['one=lb1.conf', 'two=lb2.conf'].map((word) => word.replace('=', `=${resolve(CASES, 'much')}/`));
     const { exitCode, stderr } = await lvsctl('import', ...files);
     expect(exitCode).toBe(2);
-    expect(stderr).toMatch(/Not imported:\n(?: {2}.*\n)* {2}.*lb1\.conf:7: unheard_of 1: not supported by lvsctl\n/);
+    expect(stderr).toMatch(
+      /Not imported:\n(?: {2}.*\n)* {2}.*lb1\.conf:7: unheard_of 1: lvsctl does not know this keyword/,
+    );
     const { notes, topology } = JSON.parse((await lvsctl('import', ...files, '--json')).stdout);
     expect(notes).toContainEqual(expect.objectContaining({ kind: 'lost', what: 'unheard_of 1' }));
     expect(topology).toContain('one: { dip:');
@@ -64,8 +66,13 @@ describe('lvsctl import', () => {
       'vrrp_instance A {\n interface "eth0; rm"\n virtual_router_id 5\n virtual_ipaddress { 10.0.0.9 }\n}\n',
     );
     const invalid = await lvsctl('import', 'odd.conf');
-    expect(invalid).toMatchObject({ exitCode: 5, stdout: '' });
-    expect(invalid.stderr).toContain('odd.conf:1: directors.odd.dip.eth0; rm');
+    expect(invalid).toMatchObject({ exitCode: 2, stdout: expect.stringContaining('# DECIDE (required): ') });
+    expect(invalid.stderr).toContain('Must be answered before apply:\n  odd.conf:1: directors.odd.dip.eth0; rm');
+    writeFileSync(join(FOLDER, 'odd.yaml'), invalid.stdout);
+    expect(await lvsctl('apply', 'odd.yaml', '--yes')).toMatchObject({
+      exitCode: 5,
+      stderr: expect.stringMatching(/odd.yaml:\d+:\d+: /),
+    });
   });
 
   it('refuses to include a device file', async () => {

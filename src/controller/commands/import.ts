@@ -11,7 +11,7 @@ import { type Address, parseAddress } from '../../model/address.ts';
 import type { DirectorAddress } from '../convert/keepalived/import/directors-section.ts';
 import { type ImportResult, importKeepalived } from '../convert/keepalived/import/import-keepalived.ts';
 import { formatImportNote, type ImportNote } from '../convert/keepalived/import/import-notes.ts';
-import type { IncludeResolver } from '../convert/keepalived/import/statement-parser.ts';
+import type { IncludeResolver } from '../convert/keepalived/import/preprocessor.ts';
 import { escapeControlChars } from '../output/escape-control-characters.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
@@ -27,7 +27,8 @@ interface ImportOptions extends GlobalOptions {
 
 const EXAMPLES = `
 Import the files of both directors together to get one topology with both priorities.
-Review the lines marked DECIDE in the result. Settings that were not imported are listed on stderr, with file and line.
+Review the lines marked DECIDE in the result. apply refuses the topology until you answer those marked "required".
+Settings that were not imported are listed on stderr, with file and line.
 
 Examples:
   lvsctl import lb1=lb1.conf lb2=lb2.conf > topology.yaml
@@ -35,7 +36,7 @@ Examples:
   lvsctl import lb1.conf lb2.conf --name 10.0.0.21=web1 --name 10.0.0.22=web2
   lvsctl import /etc/keepalived/keepalived.conf --json | jq '.notes[] | select(.kind == "lost")'
 
-Exit codes: 0 everything was imported; 2 some settings were not imported; 5 the files are unreadable or invalid.`;
+Exit codes: 0 everything was imported; 2 a setting is lost or needs an answer; 5 the files are unreadable or invalid.`;
 
 export function importCommand(): Command {
   return new Command('import')
@@ -93,7 +94,7 @@ const include: IncludeResolver = (pattern, from) => {
   try {
     const found = globSync(pattern, { cwd: folder }).sort();
     if (found.length === 0 && !/[*?[{]/.test(pattern)) return 'no such file or directory';
-    const paths = found.map((item) => resolve(folder, item));
+    const paths = found.map((item) => resolve(folder, item)).filter((path) => !statSync(path).isDirectory());
     const irregular = paths.find((path) => !statSync(path).isFile());
     if (irregular !== undefined) return `${irregular} is not a regular file`;
     return paths.map((path) => ({ name: path, text: readFileSync(path, 'utf8') }));
@@ -102,30 +103,34 @@ const include: IncludeResolver = (pattern, from) => {
   }
 };
 
+const MAX_SKIPPED_WITH_ERROR = 5;
+
 function printImportResult({ topology, notes }: ImportResult, output: Output): number {
   if (topology === null) {
     output.document({ schema: 1, topology: null, notes, warnings: [] });
-    // If nothing could be imported, the skipped statements (notes of kind `lost`) may be the reason. Print those notes
-    // together with the errors.
-    const blockingNotes = notes.filter(({ kind }) => kind === 'wrong' || kind === 'lost');
-    for (const note of blockingNotes) output.messages.write(`${escapeControlChars(formatImportNote(note))}\n`);
+    // A skipped instance or service may be the reason why nothing is left, but a foreign file has a note on every line.
+    const errors = notes.filter(({ kind }) => kind === 'wrong');
+    const skipped = notes.filter(({ kind }) => kind === 'lost').slice(0, MAX_SKIPPED_WITH_ERROR);
+    for (const note of [...errors, ...skipped])
+      output.messages.write(`${escapeControlChars(formatImportNote(note))}\n`);
     throw new Failure(EXIT.badInput, 'nothing was imported', [
       'fix the lines listed above, or start a new topology with lvsctl init',
     ]);
   }
   output.document({ schema: 1, topology: topology.text, notes, warnings: topology.warnings });
   output.text(topology.text.trimEnd());
-  for (const [kind, title] of HEADINGS) {
-    const matching = notes.filter((note) => note.kind === kind);
-    if (matching.length === 0 || (kind === 'harmless' && output.verbosity < 0)) continue;
+  for (const [group, title] of HEADINGS) {
+    const matching = notes.filter(({ kind, required }) => (required ? 'required' : kind) === group);
+    if (matching.length === 0 || (group === 'harmless' && output.verbosity < 0)) continue;
     output.note([title, ...matching.map((note) => `  ${formatImportNote(note)}`)].join('\n'));
   }
   for (const { message, path } of topology.warnings) output.warn(`${path}: ${message}`);
-  const lost = notes.some(({ kind }) => kind === 'lost');
-  return toExitCode([lost ? 'differences' : 'done']);
+  const differs = notes.some(({ kind, required }) => kind === 'lost' || required);
+  return toExitCode([differs ? 'differences' : 'done']);
 }
 
-const HEADINGS: readonly (readonly [ImportNote['kind'], string])[] = [
+const HEADINGS: readonly (readonly [ImportNote['kind'] | 'required', string])[] = [
+  ['required', 'Must be answered before apply:'],
   ['lost', 'Not imported:'],
   ['decide', 'Needs your decision:'],
   ['harmless', 'No longer needed:'],

@@ -76,22 +76,13 @@ export function findItemsOnPath(root: Draft, path: string): Item[] {
   return [found, ...findItemsOnPath(found.draft, path.slice(found.key.length).replace(/^\./, ''))];
 }
 
-/** Returns a copy without the given items (compared by identity). Lists and maps that become empty are removed too. */
-export function removeItems(root: Draft, removed: ReadonlySet<Item>): Draft {
+/**
+ * Returns a copy in which `replace` has been applied to every entry. It gets each entry of the original tree, and
+ * returns null to remove it.
+ */
+export function replaceEntries(root: Draft, replace: (found: Entry) => Entry | null): Draft {
+  const descend = <Part extends Item>(part: Part): Part => ({ ...part, draft: replaceEntries(part.draft, replace) });
   if (root.kind === 'value') return root;
-  if (root.kind === 'list') return { kind: 'list', items: filterItems(root.items, removed) };
-  return { kind: 'map', entries: filterItems(root.entries, removed) };
-}
-
-function filterItems<Part extends Item>(parts: readonly Part[], removed: ReadonlySet<Item>): Part[] {
-  return parts.flatMap((part) => {
-    if (removed.has(part)) return [];
-    const draft = removeItems(part.draft, removed);
-    return isEmpty(draft) && !isEmpty(part.draft) ? [] : [{ ...part, draft }];
-  });
-}
-
-function isEmpty(draft: Draft): boolean {
-  if (draft.kind === 'value') return false;
-  return (draft.kind === 'list' ? draft.items : draft.entries).length === 0;
+  if (root.kind === 'list') return { kind: 'list', items: root.items.map(descend) };
+  return { kind: 'map', entries: root.entries.flatMap((found) => replace(found) ?? []).map(descend) };
 }

@@ -13,7 +13,7 @@ export function formatYaml(root: Draft): string {
 }
 
 function formatEntry({ key, draft, comment }: Entry, indent: string, depth: number): string[] {
-  const commentLines = comment === null ? [] : comment.split('\n').map((line) => `${indent}# ${line}`);
+  const commentLines = comment === null ? [] : comment.split('\n').map((line) => `${indent}# ${escapeControls(line)}`);
   const name = `${indent}${formatScalar(key)}:`;
   const inline = `${name} ${formatInline(draft)}`;
   const isShort = inline.length <= MAX_LINE_WIDTH && !hasComments(draft);
@@ -25,12 +25,13 @@ function formatEntry({ key, draft, comment }: Entry, indent: string, depth: numb
   return [...commentLines, name, ...childLines, ...items];
 }
 
-/** Formats a list item. A mapping that is too long for one line uses block style. */
+/** Formats a list item. A mapping that has comments or is too long for one line uses block style. */
 function formatListItem(draft: Draft, indent: string, depth: number): string[] {
   const inline = `${indent}- ${formatInline(draft)}`;
-  if (draft.kind !== 'map' || inline.length <= MAX_LINE_WIDTH) return [inline];
-  const [first = '', ...rest] = draft.entries.flatMap((entry) => formatEntry(entry, `${indent}  `, depth + 1));
-  return [`${indent}- ${first.trimStart()}`, ...rest];
+  if (draft.kind !== 'map' || (inline.length <= MAX_LINE_WIDTH && !hasComments(draft))) return [inline];
+  const lines = draft.entries.flatMap((entry) => formatEntry(entry, `${indent}  `, depth + 1));
+  const firstKey = lines.findIndex((line) => !line.trimStart().startsWith('#'));
+  return lines.map((line, index) => (index === firstKey ? `${indent}- ${line.trimStart()}` : line));
 }
 
 function isEmpty(draft: Draft): boolean {
@@ -38,6 +39,7 @@ function isEmpty(draft: Draft): boolean {
 }
 
 function hasComments(draft: Draft): boolean {
+  if (draft.kind === 'list') return draft.items.some((item) => hasComments(item.draft));
   return draft.kind === 'map' && draft.entries.some((entry) => entry.comment !== null || hasComments(entry.draft));
 }
 
@@ -56,7 +58,12 @@ function formatInline(draft: Draft): string {
 function formatScalar(value: string | number | boolean): string {
   if (typeof value !== 'string') return String(value);
   if (/^[A-Za-z0-9/_][A-Za-z0-9._/+-]*(:\d+[A-Za-z0-9._/+-]*)?$/.test(value) && parsesAsString(value)) return value;
-  return JSON.stringify(value).replaceAll(/[\u007f-\u009f\u2028\u2029]/g, escapeCharacter);
+  return escapeControls(JSON.stringify(value));
+}
+
+/** Escapes the characters that YAML forbids or treats as line breaks, and that a terminal would act on. */
+function escapeControls(text: string): string {
+  return text.replaceAll(/[\p{Cc}\u2028\u2029]/gu, escapeCharacter);
 }
 
 function escapeCharacter(character: string): string {

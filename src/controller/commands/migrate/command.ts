@@ -20,7 +20,7 @@ import { planHosts } from '../../cluster/plan/plan.ts';
 import { closeHostConnections, type HostSnapshot, listConnections } from '../../cluster/read-hosts.ts';
 import { verifyOutcome } from '../../cluster/verify/verify-cluster.ts';
 import { checkKeepalivedCompatibility, type KeepalivedCompatibility } from '../../convert/keepalived/compatibility.ts';
-import type { IncludeResolver } from '../../convert/keepalived/import/statement-parser.ts';
+import type { IncludeResolver } from '../../convert/keepalived/import/preprocessor.ts';
 import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
 import { listMixedConfigs } from '../../host/desired/keepalived-peer-config.ts';
 import { type KeepalivedFacts, keepalivedFact } from '../../host/facts/keepalived.ts';

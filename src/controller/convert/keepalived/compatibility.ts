@@ -12,10 +12,10 @@ import {
   type VrrpParameters,
 } from '../../../model/config/vrrp-compatibility.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
-import { importKeepalived } from './import/import-keepalived.ts';
-import { formatImportNote, ImportNotes } from './import/import-notes.ts';
-import { parseKeepalivedConfig } from './import/keepalived-config.ts';
-import { type IncludeResolver, parseStatements, type SourceFile } from './import/statement-parser.ts';
+import { importDirector } from './import/import-keepalived.ts';
+import { formatImportNote } from './import/import-notes.ts';
+import type { KeepalivedConfig } from './import/keepalived-config.ts';
+import type { IncludeResolver, SourceFile } from './import/preprocessor.ts';
 
 export interface KeepalivedCompatibility {
   /**
@@ -41,32 +41,34 @@ export function checkKeepalivedCompatibility(
   include: IncludeResolver,
 ): KeepalivedCompatibility {
   const dips = config.directors.find(({ name }) => name === director)?.dips ?? [];
-  const { topology, notes } = importKeepalived({
-    files: [{ director, file }],
-    include,
+  const options = {
     addresses: dips.map((dip) => ({ director, ...dip })),
     names: new Map(config.realservers.flatMap(({ name, rips }) => rips.map((rip) => [rip, name] as const))),
     cluster: config.cluster,
     secrets: 'text',
-  });
-  if (topology === null)
+  } as const;
+  const { keepalived, network, notes } = importDirector(file, { include, hostName: director }, options);
+  if (network === null)
     return {
-      vrrpProblems: notes.filter(({ kind }) => kind === 'wrong').map(formatImportNote),
+      vrrpProblems: notes.filter(({ kind, required }) => kind === 'wrong' || required).map(formatImportNote),
       services: [],
       remarks: [],
     };
   const lost = notes.filter(({ kind }) => kind === 'lost').length;
-  const services = compareServices(config, file, include);
+  const services = compareServices(config, keepalived);
   return {
     vrrpProblems: [
-      ...compareInstances(config, director, topology.config),
-      ...compareHmac(config, director, topology.config),
+      ...compareInstances(config, director, network),
+      ...compareHmac(config, director, network),
+      ...keepalived.instances
+        .filter(({ authentication }) => authentication?.type === 'AH')
+        .map(({ name }) => `${name}: lvs-agent does not support auth_type AH; use PASS on all directors first`),
     ],
     services: services.differences,
     remarks: [
-      ...comparePriorities(config, director, topology.config),
+      ...comparePriorities(config, director, network),
       ...services.remarks,
-      ...compareConnectionSync(config, director, topology.config, findSyncReceiveBytes(file, include)),
+      ...compareConnectionSync(config, director, network, findSyncReceiveBytes(keepalived)),
       ...(lost === 0
         ? []
         : [
@@ -77,11 +79,20 @@ export function checkKeepalivedCompatibility(
 }
 
 /**
- * Returns a test for instances of the same virtual router. The VRID and the address family identify a virtual router
- * (RFC 9568 section 5.2.3).
+ * Finds the instance of the same virtual router. The VRID and the address family identify a virtual router on one
+ * network (RFC 9568 section 5.2.3). If several instances have both, the director's interface decides.
  */
-function matchesRouter({ vrid, family }: InstanceConfig): (other: InstanceConfig) => boolean {
-  return (other) => other.vrid === vrid && other.family === family;
+function findSameRouter(
+  instance: InstanceConfig,
+  candidates: readonly InstanceConfig[],
+  director: string,
+): InstanceConfig | undefined {
+  const matches = candidates.filter(({ vrid, family }) => vrid === instance.vrid && family === instance.family);
+  return matches.find((match) => getInterface(match, director) === getInterface(instance, director)) ?? matches[0];
+}
+
+function getInterface({ speakers }: InstanceConfig, director: string): string | undefined {
+  return speakers.find((speaker) => speaker.director === director)?.interface;
 }
 
 function listDirectorInstances({ instances }: Config, director: string): InstanceConfig[] {
@@ -90,11 +101,13 @@ function listDirectorInstances({ instances }: Config, director: string): Instanc
 
 function compareInstances(config: Config, director: string, keepalivedConfig: Config): string[] {
   const ours = listDirectorInstances(config, director);
-  const unknown = keepalivedConfig.instances.filter((instance) => !ours.some(matchesRouter(instance)));
+  const unknown = keepalivedConfig.instances.filter(
+    (instance) => !ours.some((own) => findSameRouter(own, keepalivedConfig.instances, director) === instance),
+  );
   return [
     ...unknown.map(({ name, vrid }) => `keepalived runs VRID ${vrid} (${name}), but the topology has no such instance`),
     ...ours.flatMap((instance) => {
-      const counterpart = keepalivedConfig.instances.find(matchesRouter(instance));
+      const counterpart = findSameRouter(instance, keepalivedConfig.instances, director);
       if (counterpart === undefined) return [`keepalived does not run VRID ${instance.vrid} (${instance.name})`];
       return compareInstance(config, director, counterpart, instance).map((what) => `${instance.name}: ${what}`);
     }),
@@ -107,14 +120,11 @@ function compareInstance(
   keepalivedConfig: InstanceConfig,
   ours: InstanceConfig,
 ): string[] {
-  const getInterface = (instance: InstanceConfig) =>
-    instance.speakers.find((speaker) => speaker.director === director)?.interface;
+  const [from, to] = [keepalivedConfig, ours].map((instance) => getInterface(instance, director));
   const checksum = ours.version === 3 && ours.family === 4 && keepalivedConfig.checksum !== ours.checksum;
   return [
     ...findVrrpIncompatibilities(getKeepalivedParameters(config, keepalivedConfig), getVrrpParameters(ours)),
-    ...(getInterface(keepalivedConfig) === getInterface(ours)
-      ? []
-      : [`interface ${getInterface(keepalivedConfig)} → ${getInterface(ours)}`]),
+    ...(from === to ? [] : [`interface ${from} → ${to}`]),
     ...(checksum ? [`checksum ${keepalivedConfig.checksum} → ${ours.checksum}`] : []),
     ...compareLists('VIPs', listVips(keepalivedConfig), listVips(ours)),
     ...(ours.transport === 'unicast'
@@ -173,7 +183,7 @@ function comparePriorities(config: Config, director: string, keepalivedConfig: C
   const priority = (instance: InstanceConfig) =>
     instance.speakers.find((speaker) => speaker.director === director)?.priority;
   return listDirectorInstances(config, director).flatMap((ours) => {
-    const counterpart = keepalivedConfig.instances.find(matchesRouter(ours));
+    const counterpart = findSameRouter(ours, keepalivedConfig.instances, director);
     if (counterpart === undefined) return [];
     const [from, to] = [priority(counterpart), priority(ours)];
     return [
@@ -189,8 +199,7 @@ function comparePriorities(config: Config, director: string, keepalivedConfig: C
 const SYNC_RECEIVE_BYTES = { default: 1472, min: 1024 } as const;
 
 /** Returns the size of the longest sync message that keepalived accepts, or null if it has no sync daemon. */
-function findSyncReceiveBytes(file: SourceFile, include: IncludeResolver): number | null {
-  const { sections } = parseKeepalivedConfig(parseStatements(file, include), new ImportNotes());
+function findSyncReceiveBytes({ sections }: KeepalivedConfig): number | null {
   const sync = sections.find(({ key }) => key === 'sync')?.draft;
   if (sync?.kind !== 'map') return null;
   const maxlen = sync.entries.find(({ key }) => key === 'maxlen')?.draft;
@@ -225,10 +234,8 @@ function compareConnectionSync(
 
 function compareServices(
   config: Config,
-  file: SourceFile,
-  include: IncludeResolver,
+  { services }: KeepalivedConfig,
 ): { readonly differences: readonly string[]; readonly remarks: readonly string[] } {
-  const { services } = parseKeepalivedConfig(parseStatements(file, include), new ImportNotes());
   const differences: string[] = [];
   const remarks: string[] = [];
   const listed = new Set<string>();

@@ -63,12 +63,7 @@ describe('a topology imported from two keepalived.conf files', () => {
       'virtual_server fwmark 6',
       'keepalived balances mark 6, but the topology has no such service',
     ],
-    [
-      'syntax (unsupported parameter)',
-      'priority 110',
-      'priority ${PRIO}',
-      'keepalived.conf:12: priority ${PRIO}: parameters ($NAME) are not supported; expand this line by hand and try again',
-    ],
+    ['syntax', 'priority 110', 'priority "110', 'keepalived.conf:12: priority …: missing closing quote'],
   ])('is incompatible after a change of: %s', (_what, from, to, difference) => {
     const { vrrpProblems, services } = compare('lb1', (same) => same.replace(from, to));
     expect([...vrrpProblems, ...services]).toContain(difference);

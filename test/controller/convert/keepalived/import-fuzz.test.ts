@@ -1,8 +1,9 @@
-/** Fuzzes the importer: any input must yield a valid topology or errors with line numbers, and must never throw. */
+/** Fuzzes the importer: any input must yield a topology, open questions or errors, and must never throw. */
 import { globSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
+import { parseDocument } from 'yaml';
 import { importKeepalived } from '../../../../src/controller/convert/keepalived/import/import-keepalived.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 
@@ -24,6 +25,7 @@ const FRAGMENTS = [
   '$A=',
   '${_X}',
   '~LST(a,b) ',
+  '~SEQ(a,3) ',
   'include x\n',
   '\0',
   '\u2028',
@@ -73,7 +75,10 @@ function expectTopologyOrErrors(text: string): void {
     cluster: null,
   });
   if (topology === null) expect(notes.some(({ kind }) => kind === 'wrong')).toBe(true);
-  else expect(loadTopology(topology.text, 't')).toMatchObject({ config: expect.anything() });
+  else {
+    expect(parseDocument(topology.text).errors).toEqual([]);
+    expect('problems' in loadTopology(topology.text, 't')).toBe(notes.some(({ required }) => required));
+  }
   for (const { at, what, why } of notes) {
     expect(at.line).toBeGreaterThan(0);
     expect(what.length).toBeLessThan(90);

@@ -1,6 +1,6 @@
 /**
  * Tests the keepalived import. Each folder in cases/ holds the input files, the expected topology and the expected
- * notes. The result must always pass `validate`.
+ * notes. The result must pass `validate`, unless it has open questions.
  */
 import { globSync, readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
@@ -10,7 +10,7 @@ import {
   importKeepalived,
 } from '../../../../src/controller/convert/keepalived/import/import-keepalived.ts';
 import { formatImportNote } from '../../../../src/controller/convert/keepalived/import/import-notes.ts';
-import type { IncludeResolver } from '../../../../src/controller/convert/keepalived/import/statement-parser.ts';
+import type { IncludeResolver } from '../../../../src/controller/convert/keepalived/import/preprocessor.ts';
 import { parseAddress } from '../../../../src/model/address.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 
@@ -51,9 +51,9 @@ describe.each(globSync('*', { cwd: CASES }).sort())('%s', (folder) => {
     await expect(`${formatNotes(result).join('\n')}\n`).toMatchFileSnapshot(resolve(CASES, folder, 'notes.txt'));
   });
 
-  it('passes validate', () => {
+  it('passes validate unless it has open questions', () => {
     const loaded = loadTopology(result.topology?.text ?? '', `${basename(folder)}.yaml`);
-    expect(loaded).toMatchObject({ config: expect.anything(), warnings: expect.anything() });
+    expect('problems' in loaded).toBe(folder === 'much');
   });
 
   it('puts no password into the topology', () => {
@@ -79,6 +79,7 @@ describe('a tunnel', () => {
 }
 virtual_server 10.0.0.9 80 {
   lb_kind TUN${tunnel}
+  protocol TCP
   real_server 10.0.0.21 80 { TCP_CHECK { } }
 }
 `;
@@ -130,16 +131,11 @@ describe('signed advertisements', () => {
   });
 });
 
-describe('preprocessor syntax and syntax errors', () => {
+describe('syntax errors', () => {
   it.each([
-    ['@main priority 100', 'conditional lines (@) are not supported; expand this line by hand and try again'],
-    ['$A=1', 'parameter definitions ($NAME=) are not supported; expand this line by hand and try again'],
-    ['priority ${PRIO}', 'parameters ($NAME) are not supported; expand this line by hand and try again'],
-    ['~SEQ(n, 1, 3) x $n', 'sequences (~SEQ, ~LST) are not supported; expand this line by hand and try again'],
+    ['priority {{ priority }}', 'the file is a template; import the generated file'],
     ['include missing.conf', 'there is no such file'],
     ['notify "unended', 'missing closing quote'],
-    ['a {', 'this block has no closing brace'],
-    ['}', 'the closing brace has no matching opening brace'],
     ['{', 'the opening brace has no keyword before it'],
   ])('%s is rejected with its line number', (line, why) => {
     const { topology, notes } = importText(`# a comment\n${line}\n`);
@@ -155,12 +151,22 @@ describe('preprocessor syntax and syntax errors', () => {
     expect(topology).toBeNull();
     expect(notes[0]?.why).toBe('includes are nested too deeply');
   });
+
+  it.each([
+    ['', /no usable vrrp_instance or virtual_server$/],
+    ['checkinterval=5\nvirtual=192.0.2.100:80\n', /looks like an ldirectord configuration$/],
+    ['http {\n  server { listen 80; }\n}\n', /looks like an nginx configuration$/],
+  ])('the foreign file %j is rejected', (text, why) => {
+    const { topology, notes } = importText(text);
+    expect(topology).toBeNull();
+    expect(notes.find(({ kind }) => kind === 'wrong')?.why).toMatch(why);
+  });
 });
 
 describe('import options', () => {
   it('supply director addresses and realserver names', () => {
     const { topology, notes } = importText(
-      'vrrp_instance A {\n interface eth0\n virtual_router_id 1\n virtual_ipaddress { 10.0.0.9 }\n}\nvirtual_server 10.0.0.9 80 {\n lb_kind DR\n real_server 10.0.0.21 80\n}\n',
+      'vrrp_instance A {\n interface eth0\n virtual_router_id 1\n virtual_ipaddress { 10.0.0.9 }\n}\nvirtual_server 10.0.0.9 80 {\n lb_kind DR\n protocol TCP\n real_server 10.0.0.21 80\n}\n',
       {
         addresses: [{ director: 'lb1', interface: 'eth0', address: parseAddress('10.0.0.1')! }],
         names: new Map([[parseAddress('10.0.0.21')!, 'web1']]),
@@ -174,7 +180,7 @@ describe('import options', () => {
 
   it('write the password into the topology only on request', () => {
     const conf =
-      'vrrp_instance A {\n interface eth0\n virtual_router_id 1\n authentication { \n auth_pass longer-than-8 \n }\n virtual_ipaddress { 10.0.0.9 }\n}\n';
+      'vrrp_instance A {\n interface eth0\n virtual_router_id 1\n authentication { \n auth_type PASS\n auth_pass longer-than-8 \n }\n virtual_ipaddress { 10.0.0.9 }\n}\n';
     expect(importText(conf).topology?.text).not.toContain('longer-t');
     const pass = importText(conf, { secrets: 'text' }).topology?.config.instances[0]?.authentication;
     expect(pass).toEqual({ pass: { source: 'literal', value: 'longer-t' } });

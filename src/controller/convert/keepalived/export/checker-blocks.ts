@@ -76,10 +76,10 @@ export function buildCheckerBlock(
         'expect is not supported; keepalived does not check the content of DNS responses',
       );
       return [['DNS_CHECK', [`type ${check.type}`, `name ${quoteWord(check.name)}`, ...lines]]];
-    case 'udp':
-      return [
-        ['UDP_CHECK', [`payload ${check.sendHex}`, `require_reply ${check.expectHex ?? ''}`.trimEnd(), ...lines]],
-      ];
+    case 'udp': {
+      const reply = includeIf(check.expectHex !== null, `require_reply ${check.expectHex}`);
+      return [['UDP_CHECK', [`payload ${check.sendHex}`, ...reply, ...lines]]];
+    }
     case 'script':
       return buildMiscCheckBlock(check, path, unsupported);
     case 'file':

@@ -52,7 +52,7 @@ function buildDirectorBlocks(
       .map((group) => buildSyncGroupBlock(group, unsupported)),
     ...own.map(({ instance, speaker: router }) => {
       const pass = includeSecrets ? (instance.authentication?.pass.value ?? null) : null;
-      return buildInstanceBlock(instance, router, pass, unsupported);
+      return buildInstanceBlock(instance, router, pass, scripts, unsupported);
     }),
     ...services.flatMap((service) => buildServiceBlocks(service, unsupported)),
   ];

@@ -9,6 +9,7 @@ import type {
   VipConfig,
   VrrpRouterConfig,
 } from '../../../../model/config/vrrp-instance.ts';
+import { convertScriptWeight } from '../script-weight.ts';
 import { type ConfNode, formatSeconds, includeIf, quoteWord } from './conf-syntax.ts';
 import type { UnsupportedSettings } from './unsupported-settings.ts';
 
@@ -20,7 +21,7 @@ export function buildScriptBlock(script: TrackScriptConfig, unsupported: Unsuppo
       ...unsupported.formatCommand('script', run, null, `scripts.${name}.run`),
       `interval ${formatSeconds(script.intervalMs)}`,
       `timeout ${formatSeconds(script.timeoutMs)}`,
-      `weight ${weight}${reverse ? ' reverse' : ''}`,
+      `weight ${convertScriptWeight(weight, reverse)}${reverse ? ' reverse' : ''}`,
       `rise ${script.rise}`,
       `fall ${script.fall}`,
       `user ${quoteWord(script.user)}`,
@@ -35,7 +36,11 @@ export function buildSyncGroupBlock(
 ): ConfNode {
   return [
     `vrrp_sync_group ${quoteWord(name)}`,
-    [['group', members.map(quoteWord)], ...buildNotifyLines(notify, `sync_groups.${name}.notify`, unsupported)],
+    [
+      ['group', members.map(quoteWord)],
+      'sync_group_tracking_weight',
+      ...buildNotifyLines(notify, `sync_groups.${name}.notify`, unsupported),
+    ],
   ];
 }
 
@@ -60,6 +65,7 @@ export function buildInstanceBlock(
   instance: InstanceConfig,
   router: VrrpRouterConfig,
   pass: string | null,
+  scripts: readonly TrackScriptConfig[],
   unsupported: UnsupportedSettings,
 ): ConfNode {
   const { name, version, preempt, advertIntervalMs } = instance;
@@ -84,7 +90,7 @@ export function buildInstanceBlock(
       ...includeIf(instance.virtualMac.enabled, `use_vmac`),
       ...includeIf(instance.virtualMac.enabled && instance.virtualMac.transmitFrom === 'base', 'vmac_xmit_base'),
       ...buildGarpLines(instance),
-      ...buildTrackBlocks(instance),
+      ...buildTrackBlocks(instance, scripts),
       ...buildAddressBlocks(instance),
       ...buildNotifyLines(instance.notify, `vrrp.${name}.notify`, unsupported),
     ],
@@ -120,12 +126,16 @@ function buildGarpLines({ garp }: InstanceConfig): string[] {
   ];
 }
 
-function buildTrackBlocks({ track }: InstanceConfig): readonly ConfNode[] {
+function buildTrackBlocks({ track }: InstanceConfig, scripts: readonly TrackScriptConfig[]): readonly ConfNode[] {
+  const tracked = track.scripts.map(({ name, weight }) => {
+    const isReversed = scripts.some((script) => script.name === name && script.reverse);
+    return { name, weight: convertScriptWeight(weight, isReversed) };
+  });
   const list = (all: readonly { readonly name: string; readonly weight: number }[]) =>
     all.map(({ name, weight }) => `${quoteWord(name)} weight ${weight}`);
   return [
     ...includeIf(track.interfaces.length > 0, ['track_interface', list(track.interfaces)]),
-    ...includeIf(track.scripts.length > 0, ['track_script', list(track.scripts)]),
+    ...includeIf(track.scripts.length > 0, ['track_script', list(tracked)]),
   ];
 }
 

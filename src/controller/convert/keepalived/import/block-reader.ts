@@ -3,10 +3,9 @@
  * user in an import note.
  */
 import { type Address, parseAddress } from '../../../../model/address.ts';
-import { type Draft, type Entry, entry, type Origin, values } from '../../editable-yaml-tree.ts';
+import { type Draft, type Entry, entry, type Origin } from '../../editable-yaml-tree.ts';
 import type { ImportNote, ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
-import { splitCommand } from './tokenizer.ts';
 
 /** Maps a keyword to the function that converts its statement. */
 export type KeywordHandlers = Readonly<Record<string, (statement: Statement) => void>>;
@@ -32,10 +31,19 @@ export function readBlock(
   }
 }
 
-const UNSUPPORTED_REASON = 'not supported by lvsctl';
+const UNSUPPORTED_REASON = 'lvsctl does not know this keyword here; check its spelling and the braces before it';
 
+/** Returns the same note for each of several keywords, which are separated by white space. */
+export function skipAll(kind: ImportNote['kind'], why: string, keywords: string): SkippedKeywords {
+  return Object.fromEntries(keywords.split(/\s+/).map((keyword) => [keyword, [kind, why]]));
+}
+
+const SECRET_KEYWORDS: readonly string[] = ['auth_pass', 'key', 'password'];
+
+/** Formats a statement for a note. A secret is masked, also if its statement is in the wrong block. */
 export function formatStatement({ words, block }: Statement): string {
-  return `${words.join(' ')}${block === null ? '' : ' { … }'}`;
+  const shown = SECRET_KEYWORDS.includes(words[0] ?? '') ? [words[0], '***'] : words;
+  return `${shown.join(' ')}${block === null ? '' : ' { … }'}`;
 }
 
 /** Returns the statements inside the block, or an empty list if there is no block. */
@@ -48,12 +56,12 @@ export function getBlockStatements({ block }: Statement): readonly Statement[] {
  * and returns undefined.
  */
 export function parseSecondsAsMs(statement: Statement, notes: ImportNotes, index = 1): number | undefined {
-  const seconds = parseNumber(statement, notes, index, /^\d{1,9}(\.\d{1,6})?$/);
+  const seconds = parseNumber(statement, notes, index, /^(\d{1,9}(\.\d*)?|\.\d+)$/);
   return seconds === undefined ? undefined : Math.round(seconds * 1000);
 }
 
 export function parseInteger(statement: Statement, notes: ImportNotes, index = 1): number | undefined {
-  return parseNumber(statement, notes, index, /^-?\d{1,10}$/);
+  return parseNumber(statement, notes, index, /^[+-]?\d{1,10}$/);
 }
 
 function parseNumber(statement: Statement, notes: ImportNotes, index: number, pattern: RegExp): number | undefined {
@@ -63,8 +71,9 @@ function parseNumber(statement: Statement, notes: ImportNotes, index: number, pa
   return undefined;
 }
 
+/** Parses an IP address. Like keepalived, it ignores a prefix length after the address. */
 export function parseAddressArgument(statement: Statement, notes: ImportNotes, index = 1): Address | undefined {
-  const address = parseAddress(statement.words[index] ?? '');
+  const address = parseAddress((statement.words[index] ?? '').replace(/\/\d+$/, ''));
   if (address === undefined) notes.add('lost', statement.at, formatStatement(statement), 'expected an IP address');
   return address;
 }
@@ -81,22 +90,6 @@ export function formatDuration(ms: number): string {
 /** Escapes `${`, so that the text is not parsed as a secret reference. */
 export function escapeSecretSyntax(text: string): string {
   return text.replaceAll('${', '$${');
-}
-
-/**
- * Parses a command into an argument list. If the program's path is not absolute, adds an import note and returns
- * undefined.
- */
-export function parseCommand(statement: Statement, notes: ImportNotes, index = 1): Draft | undefined {
-  const words = splitCommand(statement.words[index] ?? '');
-  if (words[0]?.startsWith('/')) return values(words.map(escapeSecretSyntax), statement.at);
-  notes.add(
-    'lost',
-    statement.at,
-    formatStatement(statement),
-    'the command must start with the absolute path of a program',
-  );
-  return undefined;
 }
 
 export function optionalEntry(

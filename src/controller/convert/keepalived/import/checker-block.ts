@@ -1,58 +1,33 @@
 /** Converts the checkers of a keepalived `real_server` into topology health checks. */
-import { parseAddress } from '../../../../model/address.ts';
-import { type Draft, type Entry, entry, map, type Origin, values } from '../../editable-yaml-tree.ts';
+import { type Draft, type Entry, entry, map, type Origin } from '../../editable-yaml-tree.ts';
 import {
   escapeSecretSyntax,
-  formatDuration,
   formatStatement,
   getBlockStatements,
   isOn,
   type KeywordHandlers,
   parseAddressArgument,
-  parseCommand,
   parseInteger,
-  parseSecondsAsMs,
   readBlock,
 } from './block-reader.ts';
+import { createDurationHandler, createTimingHandlers, resolveTiming, type Timing } from './check-timing.ts';
+import { parseCommand, parseUser } from './commands.ts';
 import type { ImportNotes } from './import-notes.ts';
-import { SKIPPED_IN_CHECKER, SKIPPED_IN_URL } from './skipped-keywords.ts';
+import { SKIPPED_IN_CHECKER } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
-
-/** The timing settings of a health check, indexed by their key in the topology. */
-export type Timing = Readonly<Record<string, Entry>>;
+import { parseUrl, parseVirtualHost } from './url-block.ts';
 
 /** What a check inherits from its real_server. */
 export interface InheritedCheckSettings {
   readonly timing: Timing;
+  /** The timing of the virtual_server, without the settings of the real_server. */
+  readonly serviceTiming: Timing;
   readonly virtualhost: Entry | null;
+  readonly scriptUser: Entry;
   /** The port that keepalived's checker connects to by default. */
   readonly port: number | null;
   /** The port that lvsctl's check would use by default. */
   readonly ownPort: number | null;
-}
-
-/**
- * Returns the handlers for the timing keywords, which are valid in a virtual_server, a real_server and a checker. The
- * handlers store the parsed values in `state`.
- */
-export function createTimingHandlers(state: { timing: Timing }, notes: ImportNotes): KeywordHandlers {
-  const put = (at: Origin, key: string, value: string | number | undefined): void => {
-    if (value !== undefined) state.timing = { ...state.timing, [key]: entry(key, value, at) };
-  };
-  const time = (key: string) => (statement: Statement) => {
-    const ms = parseSecondsAsMs(statement, notes);
-    put(statement.at, key, ms === undefined ? undefined : formatDuration(ms));
-  };
-  const count = (key: string) => (statement: Statement) => put(statement.at, key, parseInteger(statement, notes));
-  return {
-    delay_loop: time('interval'),
-    connect_timeout: time('timeout'),
-    misc_timeout: time('timeout'),
-    warmup: time('warmup'),
-    delay_before_retry: time('retry_delay'),
-    retry: count('retries'),
-    nb_get_retry: count('retries'),
-  };
 }
 
 interface CheckerState {
@@ -65,6 +40,7 @@ interface CheckerState {
   /** The value of the topology key that selects the check type. For example, the value of `script` is the command. */
   argument: Draft | null;
   sni: boolean;
+  user: Entry;
   readonly urls: Statement[];
 }
 
@@ -91,6 +67,7 @@ export function parseChecker(statement: Statement, inherited: InheritedCheckSett
     from: [],
     more: [],
     sni: false,
+    user: inherited.scriptUser,
     urls: [],
   };
   readBlock(
@@ -136,23 +113,29 @@ function createKindHandlers(keyword: string, state: CheckerState, notes: ImportN
   const handlersByKind: Readonly<Record<string, KeywordHandlers>> = {
     HTTP_GET: {
       url: (statement) => void state.urls.push(statement),
-      virtualhost: (statement) => parseVirtualHost(statement, state),
+      virtualhost: (statement) => {
+        state.virtualhost = parseVirtualHost(statement);
+      },
+      nb_get_retry: createTimingHandlers(state, notes).retry,
     },
     SMTP_CHECK: { helo_name: text('helo') },
     DNS_CHECK: {
       name: (statement) => {
         state.argument = { kind: 'value', value: escapeSecretSyntax(statement.words[1] ?? '.') };
       },
-      type: text('type'),
+      type: ({ words, at }) => void state.more.push(entry('type', (words[1] ?? '').toUpperCase(), at)),
     },
     MISC_CHECK: {
       misc_path: (statement) => {
-        state.argument = parseCommand(statement, notes) ?? null;
+        state.argument = parseCommand(statement, notes)?.run ?? null;
       },
+      misc_timeout: createDurationHandler(state, 'misc_timeout', notes),
       misc_dynamic: (statement) => {
         if (isOn(statement)) state.more.push(entry('sets_weight', true, statement.at));
       },
-      user: text('user'),
+      user: ({ words, at }) => {
+        state.user = parseUser(words.slice(1), at, notes) ?? state.user;
+      },
     },
     UDP_CHECK: {
       payload: (statement) => {
@@ -162,6 +145,7 @@ function createKindHandlers(keyword: string, state: CheckerState, notes: ImportN
       require_reply: (statement) => {
         const hex = statement.words.slice(1).join('');
         if (hex !== '') state.more.push(entry('expect', hex, statement.at));
+        else notes.add('lost', statement.at, 'require_reply', ANY_REPLY_REASON);
       },
     },
   };
@@ -173,9 +157,7 @@ function createKindHandlers(keyword: string, state: CheckerState, notes: ImportN
   return keyword === 'SSL_GET' ? { ...handlersByKind['HTTP_GET'], ...ssl } : (handlersByKind[keyword] ?? {});
 }
 
-function parseVirtualHost(statement: Statement, state: { virtualhost: Entry | null }): void {
-  state.virtualhost = entry('host', escapeSecretSyntax(statement.words[1] ?? ''), statement.at);
-}
+const ANY_REPLY_REASON = 'the check also passes without a reply; set `expect` to the first bytes of the reply';
 
 type CheckEntries = readonly (Entry | null)[];
 
@@ -211,7 +193,8 @@ function buildKindEntries(
     );
     return [];
   }
-  return [[entry(keyword === 'UDP_CHECK' ? 'udp' : 'script', argument, at), ...more]];
+  if (keyword === 'UDP_CHECK') return [[entry('udp', argument, at), ...more]];
+  return [[entry('script', argument, at), ...more, state.user]];
 }
 
 function buildUrlEntries(
@@ -223,31 +206,8 @@ function buildUrlEntries(
   const { at } = statement;
   if (state.urls.length === 0) notes.add('lost', at, formatStatement(statement), 'the check has no url block');
   const kind = keyword === 'SSL_GET' ? 'https' : 'http';
-  return state.urls.map((url) => {
-    const found = new Map<string, Entry>();
-    const host = { virtualhost: state.virtualhost };
-    const handlers: KeywordHandlers = {
-      path: (line) => void found.set('path', entry(kind, escapeSecretSyntax(line.words[1] ?? '/'), line.at)),
-      digest: (line) => void found.set('digest', entry('md5', line.words[1] ?? '', line.at)),
-      status_code: (line) =>
-        void found.set('status', entry('status', values(line.words.slice(1).map(parseStatus), line.at), line.at)),
-      regex: (line) => void found.set('regex', entry('body', escapeSecretSyntax(line.words[1] ?? ''), line.at)),
-      virtualhost: (line) => parseVirtualHost(line, host),
-    };
-    readBlock(getBlockStatements(url), handlers, SKIPPED_IN_URL, notes);
-    const path = found.get('path') ?? entry(kind, '/', url.at);
-    const rest = ['status', 'digest', 'regex'].map((key) => found.get(key) ?? null);
-    const name = host.virtualhost?.draft;
-    const isName = name?.kind === 'value' && parseAddress(String(name.value)) === undefined;
-    const sni = state.sni && isName ? entry('sni', name, at) : null;
-    // keepalived does not verify certificates (check_ssl.c).
-    const verify = kind === 'https' ? entry('verify', false, at) : null;
-    return [path, host.virtualhost, sni, verify, ...rest, ...state.more];
-  });
-}
-
-function parseStatus(word: string): number | string {
-  return /^\d+$/.test(word) ? Number(word) : word;
+  const settings = { kind, virtualhost: state.virtualhost, sendsSni: state.sni } as const;
+  return state.urls.map((url) => [...parseUrl(url, settings, notes), ...state.more]);
 }
 
 /**
@@ -262,11 +222,10 @@ function buildTargetAndTiming(
 ): CheckEntries {
   const hasPort = keyword !== 'PING_CHECK' && keyword !== 'MISC_CHECK' && state.port !== inherited.ownPort;
   const port = hasPort && state.port !== null ? entry('port', state.port, at) : null;
-  const order = ['interval', 'timeout', 'retries', 'retry_delay', 'warmup'];
   return [
     port,
     state.connect === null ? null : entry('connect', map(state.connect), at),
     state.from.length === 0 ? null : entry('from', map(...state.from), at),
-    ...order.map((key) => state.timing[key] ?? null),
+    ...resolveTiming(keyword, state.timing, inherited.serviceTiming, at),
   ];
 }

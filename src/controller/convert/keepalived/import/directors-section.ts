@@ -43,7 +43,10 @@ export function buildDirectorsSection(
         if (known !== undefined) addDip(dips, interfaceName, known);
         else addPlaceholderAddress(name, instance, dips, placeholders, notes);
       }
-      for (const givenAddress of own) addDip(dips, givenAddress.interface, givenAddress.address);
+      const others = own.filter(
+        ({ address }) => !sides.some(({ instance }) => instance.source === address && instance.interface !== null),
+      );
+      for (const other of others) addDip(dips, other.interface, other.address);
       if (dips.size === 0) addDip(dips, 'eth0', `${PLACEHOLDER}${++placeholders.count}`);
       return buildDirectorEntry(name, dips, sides[0]?.instance.at ?? null);
     }),

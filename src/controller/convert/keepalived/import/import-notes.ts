@@ -18,6 +18,8 @@ export interface ImportNote {
   readonly what: string;
   /** The reason for the note, and what the user should do. */
   readonly why: string;
+  /** Set on a `decide` note if the topology is invalid until the user has decided. `what` is then a topology key. */
+  readonly required?: true;
 }
 
 /** Collects notes during an import. */
@@ -32,17 +34,24 @@ export class ImportNotes {
     return [...unique.values()].sort((a, b) => fileIndex(a) - fileIndex(b) || a.at.line - b.at.line);
   }
 
+  get hasErrors(): boolean {
+    return this.#all.some(({ kind }) => kind === 'wrong');
+  }
+
+  addOpenQuestion(at: Origin, path: string, why: string): void {
+    this.#all.push({ kind: 'decide', at, what: shorten(path), why, required: true });
+  }
+
   add(kind: ImportNote['kind'], at: Origin, what: string, why: string): void {
-    this.#all.push({
-      kind,
-      at,
-      what: what.length > MAX_QUOTE_LENGTH ? `${what.slice(0, MAX_QUOTE_LENGTH)}…` : what,
-      why,
-    });
+    this.#all.push({ kind, at, what: shorten(what), why });
   }
 }
 
 const MAX_QUOTE_LENGTH = 80;
+
+function shorten(text: string): string {
+  return text.length > MAX_QUOTE_LENGTH ? `${text.slice(0, MAX_QUOTE_LENGTH)}…` : text;
+}
 
 export function formatOrigin({ file, line }: Origin): string {
   return `${file}:${line}`;

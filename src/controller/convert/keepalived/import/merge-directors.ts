@@ -58,6 +58,29 @@ function isSameSegment(
   return !hasDuplicateVrid || instance.interface === other.interface;
 }
 
+/**
+ * Fills in the source addresses that a pair's files leave out. With two directors that each have one unicast peer, that
+ * peer is the other director.
+ */
+export function inferSourceAddresses(directors: readonly ImportedDirector[]): ImportedDirector[] {
+  const sources = new Map<KeepalivedInstance, Address>();
+  for (const { sides } of mergeVirtualRouters(directors)) {
+    if (sides.length !== 2 || sides.some(({ instance }) => instance.peers.length !== 1)) continue;
+    for (const [index, { instance }] of sides.entries()) {
+      const peer = sides[1 - index]?.instance.peers[0];
+      if (peer !== undefined && peer !== instance.peers[0]) sources.set(instance, peer);
+    }
+  }
+  const addSource = (instance: KeepalivedInstance): KeepalivedInstance => ({
+    ...instance,
+    source: instance.source ?? sources.get(instance) ?? null,
+  });
+  return directors.map(({ name, keepalived }) => ({
+    name,
+    keepalived: { ...keepalived, instances: keepalived.instances.map(addSource) },
+  }));
+}
+
 /** Returns an unused name made of letters, digits, `_` and `-`, and adds it to `taken`. */
 export function claimUniqueName(preferredName: string, fallback: string, taken: Set<string>): string {
   const clean =
@@ -98,8 +121,9 @@ export function mergeEntries(sides: readonly (readonly Entry[])[], what: string,
 function reportDifference(current: Entry, other: Entry | undefined, what: string, notes: ImportNotes): void {
   if (current.at === null) return;
   const where = other?.at ? `differs from ${formatOrigin(other.at)}` : 'missing from the other file';
+  // Only the director with the highest priority preempts, so a different `preempt` setting normally has no effect.
   notes.add(
-    'decide',
+    current.key === 'preempt' ? 'decide' : 'lost',
     current.at,
     `${current.key} of ${what}`,
     `${where}; the topology uses one value for both directors`,
@@ -153,17 +177,15 @@ export function mergeServices(
     const name = claimUniqueName(first.name, 'service', taken);
     if (directors.length > 1 && copies.length === 1)
       notes.add(
-        'decide',
+        'lost',
         first.at,
         `virtual_server (${name})`,
         'found in only one of the two keepalived.conf files; the topology applies it to both directors',
       );
-    const entriesPerFile = copies.map((service) => {
-      const realservers = buildRealserverList(service, names);
-      return service.destinations.length === 0
-        ? service.parts
-        : [...service.parts, entry('realservers', realservers, service.at)];
-    });
+    const entriesPerFile = copies.map((service) => [
+      ...service.parts,
+      entry('realservers', buildRealserverList(service, names), service.at),
+    ]);
     const parts = mergeEntries(entriesPerFile, name, notes);
     const order = ['mode', 'tunnel', 'scheduler', 'one_packet', 'persistence', 'realservers'];
     const rank = ({ key }: Entry): number => (order.indexOf(key) + order.length + 1) % (order.length + 1);
@@ -172,11 +194,18 @@ export function mergeServices(
   });
 }
 
-function buildListenEntry({ listen, at }: KeepalivedConfig['services'][number]): Entry {
+function buildListenEntry({ listen, mark, at }: KeepalivedConfig['services'][number]): Entry {
   const [only, ...more] = listen;
   const list: Draft = { kind: 'list', items: listen.map((listener) => ({ draft: value(listener), at })) };
-  return entry('listen', more.length === 0 && only !== undefined ? only : list, at);
+  return entry(
+    'listen',
+    more.length === 0 && only !== undefined ? only : list,
+    at,
+    mark === null ? null : MARK_COMMENT,
+  );
 }
+
+const MARK_COMMENT = 'List the addresses and ports that your firewall marks. lvsctl then creates the marking rules.';
 
 function buildRealserverList({ destinations }: KeepalivedConfig['services'][number], names: RealserverNames): Draft {
   return {

@@ -1,13 +1,46 @@
-/** Converts the `notify*` commands of VRRP instances and sync groups. */
-import { type Entry, entry, map } from '../../editable-yaml-tree.ts';
-import { type KeywordHandlers, parseCommand } from './block-reader.ts';
+/** Collects the notify commands of a VRRP instance, a sync group or a service. */
+import { areDraftsEqual, type Entry, entry, map } from '../../editable-yaml-tree.ts';
+import { formatStatement, type KeywordHandlers } from './block-reader.ts';
+import { parseCommand } from './commands.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
 
-export interface NotifyState {
-  readonly commands: Map<string, Entry>;
-  user: Entry | null;
+/** Converts commands that share one `notify.user` key in the topology. */
+export class NotifyCommands {
+  readonly #defaultUser: Entry;
+  readonly #notes: ImportNotes;
+  readonly #commands = new Map<string, Entry>();
+  #user: Entry | null = null;
+
+  constructor(defaultUser: Entry, notes: ImportNotes) {
+    this.#defaultUser = defaultUser;
+    this.#notes = notes;
+  }
+
+  /** Converts a command to an entry with the given key, and records its user. */
+  convert(key: string, statement: Statement): Entry | null {
+    const command = parseCommand(statement, this.#notes);
+    if (command === undefined) return null;
+    const user = command.user ?? this.#defaultUser;
+    this.#user ??= user;
+    if (!areDraftsEqual(user.draft, this.#user.draft))
+      this.#notes.add('lost', statement.at, formatStatement(statement), OTHER_USER_REASON);
+    return entry(key, command.run, statement.at);
+  }
+
+  /** Sets a command of the `notify` section. If the key is already set, the first command stays, as in keepalived. */
+  add(key: string, statement: Statement): void {
+    const command = this.#commands.has(key) ? null : this.convert(key, statement);
+    if (command !== null) this.#commands.set(key, command);
+  }
+
+  buildEntry(): Entry[] {
+    const commands = [...this.#commands.values()];
+    return this.#user === null ? [] : [entry('notify', map(...commands, this.#user), commands[0]?.at ?? null)];
+  }
 }
+
+const OTHER_USER_REASON = 'all commands of one `notify` section run as the same user; the first user is used';
 
 const KEYS: Readonly<Record<string, string>> = {
   notify_master: 'master',
@@ -17,45 +50,9 @@ const KEYS: Readonly<Record<string, string>> = {
   notify: 'any',
 };
 
-export function createNotifyHandlers(notifyState: NotifyState, notes: ImportNotes): KeywordHandlers {
+/** Returns the handlers for the notify keywords of a `vrrp_instance` or a `vrrp_sync_group`. */
+export function createNotifyHandlers(commands: NotifyCommands): KeywordHandlers {
   return Object.fromEntries(
-    Object.entries(KEYS).map(([keyword, key]) => [
-      keyword,
-      (statement: Statement) => {
-        const command = parseCommand(statement, notes);
-        if (command === undefined) return;
-        notifyState.commands.set(key, entry(key, command, statement.at));
-        parseUser(statement, 2, notifyState, notes);
-      },
-    ]),
+    Object.entries(KEYS).map(([keyword, key]) => [keyword, (statement: Statement) => commands.add(key, statement)]),
   );
-}
-
-/**
- * Parses the name of the user that runs a notify command or a script. lvsctl runs all commands of one `notify` section
- * as the same user, so only the first user of that section is imported.
- */
-export function parseUser(statement: Statement, index: number, into: { user: Entry | null }, notes: ImportNotes): void {
-  const [name, group] = statement.words.slice(index);
-  if (name === undefined) return;
-  into.user ??= entry('user', name, statement.at);
-  if (into.user.draft.kind === 'value' && into.user.draft.value !== name)
-    notes.add(
-      'lost',
-      statement.at,
-      `user ${name}`,
-      'all commands of one `notify` section run as the same user; the first user is used',
-    );
-  if (group !== undefined)
-    notes.add(
-      'lost',
-      statement.at,
-      `group ${group}`,
-      'lvsctl cannot set a Unix group for a command; the command runs with the groups of its user',
-    );
-}
-
-export function buildNotifyEntry({ commands, user }: NotifyState): Entry[] {
-  const parts = [...commands.values(), ...(user === null ? [] : [user])];
-  return commands.size === 0 ? [] : [entry('notify', map(...parts), parts[0]?.at ?? null)];
 }

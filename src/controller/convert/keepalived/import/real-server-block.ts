@@ -1,22 +1,20 @@
 /** Converts a `real_server … { … }` block of a virtual_server. */
 import { type Address, parseAddress } from '../../../../model/address.ts';
-import { areDraftsEqual, type Draft, type Entry, entry, map, type Origin } from '../../editable-yaml-tree.ts';
+import { type Draft, type Entry, entry, type Origin } from '../../editable-yaml-tree.ts';
 import {
-  escapeSecretSyntax,
   formatStatement,
   getBlockStatements,
   isOn,
   type KeywordHandlers,
-  optionalEntry,
-  parseCommand,
   parseInteger,
   readBlock,
 } from './block-reader.ts';
-import { CHECKERS, createTimingHandlers, parseChecker, type Timing } from './checker-block.ts';
+import { createTimingHandlers, type Timing } from './check-timing.ts';
+import { CHECKERS, parseChecker } from './checker-block.ts';
 import type { ImportNotes } from './import-notes.ts';
-import { parseUser } from './notify-commands.ts';
 import { SKIPPED_IN_REAL_SERVER } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
+import { parseVirtualHost } from './url-block.ts';
 
 export interface KeepalivedDestination {
   readonly at: Origin;
@@ -24,25 +22,44 @@ export interface KeepalivedDestination {
   /** The port, weight and thresholds of the realserver in this service. */
   readonly parts: readonly Entry[];
   readonly checks: readonly Draft[];
+  /** The settings that the topology has only for a whole service. */
+  readonly policy: RealServerPolicy;
 }
 
-/**
- * The settings parsed so far for the enclosing virtual_server. A real_server inherits these settings and may add to
- * them.
- */
-export interface ParentServiceState {
-  readonly parts: Map<string, Entry>;
-  readonly notified: { up: Entry | null; down: Entry | null; user: Entry | null };
+export interface RealServerPolicy {
+  /** Whether the realserver is down until its first check passes (`alpha`). */
+  readonly startsDown: boolean;
+  /** Whether the realserver gets weight 0 when it fails, instead of being removed (`inhibit_on_failure`). */
+  readonly quiesces: boolean;
+  readonly notifyUp: Statement | null;
+  readonly notifyDown: Statement | null;
+}
+
+/** The settings that a real_server inherits from its virtual_server. */
+export interface ParentService {
   readonly timing: Timing;
   readonly virtualhost: Entry | null;
   readonly mode: string;
+  readonly weight: number;
+  readonly startsDown: boolean;
+  readonly quiesces: boolean;
+  readonly scriptUser: Entry;
   /** All real_server blocks of the virtual_server. */
   readonly servers: readonly Statement[];
 }
 
+interface ServerState {
+  timing: Timing;
+  virtualhost: Entry | null;
+  weight: number;
+  policy: RealServerPolicy;
+  readonly thresholds: Entry[];
+  readonly checkers: Statement[];
+}
+
 export function parseRealServer(
   server: Statement,
-  service: ParentServiceState,
+  service: ParentService,
   servicePort: number | null,
   notes: ImportNotes,
 ): KeepalivedDestination | undefined {
@@ -52,64 +69,58 @@ export function parseRealServer(
     notes.add('lost', at, formatStatement(server), 'expected an IP address');
     return undefined;
   }
-  const serverPort = words[2] === undefined ? null : (parseInteger(server, notes, 2) ?? null);
+  const serverPort = (words[2] === undefined ? null : parseInteger(server, notes, 2)) || null;
   // Only NAT can forward to a different port. DR and TUN cannot (see ipvs_cmd in keepalived's source).
   // A realserver with several ports needs the port in each of its entries.
   const isRepeated = service.servers.some((other) => other !== server && other.words[1] === words[1]);
   const translatesPort = service.mode === 'nat' && serverPort !== null && (serverPort !== servicePort || isRepeated);
-  const parts: Entry[] = translatesPort ? [entry('port', serverPort, at)] : [];
-  const inherited = { timing: service.timing, virtualhost: service.virtualhost };
-  const checkers: Statement[] = [];
-  const number = (key: string) => (statement: Statement) => {
-    const found = optionalEntry(key, parseInteger(statement, notes), statement.at);
-    if (found !== null && !(key === 'weight' && found.draft.kind === 'value' && found.draft.value === 1))
-      parts.push(found);
+  const { timing, virtualhost, weight, policy, thresholds, checkers } = readServerBlock(server, service, notes);
+  const ownPort = (service.mode === 'nat' ? serverPort : null) ?? (servicePort || null);
+  const inherited = {
+    timing,
+    serviceTiming: service.timing,
+    virtualhost,
+    scriptUser: service.scriptUser,
+    port: serverPort ?? servicePort,
+    ownPort,
   };
-  const command = (key: 'up' | 'down') => (statement: Statement) => parseNotifyCommand(key, statement, service, notes);
-  const handlers: KeywordHandlers = {
-    ...createTimingHandlers(inherited, notes),
-    ...Object.fromEntries(
-      CHECKERS.map((keyword) => [keyword, (statement: Statement) => void checkers.push(statement)]),
-    ),
-    weight: number('weight'),
-    uthreshold: number('upper_threshold'),
-    lthreshold: number('lower_threshold'),
-    notify_up: command('up'),
-    notify_down: command('down'),
-    virtualhost: (statement) => {
-      inherited.virtualhost = entry('host', escapeSecretSyntax(statement.words[1] ?? ''), statement.at);
-    },
-    inhibit_on_failure: (statement) => {
-      if (isOn(statement))
-        service.parts.set('on_fail', entry('on_fail', map(entry('action', 'quiesce', statement.at)), statement.at));
-    },
-  };
-  readBlock(getBlockStatements(server), handlers, SKIPPED_IN_REAL_SERVER, notes);
-  const ownPort = service.mode === 'nat' ? serverPort : servicePort === 0 ? null : servicePort;
-  const checkSettings = { ...inherited, port: serverPort ?? servicePort, ownPort };
-  return { at, address, parts, checks: checkers.flatMap((checker) => parseChecker(checker, checkSettings, notes)) };
+  const parts = [
+    ...(translatesPort ? [entry('port', serverPort, at)] : []),
+    ...(weight === 1 ? [] : [entry('weight', weight, at)]),
+    ...thresholds,
+  ];
+  const checks = checkers.flatMap((checker) => parseChecker(checker, inherited, notes));
+  return { at, address, parts, checks, policy };
 }
 
-/**
- * Parses the `notify_up` or `notify_down` command of a real_server. In lvsctl, all realservers of a service share one
- * such command, so only the first command in the virtual_server is imported.
- */
-function parseNotifyCommand(
-  key: 'up' | 'down',
-  statement: Statement,
-  { notified }: ParentServiceState,
-  notes: ImportNotes,
-): void {
-  const command = parseCommand(statement, notes);
-  if (command === undefined) return;
-  const before = notified[key];
-  if (before !== null && !areDraftsEqual(before.draft, command))
-    notes.add(
-      'lost',
-      statement.at,
-      formatStatement(statement),
-      'lvsctl uses the same command for all realservers of a service; the first one is used',
-    );
-  notified[key] ??= entry(key, command, statement.at);
-  parseUser(statement, 2, notified, notes);
+function readServerBlock(server: Statement, service: ParentService, notes: ImportNotes): ServerState {
+  const { timing, virtualhost, weight, startsDown, quiesces } = service;
+  const policy = { startsDown, quiesces, notifyUp: null, notifyDown: null };
+  const state: ServerState = { timing, virtualhost, weight, policy, thresholds: [], checkers: [] };
+  const setPolicy = (change: Partial<RealServerPolicy>): void => {
+    state.policy = { ...state.policy, ...change };
+  };
+  const addThreshold = (key: string) => (statement: Statement) => {
+    const limit = parseInteger(statement, notes);
+    if (limit !== undefined) state.thresholds.push(entry(key, limit, statement.at));
+  };
+  const addChecker = (statement: Statement): void => void state.checkers.push(statement);
+  const handlers: KeywordHandlers = {
+    ...createTimingHandlers(state, notes),
+    ...Object.fromEntries(CHECKERS.map((keyword) => [keyword, addChecker])),
+    weight: (statement) => {
+      state.weight = parseInteger(statement, notes) ?? state.weight;
+    },
+    uthreshold: addThreshold('upper_threshold'),
+    lthreshold: addThreshold('lower_threshold'),
+    virtualhost: (statement) => {
+      state.virtualhost = parseVirtualHost(statement);
+    },
+    notify_up: (statement) => setPolicy({ notifyUp: statement }),
+    notify_down: (statement) => setPolicy({ notifyDown: statement }),
+    alpha: (statement) => setPolicy({ startsDown: isOn(statement) }),
+    inhibit_on_failure: (statement) => setPolicy({ quiesces: isOn(statement) }),
+  };
+  readBlock(getBlockStatements(server), handlers, SKIPPED_IN_REAL_SERVER, notes);
+  return state;
 }

@@ -1,42 +1,65 @@
-/** Splits one line of keepalived.conf into statements and braces, removing quotes and comments. */
+/** Splits the lines of keepalived.conf into statements and words, by the rules of keepalived's lib/parser.c. */
 
-/** The tokens of one line. Each element is either a brace or the list of words of one statement. */
-export type TokenizedLine = readonly (readonly string[] | '{' | '}')[];
+/** Matches an escaped character, a string in double quotes, a comment, or a quote that is never closed. */
+const COMMENT_SYNTAX = /\\.|"(?:\\.|[^"\\])*"|[#!].*|"/gs;
 
-const MAX_LINE_LENGTH = 65_536;
-
-/** Matches whitespace, a comment, a brace, a word with optional quoted parts, or an unterminated quote. */
-const TOKEN = /\s+|[#!].*|[{}]|(?:"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[^\s"'{}#!])+|["']/gs;
-
-/** Returns the tokens, or an error message if the line is invalid. */
-export function tokenizeLine(line: string): TokenizedLine | string {
-  if (line.length > MAX_LINE_LENGTH) return `the line has more than ${MAX_LINE_LENGTH} characters`;
-  const parts: (string[] | '{' | '}')[] = [];
-  let words: string[] | null = null;
-  for (const [token] of line.matchAll(TOKEN)) {
-    if (/^[\s#!]/.test(token)) continue;
-    if (token === '"' || token === "'") return 'missing closing quote';
-    if (token === '{' || token === '}') {
-      parts.push(token);
-      words = null;
-    } else if (words !== null) words.push(unquote(token));
-    else {
-      words = [unquote(token)];
-      parts.push(words);
-    }
-  }
-  return parts;
+/**
+ * Removes the comment from a line. `#` and `!` start a comment anywhere outside double quotes, unless they follow a
+ * backslash. Returns undefined if a double quote is not closed.
+ */
+export function removeComment(line: string): string | undefined {
+  let hasOpenQuote = false;
+  const text = line.replaceAll(COMMENT_SYNTAX, (token) => {
+    hasOpenQuote ||= token === '"';
+    if (/^[#!]/.test(token)) return '';
+    return /^\\[#!]$/.test(token) ? token.slice(1) : token;
+  });
+  return hasOpenQuote ? undefined : text.trim();
 }
 
-const ESCAPED: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
+/** Splits a line into braces and the statements between them. Braces in double quotes are text. */
+export function splitAtBraces(line: string): string[] {
+  const parts = line.match(/[{}]|(?:"[^"]*"?|[^"{}])+/g) ?? [];
+  return parts.map((part) => part.trim()).filter((part) => part !== '');
+}
 
-function unquote(word: string): string {
-  return word.replaceAll(/"((?:\\.|[^"\\])*)"|'((?:\\.|[^'\\])*)'/gs, (_whole, double, single) =>
-    String(double ?? single).replaceAll(/\\(.)/gs, (_pair, letter: string) => ESCAPED[letter] ?? letter),
+/** Splits a statement into words. Only double quotes join words, and a backslash has no special meaning. */
+export function splitWords(text: string): string[] {
+  return [...text.matchAll(/"([^"]*)"?|[^\s"]+/g)].map(([word, quoted]) => quoted ?? word);
+}
+
+/** Matches a word with escapes and quoted parts, or a quote or backslash that is incomplete. */
+const QUOTED_WORD = /(?:\\.|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[^\s"'\\])+|(["'\\])/gs;
+const QUOTED_PART = /"((?:\\.|[^"\\])*)"|'((?:\\.|[^'\\])*)'|((?:\\.|[^"'\\])+)/gs;
+
+/**
+ * Splits a command or a `regex` statement into words. Single and double quotes join words, and backslash escapes work
+ * everywhere. Returns undefined if a quote is not closed.
+ */
+export function splitQuotedWords(text: string): string[] | undefined {
+  const matches = [...text.matchAll(QUOTED_WORD)];
+  if (matches.some(([, incomplete]) => incomplete !== undefined)) return undefined;
+  return matches.map(([word]) =>
+    word.replaceAll(QUOTED_PART, (_part, double, single, plain) => resolveEscapes(double ?? single ?? plain)),
   );
 }
 
-/** Splits a command as keepalived does: at spaces, except inside single quotes. */
-export function splitCommand(command: string): string[] {
-  return [...command.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, plain]) => quoted ?? plain ?? '');
+const NAMED_ESCAPES: Readonly<Record<string, string>> = {
+  a: '\x07',
+  b: '\b',
+  E: '\x1b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
+};
+
+function resolveEscapes(text: string): string {
+  return text.replaceAll(/\\(?:x([0-9a-fA-F]{1,2})|([0-7]{1,3})|c(.)|(.))/gs, (_escape, hex, octal, control, other) => {
+    if (hex !== undefined) return String.fromCharCode(Number.parseInt(hex, 16));
+    if (octal !== undefined) return String.fromCharCode(Number.parseInt(octal, 8));
+    if (control !== undefined) return String.fromCharCode(control.charCodeAt(0) & 0x1f);
+    return NAMED_ESCAPES[other] ?? other;
+  });
 }

@@ -1,75 +1,81 @@
-/** Converts `track_interface`, `track_script` and `vrrp_script` blocks. */
-import { type Draft, type Entry, entry, map, value } from '../../editable-yaml-tree.ts';
-import {
-  formatDuration,
-  formatStatement,
-  getBlockStatements,
-  type KeywordHandlers,
-  optionalEntry,
-  parseCommand,
-  parseInteger,
-  parseSecondsAsMs,
-  readBlock,
-  type SkippedKeywords,
-} from './block-reader.ts';
+/** Converts the `track_interface` and `track_script` blocks of instances and sync groups. */
+import { type Entry, entry, type Item, map, type Origin, value } from '../../editable-yaml-tree.ts';
+import { convertScriptWeight } from '../script-weight.ts';
+import { formatStatement, getBlockStatements, type KeywordHandlers, parseInteger } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
-import { parseUser } from './notify-commands.ts';
 import type { Statement } from './statement-parser.ts';
+import type { KeepalivedScript } from './vrrp-script-block.ts';
+
+export type ScriptsByName = ReadonlyMap<string, KeepalivedScript>;
+
+export interface KeepalivedTracker {
+  readonly kind: 'interfaces' | 'scripts';
+  readonly name: string;
+  readonly at: Origin;
+  /** The effective weight, in the topology's terms. */
+  readonly weight: number;
+  /** Whether the topology must state the weight, because the line sets one. */
+  readonly hasOwnWeight: boolean;
+}
+
+/** Returns the handlers for the tracker blocks. They append to `into`. */
+export function createTrackHandlers(
+  into: KeepalivedTracker[],
+  scripts: ScriptsByName,
+  notes: ImportNotes,
+): KeywordHandlers {
+  const collect = (kind: KeepalivedTracker['kind']) => (statement: Statement) => {
+    into.push(...getBlockStatements(statement).flatMap((line) => parseTracker(kind, line, scripts, notes) ?? []));
+  };
+  return { track_interface: collect('interfaces'), track_script: collect('scripts') };
+}
+
+/** Parses `NAME [weight NUMBER [reverse|noreverse]]`. */
+function parseTracker(
+  kind: KeepalivedTracker['kind'],
+  line: Statement,
+  scripts: ScriptsByName,
+  notes: ImportNotes,
+): KeepalivedTracker | undefined {
+  const { at } = line;
+  const [name = '', option, , direction] = line.words;
+  const defaults = kind === 'scripts' ? scripts.get(name) : { weight: 0, isReversed: false };
+  if (defaults === undefined) {
+    notes.add('harmless', at, formatStatement(line), 'no vrrp_script has this name, so keepalived ignores it too');
+    return undefined;
+  }
+  const own = option === 'weight' ? parseInteger(line, notes, 2) : undefined;
+  const usualDirection = defaults.isReversed ? 'reverse' : 'noreverse';
+  if (option !== undefined && option !== 'weight')
+    notes.add('lost', at, formatStatement(line), 'expected `weight NUMBER` after the name; write one name per line');
+  else if (direction !== undefined && direction !== usualDirection)
+    notes.add('lost', at, formatStatement(line), `lvsctl can reverse only a whole script, so ${direction} is ignored`);
+  const weight = convertScriptWeight(own ?? defaults.weight, defaults.isReversed);
+  return { kind, name, at, weight, hasOwnWeight: own !== undefined };
+}
 
 /**
- * Returns the handlers for the `track_interface` and `track_script` blocks.
- * @param into receives the tracked items in two lists, under the keys `interfaces` and `scripts`. The `key` field of
- * the items is not used.
+ * Applies keepalived's rule for a member of a sync group without `sync_group_tracking_weight` (vrrp.c): a tracked
+ * interface loses its weight, and a script with a weight is not tracked.
  */
-export function createTrackHandlers(into: Map<string, Entry[]>, notes: ImportNotes): KeywordHandlers {
-  const take = (kind: string) => (statement: Statement) => {
-    for (const line of getBlockStatements(statement)) {
-      const item = parseTrackedItem(line, notes);
-      into.set(kind, [...(into.get(kind) ?? []), item]);
-    }
-  };
-  return { track_interface: take('interfaces'), track_script: take('scripts') };
+export function removeWeights(trackers: readonly KeepalivedTracker[], notes: ImportNotes): KeepalivedTracker[] {
+  return trackers.flatMap((tracker) => {
+    if (tracker.weight === 0) return [tracker];
+    const ignored = tracker.kind === 'scripts' ? 'a script with a weight' : 'the weight of an interface';
+    notes.add('harmless', tracker.at, tracker.name, `keepalived also ignores ${ignored} in a member of a sync group`);
+    return tracker.kind === 'scripts' ? [] : [{ ...tracker, weight: 0, hasOwnWeight: false }];
+  });
 }
 
-function parseTrackedItem(line: Statement, notes: ImportNotes): Entry {
-  const [name = '', ...rest] = line.words;
-  const weight = rest[0] === 'weight' ? parseInteger(line, notes, 2) : undefined;
-  for (const word of rest.slice(weight === undefined ? 0 : 2))
-    if (!/^no_?reverse$/.test(word))
-      notes.add('lost', line.at, formatStatement(line), `the option ${word} is not supported by lvsctl`);
-  const draft =
-    weight === undefined ? value(name) : map(entry('name', name, line.at), entry('weight', weight, line.at));
-  return entry(name, draft, line.at);
+/** Builds the `track` entry of an instance. Of two trackers with the same name, the first is used. */
+export function buildTrackEntry(trackers: readonly KeepalivedTracker[]): Entry[] {
+  const kinds = [...Map.groupBy(trackers, ({ kind }) => kind)].map(([kind, all]) => {
+    const items = all.filter((tracker) => tracker === all.find(({ name }) => name === tracker.name)).map(toItem);
+    return entry(kind, { kind: 'list', items }, items[0]?.at ?? null);
+  });
+  return kinds.length === 0 ? [] : [entry('track', map(...kinds), kinds[0]?.at ?? null)];
 }
 
-/** Converts `vrrp_script NAME { … }` into an entry of `scripts`. */
-export function parseVrrpScript(statement: Statement, user: Entry | null, notes: ImportNotes): Entry {
-  const parts = new Map<string, Entry | null>();
-  const holder: { user: Entry | null } = { user: null };
-  const put = (key: string, read: (line: Statement) => Draft | string | number | undefined) => (line: Statement) => {
-    parts.set(key, optionalEntry(key, read(line), line.at));
-  };
-  const time = (line: Statement): string | undefined => {
-    const ms = parseSecondsAsMs(line, notes);
-    return ms === undefined ? undefined : formatDuration(ms);
-  };
-  const handlers: KeywordHandlers = {
-    script: put('run', (line) => parseCommand(line, notes)),
-    interval: put('interval', time),
-    timeout: put('timeout', time),
-    weight: (line) => {
-      parts.set('weight', optionalEntry('weight', parseInteger(line, notes), line.at));
-      if (/^reverse$/.test(line.words[2] ?? '')) parts.set('reverse', entry('reverse', true, line.at));
-    },
-    rise: put('rise', (line) => parseInteger(line, notes)),
-    fall: put('fall', (line) => parseInteger(line, notes)),
-    user: (line) => parseUser(line, 1, holder, notes),
-    init_fail: put('start', () => 'down'),
-  };
-  readBlock(getBlockStatements(statement), handlers, SKIPPED_IN_SCRIPT, notes);
-  const order = ['run', 'interval', 'timeout', 'weight', 'reverse', 'rise', 'fall', 'start'];
-  const all = order.map((key) => parts.get(key) ?? null);
-  return entry(statement.words[1] ?? '', map(...all, holder.user ?? user), statement.at);
+function toItem({ name, weight, hasOwnWeight, at }: KeepalivedTracker): Item {
+  return { at, draft: hasOwnWeight ? map(entry('name', name, at), entry('weight', weight, at)) : value(name) };
 }
-
-const SKIPPED_IN_SCRIPT: SkippedKeywords = { debug: ['harmless', 'lvs-agent has its own log'] };

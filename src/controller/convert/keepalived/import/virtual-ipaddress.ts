@@ -18,10 +18,9 @@ export function parseVip(line: Statement, notes: ImportNotes): { draft: Draft; a
   const settings: Entry[] = [];
   for (let index = 0; index < rest.length; index++) {
     const word = rest[index] ?? '';
-    const key = VIP_KEYS[word];
+    const key = Object.hasOwn(VIP_KEYS, word) ? VIP_KEYS[word] : undefined;
     if (key !== undefined) settings.push(entry(key, escapeSecretSyntax(rest[++index] ?? ''), line.at));
-    else if (word !== 'no_track')
-      notes.add('lost', line.at, formatStatement(line), `the option ${word} is not supported by lvsctl`);
+    else notes.add('lost', line.at, formatStatement(line), `the option ${word} is not supported by lvsctl`);
   }
   if (settings.length === 0) return { address, draft: { kind: 'value', value: text } };
   return { address, draft: map(entry('address', text, line.at), ...settings) };

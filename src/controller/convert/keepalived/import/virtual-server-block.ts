@@ -1,23 +1,34 @@
 /** Converts a `virtual_server … { … }` block (keepalived.conf(5), "LVS configuration"). */
 import { formatEndpoint } from '../../../../model/address.ts';
-import { areDraftsEqual, type Draft, type Entry, entry, map, type Origin, values } from '../../editable-yaml-tree.ts';
+import {
+  areDraftsEqual,
+  type Draft,
+  type Entry,
+  entry,
+  map,
+  type Origin,
+  toPlainValue,
+  values,
+} from '../../editable-yaml-tree.ts';
 import { chooseServiceName } from '../service-name.ts';
 import {
-  escapeSecretSyntax,
   formatDuration,
+  formatStatement,
   getBlockStatements,
   type KeywordHandlers,
   optionalEntry,
-  parseCommand,
   parseInteger,
   readBlock,
 } from './block-reader.ts';
-import { createTimingHandlers, type Timing } from './checker-block.ts';
+import { createTimingHandlers, type Timing } from './check-timing.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { type KeepalivedListener, resolveListeners } from './listen-addresses.ts';
+import { NotifyCommands } from './notify-commands.ts';
 import { type KeepalivedDestination, parseRealServer } from './real-server-block.ts';
+import { addSharedCommands, buildFailurePolicy } from './service-policy.ts';
 import { SKIPPED_IN_VIRTUAL_SERVER } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
+import { parseVirtualHost } from './url-block.ts';
 
 export interface KeepalivedService {
   readonly at: Origin;
@@ -33,48 +44,76 @@ export interface KeepalivedService {
 interface ServiceState {
   readonly parts: Map<string, Entry>;
   readonly quorum: Map<string, Entry>;
-  readonly notified: { up: Entry | null; down: Entry | null; user: Entry | null };
+  readonly commands: NotifyCommands;
+  readonly scriptUser: Entry;
   readonly servers: Statement[];
   readonly flags: Set<string>;
+  readonly sorry: Entry[];
   timing: Timing;
   virtualhost: Entry | null;
-  protocol: string;
+  protocol: string | null;
   mode: string;
-  sorry: Entry[];
+  weight: number;
+  startsDown: boolean;
+  quiesces: boolean;
 }
 
 export function parseVirtualServer(
   statement: Statement,
   groups: ReadonlyMap<string, readonly KeepalivedListener[]>,
+  scriptUser: Entry,
   notes: ImportNotes,
 ): KeepalivedService[] {
-  const state: ServiceState = {
-    parts: new Map(),
-    quorum: new Map(),
-    notified: { up: null, down: null, user: null },
-    servers: [],
-    flags: new Set<string>(),
-    timing: {},
-    virtualhost: null,
-    protocol: 'tcp',
-    mode: 'nat',
-    sorry: [],
-  };
-  readBlock(getBlockStatements(statement), createHandlers(state, notes), SKIPPED_IN_VIRTUAL_SERVER, notes);
+  const { at } = statement;
+  const state = readServiceBlock(statement, scriptUser, notes);
+  if (state.servers.length === 0) {
+    notes.add('harmless', at, formatStatement(statement), 'it has no real_server, so keepalived ignores it too');
+    return [];
+  }
   const listeners = resolveListeners(statement, groups, notes);
   const addressListeners = listeners.filter(({ mark }) => mark === null);
   const marks = listeners.flatMap(({ mark }) => mark ?? []);
+  const protocol = state.protocol ?? 'udp';
+  if (state.protocol === null && addressListeners.length > 0)
+    notes.add('lost', at, formatStatement(statement), NO_PROTOCOL_REASON);
+  // IPVS accepts a service for all ports only with persistence, so keepalived turns that on.
+  if (addressListeners.some(({ port }) => port === 0) && !state.parts.has('persistence'))
+    parsePersistence(state, at, {}, notes);
   const buildService = (serviceListeners: readonly KeepalivedListener[], mark: number | null): KeepalivedService => ({
-    at: statement.at,
-    name: chooseServiceName(statement, serviceListeners, state.protocol, mark),
-    listen: serviceListeners.map((listener) => formatListen(listener, state.protocol)),
+    at,
+    name: chooseServiceName(statement, serviceListeners, protocol, mark),
+    listen: serviceListeners.map((listener) => formatListen(listener, protocol)),
     mark,
-    ...buildServiceContents(state, serviceListeners[0]?.port ?? null, statement.at, notes),
+    ...buildServiceContents(state, serviceListeners[0]?.port ?? null, at, notes),
   });
   return [
     ...(addressListeners.length > 0 ? [buildService(addressListeners, null)] : []),
     ...marks.map((mark) => buildService([], mark)),
   ];
+}
+
+const NO_PROTOCOL_REASON =
+  'the service has no `protocol`, so it is imported as UDP, as keepalived 2 reads it; remove /udp if you mean TCP';
+
+function readServiceBlock(statement: Statement, scriptUser: Entry, notes: ImportNotes): ServiceState {
+  const state: ServiceState = {
+    parts: new Map(),
+    quorum: new Map(),
+    commands: new NotifyCommands(scriptUser, notes),
+    scriptUser,
+    servers: [],
+    flags: new Set(),
+    sorry: [],
+    timing: {},
+    virtualhost: null,
+    protocol: null,
+    mode: 'nat',
+    weight: 1,
+    startsDown: false,
+    quiesces: false,
+  };
+  readBlock(getBlockStatements(statement), createHandlers(state, notes), SKIPPED_IN_VIRTUAL_SERVER, notes);
+  return state;
 }
 
 function formatListen({ address, port }: KeepalivedListener, protocol: string): string {
@@ -89,16 +128,15 @@ function buildServiceContents(
 ): Pick<KeepalivedService, 'parts' | 'destinations'> {
   const destinations = state.servers.flatMap((server) => parseRealServer(server, state, port, notes) ?? []);
   const shared = findSharedChecks(destinations);
-  const { up, down, user } = state.notified;
-  const notify = up === null && down === null ? null : entry('notify', map(up, down, user), at);
+  addSharedCommands(destinations, state.commands, notes);
   const parts = [
     entry('mode', state.mode, state.parts.get('mode')?.at ?? at),
     ...['tunnel', 'scheduler', 'one_packet', 'persistence'].flatMap((key) => getEntryWithFlags(key, state)),
     ...(shared === null ? [] : [entry('checks', toDraftList(shared, at), at)]),
-    ...['start', 'on_fail'].flatMap((key) => state.parts.get(key) ?? []),
+    ...buildFailurePolicy(destinations, at, notes),
     ...(state.quorum.size > 0 ? [entry('quorum', map(...state.quorum.values()), at)] : []),
-    ...(state.sorry.length > 0 ? [buildSorryEntry(state.sorry)] : []),
-    ...(notify === null ? [] : [notify]),
+    ...buildSorryEntry(state, port, notes),
+    ...state.commands.buildEntry(),
   ];
   return {
     parts,
@@ -121,19 +159,23 @@ function findSharedChecks(destinations: readonly KeepalivedDestination[]): reado
   return destinations.every((destination) => areDraftsEqual(list(destination), list(first))) ? first.checks : null;
 }
 
+/** Adds the flags of the sh and mh schedulers. keepalived has no fallback by default, but lvsctl does. */
 function getEntryWithFlags(key: string, state: ServiceState): Entry[] {
   const found = state.parts.get(key);
-  if (found === undefined || key !== 'scheduler' || state.flags.size === 0) return found === undefined ? [] : [found];
+  if (found === undefined) return [];
+  if (key !== 'scheduler' || !/^[sm]h$/.test(String(toPlainValue(found.draft)))) return [found];
   const flags = state.flags.has('port') ? entry('flags', values(['port'], found.at), found.at) : null;
-  const fallback = state.flags.has('fallback') ? entry('fallback', true, found.at) : null;
+  const fallback = entry('fallback', state.flags.has('fallback'), found.at);
   return [{ ...found, draft: map(entry('name', found.draft, found.at), flags, fallback) }];
 }
 
-function buildSorryEntry(parts: readonly Entry[]): Entry {
-  const [address] = parts;
-  const at = address?.at ?? null;
-  const isLocal = address?.draft.kind === 'value' && /^(127\.|::1$)/.test(String(address.draft.value));
-  return entry('sorry', isLocal ? 'local' : map(...parts), at);
+function buildSorryEntry({ sorry, mode }: ServiceState, servicePort: number | null, notes: ImportNotes): Entry[] {
+  const [address, port] = ['address', 'port'].map((name) => sorry.find(({ key }) => key === name));
+  if (address?.at == null) return [];
+  const isLocal = /^(127\.|::1$)/.test(String(toPlainValue(address.draft)));
+  if (isLocal && mode === 'nat' && port !== undefined && toPlainValue(port.draft) !== servicePort)
+    notes.add('lost', address.at, 'sorry_server', "`sorry: local` uses the service's VIP and port, not this port");
+  return [entry('sorry', isLocal ? 'local' : map(...sorry), address.at)];
 }
 
 function createHandlers(state: ServiceState, notes: ImportNotes): KeywordHandlers {
@@ -147,11 +189,11 @@ function createHandlers(state: ServiceState, notes: ImportNotes): KeywordHandler
     const tunnel = parseTunnel(rest, statement.at, notes);
     if (tunnel !== null) put('tunnel', tunnel, statement.at);
   };
-  const quorum =
-    (key: string, parse: (statement: Statement) => Draft | number | undefined) => (statement: Statement) => {
-      const found = optionalEntry(key, parse(statement), statement.at);
-      if (found !== null) state.quorum.set(key, found);
-    };
+  const putQuorum = (part: Entry | null): void => {
+    if (part !== null) state.quorum.set(part.key, part);
+  };
+  const quorumNumber = (key: string) => (statement: Statement) =>
+    putQuorum(optionalEntry(key, parseInteger(statement, notes), statement.at));
   const scheduler = (statement: Statement): void =>
     put('scheduler', (statement.words[1] ?? '').toLowerCase(), statement.at);
   const flag = (name: string) => () => void state.flags.add(name);
@@ -174,14 +216,22 @@ function createHandlers(state: ServiceState, notes: ImportNotes): KeywordHandler
     persistence_granularity: (statement) =>
       parsePersistence(state, statement.at, { mask: statement.words[1] ?? '' }, notes),
     virtualhost: (statement) => {
-      state.virtualhost = entry('host', escapeSecretSyntax(statement.words[1] ?? ''), statement.at);
+      state.virtualhost = parseVirtualHost(statement);
     },
-    alpha: (statement) => put('start', 'down', statement.at),
-    inhibit_on_failure: (statement) => put('on_fail', map(entry('action', 'quiesce', statement.at)), statement.at),
-    quorum: quorum('weight', (statement) => parseInteger(statement, notes)),
-    hysteresis: quorum('hysteresis', (statement) => parseInteger(statement, notes)),
-    quorum_up: quorum('up', (statement) => parseCommand(statement, notes)),
-    quorum_down: quorum('down', (statement) => parseCommand(statement, notes)),
+    weight: (statement) => {
+      state.weight = parseInteger(statement, notes) ?? state.weight;
+    },
+    alpha: () => {
+      state.startsDown = true;
+    },
+    inhibit_on_failure: () => {
+      state.quiesces = true;
+    },
+    quorum: quorumNumber('weight'),
+    hysteresis: quorumNumber('hysteresis'),
+    quorum_up: (statement) => putQuorum(state.commands.convert('up', statement)),
+    quorum_down: (statement) => putQuorum(state.commands.convert('down', statement)),
+    omega: ({ at }) => putQuorum(entry('on_stop', 'down', at)),
     sorry_server: (statement) => {
       const port =
         statement.words[2] === undefined ? null : entry('port', parseInteger(statement, notes, 2) ?? 0, statement.at);

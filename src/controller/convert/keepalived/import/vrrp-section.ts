@@ -10,6 +10,7 @@ import {
   mergeEntries,
   type VirtualRouter,
 } from './merge-directors.ts';
+import type { KeepalivedSyncGroup } from './sync-group-block.ts';
 
 export function buildVrrpSection(
   routers: readonly VirtualRouter[],
@@ -87,7 +88,7 @@ function buildAuthenticationEntry(
   secrets: 'reference' | 'text',
   notes: ImportNotes,
 ): Entry[] {
-  const found = sides.flatMap(({ instance }) => instance.pass ?? []);
+  const found = sides.flatMap(({ instance }) => instance.authentication ?? []).filter(({ type }) => type === 'PASS');
   const [first] = found;
   if (first === undefined) return [];
   reportSecretMismatch('authentication', sides.length, found, notes);
@@ -129,7 +130,7 @@ function reportSecretMismatch(what: string, sides: number, found: readonly Secre
   const other = found.find(({ text }) => text !== first?.text);
   const at = (other ?? first)?.at;
   if (at !== undefined && (other !== undefined || found.length < sides))
-    notes.add('decide', at, what, "differs between the directors, so they reject each other's advertisements");
+    notes.add('lost', at, what, "differs between the directors, so they reject each other's advertisements");
 }
 
 /**
@@ -168,20 +169,17 @@ export function buildSyncGroupsSection(
   routers: readonly VirtualRouter[],
   notes: ImportNotes,
 ): Entry[] {
-  const found = new Map<
-    string,
-    { readonly name: string; readonly members: readonly string[]; readonly part: Entry }[]
-  >();
+  const found = new Map<string, KeepalivedSyncGroup[]>();
   for (const { name: director, keepalived } of directors) {
     for (const group of keepalived.groups) {
       const members = group.members.flatMap((member) => {
         const router = routers.find(({ sides }) =>
           sides.some((side) => side.director === director && side.instance.name === member),
         );
-        if (router === undefined && group.part.at !== null)
+        if (router === undefined)
           notes.add(
             'lost',
-            group.part.at,
+            group.at,
             `${member} of vrrp_sync_group ${group.name}`,
             'this vrrp_instance is not defined',
           );
@@ -192,12 +190,17 @@ export function buildSyncGroupsSection(
     }
   }
   const taken = new Set<string>();
-  const groups = [...found.values()].flatMap(([group]) => {
-    if (group === undefined || group.members.length === 0 || group.part.draft.kind !== 'map') return [];
-    const notify = group.part.draft.entries.filter(({ key }) => key !== 'members');
-    const members = entry('members', values(group.members, group.part.at), group.part.at);
+  const groups = [...found.values()].flatMap((copies) => {
+    const [group] = copies;
+    if (group === undefined || group.members.length === 0) return [];
+    const notify = mergeEntries(
+      copies.map((copy) => copy.notify),
+      `vrrp_sync_group ${group.name}`,
+      notes,
+    );
+    const members = entry('members', values(group.members, group.at), group.at);
     const draft = notify.length === 0 ? members.draft : map(members, ...notify);
-    return [entry(claimUniqueName(group.name, 'group', taken), draft, group.part.at)];
+    return [entry(claimUniqueName(group.name, 'group', taken), draft, group.at)];
   });
   return groups.length === 0 ? [] : [entry('sync_groups', map(...groups))];
 }

@@ -39,7 +39,8 @@ function roundTrip(config: Config): Config {
 
 /**
  * Removes differences that have no effect: the default sync interface (keepalived needs it explicitly), whether a
- * weight is set on the realserver or in the service, and default ports.
+ * weight is set on the realserver or in the service, and default ports. Also removes `rise` and `fail_open`, which
+ * keepalived lacks.
  */
 function normalize(config: Config): unknown {
   return {
@@ -48,11 +49,13 @@ function normalize(config: Config): unknown {
     realservers: config.realservers.map(({ weight: _weight, ...rest }) => rest),
     services: config.services.map((service) => ({
       ...service,
+      failOpenShare: undefined,
       realservers: service.realservers.map((realserver) => ({
         ...realserver,
         port: realserver.port ?? service.listen[0]?.port,
         checks: realserver.checks.map((check) => ({
           ...check,
+          timing: { ...check.timing, rise: undefined },
           target: { ...check.target, port: check.target.port ?? realserver.port ?? service.listen[0]?.port },
         })),
       })),

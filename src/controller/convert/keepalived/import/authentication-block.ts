@@ -1,0 +1,50 @@
+/** Converts the `authentication { … }` block of a `vrrp_instance`. */
+import type { Origin } from '../../editable-yaml-tree.ts';
+import { getBlockStatements } from './block-reader.ts';
+import type { ImportNotes } from './import-notes.ts';
+import type { Statement } from './statement-parser.ts';
+
+export interface Authentication {
+  readonly at: Origin;
+  readonly type: 'PASS' | 'AH';
+  /** The password. */
+  readonly text: string;
+}
+
+/** keepalived truncates a longer password (vrrp_parser.c). */
+const PASSWORD_BYTES = 8;
+
+/** Returns undefined if keepalived ignores the block. The type must be in capital letters, as keepalived requires. */
+export function parseAuthentication(statement: Statement, notes: ImportNotes): Authentication | undefined {
+  const { at } = statement;
+  const settings = new Map<string, string | undefined>();
+  for (const line of getBlockStatements(statement)) {
+    const [keyword = '', argument] = line.words;
+    if (keyword === 'auth_type' || keyword === 'auth_pass') settings.set(keyword, argument);
+    else notes.add('lost', line.at, keyword, 'expected auth_type or auth_pass');
+  }
+  const type = settings.get('auth_type');
+  const password = settings.get('auth_pass');
+  if ((type === 'PASS' || type === 'AH') && password)
+    return { at, type, text: new TextDecoder().decode(new TextEncoder().encode(password).subarray(0, PASSWORD_BYTES)) };
+  notes.add('harmless', at, 'authentication', 'keepalived also ignores it without both auth_type PASS and auth_pass');
+  return undefined;
+}
+
+/** Returns the authentication that keepalived uses for an instance, or null. */
+export function resolveAuthentication(
+  authentication: Authentication | undefined,
+  { version, isStrict, isSigned }: { readonly version: 2 | 3; readonly isStrict: boolean; readonly isSigned: boolean },
+  notes: ImportNotes,
+): Authentication | null {
+  if (authentication === undefined) return null;
+  const { at, type } = authentication;
+  if (isStrict || isSigned || version === 3) {
+    const condition = isStrict ? 'in strict mode' : isSigned ? 'with auth_hmac' : 'with VRRP version 3';
+    notes.add('harmless', at, 'authentication', `keepalived also ignores it ${condition}`);
+    return null;
+  }
+  if (type === 'AH')
+    notes.add('lost', at, 'auth_type AH', 'lvsctl supports only auth_type PASS; change it on both directors first');
+  return authentication;
+}

@@ -1,0 +1,21 @@
+/** Recognizes files that are not a keepalived.conf, so that the error can name their format. */
+
+const FORMATS: readonly (readonly [pattern: RegExp, description: string])[] = [
+  [/^virtual6?[ \t]*=/m, 'an ldirectord configuration'],
+  [/^(?:ipvsadm )?-A -[tuf] /m, 'a list of ipvsadm rules'],
+  [/^(?:frontend|backend|listen) \S+[ \t]*$/m, 'an HAProxy configuration'],
+  [/^(?:http|stream|upstream \S+)[ \t]*\{/m, 'an nginx configuration'],
+  [/^directors:/m, 'an lvsctl topology'],
+];
+
+/** Returns why a file that defines no instance and no service cannot be imported. */
+export function explainEmptyFile(text: string): string {
+  const format = FORMATS.find(([pattern]) => pattern.test(text))?.[1];
+  return `found no usable vrrp_instance or virtual_server${format === undefined ? '' : `; the file looks like ${format}`}`;
+}
+
+/** Returns the number of the first line that has Jinja or ERB syntax, or undefined. Comments are ignored. */
+export function findTemplateLine(text: string): number | undefined {
+  const index = text.split('\n').findIndex((line) => /^[^#!"]*(?:\{\{|\{%|<%)/.test(line));
+  return index < 0 ? undefined : index + 1;
+}

@@ -1,0 +1,117 @@
+/** Converts the `global_defs { … }` blocks. */
+import { type Entry, entry, map } from '../../editable-yaml-tree.ts';
+import {
+  formatDuration,
+  getBlockStatements,
+  isOn,
+  type KeywordHandlers,
+  parseAddressArgument,
+  parseInteger,
+  readBlock,
+} from './block-reader.ts';
+import { DEFAULT_SCRIPT_USER, parseUser } from './commands.ts';
+import { createGarpHandlers, type GarpSettings } from './gratuitous-arp.ts';
+import type { ImportNotes } from './import-notes.ts';
+import { buildAlertsSection, MAIL_KEYWORDS } from './mail-settings.ts';
+import { SKIPPED_IN_GLOBAL_DEFS } from './skipped-global-keywords.ts';
+import type { Statement } from './statement-parser.ts';
+
+interface GlobalState {
+  routerId: string | null;
+  version: 2 | 3;
+  isStrict: boolean;
+  /** The `v3_checksum_as_v2` statement, if it is on. */
+  plainChecksum: Statement | null;
+  garp: GarpSettings;
+  scriptUser: Entry;
+  readonly multicastGroup: { 4: Entry | null; 6: Entry | null };
+  /** The `lvs_sync_daemon` statement. It is converted later, because it may refer to an instance. */
+  syncDaemon: Statement | null;
+  /** The entries of the topology's `ipvs` section. */
+  readonly ipvs: Map<string, Entry>;
+}
+
+export interface GlobalSettings extends Readonly<Omit<GlobalState, 'ipvs'>> {
+  /** The topology sections `ipvs` and `alerts`. */
+  readonly sections: readonly Entry[];
+}
+
+/** @param statements - the whole configuration */
+export function parseGlobalDefs(statements: readonly Statement[], notes: ImportNotes): GlobalSettings {
+  const state: GlobalState = {
+    routerId: null,
+    version: 2,
+    isStrict: false,
+    plainChecksum: null,
+    garp: {},
+    scriptUser: DEFAULT_SCRIPT_USER,
+    multicastGroup: { 4: null, 6: null },
+    syncDaemon: null,
+    ipvs: new Map(),
+  };
+  const settings = statements.filter(({ words }) => words[0] === 'global_defs').flatMap(getBlockStatements);
+  const others = settings.filter(({ words }) => !MAIL_KEYWORDS.includes(words[0] ?? ''));
+  readBlock(others, createHandlers(state, notes), SKIPPED_IN_GLOBAL_DEFS, notes);
+  const ipvs = [...state.ipvs.values()];
+  const ipvsSection = ipvs.length === 0 ? [] : [entry('ipvs', map(...ipvs), ipvs[0]?.at)];
+  return { ...state, sections: [...ipvsSection, ...buildAlertsSection(settings, statements, notes)] };
+}
+
+function createHandlers(state: GlobalState, notes: ImportNotes): KeywordHandlers {
+  const setMulticastGroup = (family: 4 | 6) => (statement: Statement) => {
+    const address = parseAddressArgument(statement, notes);
+    if (address !== undefined) state.multicastGroup[family] = entry('multicast_group', address, statement.at);
+  };
+  const setFlush = (key: string) => (statement: Statement) => state.ipvs.set(key, entry(key, 'flush', statement.at));
+  return {
+    router_id: ({ words }) => {
+      state.routerId = words[1] ?? null;
+    },
+    vrrp_version: (statement) => {
+      state.version = parseInteger(statement, notes) === 3 ? 3 : 2;
+    },
+    vrrp_strict: () => {
+      state.isStrict = true;
+    },
+    v3_checksum_as_v2: (statement) => {
+      state.plainChecksum = isOn(statement) ? statement : null;
+    },
+    vrrp_mcast_group4: setMulticastGroup(4),
+    vrrp_mcast_group6: setMulticastGroup(6),
+    script_user: ({ words, at }) => {
+      state.scriptUser = parseUser(words.slice(1), at, notes) ?? state.scriptUser;
+    },
+    lvs_sync_daemon: (statement) => {
+      state.syncDaemon = statement;
+    },
+    lvs_timeouts: (statement) => {
+      const timeouts = parseTimeouts(statement, notes);
+      if (timeouts.length > 0) state.ipvs.set('timeouts', entry('timeouts', map(...timeouts), statement.at));
+    },
+    lvs_flush: setFlush('on_start'),
+    lvs_flush_on_stop: setFlush('on_stop'),
+    lvs_flush_onstop: setFlush('on_stop'),
+    ...createGarpHandlers(
+      'vrrp_garp_',
+      () => state.garp,
+      (garp) => {
+        state.garp = garp;
+      },
+      notes,
+    ),
+  };
+}
+
+const TIMEOUT_KEYS = new Map(Object.entries({ tcp: 'tcp', tcpfin: 'tcp_fin', udp: 'udp' }));
+
+function parseTimeouts({ words, at }: Statement, notes: ImportNotes): Entry[] {
+  const parts: Entry[] = [];
+  for (let index = 1; index < words.length; index += 2) {
+    const [name = '', seconds = ''] = words.slice(index);
+    const key = TIMEOUT_KEYS.get(name);
+    if (key !== undefined && /^\d{1,7}$/.test(seconds))
+      parts.push(entry(key, formatDuration(Number(seconds) * 1000), at));
+    else notes.add('lost', at, `${name} ${seconds}`, 'expected tcp, tcpfin or udp, followed by a number of seconds');
+  }
+  return parts;
+}

@@ -1,0 +1,64 @@
+/** Converts the mail settings of `global_defs` to `alerts.smtp`. */
+import { type Entry, entry, map, values } from '../../editable-yaml-tree.ts';
+import { escapeSecretSyntax, formatStatement, getBlockStatements, isOn } from './block-reader.ts';
+import type { ImportNotes } from './import-notes.ts';
+import type { Statement } from './statement-parser.ts';
+
+export const MAIL_KEYWORDS: readonly string[] = [
+  'notification_email',
+  'notification_email_from',
+  'smtp_server',
+  'smtp_helo_name',
+];
+
+const TLS_COMMENT = 'DECIDE: keepalived sends mail without TLS. Use starttls if the mail server supports it.';
+
+/**
+ * Returns the `alerts` section, or nothing if keepalived sends no mail.
+ * @param settings - the statements of `global_defs`
+ * @param statements - the whole configuration
+ */
+export function buildAlertsSection(
+  settings: readonly Statement[],
+  statements: readonly Statement[],
+  notes: ImportNotes,
+): Entry[] {
+  const [recipients, from, server, helo] = MAIL_KEYWORDS.map((keyword) =>
+    settings.findLast(({ words }) => words[0] === keyword),
+  );
+  const to = recipients === undefined ? [] : getBlockStatements(recipients).flatMap(({ words }) => words);
+  if (server === undefined || to.length === 0 || !sendsMail(settings, statements)) {
+    for (const unused of settings.filter(({ words }) => MAIL_KEYWORDS.includes(words[0] ?? '')))
+      notes.add('harmless', unused.at, formatStatement(unused), 'keepalived sends no mail with this configuration');
+    return [];
+  }
+  const { at } = server;
+  const [, host = '', port = '25'] = server.words;
+  const smtp = map(
+    entry('server', escapeSecretSyntax(`${host.includes(':') ? `[${host}]` : host}:${port}`), at),
+    toTextEntry('from', from),
+    entry('to', values(to.map(escapeSecretSyntax), recipients?.at ?? at), at),
+    toTextEntry('helo', helo),
+    entry('tls', 'none', at, TLS_COMMENT),
+  );
+  return [entry('alerts', map(entry('smtp', smtp, at)), at)];
+}
+
+function toTextEntry(key: string, statement: Statement | undefined): Entry | null {
+  return statement === undefined ? null : entry(key, escapeSecretSyntax(statement.words[1] ?? ''), statement.at);
+}
+
+/** keepalived sends mail about VRRP only with `smtp_alert`. It sends mail about realservers by default. */
+function sendsMail(settings: readonly Statement[], statements: readonly Statement[]): boolean {
+  const isCheckerMailOff = settings.some((setting) => {
+    const [keyword = ''] = setting.words;
+    return keyword === 'no_checker_emails' || (/^smtp_alert(_checker)?$/.test(keyword) && !isOn(setting));
+  });
+  const hasServices = statements.some(({ words }) => words[0] === 'virtual_server');
+  return (hasServices && !isCheckerMailOff) || statements.some(enablesAlerts);
+}
+
+function enablesAlerts(statement: Statement): boolean {
+  const isAlertKeyword = statement.words[0]?.startsWith('smtp_alert') ?? false;
+  return (isAlertKeyword && isOn(statement)) || getBlockStatements(statement).some(enablesAlerts);
+}

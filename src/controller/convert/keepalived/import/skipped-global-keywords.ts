@@ -1,0 +1,61 @@
+/** Lists the keywords of `global_defs` and of the top level that the importer skips, like skipped-keywords.ts. */
+import { type SkippedKeywords, skipAll } from './block-reader.ts';
+
+const PROCESS_KEYWORDS = `vrrp_priority vrrp_rt_priority vrrp_no_swap vrrp_cpu_affinity vrrp_rlimit_rttime
+  checker_priority checker_rt_priority checker_no_swap checker_cpu_affinity checker_rlimit_rttime max_auto_priority
+  min_auto_priority_delay process_names process_name vrrp_process_name checker_process_name lvs_process_name
+  use_symlink_paths vrrp_netlink_cmd_rcv_bufs vrrp_netlink_cmd_rcv_bufs_force vrrp_netlink_monitor_rcv_bufs
+  vrrp_netlink_monitor_rcv_bufs_force lvs_netlink_cmd_rcv_bufs lvs_netlink_cmd_rcv_bufs_force
+  lvs_netlink_monitor_rcv_bufs lvs_netlink_monitor_rcv_bufs_force vrrp_rx_bufs_policy vrrp_rx_bufs_multiplier
+  log_unknown_vrids checker_log_all_failures reload_check_config reload_file config_save_dir tmp_config_directory
+  include_check data_use_instance json_version random_seed`;
+
+const API_KEYWORDS = `snmp_socket enable_traps enable_snmp_vrrp enable_snmp_keepalived enable_snmp_checker
+  enable_snmp_rfc enable_snmp_rfcv2 enable_snmp_rfcv3 enable_dbus dbus_service_name`;
+
+const ALERT_KEYWORDS = `smtp_alert smtp_alert_vrrp smtp_alert_checker smtp_connect_timeout no_email_faults
+  no_checker_emails`;
+
+const FIREWALL_KEYWORDS = 'vrrp_iptables vrrp_ipsets nftables nftables_priority nftables_counters nftables_ifindex';
+
+const FIFO_KEYWORDS = `notify_fifo notify_fifo_script vrrp_notify_fifo vrrp_notify_fifo_script lvs_notify_fifo
+  lvs_notify_fifo_script`;
+
+export const SKIPPED_IN_GLOBAL_DEFS: SkippedKeywords = {
+  ...skipAll('harmless', "applies only to keepalived's own processes", PROCESS_KEYWORDS),
+  ...skipAll('harmless', 'lvsctl has no SNMP or D-Bus; the agent has Prometheus metrics and a socket', API_KEYWORDS),
+  ...skipAll('harmless', 'lvsctl sends an alert for every change if `alerts` is set', ALERT_KEYWORDS),
+  ...skipAll('harmless', 'lvsctl always accepts packets addressed to a VIP', FIREWALL_KEYWORDS),
+  ...skipAll('lost', 'use `notify.any` or the event stream (GET /v1/events?follow) instead', FIFO_KEYWORDS),
+  enable_script_security: ['harmless', 'the agent runs a script as root only if no other user can modify it'],
+  vrrp_gna_interval: ['harmless', '`garp.interval` also applies to IPv6 neighbour advertisements'],
+  dynamic_interfaces: ['harmless', 'an instance is in FAULT while its interface is missing'],
+  lvs_id: ['harmless', 'keepalived 2 also ignores this keyword'],
+  vrrp_skip_check_adv_addr: ['harmless', 'lvsctl does not compare the address lists in advertisements'],
+  vrrp_check_unicast_src: ['harmless', 'this setting is not needed, because lvsctl always behaves this way'],
+  vrrp_higher_prio_send_advert: ['harmless', 'this setting is not needed, because lvsctl always behaves this way'],
+  default_interface: [
+    'harmless',
+    'a VIP is added to its configured `interface`, or to the interface whose network contains it',
+  ],
+};
+
+export const SKIPPED_AT_TOP_LEVEL: SkippedKeywords = {
+  ...skipAll('harmless', "applies only to keepalived's own processes", 'instance use_pid_dir child_wait_time'),
+  ...skipAll('harmless', 'lvs-agent receives link changes from the kernel', 'linkbeat_use_polling linkbeat_interfaces'),
+  static_ipaddress: ['lost', 'list static addresses under `vips` of the director instead'],
+  static_routes: ['lost', 'lvsctl does not manage routes on directors'],
+  static_rules: ['lost', 'lvsctl does not manage routing rules on directors'],
+  vrrp_track_file: ['lost', 'lvsctl tracks only whether a file exists, not the number in it (`track.files`)'],
+  track_file: ['lost', 'lvsctl tracks only whether a file exists, not the number in it (`track.files`)'],
+  vrrp_track_process: [
+    'lost',
+    'lvsctl cannot track a process directly; add a pgrep command under `scripts` and track that script',
+  ],
+  garp_group: ['lost', 'set `garp.interval` in the instances instead'],
+  bfd_instance: ['lost', 'lvsctl does not support BFD; `advert_interval: 100ms` detects a failed MASTER in 0.4s'],
+  net_namespace: ['lost', "the agent always runs in the host's network namespace"],
+  net_namespace_ipvs: ['lost', "the agent always runs in the host's network namespace"],
+  interface_up_down_delays: ['lost', 'use `start_after.link_up` to set how long a link must be up'],
+  SSL: ['lost', "HTTPS checks use the system's CA certificates"],
+};

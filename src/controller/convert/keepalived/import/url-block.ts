@@ -1,0 +1,59 @@
+/** Converts a `url { … }` block of HTTP_GET or SSL_GET into the entries of a health check. */
+import { parseAddress } from '../../../../model/address.ts';
+import { type Entry, entry, type Item, value } from '../../editable-yaml-tree.ts';
+import { escapeSecretSyntax, getBlockStatements, type KeywordHandlers, readBlock } from './block-reader.ts';
+import type { ImportNotes } from './import-notes.ts';
+import { SKIPPED_IN_URL } from './skipped-keywords.ts';
+import type { Statement } from './statement-parser.ts';
+import { splitQuotedWords } from './tokenizer.ts';
+
+/** The settings of the checker that contains the block. */
+export interface UrlSettings {
+  readonly kind: 'http' | 'https';
+  readonly virtualhost: Entry | null;
+  readonly sendsSni: boolean;
+}
+
+export function parseVirtualHost({ words, at }: Statement): Entry {
+  return entry('host', escapeSecretSyntax(words[1] ?? ''), at);
+}
+
+export function parseUrl(url: Statement, settings: UrlSettings, notes: ImportNotes): (Entry | null)[] {
+  const { kind, sendsSni } = settings;
+  const found = new Map<string, Statement>();
+  const statuses: Item[] = [];
+  const remember = (line: Statement): void => void found.set(line.words[0] ?? '', line);
+  const handlers: KeywordHandlers = {
+    path: remember,
+    digest: remember,
+    regex: remember,
+    regex_no_match: remember,
+    virtualhost: remember,
+    status_code: ({ words, at }) =>
+      void statuses.push(...words.slice(1).map((word) => ({ draft: value(parseStatus(word)), at }))),
+  };
+  readBlock(getBlockStatements(url), handlers, SKIPPED_IN_URL, notes);
+  const [path, digest, regex, virtualhost] = ['path', 'digest', 'regex', 'virtualhost'].map((key) => found.get(key));
+  const host = virtualhost === undefined ? settings.virtualhost : parseVirtualHost(virtualhost);
+  const isName = host?.draft.kind === 'value' && parseAddress(String(host.draft.value)) === undefined;
+  return [
+    entry(kind, escapeSecretSyntax(path?.words[1] ?? '/'), (path ?? url).at),
+    host,
+    sendsSni && isName ? entry('sni', host.draft, url.at) : null,
+    // keepalived does not verify certificates (check_ssl.c).
+    kind === 'https' ? entry('verify', false, url.at) : null,
+    statuses.length === 0 ? null : entry('status', { kind: 'list', items: statuses }, statuses[0]?.at),
+    digest === undefined ? null : entry('md5', digest.words[1] ?? '', digest.at),
+    regex === undefined ? null : buildBodyEntry(regex, found.has('regex_no_match')),
+  ];
+}
+
+function parseStatus(word: string): number | string {
+  return /^\d+$/.test(word) ? Number(word) : word;
+}
+
+/** A negated pattern becomes a lookahead, which matches if the pattern is found nowhere in the body. */
+function buildBodyEntry({ text, words, at }: Statement, isNegated: boolean): Entry {
+  const pattern = (splitQuotedWords(text) ?? words)[1] ?? '';
+  return entry('body', escapeSecretSyntax(isNegated ? `^(?![^]*?(?:${pattern}))` : pattern), at);
+}

@@ -1,0 +1,136 @@
+/** Builds the topology entries of a VRRP instance from the settings that keepalived really uses. */
+import type { Address, Family } from '../../../../model/address.ts';
+import { type Draft, type Entry, entry, type Item, map, type Origin } from '../../editable-yaml-tree.ts';
+import type { HmacSettings } from './auth-hmac-block.ts';
+import type { Authentication } from './authentication-block.ts';
+import { formatDuration } from './block-reader.ts';
+import { buildGarpEntry, type GarpSettings } from './gratuitous-arp.ts';
+import type { NotifyCommands } from './notify-commands.ts';
+import type { Statement } from './statement-parser.ts';
+import { buildTrackEntry, type KeepalivedTracker } from './track-blocks.ts';
+
+/** The statements of a `vrrp_instance` block, as they are read. */
+export interface InstanceState {
+  readonly vips: { readonly at: Origin; readonly draft: Draft; readonly address: Address }[];
+  readonly excluded: { readonly at: Origin; readonly draft: Draft }[];
+  readonly peers: Address[];
+  readonly trackers: KeepalivedTracker[];
+  readonly commands: NotifyCommands;
+  isStrict: boolean;
+  accepts?: boolean;
+  syncInterface?: Statement;
+  garp: GarpSettings;
+  interface?: string;
+  vrid?: number;
+  priority?: number;
+  isMaster?: boolean;
+  version?: { readonly at: Origin; readonly number: 2 | 3 };
+  interval?: { readonly at: Origin; readonly ms: number };
+  source?: Address;
+  group?: Entry | null;
+  authentication?: Authentication;
+  nopreempt?: Origin;
+  delay?: { readonly at: Origin; readonly ms: number };
+  plainChecksum: Statement | null;
+  vmac?: Origin;
+  isSentFromBase?: Origin;
+  signing?: HmacSettings;
+}
+
+interface InstanceIdentity {
+  readonly at: Origin;
+  readonly vrid: number;
+  readonly family: Family;
+  readonly version: 2 | 3;
+  /** The multicast group that `global_defs` sets. */
+  readonly multicastGroup: Entry | null;
+}
+
+export const OWNER_PRIORITY = 255;
+
+/** Returns the entries that must be the same on all directors. */
+export function buildInstanceEntries(
+  state: InstanceState,
+  { at, vrid, family, version, multicastGroup }: InstanceIdentity,
+  trackers: readonly KeepalivedTracker[],
+): Entry[] {
+  return [
+    entry('vrid', vrid, at),
+    ...includeIf(version === 2, entry('version', 2, state.version?.at ?? at)),
+    ...buildVipEntries(state),
+    ...buildIntervalEntry(state, version),
+    ...(state.peers.length === 0 ? buildMulticastEntries(state, multicastGroup, at) : []),
+    ...(version === 3 && family === 4 ? buildChecksumEntry(state) : []),
+    ...buildPreemptEntries(state, at),
+    ...buildVirtualMacEntry(state),
+    ...buildGarpEntry(state.garp),
+    ...buildTrackEntry(trackers),
+    ...state.commands.buildEntry(),
+  ];
+}
+
+function includeIf(condition: boolean, part: Entry): Entry[] {
+  return condition ? [part] : [];
+}
+
+function buildVipEntries({ vips, excluded }: InstanceState): Entry[] {
+  return [
+    entry('vips', list(vips), vips[0]?.at),
+    ...includeIf(excluded.length > 0, entry('extra_vips', list(excluded), excluded[0]?.at)),
+  ];
+}
+
+/** The advertisement interval has a fixed unit and a maximum in each VRRP version. keepalived rounds to these. */
+const INTERVAL_LIMITS = { 2: { unitMs: 1000, maxMs: 255_000 }, 3: { unitMs: 10, maxMs: 40_950 } } as const;
+
+function buildIntervalEntry({ interval }: InstanceState, version: 2 | 3): Entry[] {
+  if (interval === undefined) return [];
+  const { unitMs, maxMs } = INTERVAL_LIMITS[version];
+  const ms = Math.min(maxMs, Math.max(1, Math.round(interval.ms / unitMs)) * unitMs);
+  return [entry('advert_interval', formatDuration(ms), interval.at)];
+}
+
+function buildVirtualMacEntry({ vmac, isSentFromBase }: InstanceState): Entry[] {
+  if (vmac === undefined) return [];
+  const base = isSentFromBase === undefined ? null : entry('transmit_from', 'base', isSentFromBase);
+  return [entry('virtual_mac', map(entry('enabled', true, vmac), base), vmac)];
+}
+
+function buildChecksumEntry({ plainChecksum }: InstanceState): Entry[] {
+  return plainChecksum === null ? [] : [entry('checksum', 'plain', plainChecksum.at)];
+}
+
+function buildMulticastEntries(state: InstanceState, defaultGroup: Entry | null, at: Origin): Entry[] {
+  const group = state.group ?? defaultGroup;
+  return [entry('transport', 'multicast', at), ...(group === null ? [] : [group])];
+}
+
+/**
+ * Returns the priority of the instance. In keepalived, `state MASTER` without a priority means 255, which is the
+ * priority of the address owner (vrrp.c).
+ */
+export function resolvePriority({ priority, isMaster }: InstanceState): number {
+  return priority ?? (isMaster ? OWNER_PRIORITY : 100);
+}
+
+function list(items: readonly Item[]): Draft {
+  return { kind: 'list', items };
+}
+
+/**
+ * Builds the preemption settings. In keepalived, `state MASTER` overrides nopreempt and preempt_delay. Strict mode
+ * ignores `state MASTER` and preempt_delay (vrrp.c). The address owner always preempts, so it needs no setting.
+ */
+function buildPreemptEntries(state: InstanceState, at: Origin): Entry[] {
+  const { nopreempt, isStrict, delay } = state;
+  const isMaster = state.isMaster && !isStrict;
+  if (resolvePriority(state) === OWNER_PRIORITY || (nopreempt !== undefined && !isMaster)) return [];
+  const waits = delay !== undefined && !isMaster && !isStrict && delay.ms > 0;
+  return [
+    entry('preempt', true, at, PREEMPT_COMMENT),
+    ...(waits ? [entry('preempt_delay', formatDuration(delay.ms), delay.at)] : []),
+  ];
+}
+
+const PREEMPT_COMMENT =
+  'DECIDE: true behaves like keepalived without the nopreempt option. The default, false, avoids dropping connections when a director returns.';

@@ -1,0 +1,7 @@
+/**
+ * Converts the weight of a script between keepalived.conf and the topology, in either direction. keepalived's `reverse`
+ * negates the priority change. lvsctl's `reverse` swaps up and down instead, so it needs the negated weight.
+ */
+export function convertScriptWeight(weight: number, isReversed: boolean): number {
+  return isReversed && weight !== 0 ? -weight : weight;
+}

@@ -1,0 +1,171 @@
+/** Imports the small files in samples/. Each shows one setting whose meaning in keepalived is easy to get wrong. */
+import { existsSync, readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { checkKeepalivedCompatibility } from '../../../../src/controller/convert/keepalived/compatibility.ts';
+import { exportKeepalived } from '../../../../src/controller/convert/keepalived/export/export-keepalived.ts';
+import { importKeepalived } from '../../../../src/controller/convert/keepalived/import/import-keepalived.ts';
+import { loadTopology } from '../../../../src/model/config/load-topology.ts';
+
+const getPath = (name) => resolve(import.meta.dirname, 'samples', name);
+const read = (name, edit = (text) => text) => ({ name, text: edit(readFileSync(getPath(name), 'utf8')) });
+
+/** Imports NAME.conf, or the pair NAME.lb1.conf and NAME.lb2.conf. */
+function importSample(name, edit = undefined) {
+  const files = existsSync(getPath(`${name}.conf`))
+    ? [{ director: 'lb1', file: read(`${name}.conf`, edit) }]
+    : ['lb1', 'lb2'].map((director) => ({ director, file: read(`${name}.${director}.conf`, edit) }));
+  const request = { files, include: () => [], addresses: [], names: new Map(), cluster: 'c', secrets: 'text' };
+  const { topology, notes } = importKeepalived(request);
+  return {
+    ...topology,
+    notes,
+    yaml: parse(topology.text),
+    lost: notes.filter(({ kind }) => kind === 'lost').map(({ what }) => what),
+    required: notes.filter(({ required }) => required).map(({ what }) => what),
+  };
+}
+
+const front = (instance) => ({ instances: [{ name: 'front', ...instance }] });
+const script = (settings) => ({ scripts: [settings] });
+const check = (settings) => ({ services: [{ realservers: [{ checks: [settings] }, { checks: [settings] }] }] });
+
+describe('a setting that keeps its meaning', () => {
+  it.each([
+    ['control', front({ authentication: { pass: { value: 'example' } } })],
+    ['strict-password', front({ authentication: null })],
+    ['pass-without-type', front({ authentication: null })],
+    ['pass-escaped', front({ authentication: { pass: { value: 'ex#mple' } } })],
+    ['v2-fraction-interval', front({ advertIntervalMs: 2000 })],
+    ['empty-unicast-peer', front({ transport: 'multicast' })],
+    ['peer-with-prefix', front({ foreignPeers: ['192.0.2.12'], speakers: [{ source: '192.0.2.11' }] })],
+    ['pair-peer-only', front({ foreignPeers: [], speakers: [{ source: '10.77.1.11' }, { source: '10.77.1.12' }] })],
+    ['parameters', front({ speakers: [{ interface: 'eth0' }] })],
+    ['conditions', front({ speakers: [{ priority: 110 }] })],
+    ['missing-last-brace', front({ vrid: 61 })],
+    ['notify-script-user', front({ notify: { user: 'root' } })],
+    ['script-user-default', script({ user: 'root' })],
+    ['script-escaped-quotes', script({ run: ['/bin/sh', '-c', 'test -d /run'] })],
+    ['script-on-path', script({ run: ['/usr/bin/env', 'pidof', 'exampled'] })],
+    ['script-dev-tcp', script({ run: ['/bin/bash', '-c', '</dev/tcp/192.0.2.11/80'] })],
+    ['script-fall', script({ fall: 1 })],
+    ['script-reverse', script({ reverse: true, weight: -30 })],
+    ['group-track-script', { instances: Array(2).fill({ track: { scripts: [{ name: 'alive', weight: 0 }] } }) }],
+    ['misc-check-user', check({ user: 'root' })],
+    ['misc-check-on-path', check({ run: ['/usr/bin/env', 'test', '-e', '/run/app.ok'] })],
+    ['misc-check-timeout', check({ timing: { timeoutMs: 20_000, retries: 0 } })],
+    [
+      'check-defaults',
+      check({ timing: { intervalMs: 60_000, timeoutMs: 5000, retries: 1, retryDelayMs: 3000, rise: 1 } }),
+    ],
+    ['tcp-nb-get-retry', check({ timing: { retries: 1, retryDelayMs: 5000 } })],
+    ['status-code-lines', check({ status: [200, 302].map((status) => [status, status]) })],
+    ['fail-open', { services: [{ failOpenShare: 1, start: 'up', onFail: { action: 'remove' } }] }],
+    ['same-host-two-ports', { services: [{ realservers: [{ port: 8081 }, { port: 8082 }] }] }],
+    ['director-is-realserver', { realservers: [{ name: 'lb1' }, { name: 'lb2' }] }],
+    ['dead-keywords', { services: [{ name: 'http' }] }],
+    ['mail', { alerts: { smtp: { to: ['ops@example.com'], tls: 'none' } } }],
+  ])('%s', (name, expected) => {
+    const { config, lost, required } = importSample(name);
+    expect({ lost, required }).toEqual({ lost: [], required: [] });
+    expect(config).toMatchObject(expected);
+  });
+
+  it('regex-no-match', () => {
+    const { body } = importSample('regex-no-match').config.services[0].realservers[0].checks[0];
+    const results = ['ok', 'db ok\ncache FAILED\n', ''].map((text) => new RegExp(body, 'u').test(text));
+    expect(results).toEqual([true, false, true]);
+  });
+
+  it('shares the timing of checks in check_defaults', () => {
+    const { check_defaults, services } = importSample('check-defaults').yaml;
+    expect(check_defaults).toEqual({ interval: '1m', timeout: '5s', retries: 1, retry_delay: '3s', rise: 1 });
+    expect(services.http.checks).toEqual([{ http: '/report' }]);
+  });
+
+  it('has no fallback in a hashing scheduler, unless keepalived.conf sets it', () => {
+    const importScheduler = (lines) => importSample('fail-open', (text) => text.replace('lb_algo rr', lines)).config;
+    const configs = ['lb_algo sh', 'lb_algo sh\nsh-fallback'].map(importScheduler);
+    expect(configs.map(({ services }) => services[0].schedulerFallback)).toEqual([false, true]);
+  });
+
+  it('ignores a script with a weight in a member of a sync group', () => {
+    const trackInMember = (text) =>
+      text.replace(/track_script \{[^}]*\}/, '').replace('priority 100', '$&\ntrack_script { alive weight -20 }');
+    const { config, notes } = importSample('group-track-script', trackInMember);
+    expect([config.scripts, config.instances[0].track.scripts]).toEqual([[], []]);
+    expect(notes).toContainEqual(expect.objectContaining({ kind: 'harmless', what: 'alive' }));
+  });
+
+  it('sends no mail without smtp_alert', () => {
+    const { config, lost } = importSample('mail', (text) => text.replace('smtp_alert', ''));
+    expect([config.alerts.smtp, lost]).toEqual([null, []]);
+  });
+});
+
+describe('a setting that the topology cannot express as it is', () => {
+  it.each([
+    ['fwmark-service', { services: { 'mark-9': { fwmark: 9, realservers: ['rs1', 'rs2'] } } }],
+    ['nat-no-inside-vip', { services: { http: { mode: 'nat' } } }],
+    ['nat-without-sync-group', { services: { http: { mode: 'nat' } } }],
+    ['service-without-vrrp', { services: { http: { listen: '192.0.2.100:80' } } }],
+    ['script-weight-single', { vrrp: { front: { track: { scripts: ['alive'] } } } }],
+    ['script-weight-small', { vrrp: { front: { track: { scripts: ['alive'] } } } }],
+    ['script-weight-nopreempt', { vrrp: { front: { track: { scripts: ['alive'] } } } }],
+  ])('%s is kept as an open question, and the topology is refused', (name, kept) => {
+    const { yaml, text, required } = importSample(name);
+    expect(yaml).toMatchObject(kept);
+    expect(text).toContain('# DECIDE (required): ');
+    const errors = loadTopology(text, 'topology.yaml').problems.filter(({ severity }) => severity === 'error');
+    expect(new Set(errors.map(({ path }) => path))).toEqual(new Set(required));
+  });
+
+  it.each([
+    ['auth-ah', 'auth_type AH'],
+    ['include-absolute', 'include /etc/keepalived/example.d/*.conf'],
+    ['pair-own-realserver', 'realservers of http'],
+    ['pair-script-differs', 'scripts.alive'],
+    ['realserver-notify', 'notify_down /usr/local/bin/fence 192.0.2.21'],
+    ['sorry-local-port', 'sorry_server'],
+    ['udp-require-reply', 'require_reply'],
+    ['vip-no-track', '198.51.100.1/24 dev eth1 no_track'],
+    ['vmac-name', 'use_vmac front0'],
+  ])('%s is reported as lost', (name, what) => {
+    expect(importSample(name).lost).toContain(what);
+  });
+
+  it("never runs one realserver's command for another", () => {
+    expect(importSample('realserver-notify').text).not.toContain('fence');
+  });
+});
+
+describe('the comparison before a migration', () => {
+  const compare = (name) =>
+    checkKeepalivedCompatibility(importSample(name).config, 'lb1', read(`${name}.conf`), () => []);
+
+  it.each(['strict-password', 'empty-unicast-peer', 'peer-with-prefix', 'same-vrid-two-interfaces'])(
+    'accepts the import of %s',
+    (name) => {
+      expect(compare(name).vrrpProblems).toEqual([]);
+    },
+  );
+
+  it('refuses AH authentication', () => {
+    expect(compare('auth-ah').vrrpProblems).toEqual([expect.stringContaining('does not support auth_type AH')]);
+  });
+});
+
+describe('export', () => {
+  const exportText = (config) => exportKeepalived(config, 'shown').files[0].text;
+
+  it('does not require a reply that the UDP check does not expect', () => {
+    const text = exportText(loadTopology(read('export-udp.yaml').text, 'topology.yaml').config);
+    expect(text).toContain('UDP_CHECK');
+    expect(text).not.toContain('require_reply');
+  });
+
+  it('restores the weight of a reversed script', () => {
+    expect(exportText(importSample('script-reverse').config)).toMatch(/weight 30 reverse\n.*alive weight 30\n/s);
+  });
+});
