@@ -140,6 +140,60 @@ describe('a setting that the topology cannot express as it is', () => {
   });
 });
 
+describe('an edited sample', () => {
+  const replace = (from, to) => (text) => text.replace(from, to);
+  const prepend = (line) => (text) => `global_defs {\n${line}\n}\n${text}`;
+
+  it.each([
+    ['the sync ID of the instance', 'control', prepend('lvs_sync_daemon eth0 front'), { sync: { id: 61 } }],
+    ['a sync ID without a keyword', 'control', prepend('lvs_sync_daemon eth0 front 7'), { sync: { id: 7 } }],
+    ['no mail sender', 'mail', replace(/notification_email_from.*/, ''), { alerts: { smtp: { tls: 'none' } } }],
+    ['unquoted arguments', 'script-fall', replace(/script ".*"/, 'script /bin/a b c'), script({ run: ['/bin/a'] })],
+    ['ops with TCP', 'fail-open', replace('lb_algo rr', 'ops'), { services: [{ onePacket: false }] }],
+    [
+      'a sorry port with DR',
+      'fail-open',
+      replace('lb_algo rr', 'sorry_server 192.0.2.30 81'),
+      { services: [{ sorry: { port: null } }] },
+    ],
+    [
+      'a condition for one director',
+      'pair-peer-only',
+      replace(/priority 100/, '@^lb1 priority 90'),
+      front({ speakers: [{ priority: 110 }, { priority: 90 }] }),
+    ],
+  ])('keeps its meaning with %s', (_what, name, edit, expected) => {
+    const { config, lost } = importSample(name, edit);
+    expect(lost).toEqual([]);
+    expect(config).toMatchObject(expected);
+  });
+
+  it.each([
+    ['lvs_sync_daemon', 'control', prepend('lvs_sync_daemon eth0')],
+    [
+      'sync of global_defs',
+      'pair-peer-only',
+      (text) => (text.includes('110') ? prepend('lvs_sync_daemon eth0 front')(text) : text),
+    ],
+    [
+      'omega',
+      'fail-open',
+      (text) => text.replace('lb_algo rr', 'omega').replaceAll('TCP_CHECK', 'notify_down /bin/a\n$&'),
+    ],
+  ])('reports %s as lost', (what, name, edit) => {
+    expect(importSample(name, edit).lost).toEqual([what]);
+  });
+
+  it.each([
+    ['auth_pass example', 'auth_pass=example'],
+    ['priority 100', 'auth_pas example'],
+  ])('does not print the password if %j becomes %j', (from, to) => {
+    const { notes, lost } = importSample('control', replace(from, to));
+    expect(lost).toHaveLength(1);
+    expect(JSON.stringify(notes)).not.toContain('example');
+  });
+});
+
 describe('the comparison before a migration', () => {
   const compare = (name) =>
     checkKeepalivedCompatibility(importSample(name).config, 'lb1', read(`${name}.conf`), () => []);

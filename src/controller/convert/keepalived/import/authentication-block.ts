@@ -21,7 +21,7 @@ export function parseAuthentication(statement: Statement, notes: ImportNotes): A
   for (const line of getBlockStatements(statement)) {
     const [keyword = '', argument] = line.words;
     if (keyword === 'auth_type' || keyword === 'auth_pass') settings.set(keyword, argument);
-    else notes.add('lost', line.at, keyword, 'expected auth_type or auth_pass');
+    else notes.add('lost', line.at, 'this line', 'expected auth_type or auth_pass');
   }
   const type = settings.get('auth_type');
   const password = settings.get('auth_pass');

@@ -38,11 +38,12 @@ export function skipAll(kind: ImportNote['kind'], why: string, keywords: string)
   return Object.fromEntries(keywords.split(/\s+/).map((keyword) => [keyword, [kind, why]]));
 }
 
-const SECRET_KEYWORDS: readonly string[] = ['auth_pass', 'key', 'password'];
+const SECRET_KEYWORD = /^(?:auth_p[a-z]*|key\b|password)/;
 
-/** Formats a statement for a note. A secret is masked, also if its statement is in the wrong block. */
+/** Formats a statement for a note. A secret is masked, also if its keyword is misspelled or misplaced. */
 export function formatStatement({ words, block }: Statement): string {
-  const shown = SECRET_KEYWORDS.includes(words[0] ?? '') ? [words[0], '***'] : words;
+  const secretKeyword = SECRET_KEYWORD.exec(words[0] ?? '')?.[0];
+  const shown = secretKeyword === undefined ? words : [secretKeyword, '***'];
   return `${shown.join(' ')}${block === null ? '' : ' { … }'}`;
 }
 

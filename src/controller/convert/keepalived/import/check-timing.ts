@@ -13,6 +13,8 @@ export type Timing = Readonly<Partial<Record<TimingKey, Entry>>>;
 export function createDurationHandler(state: { timing: Timing }, key: TimingKey, notes: ImportNotes): Handler {
   return (statement) => {
     const ms = parseSecondsAsMs(statement, notes);
+    // keepalived treats a timeout or an interval of 0 as not set.
+    if (ms === 0 && key !== 'retry_delay' && key !== 'warmup') return;
     if (ms !== undefined) state.timing = { ...state.timing, [key]: entry(key, formatDuration(ms), statement.at) };
   };
 }

@@ -19,11 +19,18 @@ export function parseCommand(statement: Statement, notes: ImportNotes): Imported
   const { at, text } = statement;
   const [, command = '', ...owner] = splitQuotedWords(text) ?? [];
   const words = splitQuotedWords(command) ?? [];
+  const takesUser = !/^(script|misc_path)\s/.test(text);
+  if (!takesUser && owner.length > 0) notes.add('decide', at, formatStatement(statement), UNQUOTED_REASON);
   if (words.length > 0)
-    return { run: values(toArguments(words).map(escapeSecretSyntax), at), user: parseUser(owner, at, notes) };
+    return {
+      run: values(toArguments(words).map(escapeSecretSyntax), at),
+      user: parseUser(takesUser ? owner : [], at, notes),
+    };
   notes.add('lost', at, formatStatement(statement), 'the command is empty, or has a quote that is not closed');
   return undefined;
 }
+
+const UNQUOTED_REASON = 'keepalived ignores arguments outside the quotes, so they are not imported; add them if needed';
 
 /**
  * keepalived runs a command without a shell, and searches PATH for a bare name. The exception is a command such as

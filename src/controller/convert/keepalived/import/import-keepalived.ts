@@ -69,13 +69,18 @@ function listEntries({ draft }: Entry): readonly Entry[] {
  */
 function parseDirectorFiles({ files, include }: ImportRequest, notes: ImportNotes): ImportedDirector[] {
   const taken = new Set(files.flatMap(({ director }) => director ?? []));
+  const allHostNames = files.map(({ director, file }) => director ?? getStem(file));
   const directors = files.map(({ director, file }) => {
-    const stem = file.name.replace(/^.*\//, '').replace(/\.[^.]*$/, '');
-    const keepalived = parseFile(file, { include, hostName: director ?? stem }, notes);
+    const stem = getStem(file);
+    const keepalived = parseFile(file, { include, hostName: director ?? stem, allHostNames }, notes);
     const preferredName = stem === 'keepalived' ? (keepalived.routerId ?? 'lb1') : stem;
     return { name: director ?? claimUniqueName(preferredName, 'lb1', taken), keepalived };
   });
   return inferSourceAddresses(directors);
+}
+
+function getStem({ name }: SourceFile): string {
+  return name.replace(/^.*\//, '').replace(/\.[^.]*$/, '');
 }
 
 function parseFile(file: SourceFile, environment: ConfEnvironment, notes: ImportNotes): KeepalivedConfig {

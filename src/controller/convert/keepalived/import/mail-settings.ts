@@ -11,6 +11,7 @@ export const MAIL_KEYWORDS: readonly string[] = [
   'smtp_helo_name',
 ];
 
+const SENDER_COMMENT = 'DECIDE: choose a sender. keepalived uses root@ followed by the host name.';
 const TLS_COMMENT = 'DECIDE: keepalived sends mail without TLS. Use starttls if the mail server supports it.';
 
 /**
@@ -23,10 +24,9 @@ export function buildAlertsSection(
   statements: readonly Statement[],
   notes: ImportNotes,
 ): Entry[] {
-  const [recipients, from, server, helo] = MAIL_KEYWORDS.map((keyword) =>
-    settings.findLast(({ words }) => words[0] === keyword),
-  );
-  const to = recipients === undefined ? [] : getBlockStatements(recipients).flatMap(({ words }) => words);
+  const [, from, server, helo] = MAIL_KEYWORDS.map((keyword) => settings.findLast(({ words }) => words[0] === keyword));
+  const lists = settings.filter(({ words }) => words[0] === 'notification_email');
+  const to = lists.flatMap(getBlockStatements).flatMap(({ words }) => words);
   if (server === undefined || to.length === 0 || !sendsMail(settings, statements)) {
     for (const unused of settings.filter(({ words }) => MAIL_KEYWORDS.includes(words[0] ?? '')))
       notes.add('harmless', unused.at, formatStatement(unused), 'keepalived sends no mail with this configuration');
@@ -36,8 +36,8 @@ export function buildAlertsSection(
   const [, host = '', port = '25'] = server.words;
   const smtp = map(
     entry('server', escapeSecretSyntax(`${host.includes(':') ? `[${host}]` : host}:${port}`), at),
-    toTextEntry('from', from),
-    entry('to', values(to.map(escapeSecretSyntax), recipients?.at ?? at), at),
+    toTextEntry('from', from) ?? entry('from', 'root@localhost', at, SENDER_COMMENT),
+    entry('to', values(to.map(escapeSecretSyntax), lists[0]?.at ?? at), at),
     toTextEntry('helo', helo),
     entry('tls', 'none', at, TLS_COMMENT),
   );

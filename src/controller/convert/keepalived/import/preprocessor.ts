@@ -20,6 +20,8 @@ export interface ConfEnvironment {
   readonly include: IncludeResolver;
   /** The name that `@host` conditions are compared with. keepalived uses the host name, or its option `-i`. */
   readonly hostName: string;
+  /** The names of all directors that are imported together. */
+  readonly allHostNames?: readonly string[];
 }
 
 export interface SourceLine {
@@ -97,9 +99,9 @@ class Preprocessor {
   }
 
   finish(): SourceLine[] {
-    const { hostName } = this.#environment;
+    const { hostName, allHostNames = [hostName] } = this.#environment;
     const [first] = this.#conditions;
-    if (first !== undefined && !this.#conditions.has(hostName))
+    if (first !== undefined && !allHostNames.some((name) => this.#conditions.has(name)))
       this.#notes.add(
         'lost',
         first[1],

@@ -23,13 +23,24 @@ export function buildSyncSection(
   const instanceName = words[2] === 'inst' ? words[3] : words[2];
   const instance = syncDaemon === null ? owner : instances.find(({ name }) => name === instanceName);
   if (instance !== undefined) parts.set('id', entry('id', instance.vrid, at));
-  for (let index = 2; index < words.length; index++) {
-    const [option = '', text = ''] = words.slice(index);
-    if (option === 'group') parts.set(option, entry(option, text, at));
-    else if (!NUMERIC_OPTIONS.includes(option)) continue;
-    else if (/^\d{1,6}$/.test(text)) parts.set(option, entry(option, Number(text), at));
-    else notes.add('lost', at, `${option} ${text}`, 'expected a number');
-    index++;
-  }
+  // Older releases of keepalived took the ID as a third argument.
+  if (/^\d{1,3}$/.test(words[3] ?? '') && instance?.name === words[2])
+    parts.set('id', entry('id', Number(words[3]), at));
+  for (const option of parseOptions(statement, notes)) parts.set(option.key, option);
+  if (!parts.has('id')) notes.add('lost', at, 'lvs_sync_daemon', NO_ID_REASON);
   return [entry('sync', map(...parts.values()), at)];
+}
+
+const NO_ID_REASON =
+  'keepalived uses sync ID 0, which lvsctl does not accept; add `id NUMBER` here and in `sync` before you migrate';
+
+function parseOptions({ words, at }: Statement, notes: ImportNotes): Entry[] {
+  return words.flatMap((option, index) => {
+    const text = words[index + 1] ?? '';
+    if (option === 'group') return [entry(option, text, at)];
+    if (!NUMERIC_OPTIONS.includes(option)) return [];
+    if (/^\d{1,6}$/.test(text)) return [entry(option, Number(text), at)];
+    notes.add('lost', at, `${option} ${text}`, 'expected a number');
+    return [];
+  });
 }

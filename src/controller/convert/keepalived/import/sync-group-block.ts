@@ -26,7 +26,7 @@ export function parseSyncGroup(
   notes: ImportNotes,
 ): KeepalivedSyncGroup {
   const commands = new NotifyCommands(defaultUser, notes);
-  const members: string[] = [];
+  let members: string[] = [];
   const trackers: KeepalivedTracker[] = [];
   let allowsWeights = false;
   const allowWeights = (): void => {
@@ -34,7 +34,9 @@ export function parseSyncGroup(
   };
   const handlers: KeywordHandlers = {
     // A line may list one or several members.
-    group: (line) => void members.push(...getBlockStatements(line).flatMap(({ words }) => words)),
+    group: (line) => {
+      members = members.concat(getBlockStatements(line).flatMap(({ words }) => words));
+    },
     sync_group_tracking_weight: allowWeights,
     global_tracking: allowWeights,
     ...createTrackHandlers(trackers, scripts, notes),

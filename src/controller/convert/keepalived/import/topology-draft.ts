@@ -7,6 +7,7 @@ import type { ImportNotes } from './import-notes.ts';
 import {
   assignRealserverNames,
   type ImportedDirector,
+  mergeEntries,
   mergeServices,
   mergeVirtualRouters,
   type RealserverNames,
@@ -40,15 +41,15 @@ export function buildDraft(directors: readonly ImportedDirector[], options: Draf
   const merged = mergeServices(directors, names, notes);
   const { defaults, services } = extractCheckDefaults(map(...merged));
   const scripts = directors.flatMap(({ keepalived }) => keepalived.scripts);
-  const sections = directors.flatMap(({ keepalived }) => keepalived.sections);
+  const sections = directors.map(({ keepalived }) => keepalived.sections);
   return map(
     entry('cluster', cluster ?? 'imported', null, cluster === null ? CLUSTER_COMMENT : null),
     entry('directors', buildDirectorsSection(directors, routers, addresses, notes), null, HOSTS_COMMENT),
     names.size === 0 ? null : entry('realservers', realservers, null, REALSERVERS_COMMENT),
-    scripts.length === 0 ? null : entry('scripts', map(...mergeByKey(scripts, 'scripts.', notes))),
+    scripts.length === 0 ? null : entry('scripts', map(...mergeScripts(scripts, notes))),
     routers.length === 0 ? null : entry('vrrp', buildVrrpSection(routers, secrets, notes)),
     ...buildSyncGroupsSection(directors, routers, notes),
-    ...mergeByKey(sections, '', notes),
+    ...mergeEntries(sections, 'global_defs', notes),
     defaults,
     merged.length === 0 ? null : entry('services', services),
   );
@@ -80,14 +81,14 @@ function buildRealserversSection(
   );
 }
 
-/** Keeps the first entry with each key, and reports the later ones that differ from it. */
-function mergeByKey(entries: readonly Entry[], pathPrefix: string, notes: ImportNotes): Entry[] {
+/** Keeps the first script with each name, and reports the later ones that differ from it. */
+function mergeScripts(entries: readonly Entry[], notes: ImportNotes): Entry[] {
   const found = new Map<string, Entry>();
   for (const part of entries) {
     const first = found.get(part.key);
     if (first === undefined) found.set(part.key, part);
     else if (!areDraftsEqual(first.draft, part.draft) && part.at !== null)
-      notes.add('lost', part.at, pathPrefix + part.key, 'differs between the files; the first file is used');
+      notes.add('lost', part.at, `scripts.${part.key}`, 'differs between the files; the first file is used');
   }
   return [...found.values()];
 }

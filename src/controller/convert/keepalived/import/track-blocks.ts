@@ -25,7 +25,10 @@ export function createTrackHandlers(
   notes: ImportNotes,
 ): KeywordHandlers {
   const collect = (kind: KeepalivedTracker['kind']) => (statement: Statement) => {
-    into.push(...getBlockStatements(statement).flatMap((line) => parseTracker(kind, line, scripts, notes) ?? []));
+    for (const line of getBlockStatements(statement)) {
+      const tracker = parseTracker(kind, line, scripts, notes);
+      if (tracker !== undefined) into.push(tracker);
+    }
   };
   return { track_interface: collect('interfaces'), track_script: collect('scripts') };
 }

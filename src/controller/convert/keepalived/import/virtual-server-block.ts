@@ -76,6 +76,7 @@ export function parseVirtualServer(
   const protocol = state.protocol ?? 'udp';
   if (state.protocol === null && addressListeners.length > 0)
     notes.add('lost', at, formatStatement(statement), NO_PROTOCOL_REASON);
+  if (protocol !== 'udp') state.parts.delete('one_packet'); // keepalived also ignores `ops` then.
   // IPVS accepts a service for all ports only with persistence, so keepalived turns that on.
   if (addressListeners.some(({ port }) => port === 0) && !state.parts.has('persistence'))
     parsePersistence(state, at, {}, notes);
@@ -129,6 +130,9 @@ function buildServiceContents(
   const destinations = state.servers.flatMap((server) => parseRealServer(server, state, port, notes) ?? []);
   const shared = findSharedChecks(destinations);
   addSharedCommands(destinations, state.commands, notes);
+  const omega = state.quorum.get('on_stop')?.at;
+  if (omega != null && destinations.some(({ policy }) => policy.notifyDown !== null))
+    notes.add('lost', omega, 'omega', 'a stopping agent runs `quorum.down`, but not `notify.down`');
   const parts = [
     entry('mode', state.mode, state.parts.get('mode')?.at ?? at),
     ...['tunnel', 'scheduler', 'one_packet', 'persistence'].flatMap((key) => getEntryWithFlags(key, state)),
@@ -173,9 +177,11 @@ function buildSorryEntry({ sorry, mode }: ServiceState, servicePort: number | nu
   const [address, port] = ['address', 'port'].map((name) => sorry.find(({ key }) => key === name));
   if (address?.at == null) return [];
   const isLocal = /^(127\.|::1$)/.test(String(toPlainValue(address.draft)));
-  if (isLocal && mode === 'nat' && port !== undefined && toPlainValue(port.draft) !== servicePort)
+  // Only NAT can translate a port. In the other modes, keepalived uses the port of the service.
+  const isNat = mode === 'nat' || sorry.some(({ key, draft }) => key === 'mode' && toPlainValue(draft) === 'nat');
+  if (isLocal && isNat && port !== undefined && toPlainValue(port.draft) !== servicePort)
     notes.add('lost', address.at, 'sorry_server', "`sorry: local` uses the service's VIP and port, not this port");
-  return [entry('sorry', isLocal ? 'local' : map(...sorry), address.at)];
+  return [entry('sorry', isLocal ? 'local' : map(...sorry.filter((part) => isNat || part !== port)), address.at)];
 }
 
 function createHandlers(state: ServiceState, notes: ImportNotes): KeywordHandlers {

@@ -193,6 +193,13 @@ export function buildSyncGroupsSection(
   const groups = [...found.values()].flatMap((copies) => {
     const [group] = copies;
     if (group === undefined || group.members.length === 0) return [];
+    if (copies.length < directors.length)
+      notes.add(
+        'lost',
+        group.at,
+        `vrrp_sync_group ${group.name}`,
+        'missing from the other file; the topology applies it to both directors',
+      );
     const notify = mergeEntries(
       copies.map((copy) => copy.notify),
       `vrrp_sync_group ${group.name}`,

@@ -45,9 +45,10 @@ sync:
   id: 51
 
 alerts:
-  # DECIDE (required): required key 'from' is missing; expected an email address
   smtp:
     server: 198.51.100.5:25
+    # DECIDE: choose a sender. keepalived uses root@ followed by the host name.
+    from: "root@localhost"
     to: ["ops@example.com"]
     # DECIDE: keepalived sends mail without TLS. Use starttls if the mail server supports it.
     tls: none
