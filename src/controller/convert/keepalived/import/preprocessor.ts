@@ -88,7 +88,7 @@ class Preprocessor {
   }
 
   readFile({ name, text }: SourceFile, includeDepth: number): void {
-    for (const [index, raw] of text.split(/\r?\n/).entries()) {
+    for (const [index, raw] of text.split(/\r\n?|\n/).entries()) {
       const at = { file: name, line: index + 1 };
       this.#checkLimits(raw, { at, includeDepth, nesting: 0 });
       if (raw === '') this.#continued = null;
