@@ -37,7 +37,7 @@ export async function expectVerifiedUnderLoad(lab: Lab, topology: string, urls: 
       expect(stdout, stderr).not.toBe('');
       const findings = verificationFinding.array().parse(JSON.parse(stdout).verification);
       const unexpected = findings.filter(({ code }) => code !== UNVERIFIABLE_IN_LAB);
-      expect(unexpected, `verification ${round} of ${ROUNDS}`).toEqual([]);
+      expect(unexpected, `verification ${round} of ${ROUNDS}: ${JSON.stringify(unexpected)}`).toEqual([]);
     }
   } finally {
     for (const { causes } of await Promise.all(loads.map((load) => load.stop()))) expect.soft(causes).toEqual({});

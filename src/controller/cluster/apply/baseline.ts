@@ -1,10 +1,12 @@
 /** Finds the configuration that serves the clients before an apply, and verifies the cluster with it. */
 import type { Config } from '../../../model/config/config.ts';
+import { getSyncInterface } from '../../../model/config/connection-sync.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import type { ClusterContext } from '../plan/plan.ts';
 import { parseRunningConfig } from '../plan/plan-single-service.ts';
+import { SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import type { Baseline } from '../verify/regressions.ts';
 import { type Verification, verifyState } from '../verify/state-verification.ts';
 import { type ClusterAccess, verifyClusterPaths } from '../verify/verify-cluster.ts';
@@ -43,6 +45,7 @@ export async function takeBaseline(
     state.config.hash === hash && !isAhead(state) ? [director] : [],
   );
   const paths = config.services.length === 0 ? [] : await verifyClusterPaths(access, { directors });
+  if (restartsSyncDaemons(config, access.config)) await (access.time ?? SYSTEM_POLL_CLOCK).pause(SYNC_FLUSH_MS);
   return {
     config,
     previous: exact === null ? null : { config, hash, generation },
@@ -50,6 +53,30 @@ export async function takeBaseline(
     directors,
     findings: [...verifyState(config, views), ...paths],
   };
+}
+
+/**
+ * How long the kernel may hold back its last sync message (ip_vs_sync.c: it checks every second for a message that is
+ * two seconds old). That message reports the end of the last path probe. If a restart of the sync daemons lost it, the
+ * other director would count the probe as an open connection, and a drain there would wait for its whole timeout.
+ */
+const SYNC_FLUSH_MS = 3_200;
+
+function restartsSyncDaemons(before: Config, after: Config): boolean {
+  const isSynced = before.sync.enabled && before.directors.length > 1 && before.services.length > 0;
+  const describe = (config: Config): unknown[] => {
+    const { enabled, id, group, port, ttl, maxlen } = config.sync;
+    return [
+      enabled,
+      id,
+      group,
+      port,
+      ttl,
+      maxlen,
+      ...before.directors.map(({ name }) => getSyncInterface(config, name)),
+    ];
+  };
+  return isSynced && describe(before).join() !== describe(after).join();
 }
 
 interface RunningDirector {
