@@ -229,3 +229,24 @@ describe('an agent that lvsctl may not replace', { timeout: 60_000 }, () => {
     expect(cluster.log.filter((line) => line.endsWith(': agent'))).toEqual(['lb2: agent', 'lb1: agent']);
   });
 });
+
+it.each([
+  ['a new sync ID', `${SHOP}\nsync: { id: 9 }\n`, true],
+  ['a new weight', REWEIGHTED, false],
+])(
+  'waits for the last sync message of its probes only if it must restart the daemons: %s',
+  async (_what, text, waits) => {
+    const { cluster, lb2, apply } = await startCluster();
+    const { now } = cluster.verifier(loadConfig(SHOP), []).access.time;
+    const startMs = now();
+    const { onConfig } = lb2;
+    let delayMs = Number.NaN;
+    lb2.onConfig = (config) => {
+      delayMs = now() - startMs;
+      onConfig(config);
+    };
+    expect((await apply(text)).ended).toBe('done');
+    expect([delayMs >= 3_000, delayMs === 0]).toEqual([waits, !waits]);
+  },
+  60_000,
+);
