@@ -23,13 +23,14 @@ export interface MachineIdentity {
 /** Returns the contents of a machine's individual configuration files, keyed by their path on the machine. */
 export function buildSeedFiles(identity: MachineIdentity): Record<string, string> {
   const { files, boot } = buildProfileSetup(identity.profile, identity.machine);
+  const forwardsUnderUml = identity.backend === 'uml' && isDirector(identity.machine);
   return {
     '/etc/hostname': `${identity.machine}\n`,
     '/etc/hosts': `127.0.0.1 localhost\n::1 localhost\n127.0.1.1 ${identity.machine}\n`,
     '/etc/ssh/ssh_host_ed25519_key': identity.hostKey,
     '/root/.ssh/authorized_keys': identity.loginKey,
     '/home/ops/.ssh/authorized_keys': identity.loginKey,
-    '/etc/lab/boot': `${buildBootScript(identity)}${boot}`,
+    '/etc/lab/boot': `${buildBootScript(identity)}${boot}${forwardsUnderUml ? DISABLE_GRO : ''}`,
     ...files,
   };
 }
@@ -63,7 +64,7 @@ hostname ${machine}
 ip -batch - <<END
 ${renames.join('\n')}
 END
-${isDirector(machine) ? DISABLE_GRO : ''}`;
+`;
 }
 
 /** Restores the SELinux labels of the files from the seed. Unpacking gives each file the label of its folder. */
@@ -72,7 +73,8 @@ const RESTORE_LABELS = `! selinuxenabled || restorecon -R /etc/ssh /etc/hosts /e
 
 /**
  * The shell commands that disable generic receive offload (GRO). This is needed because the User-Mode Linux network
- * driver corrupts packets that GRO has merged when a director forwards them.
+ * driver corrupts packets that GRO has merged when a director forwards them. The driver turns GRO on whenever an
+ * interface comes up, so these commands must run last.
  */
 const DISABLE_GRO = `for i in ${NETWORKS.map(getInterfaceName).join(' ')}; do ethtool -K $i gro off; done
 `;
