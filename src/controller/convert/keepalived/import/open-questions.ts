@@ -1,6 +1,6 @@
 /**
  * Validates an imported topology. Nothing is removed to make it valid. Each validation error becomes an open question,
- * which is a comment in the topology and an import note. `lvsctl apply` refuses the topology until the errors are fixed.
+ * which is a comment in the topology and an import note. `lvsctl apply` refuses the topology until it is valid.
  */
 import type { Config } from '../../../../model/config/config.ts';
 import { loadTopology } from '../../../../model/config/load-topology.ts';
