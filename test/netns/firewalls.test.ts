@@ -137,7 +137,7 @@ describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_
 
     const listConfiguration = () =>
       director.sh(
-        'grep -rhE "rule|lvsctl" /etc/firewalld --include=*.xml || :; ls /etc/firewalld/policies/*.xml 2>/dev/null || :',
+        'grep -rhE "rule|lvsctl" /etc/firewalld --include=*.xml || :; ls /etc/firewalld/policies/* 2>/dev/null || :',
       );
 
     it.each(FIREWALLD_RULE_SETS)('with $title gets true verdicts', async ({ commands, doubts }) => {
