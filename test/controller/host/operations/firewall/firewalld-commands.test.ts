@@ -1,5 +1,8 @@
 import { expect, it } from 'vitest';
-import { buildAddCommands, buildRemoveCommands } from '../../../../../src/controller/host/operations/firewall/firewalld-commands.ts';
+import {
+  buildAddCommands,
+  buildRemoveCommands,
+} from '../../../../../src/controller/host/operations/firewall/firewalld-commands.ts';
 import { getDefaultTimeoutMs } from '../../../../../src/controller/transport/ssh/root-shell.ts';
 
 it('allows at least a second for each firewall-cmd call, however many listeners there are', () => {
