@@ -136,7 +136,10 @@ describe('a MASTER that has lost the role', () => {
     const resumedMs = Date.now();
     await a.signal('SIGCONT');
     await a.waitForState('BACKUP');
-    await waitUntil('the new MASTER sends ten announcements', () => findAnnouncements(B.mac, VIP).length >= 10);
+    await waitUntil(
+      () => ['the new MASTER sends ten announcements', 'a:', ...a.lines, 'b:', ...b.lines].join('\n'),
+      () => findAnnouncements(B.mac, VIP).length >= 10,
+    );
     expect(findAnnouncements(A.mac, VIP).filter(({ atMs }) => atMs > resumedMs)).toEqual([]);
   });
 });
