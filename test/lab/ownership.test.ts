@@ -46,6 +46,10 @@ async function runLossless(...args) {
   return output;
 }
 
+function setForwarding(value) {
+  return Promise.all(['lb1', 'lb2'].map((host) => sh(lab(), host, `sysctl -qw net.ipv4.ip_forward=${value}`)));
+}
+
 afterAll(() => rmSync(folder, { recursive: true }));
 
 describe('ownership', () => {
@@ -115,8 +119,6 @@ describe('ownership', () => {
   it('a one-armed NAT realserver reaches its neighbours without a director', async () => {
     await run(0, 'apply', topology('one-armed-nat'), '--yes');
     await expectAnswers(VIP, 'web1 web2');
-    const setForwarding = (value) =>
-      Promise.all(['lb1', 'lb2'].map((host) => sh(lab(), host, `sysctl -qw net.ipv4.ip_forward=${value}`)));
     await setForwarding(0);
     try {
       for (const neighbour of ['web2', 'web3'])
@@ -134,10 +136,15 @@ describe('ownership', () => {
     const toRip = (content) => content.replaceAll('10.77.0.21', '10.77.1.21');
     writeFileSync(knownHosts, toRip(readFileSync(lab().paths.knownHosts, 'utf8')));
     writeFileSync(inventory, toRip(text).replaceAll(labKnownHosts, knownHosts));
-    for (const command of ['apply', 'destroy']) {
+    const runThroughRip = async (command) => {
       const result = await startLvsctl(lab(), [command, topology('one-armed-nat'), '--yes'], inventory).ended;
       expect(result.exitCode, result.stdout + result.stderr).toBe(0);
-    }
+    };
+    await runThroughRip('apply');
+    // Without this, an SSH connection through the gateway might survive the short time that destroy takes.
+    await setForwarding(0);
+    await sh(lab(), 'web1', 'ip route flush cache');
+    await runThroughRip('destroy');
     expect(await sh(lab(), 'web1', `${LIST_FILES}; ip rule | grep ^1954 || :`)).toBe('');
   });
 });
