@@ -183,7 +183,8 @@ it('detects a tunnel that is down', async () => {
     `  http: { listen: ${VIP}:80, mode: tun, scheduler: rr, ${RIP_AND_VIP_CHECKS} }`,
   );
   await waitForCheckResults(ALL_UP);
-  await withFault('ip link set tunl0 down', 'ip link set tunl0 up', async () => {
+  // The route watcher would bring the tunnel up again.
+  await withFault('systemctl stop lvs-routes; ip link set tunl0 down', 'systemctl start lvs-routes', async () => {
     await waitForCheckResults('web1 rip up, web1 vip down, web2 rip up, web2 vip up');
   });
   await waitForCheckResults(ALL_UP);
