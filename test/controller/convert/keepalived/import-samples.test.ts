@@ -98,6 +98,13 @@ describe('a setting that keeps its meaning', () => {
     expect(notes).toContainEqual(expect.objectContaining({ kind: 'harmless', what: 'alive' }));
   });
 
+  it('reports a repeated notify command, which keepalived ignores', () => {
+    const repeat = (text) => text.replace('priority 100', 'notify /bin/a\nnotify /bin/b');
+    const { config, notes } = importSample('control', repeat);
+    expect(config.instances[0].notify.any).toEqual(['/bin/a']);
+    expect(notes).toContainEqual(expect.objectContaining({ kind: 'harmless', what: 'notify /bin/b' }));
+  });
+
   it('sends no mail without smtp_alert', () => {
     const { config, lost } = importSample('mail', (text) => text.replace('smtp_alert', ''));
     expect([config.alerts.smtp, lost]).toEqual([null, []]);

@@ -30,7 +30,11 @@ export class NotifyCommands {
 
   /** Sets a command of the `notify` section. If the key is already set, the first command stays, as in keepalived. */
   add(key: string, statement: Statement): void {
-    const command = this.#commands.has(key) ? null : this.convert(key, statement);
+    if (this.#commands.has(key)) {
+      this.#notes.add('harmless', statement.at, formatStatement(statement), REPEATED_REASON);
+      return;
+    }
+    const command = this.convert(key, statement);
     if (command !== null) this.#commands.set(key, command);
   }
 
@@ -40,6 +44,7 @@ export class NotifyCommands {
   }
 }
 
+const REPEATED_REASON = 'the keyword is repeated; keepalived also uses only the first command';
 const OTHER_USER_REASON = 'all commands of one `notify` section run as the same user; the first user is used';
 
 const KEYS: Readonly<Record<string, string>> = {
