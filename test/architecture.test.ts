@@ -82,7 +82,7 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   [SHELL]: { imports: [] },
   [SSH]: { imports: [SHELL], io: true, packages: ['ssh2', 'ssh-config'] },
   [AGENT_CLIENT]: { imports: [STATUS, SHELL], io: true },
-  'controller/convert': { imports: [CONFIG], packages: ['yaml'] },
+  'controller/convert': { imports: [CONFIG, `${FACTS}(types)`], packages: ['yaml'] },
   [INVENTORY]: { imports: [CONFIG], packages: ['yaml', 'zod'] },
   [CLUSTER]: { imports: [...BELOW_CLUSTER, `${SSH}(types)`], io: true, packages: ['execa', 'yaml', 'zod'] },
   [PLAYBOOK]: { imports: [...BELOW_CLUSTER, `${SSH}(types)`, CLUSTER], io: true, packages: ['yaml', 'zod'] },

@@ -7,6 +7,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { parse, stringify } from 'yaml';
 import { runScript } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
@@ -24,6 +25,7 @@ const CONF = resolve(import.meta.dirname, '../controller/convert/keepalived/case
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 const ENV = { VRRP_PASS_SHOP: 's3cret' };
+const IMPORT_OPTIONS = ['--name', '10.77.1.21=web1', '--name', '10.77.1.22=web2', '--cluster', 'shop'];
 const DIRECTORS = ['lb1', 'lb2'] as const;
 /** The skew time of lb2 after a priority-0 advertisement (RFC 9568 section 6.1), plus one second for a busy machine. */
 const MAX_HANDOVER_GAP_MS = ((256 - 100) / 256) * 1000 + 1000;
@@ -91,11 +93,24 @@ async function measureDuring(what: string, work: () => Promise<void>): Promise<{
   return { failed, gapMs: longestGap.ms };
 }
 
+/** Expects that the migration of lb2 fails for the given reason and ends with keepalived running there again. */
+async function expectRestored(file: string, reason: RegExp): Promise<void> {
+  const { failed } = await measureDuring('migrate lb2, restored', async () => {
+    const { exitCode, stderr } = await lvsctl(lab(), ['migrate', 'lb2', '--yes', '-t', file], ENV);
+    expect(stderr).toMatch(reason);
+    expect(stderr).toContain('lb2 runs keepalived again');
+    expect(exitCode).toBe(2);
+  });
+  expect(failed).toBe(0);
+  expect(await readUnitState('lb2', 'keepalived')).toBe('active\nenabled');
+  expect(await sh(lab(), 'lb2', 'systemctl is-active lvs-agent lvs-vrrp || :')).not.toMatch(/^active/m);
+  await waitForOwner('lb1');
+}
+
 describe('a keepalived pair', () => {
   it('is imported as a topology for the lab', async () => {
     const files = DIRECTORS.map((name) => join(CONF, `${name}.conf`));
-    const names = ['--name', '10.77.1.21=web1', '--name', '10.77.1.22=web2', '--cluster', 'shop'];
-    const result = await lvsctl(lab(), ['import', ...files, ...names]);
+    const result = await lvsctl(lab(), ['import', ...files, ...IMPORT_OPTIONS]);
     expect(result.exitCode).toBe(0);
     await writeFile(topology, result.stdout);
   });
@@ -118,6 +133,74 @@ describe('a keepalived pair', () => {
     expect(result.stderr).toContain('lb2: keepalived runs VRID 51 (shop), but the topology has no such instance');
     expect(result.stderr).toContain('lb2: keepalived balances 10.77.1.100:80, but the topology has no such service');
     expect(await readUnitState('lb2', 'keepalived')).toBe('active\nenabled');
+  });
+
+  it('is imported from the running directors, with mark rules and services that were added by hand', async () => {
+    const importHosts = () => lvsctl(lab(), ['import', '--from', 'lb1', 'lb2', ...IMPORT_OPTIONS]);
+    const plain = await importHosts();
+    expectSuccess(plain);
+    expect(parse(plain.stdout)).toEqual(parse(await readFile(topology, 'utf8')));
+
+    const rule = `PREROUTING -d ${VIP} -p tcp -m multiport --dports 8080,8443 -j MARK --set-mark 26`;
+    const onBoth = (script) => Promise.all(DIRECTORS.map((director) => runScript(lab(), director, script)));
+    await onBoth(`iptables -t mangle -A ${rule}\nipvsadm -A -f 26 -s rr -p\nipvsadm -a -f 26 -r 10.77.1.21 -w 3`);
+    try {
+      const marked = await importHosts();
+      expectSuccess(marked);
+      const service = {
+        listen: [`${VIP}:8080`, `${VIP}:8443`],
+        fwmark: 26,
+        realservers: [{ name: 'web1', weight: 3 }],
+      };
+      expect(parse(marked.stdout).services['mark-26']).toMatchObject({ ...service, persistence: { timeout: '6m' } });
+
+      await onBoth('mv /usr/sbin/ipvsadm /usr/sbin/ipvsadm.away');
+      const fromProc = await importHosts().finally(() => onBoth('mv /usr/sbin/ipvsadm.away /usr/sbin/ipvsadm'));
+      expect(fromProc.stderr).toMatch(/Not imported:\n( {2}.*: fwmark 26: without ipvsadm.*\n){2}\S/);
+      expect(parse(fromProc.stdout).services['mark-26']).toMatchObject(service);
+    } finally {
+      await onBoth(`iptables -t mangle -D ${rule}\nipvsadm -D -f 26`);
+    }
+  });
+
+  it('is not migrated if the live table differs from the topology, unless the loss is accepted', async () => {
+    const setScheduler = (name) => runScript(lab(), 'lb2', `ipvsadm -E -t ${VIP}:80 -s ${name}`);
+    await setScheduler('lc');
+    try {
+      const refused = await runOnTopology('migrate', 'lb2', '--yes');
+      expect(refused.exitCode).toBe(2);
+      expect(refused.stderr).toContain(`[ipvs-table] lb2: tcp ${VIP}:80: the scheduler is lc in the IPVS table`);
+      expect(await readUnitState('lb2', 'keepalived')).toBe('active\nenabled');
+      const accepted = await runOnTopology('migrate', 'lb2', '--check', '--json', '--accept-loss', 'ipvs-table');
+      expect(JSON.parse(accepted.stdout)).toMatchObject({ problems: [], losses: [{ accepted: true }] });
+    } finally {
+      await setScheduler('wrr');
+    }
+  });
+
+  it.runIf(IS_SOAK)('gets keepalived back if a tracker puts the new agent into FAULT', async () => {
+    const failing = join(folder, 'failing.yaml');
+    const tracked = parse(await readFile(topology, 'utf8'));
+    tracked.scripts = { alive: { run: ['/usr/bin/touch', '/etc/alive'] } };
+    tracked.vrrp.shop.track = { scripts: ['alive'] };
+    await writeFile(failing, stringify(tracked));
+    await expectRestored(failing, /VRRP instance shop is in FAULT: .*alive/);
+  });
+
+  it.runIf(IS_SOAK)('gets keepalived back if the new agent does not hear the MASTER', async () => {
+    const dropIn = '/etc/systemd/system/keepalived.service.d/deaf.conf';
+    const rule = 'INPUT -p 112 -j DROP';
+    const settings = `[Service]\nExecStopPost=iptables -I ${rule}\nExecStartPre=-iptables -D ${rule}`;
+    await runScript(
+      lab(),
+      'lb2',
+      `mkdir -p "$(dirname ${dropIn})"\necho '${settings}' >${dropIn}\nsystemctl daemon-reload`,
+    );
+    try {
+      await expectRestored(topology, /10\.77\.1\.100|advertisements|several directors/);
+    } finally {
+      await runScript(lab(), 'lb2', `rm ${dropIn}\nsystemctl daemon-reload`);
+    }
   });
 
   it('has its BACKUP migrated without a failed request', async () => {

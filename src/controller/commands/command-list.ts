@@ -33,8 +33,8 @@ export const CATALOGUE: readonly CatalogueEntry[] = [
   },
   {
     name: 'import',
-    summary: 'convert keepalived.conf to a topology',
-    load: async () => (await import('./import.ts')).importCommand(),
+    summary: 'convert keepalived.conf or IPVS rules to a topology',
+    load: async () => (await import('./import/command.ts')).importCommand(),
   },
   {
     name: 'export',

@@ -5,7 +5,7 @@ import { Command } from 'commander';
 import type { Config } from '../../model/config/config.ts';
 import { formatAnsibleInventory } from '../convert/ansible-inventory.ts';
 import { formatDnsZone } from '../convert/dns-zone.ts';
-import { formatIpvsadmRules } from '../convert/ipvsadm-rules.ts';
+import { formatIpvsadmRules } from '../convert/ipvsadm/format-rules.ts';
 import { exportKeepalived } from '../convert/keepalived/export/export-keepalived.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { formatAnsibleInventory } from '../../../src/controller/convert/ansible-inventory.ts';
 import { formatDnsZone } from '../../../src/controller/convert/dns-zone.ts';
-import { formatIpvsadmRules, formatNetmask } from '../../../src/controller/convert/ipvsadm-rules.ts';
+import { formatIpvsadmRules, formatNetmask } from '../../../src/controller/convert/ipvsadm/format-rules.ts';
 import { loadInventory } from '../../../src/controller/inventory/load-inventory.ts';
 import { resolveHosts } from '../../../src/controller/inventory/resolve-hosts.ts';
 import type { Config } from '../../../src/model/config/config.ts';

@@ -1,14 +1,17 @@
 /**
  * Migrates one director. The VIPs first move to another director. Then lvs-agent replaces keepalived, or keepalived
  * replaces lvs-agent. The director that took over the VIPs returns to its normal configuration only when the migrated
- * director is ready. An interrupted migration is not rolled back, and the next `lvsctl migrate` resumes it.
+ * director is ready. If the new agent does not work, keepalived is restored. An interrupted migration is not rolled
+ * back, and the next `lvsctl migrate` resumes it.
  */
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import type { RunOutcome } from '../apply/apply.ts';
 import { withExchangeKey } from '../apply/distribute-peer-sync-key.ts';
+import type { Run } from '../apply/execute-host-commands.ts';
 import { stageReleases } from '../apply/upload-agent-release.ts';
 import { advanceGeneration, type MigrationContext } from './migration-state.ts';
 import { preemptKeepalived, stepDown, verifySingleMaster } from './move-vips.ts';
+import { reverseMigration, verifyNoFault } from './restore.ts';
 import {
   installAgentFiles,
   restoreKeepalived,
@@ -20,15 +23,36 @@ import {
 
 type Stage = readonly [name: string, run: () => Promise<boolean>];
 
-export async function migrate(initial: MigrationContext): Promise<RunOutcome> {
-  const context = initial.migration.back ? initial : await addExchangeKey(initial);
+/** `restored` means that the migration failed, and the director runs keepalived again. */
+export type MigrationOutcome = RunOutcome | 'restored';
+
+/** The stages whose failure shows that the new agent cannot replace keepalived. */
+const AGENT_STAGES: readonly string[] = ['agent starts', 'trackers', 'owners'];
+
+export async function migrate(initial: MigrationContext): Promise<MigrationOutcome> {
+  const { migration, run, keepalived } = initial;
+  const context = migration.back ? initial : await addExchangeKey(initial);
   if (context === null) return 'failed';
-  for (const [name, stage] of context.migration.back ? buildRollbackStages(context) : buildMigrationStages(context)) {
-    if (context.run.stopping()) return 'stopped';
-    context.run.emit({ type: 'stage', name });
-    if (!(await stage())) return context.run.stopping() ? 'stopped' : 'failed';
+  const unfinished = await runStages(
+    run,
+    migration.back ? buildRollbackStages(context) : buildMigrationStages(context),
+  );
+  if (unfinished === null) return 'done';
+  if (run.stopping()) return 'stopped';
+  // A keepalived that was stopped by an earlier run may have an outdated configuration, so it is not started unasked.
+  if (migration.back || !AGENT_STAGES.includes(unfinished) || !keepalived.includes(migration.director)) return 'failed';
+  const reversed = await reverseMigration(context);
+  return reversed !== null && (await runStages(run, buildRollbackStages(reversed))) === null ? 'restored' : 'failed';
+}
+
+/** Returns the name of the first stage that failed or did not start, or null if all succeeded. */
+async function runStages(run: Run, stages: readonly Stage[]): Promise<string | null> {
+  for (const [name, stage] of stages) {
+    if (run.stopping()) return name;
+    run.emit({ type: 'stage', name });
+    if (!(await stage())) return name;
   }
-  return 'done';
+  return null;
 }
 
 /**
@@ -55,6 +79,7 @@ function buildMigrationStages(context: MigrationContext): Stage[] {
     ...(raises ? [['takeover', () => preemptKeepalived(context, raised, last)] satisfies Stage] : []),
     ['keepalived stops', () => stopKeepalived(rest)],
     ['agent starts', () => startAgent(rest)],
+    ['trackers', () => verifyNoFault(rest)],
     ['verdicts', () => waitForFirstCheckResults(rest)],
     ['others', () => updateOtherDirectors(rest)],
     ['owners', () => verifySingleMaster(rest)],

@@ -32,6 +32,8 @@ export interface MigrationContext {
   readonly host: HostRun;
   /** All other directors that could be read. */
   readonly others: readonly HostRun[];
+  /** Whether the new agent may stay if one of its instances is in FAULT. */
+  readonly allowsFault?: boolean;
   /**
    * How long to wait for the VIPs to move to another director.
    * @default derived from the VRRP timers

@@ -2,6 +2,7 @@
  * Moves the VIPs off a director before its VRRP daemon stops, and verifies afterwards that every instance has one
  * MASTER.
  */
+import type { Config } from '../../../model/config/config.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import { buildMixedConfig } from '../../host/desired/keepalived-peer-config.ts';
 import { AGENT_STEP, buildAgentRequest } from '../../host/operations/agent-service.ts';
@@ -117,8 +118,12 @@ export async function verifySingleMaster(context: MigrationContext): Promise<boo
   const isRight = (count: number): boolean => count === 1 || (count === 0 && mayBeHeldElsewhere);
   const findInvalidInstance = () =>
     config.instances.map(({ name }) => name).find((name) => !isRight(owners(name).length));
-  if (await waitForAddresses(context, all, () => findInvalidInstance() === undefined)) return true;
-  const instance = findInvalidInstance() ?? '';
+  const conflictDeadline = Date.now() + getConflictTimeoutMs(config);
+  const isConflict = (): boolean =>
+    Date.now() > conflictDeadline && config.instances.some(({ name }) => owners(name).length > 1);
+  const isRead = await waitForAddresses(context, all, () => findInvalidInstance() === undefined || isConflict());
+  const instance = findInvalidInstance();
+  if (instance === undefined) return isRead;
   const holders = owners(instance);
   const failure =
     holders.length === 0
@@ -129,4 +134,9 @@ export async function verifySingleMaster(context: MigrationContext): Promise<boo
     host,
     createHostFailure(getHostName(host), failure, ['run lvsctl status to see the VRRP state of each director']),
   );
+}
+
+/** Two MASTERs disturb clients, and one advertisement resolves them. They are therefore tolerated only briefly. */
+function getConflictTimeoutMs({ instances }: Config): number {
+  return Math.max(0, ...instances.map(({ advertIntervalMs }) => 4 * advertIntervalMs)) + 1_000;
 }

@@ -1,22 +1,10 @@
 /** Text and JSON output of `lvsctl migrate`: the plan and the result. */
 
 import type { VerificationReport } from '../../../model/status/verification.ts';
-import type { RunOutcome } from '../../cluster/apply/apply.ts';
 import type { DirectorMigrationState } from '../../cluster/migration/director-state.ts';
-import type { MigrationPlan } from '../../cluster/migration/plan.ts';
+import type { MigrationOutcome } from '../../cluster/migration/migrate.ts';
 import type { Output } from '../../output/output.ts';
-
-export interface CheckedMigration {
-  readonly migration: MigrationPlan;
-  readonly sides: readonly DirectorMigrationState[];
-  /**
-   * Blocking problems: errors in the plan, failed preconditions, and differences between keepalived.conf and the
-   * topology.
-   */
-  readonly problems: readonly string[];
-  readonly warnings: readonly string[];
-  readonly unread: readonly string[];
-}
+import type { CheckedMigration } from './check.ts';
 
 export function printMigrationPlan(cluster: string, plan: CheckedMigration, output: Output, check: boolean): void {
   const { migration, sides, problems, warnings } = plan;
@@ -52,15 +40,27 @@ function formatDirectorSummary({ director, speaks, holds }: DirectorMigrationSta
   return `${director}: ${VRRP_DAEMON_LABELS[speaks]}${holds.length === 0 ? '' : `, holds ${holds.join(', ')}`}`;
 }
 
-function buildMigrationDocument({ migration, sides, problems, warnings, unread }: CheckedMigration) {
+function buildMigrationDocument({ migration, sides, problems, warnings, losses, unread }: CheckedMigration) {
   const { director, back, way, moving, taker, steps } = migration;
-  return { director, back, way, moving, taker, steps, directors: sides, unreadable: unread, problems, warnings };
+  return {
+    director,
+    back,
+    way,
+    moving,
+    taker,
+    steps,
+    directors: sides,
+    unreadable: unread,
+    problems,
+    warnings,
+    losses,
+  };
 }
 
 export function printMigrationResult(
   cluster: string,
   plan: CheckedMigration,
-  { ended, verification }: { readonly ended: RunOutcome; readonly verification: VerificationReport | null },
+  { ended, verification }: { readonly ended: MigrationOutcome; readonly verification: VerificationReport | null },
   output: Output,
 ): void {
   const { director, back } = plan.migration;
@@ -68,9 +68,14 @@ export function printMigrationResult(
     schema: 1,
     cluster,
     ...buildMigrationDocument(plan),
-    ended: verification?.passed === false ? 'failed' : ended,
+    ended: verification?.passed === false || ended === 'restored' ? 'failed' : ended,
+    restored: ended === 'restored',
     verification,
   });
+  if (ended === 'restored') {
+    output.note(`migration failed: ${director} runs keepalived again; fix the cause above, then run the same command`);
+    return;
+  }
   if (ended !== 'done') {
     output.note(
       `migration ${ended}: completed steps are kept; run the same command to continue, or lvsctl migrate ${director} --back to revert`,

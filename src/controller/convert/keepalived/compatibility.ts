@@ -3,19 +3,21 @@
  * the topology. The two must accept each other's advertisements, use the same VIPs and balance the same services.
  */
 
-import { type Address, formatEndpoint } from '../../../model/address.ts';
+import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
-import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import {
   findVrrpIncompatibilities,
   getVrrpParameters,
   type VrrpParameters,
 } from '../../../model/config/vrrp-compatibility.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
+import type { DirectorHost } from './import/director-host.ts';
 import { importDirector } from './import/import-keepalived.ts';
 import { formatImportNote } from './import/import-notes.ts';
 import type { KeepalivedConfig } from './import/keepalived-config.ts';
 import type { IncludeResolver, SourceFile } from './import/preprocessor.ts';
+import { type Loss, listLosses } from './migration-losses.ts';
+import { findService, listKeepalivedKeys, listServiceKeys } from './service-keys.ts';
 
 export interface KeepalivedCompatibility {
   /**
@@ -25,7 +27,9 @@ export interface KeepalivedCompatibility {
   readonly vrrpProblems: readonly string[];
   /** The differences in services that prevent keepalived and lvs-agent from working as a failover pair. */
   readonly services: readonly string[];
-  /** The differences that still allow keepalived and lvs-agent to work as a failover pair. */
+  /** What keepalived does and lvs-agent would not do. The two can still work as a failover pair. */
+  readonly losses: readonly Loss[];
+  /** The other differences that still allow keepalived and lvs-agent to work as a failover pair. */
   readonly remarks: readonly string[];
 }
 
@@ -33,12 +37,14 @@ export interface KeepalivedCompatibility {
  * Compares a director's keepalived.conf with the topology, and returns the differences.
  * @param config the topology's configuration, with its secrets resolved
  * @param director the director that `file` belongs to
+ * @param host the facts that were read from the director
  */
 export function checkKeepalivedCompatibility(
   config: Config,
   director: string,
   file: SourceFile,
   include: IncludeResolver,
+  host: DirectorHost | null = null,
 ): KeepalivedCompatibility {
   const dips = config.directors.find(({ name }) => name === director)?.dips ?? [];
   const options = {
@@ -47,14 +53,15 @@ export function checkKeepalivedCompatibility(
     cluster: config.cluster,
     secrets: 'text',
   } as const;
-  const { keepalived, network, notes } = importDirector(file, { include, hostName: director }, options);
+  const imported = importDirector({ name: director, conf: file, rules: [], host }, include, options);
+  const { keepalived, network, notes } = imported;
   if (network === null)
     return {
       vrrpProblems: notes.filter(({ kind, required }) => kind === 'wrong' || required).map(formatImportNote),
       services: [],
+      losses: [],
       remarks: [],
     };
-  const lost = notes.filter(({ kind }) => kind === 'lost').length;
   const services = compareServices(config, keepalived);
   return {
     vrrpProblems: [
@@ -65,15 +72,12 @@ export function checkKeepalivedCompatibility(
         .map(({ name }) => `${name}: lvs-agent does not support auth_type AH; use PASS on all directors first`),
     ],
     services: services.differences,
+    losses: listLosses(config, director, imported),
     remarks: [
       ...comparePriorities(config, director, network),
       ...services.remarks,
       ...compareConnectionSync(config, director, network, findSyncReceiveBytes(keepalived)),
-      ...(lost === 0
-        ? []
-        : [
-            `keepalived.conf has ${lost} unsupported ${lost === 1 ? 'statement' : 'statements'}; run \`lvsctl import\` for details`,
-          ]),
+      ...notes.filter(({ code }) => code === 'controls-keepalived').map(formatImportNote),
     ],
   };
 }
@@ -239,11 +243,12 @@ function compareServices(
   const differences: string[] = [];
   const remarks: string[] = [];
   const listed = new Set<string>();
-  for (const { listen, mark, parts, destinations } of services) {
+  for (const service of services) {
+    const { parts, destinations } = service;
     const mode = parts.find(({ key }) => key === 'mode')?.draft;
-    for (const key of mark === null ? listen : [`mark ${mark}`]) {
+    for (const key of listKeepalivedKeys(service)) {
       listed.add(key);
-      const ours = config.services.find((service) => listServiceKeys(service).includes(key));
+      const ours = findService(config, key);
       if (ours === undefined) {
         differences.push(`keepalived balances ${key}, but the topology has no such service`);
         continue;
@@ -256,16 +261,4 @@ function compareServices(
   }
   const topologyOnly = config.services.flatMap(listServiceKeys).filter((key) => !listed.has(key));
   return { differences, remarks: [...remarks, ...topologyOnly.map((key) => `keepalived does not balance ${key}`)] };
-}
-
-/**
- * Returns the strings that identify a service when keepalived.conf is compared with the topology. There is one for each
- * VIP and port, written as in the topology's `listen` but without the default `/tcp`. A firewall mark service has the
- * single string `mark N`.
- */
-function listServiceKeys({ listen, mark }: ServiceConfig): string[] {
-  if (mark !== null) return [`mark ${mark}`];
-  return listen.map(
-    ({ address, port, protocol }) => `${formatEndpoint(address, port)}${protocol === 'tcp' ? '' : `/${protocol}`}`,
-  );
 }

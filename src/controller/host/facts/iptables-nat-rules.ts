@@ -33,16 +33,21 @@ export function parseIptablesNat(program: string, lines: readonly string[]): Nat
 function parseRule(text: string, options: readonly Option[], chains: ReadonlyMap<string, unknown>): NatRule[] {
   const at = options.findIndex(({ option }) => option === '-j' || option === '-g');
   const target = options[at]?.values[0] ?? '';
-  const conditions = options.slice(0, at).flatMap(({ option, values: [value = ''], isNegated }): NatCondition[] => {
-    const isNeutral = option === '--comment' || (option === '-m' && NEUTRAL_MATCHES.has(value));
-    return isNeutral ? [] : [{ ...parseMatch(option, value), isNegated }];
-  });
+  const conditions = parseIptablesConditions(options.slice(0, at));
   if (TRANSLATING_TARGETS.has(target)) return [{ text, conditions, verdict: 'translate' }];
   if (target === 'ACCEPT') return [{ text, conditions, verdict: 'end' }];
   if (target === 'RETURN') return [{ text, conditions, verdict: 'return' }];
   return chains.has(target)
     ? [{ text, conditions, verdict: { to: target, returns: options[at]?.option === '-j' } }]
     : [];
+}
+
+/** @param options - the options of a rule before its target */
+export function parseIptablesConditions(options: readonly Option[]): NatCondition[] {
+  return options.flatMap(({ option, values: [value = ''], isNegated }): NatCondition[] => {
+    const isNeutral = option === '--comment' || (option === '-m' && NEUTRAL_MATCHES.has(value));
+    return isNeutral ? [] : [{ ...parseMatch(option, value), isNegated }];
+  });
 }
 
 function parseMatch(option: string, value: string): NatMatch {

@@ -1,14 +1,16 @@
-/** Detects keepalived on a director and reads its start-up options and configuration files. */
+/** Reads what keepalived on a director was started with, and the files that its configuration names. */
 
-import { fileContentsFact } from './file-contents.ts';
+import { quote } from '../../transport/shell/quote.ts';
+import { type FileContents, fileContentsFact } from './file-contents.ts';
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
 export interface KeepalivedFacts {
-  readonly installed: boolean;
   /** Path of the configuration file that keepalived uses, or would use if started. */
   readonly config: string;
-  /** The content of every `*.conf` file in /etc/keepalived and its subfolders, by path. */
-  readonly files: Readonly<Record<string, string>>;
+  /** The name that keepalived compares with `@NAME` conditions: its option `-i`, or else the short host name. */
+  readonly configId: string;
+  /** Whether the user keepalived_script exists. keepalived then runs commands as that user instead of root. */
+  readonly hasScriptUser: boolean;
 }
 
 export interface KeepalivedQuery {
@@ -16,22 +18,13 @@ export interface KeepalivedQuery {
   readonly root?: string;
 }
 
-const CONFIG_FOLDER = '/etc/keepalived';
-const MAX_FILE_BYTES = 1_048_576;
-const FILES_MARKER = 'files';
+const DEFAULT_CONFIG = '/etc/keepalived/keepalived.conf';
+/** The default of a keepalived that was built from source. */
+const LOCAL_CONFIG = `/usr/local${DEFAULT_CONFIG}`;
 
-/**
- * Reads keepalived's start-up options and configuration files. The script starts several processes, so it runs only
- * during a migration.
- */
 export const keepalivedFact: Fact<KeepalivedQuery, KeepalivedFacts> = {
   name: 'keepalived',
-  script: ({
-    root = '',
-  }) => `for f in ${root}/usr/sbin/keepalived ${root}/sbin/keepalived ${root}/usr/local/sbin/keepalived; do
-  [ ! -x "$f" ] || echo installed
-done
-for f in ${root}/run/keepalived.pid ${root}/run/keepalived/keepalived.pid; do
+  script: ({ root = '' }) => `for f in ${root}/run/keepalived.pid ${root}/run/keepalived/keepalived.pid; do
   if [ -r "$f" ] && read -r n <"$f" && [ -r "/proc/$n/cmdline" ]; then
     echo "arguments $(tr '\\0' ' ' <"/proc/$n/cmdline")"
   fi
@@ -41,19 +34,59 @@ for f in ${root}/etc/default/keepalived ${root}/etc/sysconfig/keepalived; do
     case $v in DAEMON_ARGS=* | KEEPALIVED_OPTIONS=*) echo "defaults $v" ;; esac
   done <"$f"
 done
-echo ${FILES_MARKER}
-find ${root}${CONFIG_FOLDER} -type f -name '*.conf' -exec head -v -c ${MAX_FILE_BYTES} {} + 2>/dev/null
-:`,
+[ ! -x ${root}/usr/local/sbin/keepalived ] || [ ! -f ${root}${LOCAL_CONFIG} ] || echo local
+! id keepalived_script >/dev/null 2>&1 || echo user
+read -r v </proc/sys/kernel/hostname
+echo "host \${v%%.*}"`,
   parse(printed) {
-    const cut = `\n${printed}`.indexOf(`\n${FILES_MARKER}\n`);
-    const lines = splitNonEmptyLines(cut < 0 ? printed : printed.slice(0, cut));
+    const lines = splitNonEmptyLines(printed);
     const findValue = (key: string): string | undefined =>
       lines.find((line) => line.startsWith(`${key} `))?.slice(key.length + 1);
     const options = findValue('arguments') ?? findValue('defaults') ?? '';
+    const findOption = (short: string, long: string): string | undefined =>
+      new RegExp(`[ ="'](?:-[lndDR]*${short} ?|--${long}[= ])["']?([^\\s"']+)`).exec(options)?.[1];
     return {
-      installed: lines.includes('installed'),
-      config: / (?:-f ?|--use-file[= ])["']?([^\s"']+)/.exec(` ${options}`)?.[1] ?? `${CONFIG_FOLDER}/keepalived.conf`,
-      files: cut < 0 ? {} : fileContentsFact.parse(printed.slice(cut + FILES_MARKER.length + 1)),
+      config: findOption('f', 'use-file') ?? (lines.includes('local') ? LOCAL_CONFIG : DEFAULT_CONFIG),
+      configId: findOption('i', 'config-id') ?? findValue('host') ?? '',
+      hasScriptUser: lines.includes('user'),
     };
   },
+};
+
+/** More than a script may print, so that an oversized file is noticed as truncated output. */
+const MAX_FILE_BYTES = 16 * 1024 * 1024;
+
+/** Reads the regular files that match absolute glob(7) patterns, in the order in which keepalived includes them. */
+export const matchingFilesFact: Fact<readonly string[], FileContents> = {
+  name: 'includes',
+  // With an empty IFS, an unquoted variable is expanded as one pattern. The shell does not evaluate it.
+  script: (patterns) => `(
+IFS=
+set --
+for p in ${patterns.map(quote).join(' ')}; do
+  for f in $p; do [ ! -f "$f" ] || set -- "$@" "$f"; done
+done
+[ $# = 0 ] || head -v -c ${MAX_FILE_BYTES} "$@"
+)`,
+  parse: fileContentsFact.parse,
+};
+
+export interface ScriptLine {
+  readonly path: string;
+  readonly line: number;
+  readonly text: string;
+}
+
+/** Reads the lines that contain the word keepalived from the given files. Binary and missing files are skipped. */
+export const keepalivedMentionsFact: Fact<readonly string[], readonly ScriptLine[]> = {
+  name: 'scripts',
+  script: (paths) => `for f in ${paths.map(quote).join(' ')}; do
+  [ ! -f "$f" ] || head -c 262144 "$f" | grep -In keepalived | while IFS= read -r v; do printf '%s\\t%s\\n' "$f" "$v"; done
+done
+:`,
+  parse: (printed) =>
+    splitNonEmptyLines(printed).flatMap((row) => {
+      const [, path, line, text = ''] = /^(\/[^\t]*)\t(\d+):(.*)$/s.exec(row) ?? [];
+      return path === undefined ? [] : [{ path, line: Number(line), text }];
+    }),
 };

@@ -43,7 +43,6 @@ function parseRule(rule: Json, sets: NamedSets): NatRule[] {
   const conditions: NatCondition[] = [];
   const place = `table ${rule['family']} ${rule['table']}, chain ${rule['chain']}, handle ${rule['handle']}`;
   for (const statement of toObjectList(rule['expr'])) {
-    const match = getObject(statement, 'match');
     const verdictMap = getObject(statement, 'vmap');
     const verdict = parseVerdict(statement);
     if (verdict !== null) {
@@ -65,11 +64,16 @@ function parseRule(rule: Json, sets: NamedSets): NatRule[] {
         const all = [...conditions, ...parseComparison(verdictMap['key'], '==', [key])];
         return chosen === null ? [] : [{ text: place, conditions: all, verdict: chosen }];
       });
-    if (match !== undefined)
-      conditions.push(...parseComparison(match['left'], match['op'], listElements(match['right'], sets)));
-    else if (LIMITING_STATEMENTS.some((name) => name in statement)) conditions.push(UNKNOWN);
+    conditions.push(...parseNftablesConditions(statement, sets));
   }
   return [];
+}
+
+/** Returns the conditions that one statement adds to its rule. */
+export function parseNftablesConditions(statement: Json, sets: NamedSets): NatCondition[] {
+  const match = getObject(statement, 'match');
+  if (match !== undefined) return parseComparison(match['left'], match['op'], listElements(match['right'], sets));
+  return LIMITING_STATEMENTS.some((name) => name in statement) ? [UNKNOWN] : [];
 }
 
 function parseVerdict(statement: Json): NatRule['verdict'] | null {

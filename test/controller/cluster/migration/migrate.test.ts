@@ -115,6 +115,37 @@ describe('migrating the MASTER', () => {
   });
 });
 
+describe('a new agent that does not work', () => {
+  it.each(['fault', 'second MASTER'])('is replaced by keepalived again: %s', async (defect) => {
+    const pair = new MigrationPair();
+    pair.agentDefects.set('lb2', defect);
+    expect(await pair.migrate('lb2')).toBe('restored');
+    expect(daemons(pair)).toEqual(['keepalived', 'keepalived']);
+    expect([...pair.cluster.host('lb2').enabled]).toEqual(['keepalived.service']);
+    expect(pair.owners).toEqual(['lb1']);
+    pair.agentDefects.clear();
+    expect(await pair.migrate('lb2')).toBe('done');
+  });
+
+  it("gives the other agent its own priority back when the MASTER's keepalived is restored", async () => {
+    const pair = new MigrationPair();
+    await pair.migrate('lb2');
+    pair.agentDefects.set('lb1', 'fault');
+    expect(await pair.migrate('lb1')).toBe('restored');
+    expect(daemons(pair)).toEqual(['keepalived', 'lvs-agent']);
+    expect(pair.isRaised('lb2')).toBe(false);
+    expect((await pair.plan('lb1', true)).done).toBe(true);
+  });
+
+  it('stays in FAULT with --allow-fault', async () => {
+    const pair = new MigrationPair();
+    pair.agentDefects.set('lb2', 'fault');
+    pair.allowsFault = true;
+    expect(await pair.migrate('lb2')).toBe('done');
+    expect(daemons(pair)).toEqual(['keepalived', 'lvs-agent']);
+  });
+});
+
 describe('the agent in a mixed pair', () => {
   it('treats the other director as an unmanaged peer until it is migrated', async () => {
     const pair = new MigrationPair();

@@ -3,10 +3,9 @@
  * the VIP of dr.yaml. Every change of MASTER is recorded.
  */
 
-import type { RunOutcome } from '../../../../src/controller/cluster/apply/apply.ts';
 import type { HostRun } from '../../../../src/controller/cluster/apply/execute-host-commands.ts';
 import { getMigrationState } from '../../../../src/controller/cluster/migration/director-state.ts';
-import { migrate } from '../../../../src/controller/cluster/migration/migrate.ts';
+import { type MigrationOutcome, migrate } from '../../../../src/controller/cluster/migration/migrate.ts';
 import { type MigrationPlan, planMigration } from '../../../../src/controller/cluster/migration/plan.ts';
 import { withRaisedPriority } from '../../../../src/controller/cluster/migration/raise-priority.ts';
 import {
@@ -31,6 +30,9 @@ export class MigrationPair {
   readonly owners: (Name | null)[] = [];
   /** Directors that never take over the VIP. */
   readonly neverTakesOver = new Set<Name>();
+  /** What goes wrong once an agent runs on the director. */
+  readonly agentDefects = new Map<Name, 'fault' | 'second MASTER'>();
+  allowsFault = false;
   #owner: Name | null = null;
   readonly #priority: Record<Name, number> = { lb1: 110, lb2: 100 };
   readonly #preempts: Record<Name, boolean> = { lb1: false, lb2: false };
@@ -42,7 +44,8 @@ export class MigrationPair {
       host.addresses.add(`10.77.1.1${name.at(-1)}/24 dev eth1`);
       host.active.add('keepalived.service');
       host.enabled.add('keepalived.service');
-      host.role = () => (this.#owner === name ? 'MASTER' : 'BACKUP');
+      host.role = () =>
+        this.agentDefects.get(name) === 'fault' ? 'FAULT' : this.#owner === name ? 'MASTER' : 'BACKUP';
       host.onUnit = (verb, unit) => this.#unit(name, verb, unit);
       host.onConfig = (given) => this.#configured(name, given);
       host.onYield = () => this.#leave(name);
@@ -70,7 +73,7 @@ export class MigrationPair {
   }
 
   /** @param cutAfter - the number of scripts after which the connection breaks, as if lvsctl were killed */
-  async migrate(director: Name, back = false, cutAfter = Number.POSITIVE_INFINITY): Promise<RunOutcome | 'cut'> {
+  async migrate(director: Name, back = false, cutAfter = Number.POSITIVE_INFINITY): Promise<MigrationOutcome | 'cut'> {
     const { migration, hosts, shared, keepalived } = await this.#snapshot(director, back);
     if (migration.done) return 'done';
     if (migration.refusals.length > 0) throw new Error(migration.refusals.join('\n'));
@@ -94,7 +97,8 @@ export class MigrationPair {
       releaseBuilder: fakeReleaseBuilder,
     };
     const others = hosts.filter((candidate) => candidate !== host);
-    const ended = await migrate({ config: this.config, keepalived, migration, run, host, others, waitMs: 0 });
+    const { config, allowsFault } = this;
+    const ended = await migrate({ config, keepalived, migration, run, host, others, allowsFault, waitMs: 0 });
     return left <= 0 ? 'cut' : ended;
   }
 
@@ -132,6 +136,8 @@ export class MigrationPair {
 
   #unit(name: Name, verb: string, unit: string): void {
     if (unit !== 'keepalived.service' && unit !== 'lvs-agent.service') return;
+    if (this.agentDefects.get(name) === 'second MASTER' && unit === 'lvs-agent.service')
+      this.cluster.host(name).addresses[verb === 'start' ? 'add' : 'delete'](VIP);
     if (this.getDaemons(name) === 'nobody') this.#leave(name);
     else if (verb === 'start') this.#join(name);
   }

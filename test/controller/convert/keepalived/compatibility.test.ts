@@ -28,7 +28,7 @@ const compare = (director: string, change: (text: string) => string = (same) => 
 
 describe('a topology imported from two keepalived.conf files', () => {
   it.each(['lb1', 'lb2'])('is compatible with the file of %s', (director) => {
-    expect(compare(director)).toEqual({ vrrpProblems: [], services: [], remarks: [] });
+    expect(compare(director)).toEqual({ vrrpProblems: [], services: [], losses: [], remarks: [] });
   });
 
   it.each<[string, RegExp | string, string, string]>([
@@ -91,13 +91,13 @@ describe('a topology imported from two keepalived.conf files', () => {
       'keepalived does not sync connections (no lvs_sync_daemon): open connections will be dropped at a failover',
     ],
     [
-      'statement',
-      'delay_loop 2',
-      'delay_loop 2\nha_suspend',
-      'keepalived.conf has 1 unsupported statement; run `lvsctl import` for details',
+      'script',
+      'weight 1',
+      'notify_down "/usr/bin/pkill keepalived"',
+      expect.stringMatching(/^keepalived\.conf:\d+: pkill keepalived: .*no longer causes a failover/),
     ],
   ])('stays compatible, with a notice, after a change of: %s', (_what, from, to, remark) => {
-    expect(compare('lb1', (same) => same.replace(from, to))).toEqual({
+    expect(compare('lb1', (same) => same.replace(from, to))).toMatchObject({
       vrrpProblems: [],
       services: [],
       remarks: [remark],
@@ -134,6 +134,30 @@ describe('a topology imported from two keepalived.conf files', () => {
     expect(vrrpProblems).toContain(
       'shop: keepalived signs its advertisements; remove auth_hmac on all directors first',
     );
+  });
+
+  it.each([
+    ['ha_suspend', 'delay_loop 2', '$&\nha_suspend'],
+    ['virtual_routes', 'advert_int 1', '$&\nvirtual_routes {\n10.9.0.0/16 dev eth1\n}'],
+    ['track_interface', 'advert_int 1', '$&\ntrack_interface {\neth2\n}'],
+    ['track_script', 'vrrp_instance shop {', 'vrrp_script a {\nscript /bin/true\n}\n$&\ntrack_script {\na\n}'],
+    ['notify_master', 'advert_int 1', '$&\nnotify_master /bin/true'],
+    ['notify', 'vrrp_instance shop {', 'vrrp_sync_group g {\ngroup {\nshop\n}\nnotify /bin/true\n}\n$&'],
+    ['quorum_down', 'delay_loop 2', '$&\nquorum_down /bin/true'],
+    ['sorry_server', 'delay_loop 2', '$&\nsorry_server 10.77.1.23 80'],
+    ['real_server', 'real_server 10.77.1.21', 'real_server 10.77.1.23'],
+  ])('loses %s if only keepalived.conf has it', (name, from, to) => {
+    expect(compare('lb1', (same) => same.replace(from, to)).losses).toEqual([
+      { name, message: expect.stringMatching(/^keepalived\.conf:\d+: /) },
+    ]);
+  });
+
+  it('loses the checks of a realserver that the topology does not check', () => {
+    const config = importConfig();
+    config.services[0].realservers[1].checks = [];
+    expect(compare('lb1', undefined, config).losses).toEqual([
+      { name: 'checks', message: expect.stringContaining('does not check 10.77.1.22') },
+    ]);
   });
 
   it('reports an instance that keepalived does not run', () => {

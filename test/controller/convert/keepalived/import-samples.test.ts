@@ -230,3 +230,24 @@ describe('export', () => {
     expect(exportText(importSample('script-reverse').config)).toMatch(/weight 30 reverse\n.*alive weight 30\n/s);
   });
 });
+
+describe('a command that controls keepalived', () => {
+  const importCommand = (command) =>
+    importSample('script-stops-keepalived', (text) => text.replace('/usr/bin/systemctl stop keepalived', command)).lost;
+
+  it.each([
+    'systemctl stop keepalived',
+    'systemctl --no-block restart nginx keepalived',
+    'service keepalived stop',
+    'init.d/keepalived stop',
+    'killall -9 keepalived',
+    'kill $(cat /run/keepalived',
+  ])('is reported: %s', (command) => {
+    expect(importCommand(`/bin/sh -c '${command}.pid'`)).toEqual([command]);
+  });
+
+  it.each(['killall -0 keepalived', 'systemctl status keepalived', 'pkill -f /etc/keepalived/watch.sh'])(
+    'is not mistaken for: %s',
+    (command) => expect(importCommand(command)).toEqual([]),
+  );
+});

@@ -1,7 +1,7 @@
 /** Runs the read-only fact scripts in real shells: dash, and bash in POSIX mode. */
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { machine, tmpdir } from 'node:os';
+import { hostname, machine, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { agentFact } from '../../../../src/controller/host/facts/agent-status.ts';
@@ -9,7 +9,7 @@ import { CLOCK_RESOLUTION_MS, clockFact } from '../../../../src/controller/host/
 import { conflictsFact } from '../../../../src/controller/host/facts/conflicting-services.ts';
 import { fileContentsFact } from '../../../../src/controller/host/facts/file-contents.ts';
 import { firewallFact } from '../../../../src/controller/host/facts/firewall.ts';
-import { keepalivedFact } from '../../../../src/controller/host/facts/keepalived.ts';
+import { keepalivedFact, matchingFilesFact } from '../../../../src/controller/host/facts/keepalived.ts';
 import { modulesFact } from '../../../../src/controller/host/facts/kernel-modules.ts';
 import { networkFact } from '../../../../src/controller/host/facts/network.ts';
 import { systemFact } from '../../../../src/controller/host/facts/os-and-architecture.ts';
@@ -143,30 +143,29 @@ describe.each(SHELLS)('%s', (shell, options) => {
     });
   });
 
-  it('finds keepalived, its start-up options and all its configuration files', () => {
+  it("finds keepalived's start-up options and the files that match a pattern", () => {
     const root = join(folder, `keepalived-${shell}`);
-    const nothing = { installed: false, config: '/etc/keepalived/keepalived.conf', files: {} };
-    expect(keepalivedFact.parse(run(keepalivedFact.script({ root })))).toEqual(nothing);
-    const file = (path: string, content: string, mode = 0o644) => {
+    const read = () => keepalivedFact.parse(run(keepalivedFact.script({ root })));
+    const name = hostname().split('.')[0];
+    expect(read()).toMatchObject({ config: '/etc/keepalived/keepalived.conf', configId: name });
+    const file = (path: string, content: string) => {
       mkdirSync(join(root, path, '..'), { recursive: true });
-      writeFileSync(join(root, path), content, { mode });
+      writeFileSync(join(root, path), content);
     };
-    file('usr/sbin/keepalived', '', 0o755);
-    file('etc/default/keepalived', '# Options\nDAEMON_ARGS="-D -f /etc/keepalived/shop.conf"\n');
-    file('etc/keepalived/shop.conf', 'include conf.d/*.conf\n');
-    file('etc/keepalived/conf.d/a b.conf', 'files\nno end');
-    file('etc/keepalived/notes.txt', 'x');
-    expect(keepalivedFact.parse(run(keepalivedFact.script({ root })))).toEqual({
-      installed: true,
-      config: '/etc/keepalived/shop.conf',
-      files: {
-        [`${root}/etc/keepalived/shop.conf`]: 'include conf.d/*.conf\n',
-        [`${root}/etc/keepalived/conf.d/a b.conf`]: 'files\nno end',
-      },
-    });
+    file('etc/default/keepalived', '# Options\nDAEMON_ARGS="-f /etc/keepalived/shop.conf -D -i east"\n');
+    expect(read()).toMatchObject({ config: '/etc/keepalived/shop.conf', configId: 'east' });
     // The arguments of the running process take precedence.
     file('run/keepalived.pid', `${process.pid}\n`);
-    expect(keepalivedFact.parse(run(keepalivedFact.script({ root }))).config).toBe('/etc/keepalived/keepalived.conf');
+    expect(read().config).toBe('/etc/keepalived/keepalived.conf');
+
+    file('conf.d/b.conf', 'last\n');
+    file('conf.d/a b.conf', 'no end');
+    file('conf.d/folder.conf/notes.txt', 'x');
+    const patterns = [`${root}/conf.d/*.conf`, `${root}/none/*`];
+    expect(Object.entries(matchingFilesFact.parse(run(matchingFilesFact.script(patterns))))).toEqual([
+      [`${root}/conf.d/a b.conf`, 'no end'],
+      [`${root}/conf.d/b.conf`, 'last\n'],
+    ]);
   });
 
   it('detects network managers, except those configured to keep foreign addresses', () => {

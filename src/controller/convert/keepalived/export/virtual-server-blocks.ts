@@ -4,7 +4,7 @@ import { getFamily, getHostPrefix } from '../../../../model/address.ts';
 import type { Listener } from '../../../../model/config/listen-address-schema.ts';
 import { DEFAULT_FAIL_OPEN_SHARE } from '../../../../model/config/schema/virtual-service.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../../model/config/virtual-service.ts';
-import { formatNetmask } from '../../ipvsadm-rules.ts';
+import { formatNetmask } from '../../ipvsadm/format-rules.ts';
 import { getDefaultServiceName } from '../service-name.ts';
 import { buildCheckerBlock, buildTimingLines } from './checker-blocks.ts';
 import { type ConfNode, formatSeconds, includeIf, quoteWord } from './conf-syntax.ts';

@@ -22,6 +22,7 @@ export function createDurationHandler(state: { timing: Timing }, key: TimingKey,
 /** Returns the handlers for the timing keywords, which are valid in a virtual_server, a real_server and a checker. */
 export function createTimingHandlers(
   state: { timing: Timing },
+  place: 'checker' | 'server',
   notes: ImportNotes,
 ): Record<'delay_loop' | 'connect_timeout' | 'warmup' | 'delay_before_retry' | 'retry', Handler> {
   return {
@@ -31,7 +32,9 @@ export function createTimingHandlers(
     delay_before_retry: createDurationHandler(state, 'retry_delay', notes),
     retry: (statement) => {
       const count = parseInteger(statement, notes);
-      if (count !== undefined) state.timing = { ...state.timing, retries: entry('retries', count, statement.at) };
+      if (count === 0 && place === 'server')
+        notes.add('harmless', statement.at, 'retry 0', 'keepalived accepts 0 only in a checker, and ignores it here');
+      else if (count !== undefined) state.timing = { ...state.timing, retries: entry('retries', count, statement.at) };
     },
   };
 }

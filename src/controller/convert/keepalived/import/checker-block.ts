@@ -83,7 +83,7 @@ export function parseChecker(statement: Statement, inherited: InheritedCheckSett
 
 function createCommonHandlers(state: CheckerState, notes: ImportNotes): KeywordHandlers {
   return {
-    ...createTimingHandlers(state, notes),
+    ...createTimingHandlers(state, 'checker', notes),
     connect_port: (statement) => {
       state.port = parseInteger(statement, notes) ?? state.port;
     },
@@ -116,7 +116,7 @@ function createKindHandlers(keyword: string, state: CheckerState, notes: ImportN
       virtualhost: (statement) => {
         state.virtualhost = parseVirtualHost(statement);
       },
-      nb_get_retry: createTimingHandlers(state, notes).retry,
+      nb_get_retry: createTimingHandlers(state, 'checker', notes).retry,
     },
     SMTP_CHECK: { helo_name: text('helo') },
     DNS_CHECK: {

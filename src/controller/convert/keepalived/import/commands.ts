@@ -57,3 +57,8 @@ export const DEFAULT_SCRIPT_USER: Entry = entry(
   null,
   'DECIDE: keepalived runs this as keepalived_script if that user exists, and otherwise as root.',
 );
+
+/** Returns the user of commands on a director where it is known whether keepalived_script exists. */
+export function getHostScriptUser(hasScriptUser: boolean): Entry {
+  return entry('user', hasScriptUser ? 'keepalived_script' : 'root');
+}

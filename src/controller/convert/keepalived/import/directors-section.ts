@@ -2,7 +2,7 @@
  * Builds the `directors` section. keepalived.conf contains a director's own address only if it sets a source address
  * for VRRP.
  */
-import type { Address } from '../../../../model/address.ts';
+import { type Address, getFamily } from '../../../../model/address.ts';
 import { type Draft, type Entry, entry, map, type Origin, values } from '../../editable-yaml-tree.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { ImportedDirector, VirtualRouter } from './merge-directors.ts';
@@ -12,6 +12,16 @@ export interface DirectorAddress {
   readonly director: string;
   readonly interface: string;
   readonly address: Address;
+}
+
+export interface Login {
+  readonly host?: string;
+  readonly user?: string;
+}
+
+interface KnownSettings {
+  readonly addresses: readonly DirectorAddress[];
+  readonly logins: ReadonlyMap<string, Login>;
 }
 
 /**
@@ -25,7 +35,7 @@ const PLACEHOLDER_V6 = '2001:db8::';
 export function buildDirectorsSection(
   directors: readonly ImportedDirector[],
   routers: readonly VirtualRouter[],
-  given: readonly DirectorAddress[],
+  { addresses: given, logins }: KnownSettings,
   notes: ImportNotes,
 ): Draft {
   const placeholders = { count: 10 };
@@ -39,7 +49,8 @@ export function buildDirectorsSection(
       for (const { instance } of sides) {
         const { interface: interfaceName, source } = instance;
         if (interfaceName === null) continue;
-        const known = source ?? own.find((givenAddress) => givenAddress.interface === interfaceName)?.address;
+        const candidates = own.filter((dip) => dip.interface === interfaceName).map(({ address }) => address);
+        const known = source ?? candidates.find((address) => getFamily(address) === instance.family) ?? candidates[0];
         if (known !== undefined) addDip(dips, interfaceName, known);
         else addPlaceholderAddress(name, instance, dips, placeholders, notes);
       }
@@ -48,7 +59,7 @@ export function buildDirectorsSection(
       );
       for (const other of others) addDip(dips, other.interface, other.address);
       if (dips.size === 0) addDip(dips, 'eth0', `${PLACEHOLDER}${++placeholders.count}`);
-      return buildDirectorEntry(name, dips, sides[0]?.instance.at ?? null);
+      return buildDirectorEntry(name, dips, logins.get(name) ?? {}, sides[0]?.instance.at ?? null);
     }),
   );
 }
@@ -75,7 +86,12 @@ function addPlaceholderAddress(
  * @param at the file and line of the director's first vrrp_instance; problems with this director are reported at that
  * line
  */
-function buildDirectorEntry(name: string, dips: ReadonlyMap<string, ReadonlySet<string>>, at: Origin | null): Entry {
+function buildDirectorEntry(
+  name: string,
+  dips: ReadonlyMap<string, ReadonlySet<string>>,
+  login: Login,
+  at: Origin | null,
+): Entry {
   const addresses = [...dips.values()].flatMap((all) => [...all]);
   const hasPlaceholder = addresses.some(
     (address) => address.startsWith(PLACEHOLDER) || address.startsWith(PLACEHOLDER_V6),
@@ -86,7 +102,8 @@ function buildDirectorEntry(name: string, dips: ReadonlyMap<string, ReadonlySet<
   const dip = [...dips].map(([interfaceName, all]) =>
     entry(interfaceName, all.size === 1 ? ([...all][0] ?? '') : values([...all], null)),
   );
-  return entry(name, map(entry('dip', map(...dip))), at, comment);
+  const ssh = Object.entries(login).map(([key, text]) => entry(key, text));
+  return entry(name, map(entry('dip', map(...dip)), ssh.length === 0 ? null : entry('ssh', map(...ssh))), at, comment);
 }
 
 function addDip(dips: Map<string, Set<string>>, interfaceName: string, address: string): void {

@@ -2,7 +2,7 @@
 
 const FORMATS: readonly (readonly [pattern: RegExp, description: string])[] = [
   [/^virtual6?[ \t]*=/m, 'an ldirectord configuration'],
-  [/^(?:ipvsadm )?-A -[tuf] /m, 'a list of ipvsadm rules'],
+  [/^\s*\S*ipvsadm -A -[tuf] /m, 'a shell script; import the output of ipvsadm -Sn instead'],
   [/^(?:frontend|backend|listen) \S+[ \t]*$/m, 'an HAProxy configuration'],
   [/^(?:http|stream|upstream \S+)[ \t]*\{/m, 'an nginx configuration'],
   [/^directors:/m, 'an lvsctl topology'],

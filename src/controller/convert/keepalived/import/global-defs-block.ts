@@ -9,7 +9,7 @@ import {
   parseInteger,
   readBlock,
 } from './block-reader.ts';
-import { DEFAULT_SCRIPT_USER, parseUser } from './commands.ts';
+import { parseUser } from './commands.ts';
 import { createGarpHandlers, type GarpSettings } from './gratuitous-arp.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { buildAlertsSection, MAIL_KEYWORDS } from './mail-settings.ts';
@@ -36,15 +36,22 @@ export interface GlobalSettings extends Readonly<Omit<GlobalState, 'ipvs'>> {
   readonly sections: readonly Entry[];
 }
 
-/** @param statements - the whole configuration */
-export function parseGlobalDefs(statements: readonly Statement[], notes: ImportNotes): GlobalSettings {
+/**
+ * @param statements - the whole configuration
+ * @param scriptUser - the user of commands if the configuration names none
+ */
+export function parseGlobalDefs(
+  statements: readonly Statement[],
+  scriptUser: Entry,
+  notes: ImportNotes,
+): GlobalSettings {
   const state: GlobalState = {
     routerId: null,
     version: 2,
     isStrict: false,
     plainChecksum: null,
     garp: {},
-    scriptUser: DEFAULT_SCRIPT_USER,
+    scriptUser,
     multicastGroup: { 4: null, 6: null },
     syncDaemon: null,
     ipvs: new Map(),

@@ -1,21 +1,33 @@
 /** Converts the keepalived.conf files of a cluster into a topology, with notes on everything that needs attention. */
 import type { Config } from '../../../../model/config/config.ts';
 import { type Draft, type Entry, map, replaceEntries } from '../../editable-yaml-tree.ts';
-import { explainEmptyFile, findTemplateLine } from './foreign-formats.ts';
+import { compareIpvsTables } from '../../ipvsadm/compare-tables.ts';
+import { isIpvsadmRules } from '../../ipvsadm/parse-rules.ts';
+import { type DirectorHost, selectOwnAddresses } from './director-host.ts';
+import { type DirectorSource, type ParsedDirector, parseDirector } from './director-source.ts';
+import type { DirectorAddress } from './directors-section.ts';
+import { explainEmptyFile } from './foreign-formats.ts';
 import { type ImportNote, ImportNotes } from './import-notes.ts';
-import { type KeepalivedConfig, parseKeepalivedConfig } from './keepalived-config.ts';
+import type { KeepalivedConfig } from './keepalived-config.ts';
+import { addMarkedListeners } from './marked-listeners.ts';
 import { claimUniqueName, type ImportedDirector, inferSourceAddresses } from './merge-directors.ts';
 import { type ImportedTopology, markOpenQuestions } from './open-questions.ts';
-import type { ConfEnvironment, IncludeResolver, SourceFile } from './preprocessor.ts';
-import { parseStatements } from './statement-parser.ts';
+import type { IncludeResolver, SourceFile } from './preprocessor.ts';
+import { importTableServices } from './table-services.ts';
 import { buildDraft, type DraftOptions } from './topology-draft.ts';
 
+export interface DirectorFile {
+  /** The director that the file belongs to. If null, the name is derived from the file's name or its `router_id`. */
+  readonly director: string | null;
+  /** A keepalived.conf or a file of ipvsadm rules. */
+  readonly file: SourceFile;
+  /** Set if the file was read from the running director. */
+  readonly host?: DirectorHost;
+}
+
 export interface ImportRequest extends DraftOptions {
-  /**
-   * The keepalived.conf files, each with the name of its director. If a name is null, it is derived from the file's
-   * name or its `router_id`.
-   */
-  readonly files: readonly { readonly director: string | null; readonly file: SourceFile }[];
+  readonly files: readonly DirectorFile[];
+  /** Resolves the includes of files without a `host`. */
   readonly include: IncludeResolver;
 }
 
@@ -27,26 +39,35 @@ export interface ImportResult {
 
 export function importKeepalived(request: ImportRequest): ImportResult {
   const notes = new ImportNotes();
-  const directors = parseDirectorFiles(request, notes);
-  const topology = notes.hasErrors ? null : markOpenQuestions(buildDraft(directors, request, notes), notes);
+  const directors = parseDirectors(request, notes);
+  if (notes.hasErrors) return { topology: null, notes: notes.all };
+  const addresses = [...request.addresses, ...directors.flatMap((found) => findAddresses(found, request.addresses))];
+  const draft = buildDraft(inferSourceAddresses(directors), { ...request, addresses }, notes);
+  const topology = markOpenQuestions(draft, notes);
+  if (topology.config !== null) reportTableDifferences(directors, topology.config, notes);
   return { topology, notes: notes.all };
 }
 
-export interface DirectorImport {
-  readonly keepalived: KeepalivedConfig;
+export interface DirectorImport extends ParsedDirector {
   /** The settings that other directors see on the network, or null if they cannot be converted. */
   readonly network: Config | null;
   readonly notes: readonly ImportNote[];
 }
 
 /** Imports one director's file for a comparison with a topology. An open question about a service does not fail it. */
-export function importDirector(file: SourceFile, environment: ConfEnvironment, options: DraftOptions): DirectorImport {
+export function importDirector(
+  source: DirectorSource,
+  include: IncludeResolver,
+  options: DraftOptions,
+): DirectorImport {
   const notes = new ImportNotes();
-  const keepalived = parseFile(file, environment, notes);
-  if (notes.hasErrors) return { keepalived, network: null, notes: notes.all };
-  const draft = buildDraft([{ name: environment.hostName, keepalived }], options, notes);
+  const hostName = source.host?.keepalived.configId ?? source.name;
+  const parsed = parseDirector(source, { include, hostName, isOnDirector: source.host !== null }, notes);
+  requireContent(source, parsed.keepalived, notes);
+  if (notes.hasErrors) return { ...parsed, network: null, notes: notes.all };
+  const draft = buildDraft([{ name: source.name, keepalived: parsed.keepalived }], options, notes);
   const { config } = markOpenQuestions(selectNetworkSettings(draft), notes);
-  return { keepalived, network: config, notes: notes.all };
+  return { ...parsed, network: config, notes: notes.all };
 }
 
 const NETWORK_SECTIONS: readonly string[] = ['cluster', 'directors', 'vrrp', 'sync'];
@@ -63,34 +84,64 @@ function listEntries({ draft }: Entry): readonly Entry[] {
   return draft.kind === 'map' ? draft.entries : [];
 }
 
+type ReadDirector = ImportedDirector & ParsedDirector & Pick<DirectorSource, 'host'>;
+
 /**
- * Parses the keepalived.conf of each director. A missing director name is derived from the file name (`lb1.conf` gives
- * lb1), or from `router_id` if the file is named keepalived.conf.
+ * Parses the files of each director. A missing director name is derived from the file name (`lb1.conf` gives lb1), or
+ * from `router_id` if the file is named keepalived.conf.
  */
-function parseDirectorFiles({ files, include }: ImportRequest, notes: ImportNotes): ImportedDirector[] {
+function parseDirectors({ files, include }: ImportRequest, notes: ImportNotes): ReadDirector[] {
   const taken = new Set(files.flatMap(({ director }) => director ?? []));
   const allHostNames = files.map(({ director, file }) => director ?? getStem(file));
-  const directors = files.map(({ director, file }) => {
-    const stem = getStem(file);
-    const keepalived = parseFile(file, { include, hostName: director ?? stem, allHostNames }, notes);
-    const preferredName = stem === 'keepalived' ? (keepalived.routerId ?? 'lb1') : stem;
-    return { name: director ?? claimUniqueName(preferredName, 'lb1', taken), keepalived };
+  return [...Map.groupBy(files, (given) => given.director ?? given).values()].map((own) => {
+    const source = collectSource(own, notes);
+    const { host } = source;
+    const environment =
+      host === null
+        ? { include, hostName: source.name, allHostNames }
+        : { include: host.include, hostName: host.keepalived.configId, isOnDirector: true };
+    const { keepalived: configured, table } = parseDirector(source, environment, notes);
+    const services = [...configured.services, ...importTableServices(table, configured.services, notes)].map(
+      (service) => addMarkedListeners(service, host?.markRules ?? [], notes),
+    );
+    const keepalived = { ...configured, services };
+    requireContent(source, keepalived, notes);
+    const preferredName = source.name === 'keepalived' ? (keepalived.routerId ?? 'lb1') : source.name;
+    return { name: own[0]?.director ?? claimUniqueName(preferredName, 'lb1', taken), keepalived, table, host };
   });
-  return inferSourceAddresses(directors);
+}
+
+/** Sorts the files of one director by their format. */
+function collectSource(files: readonly DirectorFile[], notes: ImportNotes): DirectorSource {
+  const [name = ''] = files.map(({ director, file }) => director ?? getStem(file));
+  const all = files.map(({ file }) => file);
+  const rules = all.filter(({ text }) => isIpvsadmRules(text));
+  const [conf = null, ...others] = all.filter((file) => !rules.includes(file));
+  for (const { name: file } of others)
+    notes.add('wrong', { file, line: 1 }, 'this file', `${name} already has a keepalived.conf; name another director`);
+  return { name, conf, rules, host: files[0]?.host ?? null };
 }
 
 function getStem({ name }: SourceFile): string {
   return name.replace(/^.*\//, '').replace(/\.[^.]*$/, '');
 }
 
-function parseFile(file: SourceFile, environment: ConfEnvironment, notes: ImportNotes): KeepalivedConfig {
-  const line = findTemplateLine(file.text);
-  if (line !== undefined) {
-    notes.add('wrong', { file: file.name, line }, 'this line', 'the file is a template; import the generated file');
-    return parseKeepalivedConfig([], notes);
-  }
-  const keepalived = parseKeepalivedConfig(parseStatements(file, environment, notes), notes);
-  if (keepalived.instances.length + keepalived.services.length === 0)
-    notes.add('wrong', { file: file.name, line: 1 }, 'this file', explainEmptyFile(file.text));
-  return keepalived;
+function requireContent({ conf, rules }: DirectorSource, found: KeepalivedConfig, notes: ImportNotes): void {
+  const file = conf ?? rules[0];
+  if (file === undefined || found.instances.length + found.services.length > 0 || notes.hasErrors) return;
+  const reason = conf === null ? 'found no service with a realserver' : explainEmptyFile(conf.text);
+  notes.add('wrong', { file: file.name, line: 1 }, 'this file', reason);
+}
+
+/** Returns the director's own addresses, except on interfaces for which the user has given one. */
+function findAddresses({ name, keepalived, host }: ReadDirector, given: readonly DirectorAddress[]): DirectorAddress[] {
+  return selectOwnAddresses(name, keepalived, host?.addresses ?? []).filter(
+    (found) => !given.some((dip) => dip.director === name && dip.interface === found.interface),
+  );
+}
+
+/** Reports changes that were made with ipvsadm, or to keepalived.conf after keepalived read it. */
+function reportTableDifferences(directors: readonly ReadDirector[], config: Config, notes: ImportNotes): void {
+  for (const { at, subject, description } of directors.flatMap(({ table }) => compareIpvsTables(table, config)))
+    notes.add('lost', at, subject, description);
 }

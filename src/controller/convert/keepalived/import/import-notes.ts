@@ -20,6 +20,8 @@ export interface ImportNote {
   readonly why: string;
   /** Set on a `decide` note if the topology is invalid until the user has decided. `what` is then a topology key. */
   readonly required?: true;
+  /** Identifies a note that `lvsctl migrate` treats specially. */
+  readonly code?: 'controls-keepalived';
 }
 
 /** Collects notes during an import. */
@@ -42,8 +44,8 @@ export class ImportNotes {
     this.#all.push({ kind: 'decide', at, what: shorten(path), why, required: true });
   }
 
-  add(kind: ImportNote['kind'], at: Origin, what: string, why: string): void {
-    this.#all.push({ kind, at, what: shorten(what), why });
+  add(kind: ImportNote['kind'], at: Origin, what: string, why: string, code?: ImportNote['code']): void {
+    this.#all.push({ kind, at, what: shorten(what), why, ...(code === undefined ? {} : { code }) });
   }
 }
 

@@ -1,5 +1,7 @@
 /** Converts the statements of one keepalived.conf into topology entries, and adds notes for everything else. */
+import type { HostAddress } from '../../../host/facts/network.ts';
 import type { Entry } from '../../editable-yaml-tree.ts';
+import type { IpvsService } from '../../ipvsadm/parse-rules.ts';
 import { readBlock } from './block-reader.ts';
 import { parseGlobalDefs } from './global-defs-block.ts';
 import type { ImportNotes } from './import-notes.ts';
@@ -23,6 +25,15 @@ export interface KeepalivedConfig {
   readonly services: readonly KeepalivedService[];
 }
 
+/** What keepalived takes from the director that it runs on. */
+interface HostDefaults {
+  readonly scriptUser: Entry;
+  /** The director's IPVS table, or an empty list if it is unknown. */
+  readonly table: readonly IpvsService[];
+  /** The director's addresses, or an empty list if they are unknown. */
+  readonly addresses: readonly HostAddress[];
+}
+
 const CONVERTED_BLOCKS: readonly string[] = [
   'global_defs',
   'virtual_server_group',
@@ -33,17 +44,21 @@ const CONVERTED_BLOCKS: readonly string[] = [
 ];
 
 /** Converts the blocks in the order in which they depend on each other, not in the order of the file. */
-export function parseKeepalivedConfig(statements: readonly Statement[], notes: ImportNotes): KeepalivedConfig {
+export function parseKeepalivedConfig(
+  statements: readonly Statement[],
+  host: HostDefaults,
+  notes: ImportNotes,
+): KeepalivedConfig {
   const findBlocks = (keyword: string): Statement[] => statements.filter(({ words }) => words[0] === keyword);
   const mapByName = <Value>(keyword: string, parse: (block: Statement) => Value): Map<string, Value> =>
     new Map(findBlocks(keyword).map((block) => [block.words[1] ?? '', parse(block)]));
   const others = statements.filter(({ words }) => !CONVERTED_BLOCKS.includes(words[0] ?? ''));
   readBlock(others, {}, SKIPPED_AT_TOP_LEVEL, notes);
-  const globals = parseGlobalDefs(statements, notes);
+  const globals = parseGlobalDefs(statements, host.scriptUser, notes);
   const { routerId, scriptUser } = globals;
   const scripts = mapByName('vrrp_script', (block) => parseVrrpScript(block, scriptUser, notes));
   const groups = findBlocks('vrrp_sync_group').map((block) => parseSyncGroup(block, scripts, scriptUser, notes));
-  const context = { globals, scripts, groups };
+  const context = { globals, scripts, groups, addresses: host.addresses };
   const instances = findBlocks('vrrp_instance').flatMap((block) => parseInstance(block, context, notes) ?? []);
   const serverGroups = mapByName('virtual_server_group', (block) => parseServerGroup(block, notes));
   return {
@@ -53,7 +68,7 @@ export function parseKeepalivedConfig(statements: readonly Statement[], notes: I
     scripts: selectTrackedScripts(scripts, instances, notes),
     sections: [...buildSyncSection(globals.syncDaemon, instances, notes), ...globals.sections],
     services: findBlocks('virtual_server').flatMap((block) =>
-      parseVirtualServer(block, serverGroups, scriptUser, notes),
+      parseVirtualServer(block, { groups: serverGroups, scriptUser, table: host.table }, notes),
     ),
   };
 }

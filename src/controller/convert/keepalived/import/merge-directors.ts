@@ -180,7 +180,7 @@ export function mergeServices(
         'lost',
         first.at,
         `virtual_server (${name})`,
-        'found in only one of the two keepalived.conf files; the topology applies it to both directors',
+        'only one director has this service; the topology applies it to all directors',
       );
     const entriesPerFile = copies.map((service) => [
       ...service.parts,
@@ -201,7 +201,7 @@ function buildListenEntry({ listen, mark, at }: KeepalivedConfig['services'][num
     'listen',
     more.length === 0 && only !== undefined ? only : list,
     at,
-    mark === null ? null : MARK_COMMENT,
+    mark === null || only !== undefined ? null : MARK_COMMENT,
   );
 }
 

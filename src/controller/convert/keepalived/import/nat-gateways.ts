@@ -3,8 +3,7 @@
  * realservers.
  */
 
-import { type Address, commonPrefixLength, getFamily, isLinkLocal, parseAddress } from '../../../../model/address.ts';
-import type { Draft } from '../../editable-yaml-tree.ts';
+import { type Address, commonPrefixLength, getFamily, isLinkLocal } from '../../../../model/address.ts';
 import type { ImportedDirector, VirtualRouter } from './merge-directors.ts';
 
 /**
@@ -26,8 +25,7 @@ export function guessNatGateways(
     .flatMap(({ listen }) => listen)
     .map((text) => /^\[?([^\]]*?)\]?:\d+/.exec(text)?.[1]);
   const vips = routers
-    .flatMap(({ sides }) => sides.flatMap(({ instance }) => instance.shared))
-    .flatMap(({ key, draft }) => (key === 'vips' || key === 'extra_vips' ? extractAddresses(draft) : []))
+    .flatMap(({ sides }) => sides.flatMap(({ instance }) => instance.vips))
     .filter((vip) => !isLinkLocal(vip) && !serviceAddresses.includes(vip));
   const nat = services.filter(({ parts }) =>
     parts.some(({ key, draft }) => key === 'mode' && draft.kind === 'value' && draft.value === 'nat'),
@@ -40,13 +38,4 @@ export function guessNatGateways(
     if (nearest !== undefined) found.set(address, nearest);
   }
   return found;
-}
-
-function extractAddresses(list: Draft): Address[] {
-  const items = list.kind === 'list' ? list.items : [];
-  return items.flatMap(({ draft }) => {
-    const own = draft.kind === 'map' ? draft.entries.find(({ key }) => key === 'address')?.draft : draft;
-    const text = own?.kind === 'value' ? String(own.value).split('/')[0] : undefined;
-    return parseAddress(text ?? '') ?? [];
-  });
 }

@@ -20,6 +20,8 @@ export interface ConfEnvironment {
   readonly include: IncludeResolver;
   /** The name that `@host` conditions are compared with. keepalived uses the host name, or its option `-i`. */
   readonly hostName: string;
+  /** Whether the files and the host name come from the director itself, and not from the user. */
+  readonly isOnDirector?: boolean;
   /** The names of all directors that are imported together. */
   readonly allHostNames?: readonly string[];
 }
@@ -99,9 +101,9 @@ class Preprocessor {
   }
 
   finish(): SourceLine[] {
-    const { hostName, allHostNames = [hostName] } = this.#environment;
+    const { hostName, isOnDirector, allHostNames = [hostName] } = this.#environment;
     const [first] = this.#conditions;
-    if (first !== undefined && !allHostNames.some((name) => this.#conditions.has(name)))
+    if (first !== undefined && !isOnDirector && !allHostNames.some((name) => this.#conditions.has(name)))
       this.#notes.add(
         'lost',
         first[1],
@@ -187,8 +189,9 @@ class Preprocessor {
     if (includeDepth >= MAX_INCLUDE_DEPTH) throw new LimitError(at, 'includes are nested too deeply');
     const files = this.#environment.include(pattern, at.file);
     if (typeof files === 'string') this.#notes.add('wrong', at, `include ${pattern}`, files);
-    else if (files.length === 0) this.#notes.add('lost', at, `include ${pattern}`, NO_MATCH_REASON);
-    else for (const file of files) this.readFile(file, includeDepth + 1);
+    else if (files.length > 0) for (const file of files) this.readFile(file, includeDepth + 1);
+    else if (this.#environment.isOnDirector) this.#notes.add('harmless', at, `include ${pattern}`, 'no file matches');
+    else this.#notes.add('lost', at, `include ${pattern}`, NO_MATCH_REASON);
   }
 
   /** Quotes only the first word, because the rest of the line may be a password. */

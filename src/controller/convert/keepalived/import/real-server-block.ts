@@ -106,7 +106,7 @@ function readServerBlock(server: Statement, service: ParentService, notes: Impor
   };
   const addChecker = (statement: Statement): void => void state.checkers.push(statement);
   const handlers: KeywordHandlers = {
-    ...createTimingHandlers(state, notes),
+    ...createTimingHandlers(state, 'server', notes),
     ...Object.fromEntries(CHECKERS.map((keyword) => [keyword, addChecker])),
     weight: (statement) => {
       state.weight = parseInteger(statement, notes) ?? state.weight;

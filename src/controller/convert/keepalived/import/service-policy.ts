@@ -8,12 +8,14 @@ import type { KeepalivedDestination } from './real-server-block.ts';
 /** Builds the entries that say how a service reacts to its checks. lvsctl's defaults differ from keepalived's. */
 export function buildFailurePolicy(
   destinations: readonly KeepalivedDestination[],
+  usesHashing: boolean,
   at: Origin,
   notes: ImportNotes,
 ): Entry[] {
   const checked = destinations.filter(({ checks }) => checks.length > 0);
   const [first] = checked;
-  if (first === undefined) return [];
+  // Without checks, the action has no effect. But the default action is not valid for sh and mh without fallback.
+  if (first === undefined) return usesHashing ? [entry('on_fail', map(entry('action', 'remove', at)), at)] : [];
   const { startsDown, quiesces } = first.policy;
   for (const { policy, at: other } of checked) {
     if (policy.startsDown !== startsDown) notes.add('lost', other, 'alpha', DIFFERENT_SETTING_REASON);

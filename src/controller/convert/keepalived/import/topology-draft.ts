@@ -2,7 +2,7 @@
 import type { Address } from '../../../../model/address.ts';
 import { areDraftsEqual, type Draft, type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import { extractCheckDefaults } from './check-defaults.ts';
-import { buildDirectorsSection, type DirectorAddress } from './directors-section.ts';
+import { buildDirectorsSection, type DirectorAddress, type Login } from './directors-section.ts';
 import type { ImportNotes } from './import-notes.ts';
 import {
   assignRealserverNames,
@@ -23,6 +23,8 @@ export interface DraftOptions {
   readonly names: RealserverNames;
   /** The cluster name, or null if the user has not given one. */
   readonly cluster: string | null;
+  /** The SSH settings with which each director was reached, if it was. */
+  readonly logins?: ReadonlyMap<string, Login>;
   /** Whether secrets are written as `${env:…}` references or as plain text. @default 'reference' */
   readonly secrets?: 'reference' | 'text';
 }
@@ -32,8 +34,15 @@ const HOSTS_COMMENT =
   'DECIDE: check that SSH can reach the hosts by these names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).';
 const REALSERVERS_COMMENT = `${HOSTS_COMMENT}\nNames are generated unless you pass --name ADDRESS=NAME.`;
 
+const NO_SYNC = entry(
+  'sync',
+  map(entry('enabled', false)),
+  null,
+  'DECIDE: keepalived does not sync connections here. Remove this key, so that connections survive a failover.',
+);
+
 export function buildDraft(directors: readonly ImportedDirector[], options: DraftOptions, notes: ImportNotes): Draft {
-  const { addresses, cluster, secrets = 'reference' } = options;
+  const { addresses, cluster, secrets = 'reference', logins = new Map() } = options;
   const routers = mergeVirtualRouters(directors);
   const known = new Map([...findDirectorNames(directors, addresses), ...options.names]);
   const names = assignRealserverNames(directors, known);
@@ -44,12 +53,13 @@ export function buildDraft(directors: readonly ImportedDirector[], options: Draf
   const sections = directors.map(({ keepalived }) => keepalived.sections);
   return map(
     entry('cluster', cluster ?? 'imported', null, cluster === null ? CLUSTER_COMMENT : null),
-    entry('directors', buildDirectorsSection(directors, routers, addresses, notes), null, HOSTS_COMMENT),
+    entry('directors', buildDirectorsSection(directors, routers, { addresses, logins }, notes), null, HOSTS_COMMENT),
     names.size === 0 ? null : entry('realservers', realservers, null, REALSERVERS_COMMENT),
     scripts.length === 0 ? null : entry('scripts', map(...mergeScripts(scripts, notes))),
     routers.length === 0 ? null : entry('vrrp', buildVrrpSection(routers, secrets, notes)),
     ...buildSyncGroupsSection(directors, routers, notes),
     ...mergeEntries(sections, 'global_defs', notes),
+    directors.length > 1 && merged.length > 0 && !sections.flat().some(({ key }) => key === 'sync') ? NO_SYNC : null,
     defaults,
     merged.length === 0 ? null : entry('services', services),
   );

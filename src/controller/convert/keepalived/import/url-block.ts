@@ -1,6 +1,7 @@
 /** Converts a `url { … }` block of HTTP_GET or SSL_GET into the entries of a health check. */
 import { parseAddress } from '../../../../model/address.ts';
 import { type Entry, entry, type Item, value } from '../../editable-yaml-tree.ts';
+import { negatePattern } from '../negated-pattern.ts';
 import { escapeSecretSyntax, getBlockStatements, type KeywordHandlers, readBlock } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { SKIPPED_IN_URL } from './skipped-keywords.ts';
@@ -34,6 +35,8 @@ export function parseUrl(url: Statement, settings: UrlSettings, notes: ImportNot
   };
   readBlock(getBlockStatements(url), handlers, SKIPPED_IN_URL, notes);
   const [path, digest, regex, virtualhost] = ['path', 'digest', 'regex', 'virtualhost'].map((key) => found.get(key));
+  if (path !== undefined && path.words.length > 2)
+    notes.add('decide', path.at, path.text, 'keepalived ignores the words after the path, so they are not imported');
   const host = virtualhost === undefined ? settings.virtualhost : parseVirtualHost(virtualhost);
   const isName = host?.draft.kind === 'value' && parseAddress(String(host.draft.value)) === undefined;
   return [
@@ -52,8 +55,7 @@ function parseStatus(word: string): number | string {
   return /^\d+$/.test(word) ? Number(word) : word;
 }
 
-/** A negated pattern becomes a lookahead, which matches if the pattern is found nowhere in the body. */
 function buildBodyEntry({ text, words, at }: Statement, isNegated: boolean): Entry {
   const pattern = (splitQuotedWords(text) ?? words)[1] ?? '';
-  return entry('body', escapeSecretSyntax(isNegated ? `^(?![^]*?(?:${pattern}))` : pattern), at);
+  return entry('body', escapeSecretSyntax(isNegated ? negatePattern(pattern) : pattern), at);
 }

@@ -1,12 +1,24 @@
 /** Converts one line of a `virtual_ipaddress` block. */
-import { type Address, getHostPrefix, parseAddress } from '../../../../model/address.ts';
+import { type Address, getHostPrefix, isInNetwork, isLinkLocal, parseAddress } from '../../../../model/address.ts';
+import type { HostAddress } from '../../../host/facts/network.ts';
 import { type Draft, type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import { escapeSecretSyntax, formatStatement } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
 
+export interface VipContext {
+  /** The interface of the instance, to which keepalived adds a VIP without `dev`. */
+  readonly interface: string | undefined;
+  /** The addresses of the director, or an empty list if they are unknown. */
+  readonly addresses: readonly HostAddress[];
+}
+
 /** Parses `ADDRESS[/BITS] [brd …] [dev …] [scope …] [label …]`. */
-export function parseVip(line: Statement, notes: ImportNotes): { draft: Draft; address: Address } | undefined {
+export function parseVip(
+  line: Statement,
+  context: VipContext,
+  notes: ImportNotes,
+): { draft: Draft; address: Address } | undefined {
   const [addressText = '', ...rest] = line.words;
   const [host = '', bits] = addressText.split('/');
   const address = parseAddress(host);
@@ -22,8 +34,18 @@ export function parseVip(line: Statement, notes: ImportNotes): { draft: Draft; a
     if (key !== undefined) settings.push(entry(key, escapeSecretSyntax(rest[++index] ?? ''), line.at));
     else notes.add('lost', line.at, formatStatement(line), `the option ${word} is not supported by lvsctl`);
   }
+  if (context.interface !== undefined && !rest.includes('dev') && isInOtherSubnet(address, context))
+    settings.push(entry('interface', context.interface, line.at));
   if (settings.length === 0) return { address, draft: { kind: 'value', value: text } };
   return { address, draft: map(entry('address', text, line.at), ...settings) };
+}
+
+/** By default, lvsctl adds a VIP to the interface whose subnet contains it. */
+function isInOtherSubnet(vip: Address, { interface: own, addresses }: VipContext): boolean {
+  return addresses.some(
+    ({ device, address, prefixLength }) =>
+      device !== own && address !== vip && !isLinkLocal(vip) && isInNetwork(vip, address, prefixLength),
+  );
 }
 
 const VIP_KEYS: Readonly<Record<string, string>> = {

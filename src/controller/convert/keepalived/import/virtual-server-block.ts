@@ -10,6 +10,7 @@ import {
   toPlainValue,
   values,
 } from '../../editable-yaml-tree.ts';
+import type { IpvsService } from '../../ipvsadm/parse-rules.ts';
 import { chooseServiceName } from '../service-name.ts';
 import {
   formatDuration,
@@ -34,7 +35,7 @@ export interface KeepalivedService {
   readonly at: Origin;
   /** A descriptive name, derived from the virtual_server_group or the port. */
   readonly name: string;
-  /** The VIPs and ports of the service, in topology syntax. Empty for a firewall mark service. */
+  /** The VIPs and ports of the service, in topology syntax. Empty for a firewall mark whose rules are unknown. */
   readonly listen: readonly string[];
   readonly mark: number | null;
   readonly parts: readonly Entry[];
@@ -58,10 +59,16 @@ interface ServiceState {
   quiesces: boolean;
 }
 
+interface ServiceContext {
+  readonly groups: ReadonlyMap<string, readonly KeepalivedListener[]>;
+  readonly scriptUser: Entry;
+  /** The director's IPVS table, or an empty list if it is unknown. */
+  readonly table: readonly IpvsService[];
+}
+
 export function parseVirtualServer(
   statement: Statement,
-  groups: ReadonlyMap<string, readonly KeepalivedListener[]>,
-  scriptUser: Entry,
+  { groups, scriptUser, table }: ServiceContext,
   notes: ImportNotes,
 ): KeepalivedService[] {
   const { at } = statement;
@@ -73,6 +80,7 @@ export function parseVirtualServer(
   const listeners = resolveListeners(statement, groups, notes);
   const addressListeners = listeners.filter(({ mark }) => mark === null);
   const marks = listeners.flatMap(({ mark }) => mark ?? []);
+  state.protocol ??= findProtocolInTable(addressListeners[0], table);
   const protocol = state.protocol ?? 'udp';
   if (state.protocol === null && addressListeners.length > 0)
     notes.add('lost', at, formatStatement(statement), NO_PROTOCOL_REASON);
@@ -91,6 +99,16 @@ export function parseVirtualServer(
     ...(addressListeners.length > 0 ? [buildService(addressListeners, null)] : []),
     ...marks.map((mark) => buildService([], mark)),
   ];
+}
+
+/** Returns the protocol that the running keepalived chose for a virtual_server, or null if the table does not tell. */
+function findProtocolInTable(wanted: KeepalivedListener | undefined, table: readonly IpvsService[]): string | null {
+  const [only, ...more] = table.flatMap(({ listener }) =>
+    'port' in listener && listener.address === wanted?.address && listener.port === wanted.port
+      ? listener.protocol
+      : [],
+  );
+  return more.length === 0 ? (only ?? null) : null;
 }
 
 const NO_PROTOCOL_REASON =
@@ -117,7 +135,10 @@ function readServiceBlock(statement: Statement, scriptUser: Entry, notes: Import
   return state;
 }
 
-function formatListen({ address, port }: KeepalivedListener, protocol: string): string {
+export function formatListen(
+  { address, port }: Pick<KeepalivedListener, 'address' | 'port'>,
+  protocol: string,
+): string {
   return `${formatEndpoint(String(address), port)}${protocol === 'tcp' ? '' : `/${protocol}`}`;
 }
 
@@ -137,7 +158,7 @@ function buildServiceContents(
     entry('mode', state.mode, state.parts.get('mode')?.at ?? at),
     ...['tunnel', 'scheduler', 'one_packet', 'persistence'].flatMap((key) => getEntryWithFlags(key, state)),
     ...(shared === null ? [] : [entry('checks', toDraftList(shared, at), at)]),
-    ...buildFailurePolicy(destinations, at, notes),
+    ...buildFailurePolicy(destinations, usesHashing(state), at, notes),
     ...(state.quorum.size > 0 ? [entry('quorum', map(...state.quorum.values()), at)] : []),
     ...buildSorryEntry(state, port, notes),
     ...state.commands.buildEntry(),
@@ -163,11 +184,16 @@ function findSharedChecks(destinations: readonly KeepalivedDestination[]): reado
   return destinations.every((destination) => areDraftsEqual(list(destination), list(first))) ? first.checks : null;
 }
 
+function usesHashing({ parts }: ServiceState): boolean {
+  const scheduler = parts.get('scheduler');
+  return scheduler !== undefined && /^[sm]h$/.test(String(toPlainValue(scheduler.draft)));
+}
+
 /** Adds the flags of the sh and mh schedulers. keepalived has no fallback by default, but lvsctl does. */
 function getEntryWithFlags(key: string, state: ServiceState): Entry[] {
   const found = state.parts.get(key);
   if (found === undefined) return [];
-  if (key !== 'scheduler' || !/^[sm]h$/.test(String(toPlainValue(found.draft)))) return [found];
+  if (key !== 'scheduler' || !usesHashing(state)) return [found];
   const flags = state.flags.has('port') ? entry('flags', values(['port'], found.at), found.at) : null;
   const fallback = entry('fallback', state.flags.has('fallback'), found.at);
   return [{ ...found, draft: map(entry('name', found.draft, found.at), flags, fallback) }];
@@ -204,7 +230,7 @@ function createHandlers(state: ServiceState, notes: ImportNotes): KeywordHandler
     put('scheduler', (statement.words[1] ?? '').toLowerCase(), statement.at);
   const flag = (name: string) => () => void state.flags.add(name);
   return {
-    ...createTimingHandlers(state, notes),
+    ...createTimingHandlers(state, 'server', notes),
     lb_algo: scheduler,
     lvs_sched: scheduler,
     lb_kind: method,

@@ -20,7 +20,7 @@ import { SKIPPED_IN_INSTANCE } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
 import type { KeepalivedSyncGroup } from './sync-group-block.ts';
 import { createTrackHandlers, type KeepalivedTracker, removeWeights, type ScriptsByName } from './track-blocks.ts';
-import { parseVip } from './virtual-ipaddress.ts';
+import { parseVip, type VipContext } from './virtual-ipaddress.ts';
 import { buildInstanceEntries, type InstanceState, OWNER_PRIORITY, resolvePriority } from './vrrp-instance-entries.ts';
 
 export interface KeepalivedInstance {
@@ -30,6 +30,8 @@ export interface KeepalivedInstance {
   readonly family: Family;
   readonly interface: string | null;
   readonly priority: number;
+  /** All addresses of the instance, including those that are not advertised. */
+  readonly vips: readonly Address[];
   readonly transport: 'unicast' | 'multicast';
   readonly source: Address | null;
   readonly peers: readonly Address[];
@@ -48,17 +50,19 @@ export interface InstanceContext {
   readonly globals: GlobalSettings;
   readonly scripts: ScriptsByName;
   readonly groups: readonly KeepalivedSyncGroup[];
+  readonly addresses: VipContext['addresses'];
 }
 
 /** Parses a `vrrp_instance` block. If the instance has no VRID or no VIP, adds an import note and returns undefined. */
 export function parseInstance(
   statement: Statement,
-  { globals, scripts, groups }: InstanceContext,
+  context: InstanceContext,
   notes: ImportNotes,
 ): KeepalivedInstance | undefined {
+  const { globals, groups } = context;
   const { at } = statement;
   const name = statement.words[1] ?? '';
-  const state = readInstanceBlock(statement, globals, scripts, notes);
+  const state = readInstanceBlock(statement, context, notes);
   const { vrid, isStrict } = state;
   const [first] = state.vips;
   if (vrid === undefined || first === undefined) {
@@ -90,6 +94,7 @@ export function parseInstance(
     syncInterface: state.syncInterface ?? null,
     interface: state.interface ?? null,
     priority: resolvePriority(state),
+    vips: [...state.vips, ...state.excluded].map(({ address }) => address),
     source: state.source ?? null,
     peers: state.peers,
     shared: buildInstanceEntries(
@@ -119,10 +124,12 @@ const STRICT_MODE_REASON =
 
 function readInstanceBlock(
   statement: Statement,
-  { garp, isStrict, plainChecksum, scriptUser }: GlobalSettings,
-  scripts: ScriptsByName,
+  { globals, scripts, addresses }: InstanceContext,
   notes: ImportNotes,
 ): InstanceState {
+  const { garp, isStrict, plainChecksum, scriptUser } = globals;
+  // The interface may be set after the VIPs.
+  const interfaceName = getBlockStatements(statement).findLast(({ words }) => words[0] === 'interface')?.words[1];
   const commands = new NotifyCommands(scriptUser, notes);
   const state: InstanceState = {
     vips: [],
@@ -135,7 +142,7 @@ function readInstanceBlock(
     plainChecksum,
   };
   const handlers = {
-    ...createHandlers(state, notes),
+    ...createHandlers(state, { interface: interfaceName, addresses }, notes),
     ...createTrackHandlers(state.trackers, scripts, notes),
     ...createNotifyHandlers(commands),
   };
@@ -143,13 +150,13 @@ function readInstanceBlock(
   return state;
 }
 
-function createHandlers(state: InstanceState, notes: ImportNotes) {
+function createHandlers(state: InstanceState, vipContext: VipContext, notes: ImportNotes) {
   const set = <Key extends keyof InstanceState>(key: Key, value: InstanceState[Key] | undefined): void => {
     if (value !== undefined) state[key] = value;
   };
   const forEachVip = (make: (address: Draft, of: Address, at: Origin) => void) => (statement: Statement) => {
     for (const line of getBlockStatements(statement)) {
-      const vip = parseVip(line, notes);
+      const vip = parseVip(line, vipContext, notes);
       if (vip !== undefined) make(vip.draft, vip.address, line.at);
     }
   };
@@ -186,7 +193,7 @@ function createHandlers(state: InstanceState, notes: ImportNotes) {
       }
     },
     virtual_ipaddress: forEachVip((draft, address, at) => state.vips.push({ draft, address, at })),
-    virtual_ipaddress_excluded: forEachVip((draft, _address, at) => state.excluded.push({ draft, at })),
+    virtual_ipaddress_excluded: forEachVip((draft, address, at) => state.excluded.push({ draft, address, at })),
     nopreempt: ({ at }: Statement) => set('nopreempt', at),
     preempt: () => {
       delete state.nopreempt;

@@ -12,7 +12,7 @@ import { buildTrackEntry, type KeepalivedTracker } from './track-blocks.ts';
 /** The statements of a `vrrp_instance` block, as they are read. */
 export interface InstanceState {
   readonly vips: { readonly at: Origin; readonly draft: Draft; readonly address: Address }[];
-  readonly excluded: { readonly at: Origin; readonly draft: Draft }[];
+  readonly excluded: { readonly at: Origin; readonly draft: Draft; readonly address: Address }[];
   readonly peers: Address[];
   readonly trackers: KeepalivedTracker[];
   readonly commands: NotifyCommands;

@@ -42,6 +42,10 @@ vrrp:
 sync_groups:
   both: [outside, inside]
 
+# DECIDE: keepalived does not sync connections here. Remove this key, so that connections survive a failover.
+sync:
+  enabled: false
+
 # The timing that keepalived uses. lvsctl's own defaults differ.
 check_defaults:
   interval: 1m

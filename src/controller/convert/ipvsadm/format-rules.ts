@@ -2,9 +2,9 @@
  * Exports the IPVS table in the format of `ipvsadm -R` and `ipvsadm -Sn`, assuming that all realservers are healthy.
  */
 
-import { formatEndpoint, getFamily, getHostPrefix } from '../../model/address.ts';
-import type { Config } from '../../model/config/config.ts';
-import type { DestinationConfig, ServiceConfig } from '../../model/config/virtual-service.ts';
+import { formatEndpoint, getFamily, getHostPrefix } from '../../../model/address.ts';
+import type { Config } from '../../../model/config/config.ts';
+import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 
 const PROTOCOLS = { tcp: '-t', udp: '-u', sctp: '--sctp-service' } as const;
 const METHODS = { dr: '-g', nat: '-m', tun: '-i' } as const;

@@ -1,5 +1,5 @@
 /**
- * `lvsctl import`: converts keepalived.conf to a topology on stdout, and lists the settings that were not imported on
+ * `lvsctl import`: converts keepalived.conf or IPVS rules to a topology on stdout, and lists the settings that were not imported on
  * stderr.
  */
 
@@ -7,44 +7,60 @@ import { globSync, readFileSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { Command } from 'commander';
-import { type Address, parseAddress } from '../../model/address.ts';
-import type { DirectorAddress } from '../convert/keepalived/import/directors-section.ts';
-import { type ImportResult, importKeepalived } from '../convert/keepalived/import/import-keepalived.ts';
-import { formatImportNote, type ImportNote } from '../convert/keepalived/import/import-notes.ts';
-import type { IncludeResolver } from '../convert/keepalived/import/preprocessor.ts';
-import { escapeControlChars } from '../output/escape-control-characters.ts';
-import { EXIT, toExitCode } from '../output/exit-code.ts';
-import { Failure } from '../output/expected-error.ts';
-import { createOutput, type GlobalOptions, type Output } from '../output/output.ts';
-import { describeFileError } from './context/load-topology.ts';
-import { collectRepeated } from './context/shared-options.ts';
+import { type Address, parseAddress } from '../../../model/address.ts';
+import type { DirectorAddress } from '../../convert/keepalived/import/directors-section.ts';
+import {
+  type DirectorFile,
+  type ImportResult,
+  importKeepalived,
+} from '../../convert/keepalived/import/import-keepalived.ts';
+import { formatImportNote, type ImportNote } from '../../convert/keepalived/import/import-notes.ts';
+import type { IncludeResolver } from '../../convert/keepalived/import/preprocessor.ts';
+import { escapeControlChars } from '../../output/escape-control-characters.ts';
+import { EXIT, toExitCode } from '../../output/exit-code.ts';
+import { Failure } from '../../output/expected-error.ts';
+import { createOutput, type Output } from '../../output/output.ts';
+import type { InventoryOptions } from '../context/host-connections.ts';
+import { describeFileError } from '../context/load-topology.ts';
+import { collectRepeated } from '../context/shared-options.ts';
 
-interface ImportOptions extends GlobalOptions {
+interface ImportOptions extends InventoryOptions {
+  readonly from?: readonly string[];
   readonly dip?: readonly string[];
   readonly name?: readonly string[];
   readonly cluster?: string;
 }
 
 const EXAMPLES = `
-Import the files of both directors together to get one topology with both priorities.
+Import both directors together to get one topology with both priorities.
+Prefer --from, which also reads the directors' addresses, mark rules and IPVS table. It changes nothing on the hosts.
 Review the lines marked DECIDE in the result. apply refuses the topology until you answer those marked "required".
 Settings that were not imported are listed on stderr, with file and line.
 
 Examples:
+  lvsctl import --from lb1 lb2 > topology.yaml
+  lvsctl import --from lb1=root@10.0.0.11 lb2=root@10.0.0.12
   lvsctl import lb1=lb1.conf lb2=lb2.conf > topology.yaml
   lvsctl import lb1.conf lb2.conf --dip lb1:eth0=10.0.0.11 --dip lb2:eth0=10.0.0.12   for multicast VRRP
   lvsctl import lb1.conf lb2.conf --name 10.0.0.21=web1 --name 10.0.0.22=web2
+  lvsctl import lb1=lb1.conf lb1=ipvsadm.rules                                        with the output of ipvsadm -Sn
   lvsctl import /etc/keepalived/keepalived.conf --json | jq '.notes[] | select(.kind == "lost")'
 
-Exit codes: 0 everything was imported; 2 a setting is lost or needs an answer; 5 the files are unreadable or invalid.`;
+Exit codes:
+  0  everything was imported
+  2  a setting is lost or needs an answer, or a director has nothing to import
+  4  a director is unreachable
+  5  the files are unreadable or invalid
+  7  host key or authentication refused`;
 
 export function importCommand(): Command {
   return new Command('import')
-    .description('Converts one or two keepalived.conf files to a topology. Does not connect to any host.')
+    .description('Converts keepalived.conf or IPVS rules to a topology, from files or from running directors.')
     .argument(
-      '<files...>',
-      "keepalived.conf files, each as FILE or DIRECTOR=FILE; without DIRECTOR, the director's name is derived from the file",
+      '[files...]',
+      "keepalived.conf files or ipvsadm rules, each as FILE or DIRECTOR=FILE; without DIRECTOR, the director's name is derived from the file",
     )
+    .option('--from <hosts...>', 'read these directors over SSH instead of files, each as HOST or NAME=[USER@]HOST')
     .option(
       '--dip <director:interface=address>',
       "set a director's own IP address, if that director's keepalived.conf does not contain the address",
@@ -64,17 +80,27 @@ export function importCommand(): Command {
 
 async function run(files: readonly string[], options: ImportOptions): Promise<number> {
   const output = createOutput(options);
-  const named = files.map(parseFileArgument);
-  const imported = importKeepalived({
-    files: await Promise.all(
-      named.map(async ({ director, path }) => ({ director, file: { name: path, text: await readText(path) } })),
-    ),
-    include,
+  if ((options.from === undefined) === (files.length === 0))
+    throw new Failure(EXIT.badInput, 'import needs either files or --from', [
+      'example: lvsctl import --from lb1 lb2',
+      'example: lvsctl import lb1=lb1.conf lb2=lb2.conf',
+    ]);
+  const settings = {
     addresses: (options.dip ?? []).map(parseDipOption),
     names: new Map((options.name ?? []).map(parseNameOption)),
     cluster: options.cluster ?? null,
-  });
-  return printImportResult(imported, output);
+  };
+  // The SSH client is loaded only if it is needed.
+  const input =
+    options.from === undefined
+      ? { files: await Promise.all(files.map(readFileArgument)) }
+      : await (await import('./from-hosts.ts')).readFromHosts(options.from, options, output);
+  return printImportResult(importKeepalived({ ...settings, ...input, include }), output);
+}
+
+async function readFileArgument(argument: string): Promise<DirectorFile> {
+  const [, director = null, path = argument] = /^([A-Za-z0-9][A-Za-z0-9._-]{0,62})=(.+)$/.exec(argument) ?? [];
+  return { director, file: { name: path, text: await readText(path) } };
 }
 
 async function readText(path: string): Promise<string> {
@@ -135,11 +161,6 @@ const HEADINGS: readonly (readonly [ImportNote['kind'] | 'required', string])[] 
   ['decide', 'Needs your decision:'],
   ['harmless', 'No longer needed:'],
 ];
-
-function parseFileArgument(argument: string): { readonly director: string | null; readonly path: string } {
-  const [, director, path] = /^([A-Za-z0-9][A-Za-z0-9._-]{0,62})=(.+)$/.exec(argument) ?? [];
-  return director === undefined || path === undefined ? { director: null, path: argument } : { director, path };
-}
 
 function parseDipOption(text: string): DirectorAddress {
   const [, director, interfaceName, addressText = ''] = /^([^:=]+):([^=]+)=(.+)$/.exec(text) ?? [];

@@ -1,0 +1,152 @@
+/** The checks that `lvsctl migrate` runs before it changes anything. */
+import type { Config } from '../../../model/config/config.ts';
+import { type DirectorMigrationState, getMigrationState } from '../../cluster/migration/director-state.ts';
+import { type MigrationPlan, planMigration } from '../../cluster/migration/plan.ts';
+import { withRaisedPriority } from '../../cluster/migration/raise-priority.ts';
+import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
+import { planHosts } from '../../cluster/plan/plan.ts';
+import type { HostSnapshot } from '../../cluster/read-hosts.ts';
+import { checkKeepalivedCompatibility, type KeepalivedCompatibility } from '../../convert/keepalived/compatibility.ts';
+import type { Loss } from '../../convert/keepalived/migration-losses.ts';
+import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
+import { listMixedConfigs } from '../../host/desired/keepalived-peer-config.ts';
+import { isKeepalivedRunning, KEEPALIVED_UNIT } from '../../host/operations/keepalived-service.ts';
+import type { Connection } from '../../transport/ssh/connection.ts';
+import { sha256Hex } from '../context/load-cluster.ts';
+import { readKeepalivedDirector } from '../context/read-keepalived-director.ts';
+
+export interface CheckOptions {
+  readonly back?: boolean;
+  readonly partial?: boolean;
+  /** The names of the accepted losses. Each value may list several, separated by commas. */
+  readonly acceptLoss?: readonly string[];
+}
+
+export interface CheckedMigration {
+  readonly migration: MigrationPlan;
+  readonly sides: readonly DirectorMigrationState[];
+  /**
+   * Blocking problems: errors in the plan, failed preconditions, differences between keepalived.conf and the topology,
+   * and losses that are not accepted.
+   */
+  readonly problems: readonly string[];
+  readonly warnings: readonly string[];
+  readonly losses: readonly (Loss & { readonly accepted: boolean })[];
+  readonly unread: readonly string[];
+}
+
+export async function checkMigration(
+  config: Config,
+  { hostSnapshots, shared }: ClusterSnapshot,
+  director: string,
+  { back = false, partial = false, acceptLoss = [] }: CheckOptions,
+): Promise<CheckedMigration> {
+  const present = hostSnapshots.flatMap((reading) => ('facts' in reading ? [reading] : []));
+  const unread = hostSnapshots.flatMap((reading) => ('failure' in reading ? [reading.target.wanted.host] : []));
+  const sides = present.map(({ target, facts }) => getMigrationState(config, target.wanted.host, facts));
+  const migration = planMigration({
+    config,
+    director,
+    back,
+    partial,
+    sides,
+    unread,
+    configHash: shared.configHash,
+    isIntermediateConfig: (name, hash) =>
+      listMixedConfigs(config, name).some((candidate) => matchesConfigHash(candidate, name, hash)),
+  });
+  if (migration.done) return { migration, sides, problems: [], warnings: [], losses: [], unread };
+  const problems = [...migration.refusals, ...(back ? [] : checkPreconditions(hostSnapshots, shared, director))];
+  const warnings = [...migration.warnings];
+  const lossesByHost = new Map<string, readonly Loss[]>();
+  for (const { target, facts, connection } of present) {
+    const { host } = target.wanted;
+    if (!(back ? host === director && hasPeerWithAgent(sides, director) : isKeepalivedRunning(facts))) continue;
+    const found = await compareKeepalivedConfig(config, host, connection);
+    const prefixHost = (all: readonly string[]): string[] => all.map((message) => nameHost(host, message));
+    problems.push(...prefixHost(found.vrrpProblems), ...(back ? [] : prefixHost(found.services)));
+    warnings.push(...(back ? prefixHost(found.services) : []), ...prefixHost(found.remarks));
+    lossesByHost.set(host, found.losses);
+  }
+  const losses = back ? [] : judgeLosses(director, lossesByHost.get(director) ?? [], acceptLoss);
+  problems.push(...describeRefusedLosses(losses.filter(({ accepted }) => !accepted)));
+  warnings.push(...losses.flatMap(({ accepted, message }) => (accepted ? [`accepted loss: ${message}`] : [])));
+  return { migration, sides, problems, warnings, losses, unread };
+}
+
+/** A message about a line of a director's file already starts with the director's name. */
+function nameHost(host: string, message: string): string {
+  return message.startsWith(`${host}:`) ? message : `${host}: ${message}`;
+}
+
+function judgeLosses(host: string, losses: readonly Loss[], acceptLoss: readonly string[]): CheckedMigration['losses'] {
+  const names = acceptLoss.flatMap((list) => list.split(','));
+  return losses.map(({ name, message }) => ({
+    name,
+    message: nameHost(host, message),
+    accepted: names.includes(name),
+  }));
+}
+
+function describeRefusedLosses(losses: readonly Loss[]): string[] {
+  if (losses.length === 0) return [];
+  const names = [...new Set(losses.map(({ name }) => name))];
+  return [
+    [
+      'the migration would lose these settings:',
+      ...losses.map(({ name, message }) => `[${name}] ${message}`),
+      `add them to the topology, or pass --accept-loss ${names.join(',')}`,
+    ].join('\n  '),
+  ];
+}
+
+/**
+ * Compares the director's keepalived.conf with the topology. With --back, keepalived is not running yet, so the file
+ * that it will read at start-up is compared.
+ */
+async function compareKeepalivedConfig(
+  config: Config,
+  director: string,
+  connection: Connection,
+): Promise<KeepalivedCompatibility> {
+  const { conf, host } = await readKeepalivedDirector(connection);
+  if (conf !== null) return checkKeepalivedCompatibility(config, director, conf, host.include, host);
+  const problem = `cannot compare the topology with keepalived's configuration: ${host.keepalived.config} does not exist`;
+  return { vrrpProblems: [problem], services: [], losses: [], remarks: [] };
+}
+
+/**
+ * Whether any other director runs lvs-agent. If none does, all directors will run keepalived after `--back`, so
+ * keepalived.conf does not have to match the topology.
+ */
+function hasPeerWithAgent(directorStates: readonly DirectorMigrationState[], director: string): boolean {
+  return directorStates.some(
+    (side) => side.director !== director && (side.speaks === 'agent' || side.speaks === 'both'),
+  );
+}
+
+/**
+ * Whether `hash` is the hash of this configuration. A migration may temporarily raise the director's VRRP priority, so
+ * the hash of that variant is accepted too.
+ */
+function matchesConfigHash(config: Config, director: string, hash: string): boolean {
+  return [config, withRaisedPriority(config, director)].some(
+    (candidate) => sha256Hex(serializeConfigForHash(candidate)) === hash,
+  );
+}
+
+/** Checks the same preconditions as `lvsctl apply`, but does not treat the running keepalived as a problem. */
+function checkPreconditions(
+  readings: ClusterSnapshot['hostSnapshots'],
+  shared: ClusterSnapshot['shared'],
+  director: string,
+): string[] {
+  const withoutKeepalived = readings.map((reading): HostSnapshot => {
+    if ('failure' in reading) return reading;
+    const units = { ...reading.facts.units };
+    delete units[KEEPALIVED_UNIT];
+    return { ...reading, facts: { ...reading.facts, units } };
+  });
+  const directorPlans = planHosts(withoutKeepalived, shared).filter(({ host }) => host === director);
+  return directorPlans.flatMap(({ host, problems }) => problems.map((problem) => `${host}: ${problem}`));
+}

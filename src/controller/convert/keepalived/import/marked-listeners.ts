@@ -1,0 +1,90 @@
+/** Derives the `listen` entries of a service on a firewall mark from the director's rules that set the mark. */
+import { type Address, formatEndpoint, parseAddress } from '../../../../model/address.ts';
+import type { MarkRule } from '../../../host/facts/mark-rules.ts';
+import type { NatCondition } from '../../../host/facts/nat-rule.ts';
+import type { ImportNotes } from './import-notes.ts';
+import type { KeepalivedService } from './virtual-server-block.ts';
+
+export function addMarkedListeners(
+  service: KeepalivedService,
+  rules: readonly MarkRule[],
+  notes: ImportNotes,
+): KeepalivedService {
+  const { at, mark } = service;
+  if (mark === null) return service;
+  const listen = rules
+    .filter((rule) => rule.mark === mark)
+    .flatMap(({ text, conditions }) => {
+      const listeners = listListeners(conditions);
+      if (listeners.length === 0)
+        notes.add(
+          'lost',
+          at,
+          `fwmark ${mark}`,
+          `this rule names no single addresses; write \`listen\` yourself: ${text}`,
+        );
+      else if (!conditions.every(isConvertible))
+        notes.add(
+          'lost',
+          at,
+          `fwmark ${mark}`,
+          `\`listen\` keeps only the address, protocol and port of this rule: ${text}`,
+        );
+      else
+        notes.add(
+          'harmless',
+          at,
+          `fwmark ${mark}`,
+          `lvsctl sets the mark itself; after the migration, remove: ${text}`,
+        );
+      return listeners;
+    });
+  return { ...service, listen: [...new Set(listen)] };
+}
+
+/** A rule for an interface or an address family selects the same clients as its destination address. */
+const CONVERTIBLE_FIELDS: readonly NatCondition['field'][] = ['destination', 'protocol', 'port', 'family', 'interface'];
+
+function isConvertible({ field, isNegated }: NatCondition): boolean {
+  return !isNegated && CONVERTIBLE_FIELDS.includes(field);
+}
+
+const PROTOCOLS: readonly string[] = ['tcp', 'udp', 'sctp'];
+
+function listListeners(all: readonly NatCondition[]): string[] {
+  const conditions = all.filter(isConvertible);
+  const select = <Value>(read: (condition: NatCondition) => readonly Value[] | null): readonly Value[] | undefined =>
+    conditions
+      .map(read)
+      .filter((found) => found !== null)
+      .reduce<readonly Value[] | undefined>(
+        (kept, found) => found.filter((item) => kept?.includes(item) ?? true),
+        undefined,
+      );
+  const addresses = select((found) => (found.field === 'destination' ? parseHosts(found.values) : null)) ?? [];
+  const protocols = select((found) => (found.field === 'protocol' ? found.values : null)) ?? ['tcp', 'udp'];
+  const ports = select((found) => (found.field === 'port' ? found.ranges.flatMap(formatPorts) : null)) ?? ['0'];
+  return addresses.flatMap((address) =>
+    protocols
+      .filter((protocol) => PROTOCOLS.includes(protocol))
+      .flatMap((protocol) => ports.map((port) => formatListen(address, port, protocol))),
+  );
+}
+
+/** Returns null if a value is a network or a range. */
+function parseHosts(values: readonly string[]): Address[] | null {
+  const hosts = values.flatMap((text) => parseAddress(text.replace(text.includes(':') ? /\/128$/ : /\/32$/, '')) ?? []);
+  return hosts.length === values.length ? hosts : null;
+}
+
+/** A longer range stays a range, because a list of its ports would be unreadable. */
+const MAX_LISTED_PORTS = 16;
+
+function formatPorts([first, last]: readonly [number, number]): string[] {
+  if (last - first >= MAX_LISTED_PORTS) return [`${first}-${last}`];
+  return Array.from({ length: last - first + 1 }, (_, index) => String(first + index));
+}
+
+function formatListen(address: Address, port: string, protocol: string): string {
+  return `${formatEndpoint(address, 0).replace(/0$/, port)}${protocol === 'tcp' ? '' : `/${protocol}`}`;
+}

@@ -1,0 +1,110 @@
+/** Lists what keepalived does on a director today and lvs-agent would not do with a topology. */
+import type { Config } from '../../../model/config/config.ts';
+import type { InstanceConfig, NotifyConfig } from '../../../model/config/vrrp-instance.ts';
+import type { Entry } from '../editable-yaml-tree.ts';
+import { compareIpvsTables } from '../ipvsadm/compare-tables.ts';
+import type { DirectorImport } from './import/import-keepalived.ts';
+import { formatImportNote, formatOrigin } from './import/import-notes.ts';
+import type { KeepalivedService } from './import/virtual-server-block.ts';
+import type { KeepalivedInstance } from './import/vrrp-instance-block.ts';
+import { findService, listKeepalivedKeys } from './service-keys.ts';
+
+export interface Loss {
+  /** The name by which `--accept-loss` accepts the loss: a keepalived keyword, or `ipvs-table`. */
+  readonly name: string;
+  readonly message: string;
+}
+
+export function listLosses(config: Config, director: string, { keepalived, table, notes }: DirectorImport): Loss[] {
+  return [
+    ...notes
+      .filter(({ kind, code }) => kind === 'lost' && code === undefined)
+      .map((note) => ({ name: /\w+/.exec(note.what)?.[0] ?? 'statement', message: formatImportNote(note) })),
+    ...keepalived.instances.flatMap((instance) => listInstanceLosses(config, director, instance)),
+    ...keepalived.groups.flatMap(({ name, members, notify }) => {
+      const ours = keepalived.instances
+        .filter((instance) => members.includes(instance.name))
+        .flatMap((instance) => findInstance(config, director, instance)?.name ?? []);
+      const group = config.syncGroups.find((candidate) => ours.every((member) => candidate.members.includes(member)));
+      if (group !== undefined) return listNotifyLosses(notify, group.notify);
+      const message = `no sync group of the topology has all members of vrrp_sync_group ${name}`;
+      return ours.length > 1 ? [{ name: 'vrrp_sync_group', message }] : listNotifyLosses(notify, null);
+    }),
+    ...keepalived.services.flatMap((service) => listServiceLosses(config, service)),
+    ...compareIpvsTables(table, config).map(({ subject, description }) => ({
+      name: 'ipvs-table',
+      message: `${subject}: ${description}`,
+    })),
+  ];
+}
+
+function findInstance({ instances }: Config, director: string, wanted: KeepalivedInstance): InstanceConfig | undefined {
+  const matches = instances.filter(({ vrid, family }) => vrid === wanted.vrid && family === wanted.family);
+  const isOnInterface = ({ speakers }: InstanceConfig): boolean =>
+    speakers.some((speaker) => speaker.director === director && speaker.interface === wanted.interface);
+  return matches.find(isOnInterface) ?? matches[0];
+}
+
+function listEntries(entries: readonly Entry[], key: string): readonly Entry[] {
+  const draft = entries.find((found) => found.key === key)?.draft;
+  return draft?.kind === 'map' ? draft.entries : [];
+}
+
+function createLoss(name: string, { at }: Pick<Entry, 'at'>, description: string): Loss {
+  return { name, message: `${at === null ? '' : `${formatOrigin(at)}: `}${description}` };
+}
+
+/** Compares numbers and not commands, because a user may have renamed or rewritten a tracker after the import. */
+function listInstanceLosses(config: Config, director: string, instance: KeepalivedInstance): Loss[] {
+  const ours = findInstance(config, director, instance);
+  if (ours === undefined) return [];
+  const trackers = listEntries(instance.shared, 'track').flatMap((found) => {
+    const isScript = found.key === 'scripts';
+    const before = found.draft.kind === 'list' ? found.draft.items.length : 0;
+    const after = (isScript ? ours.track.scripts : ours.track.interfaces).length;
+    const description = `${ours.name}: the number of tracked ${found.key} is ${before} in keepalived, but ${after} in the topology`;
+    return after < before ? [createLoss(isScript ? 'track_script' : 'track_interface', found, description)] : [];
+  });
+  return [...trackers, ...listNotifyLosses(instance.shared, ours.notify)];
+}
+
+function listNotifyLosses(entries: readonly Entry[], ours: NotifyConfig | null): Loss[] {
+  return listEntries(entries, 'notify').flatMap((found) => {
+    const key = (['master', 'backup', 'fault', 'stop', 'any'] as const).find((name) => name === found.key);
+    if (key === undefined || ours?.[key] != null) return [];
+    return [
+      createLoss(key === 'any' ? 'notify' : `notify_${key}`, found, `the topology has no \`notify.${key}\` command`),
+    ];
+  });
+}
+
+function listServiceLosses(config: Config, service: KeepalivedService): Loss[] {
+  const [key = ''] = listKeepalivedKeys(service);
+  const ours = findService(config, key);
+  if (ours === undefined) return [];
+  const { parts, destinations } = service;
+  const has = (name: string): boolean => parts.some((found) => found.key === name);
+  const commands = (['notify', 'quorum'] as const).flatMap((section) =>
+    listEntries(parts, section)
+      .filter(({ key: event }) => (event === 'up' || event === 'down') && ours[section][event] === null)
+      .map((found) =>
+        createLoss(`${section}_${found.key}`, found, `the topology has no \`${section}.${found.key}\` command`),
+      ),
+  );
+  const realservers = destinations.flatMap((destination) => {
+    const { address, checks } = destination;
+    const counterpart = ours.realservers.find((realserver) => realserver.address === address);
+    if (counterpart === undefined)
+      return [createLoss('real_server', destination, `${ours.name}: the topology has no realserver ${address}`)];
+    const isUnchecked = (checks.length > 0 || has('checks')) && counterpart.checks.length === 0;
+    return isUnchecked
+      ? [createLoss('checks', destination, `${ours.name}: the topology does not check ${address}`)]
+      : [];
+  });
+  const sorry = has('sorry') && ours.sorry === null;
+  return [
+    ...realservers,
+    ...commands,
+    ...(sorry ? [createLoss('sorry_server', service, `${ours.name}: the topology has no \`sorry\` server`)] : []),
+  ];
+}
