@@ -9,6 +9,7 @@ import { execa } from 'execa';
 import { afterAll, expect, it } from 'vitest';
 import { exportKeepalived } from '../../src/controller/convert/keepalived/export/export-keepalived.ts';
 import { loadTopology } from '../../src/model/config/load-topology.ts';
+import { loadVariants, ODD_ARGUMENTS, VARIANTS } from '../controller/convert/keepalived/export/topology-variants.ts';
 
 const TOPOLOGIES = resolve(import.meta.dirname, '../../inventory/topologies');
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-export-'));
@@ -20,6 +21,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
  */
 const CHECK_SCRIPT = `for i in 0 1 2; do ip link add eth$i type veth peer name peer$i; ip link set eth$i up; done
 ip address add 192.0.2.11/24 dev eth0
+ip address add 2001:db8::11/64 dev eth0 nodad
 exec setsid -w keepalived -t -f "$1"`;
 
 async function getConfigErrors(text: string): Promise<string> {
@@ -51,6 +53,28 @@ it.each(['dr', 'nat', 'tun', 'ipv6', 'fwmark', 'dual-master', 'vrrp-only', 'one-
       expect([director, await getConfigErrors(text.replaceAll('lvs-script', 'nobody'))]).toEqual([director, '']);
   },
 );
+
+const exportFirst = (variant) => exportKeepalived(loadVariants([variant]).config, 'shown').files[0].text;
+
+it.each(VARIANTS)('$title', async (variant) => {
+  expect(await getConfigErrors(exportFirst(variant))).toBe('');
+});
+
+it('passes unusual arguments to a script unchanged', async () => {
+  const result = join(folder, 'arguments');
+  const run = ['/bin/sh', '-c', `printf '%s|' "$@" >${result}.new; mv ${result}.new ${result}`, 'sh', ...ODD_ARGUMENTS];
+  const text = exportFirst({ place: 'scripts.alive', change: `run: ${JSON.stringify(run)}, user: root` });
+  writeFileSync(join(folder, 'running.conf'), text);
+  const start = `exec keepalived --vrrp -n -l -f "$1/running.conf" -p "$1/pid" -r "$1/vrrp.pid"`;
+  const script = CHECK_SCRIPT.replace(/^exec .*/m, () => start);
+  const keepalived = execa('unshare', ['-n', 'sh', '-c', script, 'sh', folder], { reject: false, timeout: 30_000 });
+  try {
+    await expect.poll(() => readFileSync(result, 'utf8'), { timeout: 20_000 }).toBe(`${ODD_ARGUMENTS.join('|')}|`);
+  } finally {
+    keepalived.kill();
+    await keepalived;
+  }
+});
 
 it('reports an unknown keyword as an error', async () => {
   expect(await getConfigErrors('vrrp_instance a {\n  interface eth0\n  frobnicate 1\n}\n')).toContain('frobnicate');

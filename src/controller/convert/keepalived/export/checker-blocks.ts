@@ -1,6 +1,7 @@
 /** Exports a health check as a checker block of a keepalived `real_server`. */
-import type { CheckConfig, CheckTiming, HttpExpectation } from '../../../../model/config/health-check.ts';
+import type { CheckConfig, CheckTiming } from '../../../../model/config/health-check.ts';
 import { type ConfNode, formatSeconds, includeIf, quoteWord } from './conf-syntax.ts';
+import { buildHttpLines } from './http-checker.ts';
 import type { UnsupportedSettings } from './unsupported-settings.ts';
 
 /**
@@ -15,9 +16,12 @@ export function buildTimingLines(timing: CheckTiming, inherited: CheckTiming | n
     `delay_before_retry ${formatSeconds(checkTiming.retryDelayMs)}`,
     `warmup ${formatSeconds(checkTiming.warmupMs)}`,
   ];
-  const known = inherited === null ? [] : lines(inherited);
+  // keepalived accepts `retry 0` only in a checker.
+  const known = inherited === null ? [NO_RETRY] : lines(inherited).filter((line) => line !== NO_RETRY);
   return lines(timing).filter((line) => !known.includes(line));
 }
+
+const NO_RETRY = 'retry 0';
 
 export interface CheckerContext {
   readonly timing: CheckTiming;
@@ -47,47 +51,45 @@ export function buildCheckerBlock(
     path,
     'rise is not supported; keepalived marks a realserver up after one successful check',
   );
-  const lines = [...buildTargetLines(check, context), ...buildTimingLines(check.timing, context.timing)];
+  const own = buildKindLines(check, path, unsupported);
+  if (own === null) return [];
+  const [keyword, lines] = own;
+  const timing = buildTimingLines(check.timing, context.timing);
+  // A script has no connection, and its timeout is misc_timeout.
+  const common =
+    check.kind === 'script'
+      ? timing.filter((line) => !line.startsWith('connect_timeout'))
+      : [...buildTargetLines(check, context), ...timing];
+  return [[keyword, [...lines, ...common]]];
+}
+
+type CheckOfKind<Kind> = Extract<CheckConfig, { kind: Kind }>;
+/** The keyword of a checker and the lines that only this kind has, or null if the check cannot be exported. */
+type KindLines = readonly [keyword: string, lines: readonly ConfNode[]] | null;
+
+function buildKindLines(check: CheckConfig, path: string, unsupported: UnsupportedSettings): KindLines {
   switch (check.kind) {
     case 'tcp':
-      return [['TCP_CHECK', lines]];
+      return ['TCP_CHECK', []];
     case 'ping':
-      return [['PING_CHECK', lines]];
+      return ['PING_CHECK', []];
     case 'http':
-      reportHttpOptions(check, path, unsupported);
-      return [['HTTP_GET', [['url', buildUrlLines(check)], ...lines]]];
     case 'https':
-      reportHttpOptions(check, path, unsupported);
-      unsupported.addIf(check.verify, path, 'verify is not supported; keepalived does not verify certificates');
-      unsupported.addIf(
-        check.expiresWithinMs !== null,
-        path,
-        'expires_within is not supported; keepalived does not check certificates',
-      );
-      return [['SSL_GET', [['url', buildUrlLines(check)], ...includeIf(check.sni !== null, 'enable_sni'), ...lines]]];
+      return buildHttpLines(check, path, unsupported);
     case 'smtp':
-      return [
-        ['SMTP_CHECK', [...includeIf(check.helo !== null, `helo_name ${quoteWord(check.helo ?? '')}`), ...lines]],
-      ];
+      return ['SMTP_CHECK', unsupported.formatWord('helo_name', check.helo, path)];
     case 'dns':
-      unsupported.addIf(
-        check.expect !== null,
-        path,
-        'expect is not supported; keepalived does not check the content of DNS responses',
-      );
-      return [['DNS_CHECK', [`type ${check.type}`, `name ${quoteWord(check.name)}`, ...lines]]];
-    case 'udp': {
-      const reply = includeIf(check.expectHex !== null, `require_reply ${check.expectHex}`);
-      return [['UDP_CHECK', [`payload ${check.sendHex}`, ...reply, ...lines]]];
-    }
+      return buildDnsLines(check, path, unsupported);
+    case 'udp':
+      return buildUdpLines(check, path, unsupported);
     case 'script':
-      return buildMiscCheckBlock(check, path, unsupported);
+      return buildScriptLines(check, path, unsupported);
     case 'file':
       unsupported.add(
         path,
         `the file check of ${check.path} is not exported; keepalived's FILE_CHECK reads a number from the file instead of testing that it exists`,
       );
-      return [];
+      return null;
   }
 }
 
@@ -98,19 +100,37 @@ export function buildCheckerBlock(
  */
 const DEFAULT_RISE = 2;
 
-function buildMiscCheckBlock(
-  check: Extract<CheckConfig, { kind: 'script' }>,
-  path: string,
-  unsupported: UnsupportedSettings,
-): readonly ConfNode[] {
-  const command = unsupported.formatCommand('misc_path', check.run, null, path);
-  const lines = [
-    ...command,
-    `misc_timeout ${formatSeconds(check.timing.timeoutMs)}`,
-    ...includeIf(check.setsWeight, 'misc_dynamic'),
-    `user ${quoteWord(check.user)}`,
+function buildDnsLines(check: CheckOfKind<'dns'>, path: string, unsupported: UnsupportedSettings): KindLines {
+  unsupported.addIf(
+    check.expect !== null,
+    path,
+    'expect is not supported; keepalived does not check the content of DNS responses',
+  );
+  const isKnownType = check.type !== 'PTR' && check.type !== 'SRV';
+  unsupported.addIf(!isKnownType, path, `the dns check is not exported; keepalived cannot query ${check.type} records`);
+  const [name] = unsupported.formatWord('name', check.name, path);
+  return isKnownType && name !== undefined ? ['DNS_CHECK', [`type ${check.type}`, name]] : null;
+}
+
+function buildUdpLines(check: CheckOfKind<'udp'>, path: string, unsupported: UnsupportedSettings): KindLines {
+  const { sendHex, expectHex } = check;
+  if ([sendHex, expectHex ?? ''].some((hex) => /^(?:..)*ff/i.test(hex))) {
+    unsupported.add(path, 'the udp check is not exported; keepalived 2.2 rejects the byte 0xff');
+    return null;
+  }
+  const [payload] = unsupported.formatLine('payload', sendHex, path);
+  const reply = expectHex === null ? [] : unsupported.formatLine('require_reply', expectHex, path);
+  return payload === undefined ? null : ['UDP_CHECK', [payload, ...reply]];
+}
+
+function buildScriptLines(check: CheckOfKind<'script'>, path: string, unsupported: UnsupportedSettings): KindLines {
+  const [command] = unsupported.formatCommand('misc_path', check.run, null, path);
+  if (command === undefined) return null;
+  const timeout = unsupported.formatWholeSeconds('misc_timeout', check.timing.timeoutMs, path);
+  return [
+    'MISC_CHECK',
+    [command, timeout, ...includeIf(check.setsWeight, 'misc_dynamic'), `user ${quoteWord(check.user)}`],
   ];
-  return command.length === 0 ? [] : [['MISC_CHECK', lines]];
 }
 
 function buildTargetLines({ kind, target }: CheckConfig, { port }: CheckerContext): string[] {
@@ -122,29 +142,4 @@ function buildTargetLines({ kind, target }: CheckConfig, { port }: CheckerContex
     ...(target.from == null || target.from.port === 0 ? [] : [`bind_port ${target.from.port}`]),
     ...(target.mark === null ? [] : [`fwmark ${target.mark}`]),
   ];
-}
-
-function buildUrlLines({ path, status, md5, body, host }: HttpExpectation): string[] {
-  const ranges = status.map(([first, last]) => (first === last ? String(first) : `${first}-${last}`));
-  return [
-    `path ${quoteWord(path)}`,
-    `status_code ${ranges.join(' ')}`,
-    ...(host === null ? [] : [`virtualhost ${quoteWord(host)}`]),
-    ...(md5 === null ? [] : [`digest ${md5}`]),
-    ...(body === null ? [] : [`regex ${quoteWord(body)}`]),
-  ];
-}
-
-function reportHttpOptions(
-  { method, headers, sha256 }: HttpExpectation,
-  path: string,
-  unsupported: UnsupportedSettings,
-): void {
-  unsupported.addIf(method !== 'GET', path, `method: ${method} is not supported; keepalived always uses GET`);
-  unsupported.addIf(
-    Object.keys(headers).length > 0,
-    path,
-    'headers is not supported; keepalived sends no custom headers',
-  );
-  unsupported.addIf(sha256 !== null, path, 'sha256 is not supported; keepalived supports only MD5 digests');
 }

@@ -13,19 +13,34 @@ function formatNode(node: ConfNode, indent: string): string[] {
   return [`${indent}${head} {`, ...body.flatMap((written) => formatNode(written, `${indent}  `)), `${indent}}`];
 }
 
-/** Quotes the text if keepalived would not read it as a single literal word. */
-export function quoteWord(text: string): string {
-  if (/^[^\s"'{}#!\\$@~]+$/.test(text)) return text;
-  return `"${text.replaceAll(/["\\]/g, (letter) => `\\${letter}`)}"`;
+/** keepalived reads a line into a buffer of 1024 bytes (lib/parser.h). The rest is left for the indentation. */
+export const MAX_LINE_BYTES = 1000;
+
+/** Whether keepalived can read the text as one word. Most statements have no escape sequences. */
+export function isQuotable(text: string): boolean {
+  return text !== '' && !/["\p{Cc}]|\\$|\$\{?_/u.test(text);
 }
 
-/**
- * Quotes a command for keepalived.conf. keepalived splits a command at spaces, except inside single quotes. Returns
- * undefined if an argument cannot be quoted.
- */
-export function quoteCommand(argv: readonly string[]): string | undefined {
-  if (argv.some((candidate) => /['"\\\n]/.test(candidate) || candidate === '')) return undefined;
-  return `"${argv.map((argument) => (/\s/.test(argument) ? `'${argument}'` : argument)).join(' ')}"`;
+/** Quotes the text if keepalived would not read it as a single literal word. The text must be quotable. */
+export function quoteWord(text: string): string {
+  return /^[^\s"'{}#!\\$@~]+$/.test(text) ? text : `"${text}"`;
+}
+
+/** Quotes the value of a statement that has escape sequences: a command or a regular expression. */
+export function quoteWithEscapes(text: string): string {
+  return `"${text.replaceAll(/["\\]|\$(?=\{?_)|[^ -~\u0080-\u{10ffff}]/gu, escapeCharacter)}"`;
+}
+
+/** Quotes a command. keepalived unquotes it, and then splits it into arguments by the same rules. */
+export function quoteCommand(argv: readonly string[]): string {
+  const quoteArgument = (text: string): string =>
+    /^[^\s'"\\]+$/.test(text) ? text : `'${text.replaceAll(/['\\]/g, escapeCharacter)}'`;
+  return quoteWithEscapes(argv.map(quoteArgument).join(' '));
+}
+
+/** An octal escape has at most three digits, so it never includes the next character. */
+function escapeCharacter(character: string): string {
+  return character === '\\' ? '\\\\' : `\\${character.charCodeAt(0).toString(8).padStart(3, '0')}`;
 }
 
 /** Formats milliseconds as seconds, the unit that keepalived uses. */

@@ -44,15 +44,23 @@ function buildDirectorBlocks(
   });
   const names = new Set(own.map(({ instance }) => instance.name));
   const tracked = new Set(own.flatMap(({ instance }) => instance.track.scripts.map(({ name }) => name)));
+  const exported = new Map(
+    scripts
+      .filter(({ name }) => tracked.has(name))
+      .flatMap((script) => {
+        const block = buildScriptBlock(script, unsupported);
+        return block === null ? [] : [[script, block] as const];
+      }),
+  );
   return [
     ['global_defs', buildGlobalLines(config, director)],
-    ...scripts.filter(({ name }) => tracked.has(name)).map((script) => buildScriptBlock(script, unsupported)),
+    ...exported.values(),
     ...syncGroups
       .filter(({ members }) => members.some((member) => names.has(member)))
       .map((group) => buildSyncGroupBlock(group, unsupported)),
     ...own.map(({ instance, speaker: router }) => {
       const pass = includeSecrets ? (instance.authentication?.pass.value ?? null) : null;
-      return buildInstanceBlock(instance, router, pass, scripts, unsupported);
+      return buildInstanceBlock(instance, router, pass, [...exported.keys()], unsupported);
     }),
     ...services.flatMap((service) => buildServiceBlocks(service, unsupported)),
   ];
@@ -97,7 +105,7 @@ function listSyncSysctlComments(config: Config): string[] {
 }
 
 function reportClusterSettings(
-  { alerts, directors, instances }: Config,
+  { alerts, directors, instances, metrics }: Config,
   secrets: string,
   unsupported: UnsupportedSettings,
 ): void {
@@ -110,6 +118,12 @@ function reportClusterSettings(
     alerts.webhook !== null,
     'alerts.webhook',
     'keepalived does not support webhooks; call the webhook from a notify command',
+  );
+  unsupported.addIf(metrics.port !== null || metrics.textfile !== null, 'metrics', 'keepalived has no metrics');
+  unsupported.addIf(
+    new Set(instances.map(({ garp }) => garp.intervalMs)).size > 1,
+    'vrrp',
+    'keepalived has one `garp.interval` for all instances; the longest one is used',
   );
   for (const { name, vips } of directors)
     unsupported.addIf(

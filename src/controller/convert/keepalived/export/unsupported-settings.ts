@@ -1,6 +1,6 @@
 /** Collects the topology settings that keepalived.conf cannot express, so that the export reports them. */
 import type { Argv } from '../../../../model/config/vrrp-instance.ts';
-import { quoteCommand } from './conf-syntax.ts';
+import { formatSeconds, isQuotable, MAX_LINE_BYTES, quoteCommand, quoteWord } from './conf-syntax.ts';
 
 export interface UnsupportedSetting {
   /** The topology key of the setting, such as `services.http.slow_start`. */
@@ -25,18 +25,38 @@ export class UnsupportedSettings {
     if (condition) this.add(path, why);
   }
 
-  /**
-   * Returns the line `KEYWORD "command" USER`. Returns no line if there is no command. If the command cannot be quoted,
-   * returns no line and records the setting as unsupported.
-   */
+  /** Returns the line, or records the setting and returns no line if it is too long for keepalived. */
+  formatLine(keyword: string, value: string, path: string): string[] {
+    const line = `${keyword} ${value}`;
+    if (new TextEncoder().encode(line).length <= MAX_LINE_BYTES) return [line];
+    this.add(path, `not exported, because the line \`${keyword}\` would have more than ${MAX_LINE_BYTES} bytes`);
+    return [];
+  }
+
+  /** Like `formatLine`, for a value of one word. Returns no line if there is no value. */
+  formatWord(keyword: string, text: string | null, path: string): string[] {
+    if (text === null) return [];
+    if (isQuotable(text)) return this.formatLine(keyword, quoteWord(text), path);
+    const characters = 'a double quote, a control character, `$_` or a final backslash';
+    this.add(path, `not exported, because \`${keyword}\` cannot contain ${characters}`);
+    return [];
+  }
+
+  /** Like `formatLine`, for `KEYWORD "command" USER`. Returns no line if there is no command. */
   formatCommand(keyword: string, argv: Argv | null, user: string | null, path: string): string[] {
-    if (argv === null) return [];
-    const text = quoteCommand(argv);
-    if (text === undefined)
-      this.add(
-        path,
-        'the command is not exported, because keepalived cannot express an argument that is empty or contains a quote, backslash or line break',
-      );
-    return text === undefined ? [] : [[keyword, text, user].filter((part) => part !== null).join(' ')];
+    return argv === null
+      ? []
+      : this.formatLine(keyword, `${quoteCommand(argv)}${user === null ? '' : ` ${user}`}`, path);
+  }
+
+  /** Returns the line for a duration that keepalived 2.2 accepts only in whole seconds. The value is rounded up. */
+  formatWholeSeconds(keyword: string, ms: number, path: string, maxMs = Number.POSITIVE_INFINITY): string {
+    const seconds = formatSeconds(Math.min(Math.ceil(ms / 1000) * 1000, maxMs));
+    this.addIf(
+      seconds !== formatSeconds(ms),
+      path,
+      `exported as ${seconds}s, because \`${keyword}\` does not accept ${formatSeconds(ms)} seconds`,
+    );
+    return `${keyword} ${seconds}`;
   }
 }

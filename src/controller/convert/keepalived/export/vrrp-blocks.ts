@@ -13,14 +13,18 @@ import { convertScriptWeight } from '../script-weight.ts';
 import { type ConfNode, formatSeconds, includeIf, quoteWord } from './conf-syntax.ts';
 import type { UnsupportedSettings } from './unsupported-settings.ts';
 
-export function buildScriptBlock(script: TrackScriptConfig, unsupported: UnsupportedSettings): ConfNode {
+/** Returns null if the command cannot be exported. */
+export function buildScriptBlock(script: TrackScriptConfig, unsupported: UnsupportedSettings): ConfNode | null {
   const { name, run, weight, reverse, start } = script;
+  const path = `scripts.${name}`;
+  const [command] = unsupported.formatCommand('script', run, null, path);
+  if (command === undefined) return null;
   return [
     `vrrp_script ${quoteWord(name)}`,
     [
-      ...unsupported.formatCommand('script', run, null, `scripts.${name}.run`),
-      `interval ${formatSeconds(script.intervalMs)}`,
-      `timeout ${formatSeconds(script.timeoutMs)}`,
+      command,
+      unsupported.formatWholeSeconds('interval', script.intervalMs, `${path}.interval`),
+      unsupported.formatWholeSeconds('timeout', script.timeoutMs, `${path}.timeout`),
       `weight ${convertScriptWeight(weight, reverse)}${reverse ? ' reverse' : ''}`,
       `rise ${script.rise}`,
       `fall ${script.fall}`,
@@ -60,6 +64,7 @@ function buildNotifyLines(notify: NotifyConfig, path: string, unsupported: Unsup
 /**
  * Builds the `vrrp_instance` block of one director.
  * @param pass the password in plain text, or null to leave it out
+ * @param scripts the scripts that the file defines
  */
 export function buildInstanceBlock(
   instance: InstanceConfig,
@@ -80,21 +85,38 @@ export function buildInstanceBlock(
       `version ${version}`,
       `advert_int ${formatSeconds(advertIntervalMs)}`,
       ...includeIf(!preempt && router.priority !== 255, 'nopreempt'),
-      ...includeIf(preempt && instance.preemptDelayMs > 0, `preempt_delay ${formatSeconds(instance.preemptDelayMs)}`),
+      ...buildPreemptDelayLines(instance, unsupported),
       ...buildTransportLines(instance, router),
-      ...includeIf(instance.authentication !== null, [
-        'authentication',
-        ['auth_type PASS', pass === null ? '# auth_pass PASSWORD' : `auth_pass ${quoteWord(pass)}`],
-      ]),
+      ...buildAuthenticationBlock(instance, pass, unsupported),
       ...includeIf(usesPlainChecksum(instance), '# v3_checksum_as_v2'),
       ...includeIf(instance.virtualMac.enabled, `use_vmac`),
       ...includeIf(instance.virtualMac.enabled && instance.virtualMac.transmitFrom === 'base', 'vmac_xmit_base'),
-      ...buildGarpLines(instance),
+      ...buildGarpLines(instance, unsupported),
       ...buildTrackBlocks(instance, scripts),
       ...buildAddressBlocks(instance),
       ...buildNotifyLines(instance.notify, `vrrp.${name}.notify`, unsupported),
     ],
   ];
+}
+
+const MAX_PREEMPT_DELAY_MS = 1_000_000;
+
+function buildPreemptDelayLines(instance: InstanceConfig, unsupported: UnsupportedSettings): string[] {
+  const { name, preempt, preemptDelayMs } = instance;
+  if (!preempt || preemptDelayMs === 0) return [];
+  if (preemptDelayMs <= MAX_PREEMPT_DELAY_MS) return [`preempt_delay ${formatSeconds(preemptDelayMs)}`];
+  const path = `vrrp.${name}.preempt_delay`;
+  return [unsupported.formatWholeSeconds('preempt_delay', preemptDelayMs, path, MAX_PREEMPT_DELAY_MS)];
+}
+
+function buildAuthenticationBlock(
+  { name, authentication }: InstanceConfig,
+  pass: string | null,
+  unsupported: UnsupportedSettings,
+): readonly ConfNode[] {
+  if (authentication === null) return [];
+  const [line = '# auth_pass PASSWORD'] = unsupported.formatWord('auth_pass', pass, `vrrp.${name}.authentication`);
+  return [['authentication', ['auth_type PASS', line]]];
 }
 
 function buildTransportLines(
@@ -115,27 +137,28 @@ function buildTransportLines(
   ];
 }
 
-function buildGarpLines({ garp }: InstanceConfig): string[] {
+function buildGarpLines({ name, garp }: InstanceConfig, unsupported: UnsupportedSettings): string[] {
+  const path = `vrrp.${name}.garp`;
   return [
-    `garp_master_delay ${formatSeconds(garp.againAfterMs)}`,
+    unsupported.formatWholeSeconds('garp_master_delay', garp.againAfterMs, `${path}.again_after`),
     `garp_master_repeat ${garp.count}`,
-    `garp_master_refresh ${formatSeconds(garp.refreshMs)}`,
+    unsupported.formatWholeSeconds('garp_master_refresh', garp.refreshMs, `${path}.refresh`),
     `garp_master_refresh_repeat ${garp.refreshCount}`,
-    `garp_lower_prio_delay ${formatSeconds(garp.lowerPriority.afterMs)}`,
+    unsupported.formatWholeSeconds('garp_lower_prio_delay', garp.lowerPriority.afterMs, `${path}.lower_priority.after`),
     `garp_lower_prio_repeat ${garp.lowerPriority.count}`,
   ];
 }
 
 function buildTrackBlocks({ track }: InstanceConfig, scripts: readonly TrackScriptConfig[]): readonly ConfNode[] {
-  const tracked = track.scripts.map(({ name, weight }) => {
-    const isReversed = scripts.some((script) => script.name === name && script.reverse);
-    return { name, weight: convertScriptWeight(weight, isReversed) };
+  const tracked = track.scripts.flatMap(({ name, weight }) => {
+    const script = scripts.find((candidate) => candidate.name === name);
+    return script === undefined ? [] : [{ name, weight: convertScriptWeight(weight, script.reverse) }];
   });
   const list = (all: readonly { readonly name: string; readonly weight: number }[]) =>
     all.map(({ name, weight }) => `${quoteWord(name)} weight ${weight}`);
   return [
     ...includeIf(track.interfaces.length > 0, ['track_interface', list(track.interfaces)]),
-    ...includeIf(track.scripts.length > 0, ['track_script', list(tracked)]),
+    ...includeIf(tracked.length > 0, ['track_script', list(tracked)]),
   ];
 }
 

@@ -10,6 +10,7 @@ import { importKeepalived } from '../../../../../src/controller/convert/keepaliv
 import type { Config } from '../../../../../src/model/config/config.ts';
 import { loadTopology } from '../../../../../src/model/config/load-topology.ts';
 import { storedConfig, webTopology } from '../../../../agent/stored-config-fixture.ts';
+import { loadVariants, VARIANTS } from './topology-variants.ts';
 
 const TOPOLOGIES = resolve(import.meta.dirname, '../../../../../inventory/topologies');
 
@@ -93,23 +94,44 @@ describe('a topology that is exported and imported', () => {
       ),
     );
   });
+});
 
-  it('quotes special characters and omits commands that cannot be quoted', () => {
-    const [first] = exportKeepalived(
-      loadConfig(`
-cluster: odd
-directors: { lb1: { dip: { eth1: 10.77.1.11 } } }
-realservers: { web1: { rip: 10.77.1.21 } }
-vrrp: { public: { vrid: 51, vips: [10.77.1.100], prefer: [lb1] } }
-services:
-  http:
-    listen: 10.77.1.100:80
-    mode: dr
-    checks: [{ http: /, body: 'a "b" #{' }, { script: [/bin/a, "it's"] }]
-`),
-      'shown',
-    ).files;
-    expect(first?.text).toContain(String.raw`regex "a \"b\" #{"`);
-    expect(first?.text).not.toContain("it's");
+/** Lists the places in which two configurations differ, such as `services.0.slowStartMs`. */
+function listDifferences(before, after, path = []) {
+  if (before === null || after === null || typeof before !== 'object' || typeof after !== 'object')
+    return before === after ? [] : [path.join('.')];
+  const keys = new Set([...Object.keys(before), ...Object.keys(after)]);
+  return [...keys].flatMap((key) => listDifferences(before[key], after[key], [...path, key]));
+}
+
+/** The settings that docs/export.md lists as not being part of keepalived.conf, and values without an effect. */
+const NOT_COMPARED = [
+  /^(directors\.\d\.dips|realservers\.\d\.rips)/,
+  /^(ipvs\.(sysctl|connectionTableBits)|sync\.byPackets)/,
+  /\.(startAfter|drain\.timeoutMs|notify\.user)/,
+];
+
+/** Returns the places in a configuration that a reported topology key accounts for. */
+function toPlacePattern(key) {
+  const [section, , setting = ''] = key.split('.');
+  const camelCase = setting.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
+  if (section === 'scripts') return setting === '' ? /scripts/ : `^scripts.0.${setting}`;
+  if (section === 'vrrp') return setting === '' ? /garp\.intervalMs/ : `^instances.0.${camelCase}`;
+  if (section !== 'services') return `^${section}`;
+  return { checks: /\.checks\./, listen: /^services/ }[setting] ?? `^services.0.${camelCase}`;
+}
+
+describe('a topology with one unusual setting', () => {
+  // An import asks for the addresses of a mark, and a single router uses multicast in keepalived.
+  const variants = VARIANTS.filter(({ change }) => !/fwmark|priority: \{ lb1: 100/.test(change));
+
+  it.each(variants)('is unchanged by export and import, except as reported: $title', (variant) => {
+    const { config, problems } = loadVariants([variant]);
+    expect(problems).toBeUndefined();
+    const reported = exportKeepalived(config, 'shown').untold.map(({ path }) => toPlacePattern(path));
+    const differences = listDifferences(normalize(config), normalize(roundTrip(config)));
+    expect(differences.filter((place) => ![...NOT_COMPARED, ...reported].some((known) => place.match(known)))).toEqual(
+      [],
+    );
   });
 });
