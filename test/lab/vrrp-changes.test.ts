@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { agentState } from '../../src/model/status/agent-state.ts';
+import { runScript } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
@@ -14,6 +15,19 @@ const lab = labForTests();
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 const BASE = situationPath('cluster/base');
+/** A keepalived that uses our VRID with a higher priority, for a VIP of its own. */
+const FOREIGN_ROUTER_CONF = `vrrp_instance foreign {
+  version 3
+  state BACKUP
+  interface eth1
+  virtual_router_id 51
+  priority 200
+  advert_int 1
+  virtual_ipaddress {
+    10.77.1.161/32
+  }
+}
+`;
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-vrrp-changes-'));
 
 beforeAll(async () => void (await applyFile(BASE)), 600_000);
@@ -71,6 +85,37 @@ it('stops an apply that adds the address of another host as a VIP, and names tha
     await expectBothServe();
   } finally {
     await sh(lab(), 'web3', 'ip address del 10.77.1.150/32 dev eth1');
+  }
+});
+
+it('keeps the roles beside a foreign router with the same VRID and a higher priority, and names it', async () => {
+  const path = join(folder, 'multicast.yaml');
+  writeFileSync(path, readFileSync(BASE, 'utf8').replace('vrid: 51,', 'vrid: 51, transport: multicast,'));
+  const confPath = '/etc/keepalived/keepalived.conf';
+  try {
+    await applyFile(path);
+    const roles = await readRoles();
+    const owners = await findVipOwners(lab(), VIP);
+    await runScript(lab(), 'web3', `cat >${confPath} <<'END'\n${FOREIGN_ROUTER_CONF}END\nsystemctl start keepalived`);
+    // keepalived advertises from the moment that it takes its VIP.
+    await eventually(
+      () => findVipOwners(lab(), '10.77.1.161', ['web3']),
+      (found) => found.length > 0,
+      30_000,
+    );
+    await expectBothServe();
+    const alarm = 'an unknown router uses VRID 51 on eth1, which belongs to public: 10.77.1.23 advertises 10.77.1.161';
+    await eventually(
+      () => lvsctl(lab(), ['status', path]),
+      ({ stdout }) => stdout.includes(`${alarm} (version 3, priority 200)`),
+      20_000,
+    );
+    expect(await readRoles()).toEqual(roles);
+    expect(await findVipOwners(lab(), VIP)).toEqual(owners);
+    await expectBothServe();
+  } finally {
+    await runScript(lab(), 'web3', `systemctl stop keepalived\nrm -f ${confPath}`);
+    await applyFile(BASE);
   }
 });
 
