@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { statusDocument } from '../../src/model/status/status-json-output.ts';
 import { reboot } from '../../vm-lab/faults.ts';
-import { findVipOwners, lvsctl, sendRequests, sh, situationPath } from './cluster-commands.ts';
+import { findForceFlags, findVipOwners, lvsctl, sendRequests, sh, situationPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
@@ -56,7 +56,7 @@ it('undoes a wrong check path on the BACKUP and quotes the 404', async () => {
 
 it('undoes a wrong check path that an unfinished apply has left on the BACKUP', async () => {
   const before = await readConfigs();
-  await run(0, 'apply', WRONG_CHECK, '--yes', '--force', '--limit', 'lb2');
+  await run(0, 'apply', WRONG_CHECK, '--yes', ...(await findForceFlags()), '--limit', 'lb2');
   await run(3, 'apply', WRONG_CHECK, '--yes');
   expect(await readConfigs()).toEqual(before);
   await expectBothServe();
@@ -79,7 +79,9 @@ it('only warns about a new service whose application is not running', async () =
 });
 
 it('refuses a failover to a director whose weights are all 0, and accepts the repair', async () => {
-  await run(2, 'apply', WRONG_CHECK, '--yes', '--force');
+  const forceFlags = await findForceFlags();
+  // A release without --force does not verify the change either, so it exits with 0.
+  await run(forceFlags.length > 0 ? 2 : 0, 'apply', WRONG_CHECK, '--yes', ...forceFlags);
   await sh(lab(), 'lb2', 'sync');
   await reboot(lab(), 'lb2');
   const readVerdicts = async () => (await readStatus()).directors[1]?.state?.checks.map(({ verdict }) => verdict);

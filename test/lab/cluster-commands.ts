@@ -49,6 +49,15 @@ export async function lvsctl(
   return { exitCode: exitCode ?? -1, stdout, stderr };
 }
 
+/**
+ * Returns the flags that make `apply` keep a bad change. Release 0.1.0, which LVSCTL_TEST_PROGRAM can select, keeps
+ * every change and has no `--force`.
+ */
+export async function findForceFlags(): Promise<string[]> {
+  const { stdout } = await execa(LVSCTL, ['apply', '--help']);
+  return stdout.includes('--force') ? ['--force'] : [];
+}
+
 /** Applies an example topology. Throws with the output of lvsctl if it fails. */
 export async function apply(lab: Lab, name: string): Promise<CommandResult> {
   const result = await lvsctl(lab, ['apply', topologyPath(name), '--yes']);

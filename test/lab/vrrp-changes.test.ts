@@ -8,7 +8,15 @@ import { runScript } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
-import { findArpResponders, findVipOwners, lvsctl, sendRequests, sh, situationPath } from './cluster-commands.ts';
+import {
+  findArpResponders,
+  findForceFlags,
+  findVipOwners,
+  lvsctl,
+  sendRequests,
+  sh,
+  situationPath,
+} from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
@@ -158,7 +166,7 @@ it('keeps the VIP from a director that was removed while it was powered off', as
 
 it('keeps the role while a wrong check path is applied and repaired', async () => {
   const roles = await readRoles();
-  await lvsctl(lab(), ['apply', situationPath('cluster/wrong-check-path'), '--yes', '--force']);
+  await lvsctl(lab(), ['apply', situationPath('cluster/wrong-check-path'), '--yes', ...(await findForceFlags())]);
   const haveVerdict = (wanted: string) => async () => {
     const states = await Promise.all([readState('lb1'), readState('lb2')]);
     return states.every(({ checks }) => checks.every(({ verdict }) => verdict === wanted));
