@@ -42,10 +42,11 @@ it('a drain that expires is not reported as a change by another program', async 
 });
 
 it('every realserver serves after a change to NAT and back, while old connections keep sending', async () => {
+  const outputs = [];
   for (const topology of [situationPath('data-path/dr-to-nat'), BASE]) {
     const old = startLongLivedConnections(lab(), URL, { connections: 6, everyMs: 20, freshSource: true });
     await old.until(({ held }) => held.length === 6 && held.every(({ received }) => received > 0), 30_000);
-    expect(await expectSuccess('apply', topology, '--yes')).toContain('all open connections are cut');
+    outputs.push(await expectSuccess('apply', topology, '--yes'));
     const [master] = await findVipOwners(lab(), VIP);
     const diagnosis = await sh(lab(), master, 'ipvsadm -Ln; journalctl -u lvs-agent -o cat | grep "kind=ipvs" | tail');
     expect(diagnosis).not.toContain('expire_failed');
@@ -54,6 +55,7 @@ it('every realserver serves after a change to NAT and back, while old connection
     await old.stop();
     expect(await sendRequests(lab(), URL, 12), diagnosis).toEqual({ web1: 6, web2: 6 });
   }
+  for (const output of outputs) expect(output).toContain('all open connections are cut');
 });
 
 it('plan names a file that turns off ip_forward, and status raises an alarm when it has', async () => {
