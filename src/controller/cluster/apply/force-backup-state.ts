@@ -50,6 +50,17 @@ async function holdInstances(run: Run, host: HostRun, pins: readonly InstanceHol
   if (state === null && !host.facts.units[AGENT_UNIT]?.active) {
     return runSteps(run, host, [{ name: 'holds', commands: [buildHoldsFileCommand(pins, new Date())] }]);
   }
+  if (host.facts.agent?.unreadable !== undefined) {
+    return failHost(
+      run,
+      host,
+      createHostFailure(
+        wanted.host,
+        "cannot force this director to stay BACKUP because lvsctl cannot read its agent's state.",
+        ['Apply the previous topology first to replace the agents, then apply this change.'],
+      ),
+    );
+  }
   if (state === null) {
     return failHost(
       run,

@@ -4,7 +4,7 @@
  * apply/force-backup-state.ts prevents that. Does no I/O.
  */
 import { findVrrpIncompatibilities, type VrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
-import type { InstanceState } from '../../../model/status/agent-state.ts';
+import type { RunningInstance } from '../../../model/status/running-instances.ts';
 import type { DesiredInstance } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import type { Change } from '../../host/operations/host-operation-interface.ts';
@@ -130,8 +130,7 @@ function getRunningParameters(facts: HostFacts, wanted: DesiredInstance): VrrpPa
 }
 
 /** Returns the running instances that share a VIP with the wanted one, regardless of name. */
-export function findInstancesSharingVips({ agent }: HostFacts, { vips }: DesiredInstance): InstanceState[] {
-  return (agent?.state?.vrrp.instances ?? []).filter((instance) =>
-    instance.vips.some((vip) => vips.some((own) => own === vip)),
-  );
+export function findInstancesSharingVips({ agent }: HostFacts, { vips }: DesiredInstance): RunningInstance[] {
+  const instances = agent?.state?.vrrp.instances ?? agent?.unreadable?.instances ?? [];
+  return instances.filter((instance) => instance.vips.some((vip) => vips.some((own) => own === vip)));
 }

@@ -2,6 +2,7 @@
 
 import { type AgentState, agentState } from '../../../model/status/agent-state.ts';
 import { type AgentStateCore, agentStateCore } from '../../../model/status/agent-state-core.ts';
+import { type RunningInstance, stateWithInstances } from '../../../model/status/running-instances.ts';
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 import { parseRawHttpResponse } from './http-response.ts';
 
@@ -12,9 +13,12 @@ export interface AgentFacts {
   readonly silence: string | null;
   /**
    * Present if the agent responded but `state` is null, because lvsctl does not understand the response. `core` is null
-   * if not even the version and the roles could be read.
+   * if not even the version and the roles could be read. `instances` is present if the VRRP parameters could be read.
    */
-  readonly unreadable?: { readonly core: AgentStateCore | null };
+  readonly unreadable?: {
+    readonly core: AgentStateCore | null;
+    readonly instances?: readonly RunningInstance[] | undefined;
+  };
   /** Folder name of the release that the `current` link points to, if that release is complete. */
   readonly current: string | null;
   /** The version of that release, which is known even while the agent is stopped. */
@@ -115,7 +119,10 @@ function parseStateResponse(response: string): Pick<AgentFacts, 'state' | 'silen
     return {
       state: null,
       silence: `its state has an unexpected format (${issue?.path.join('.')}: ${issue?.message})`,
-      unreadable: { core: agentStateCore.safeParse(body).data ?? null },
+      unreadable: {
+        core: agentStateCore.safeParse(body).data ?? null,
+        instances: stateWithInstances.safeParse(body).data?.vrrp.instances,
+      },
     };
   } catch {
     return { state: null, silence: 'its response is not valid JSON', unreadable: { core: null } };

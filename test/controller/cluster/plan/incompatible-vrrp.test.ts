@@ -177,3 +177,46 @@ describe('apply', () => {
     expect(held(cluster)).toEqual([[], []]);
   });
 });
+
+describe('agents whose state is unreadable', () => {
+  const newVrid = changed({ vrid: 77 });
+
+  async function runningNewerSchema(...directors) {
+    const cluster = await running();
+    for (const name of directors) Object.assign(cluster.host(name).state!, { schema: 2 });
+    return cluster;
+  }
+
+  const listUpdates = (cluster) => cluster.log.filter((line) => line.endsWith(': agent'));
+
+  it('do not hide an incompatible change', async () => {
+    const cluster = await runningNewerSchema('lb1', 'lb2');
+    expect((await cluster.runs(newVrid)).shared.pins).toMatchObject([{ why: ['VRID 51 → 77'] }]);
+    expect((await cluster.runs(multicast)).shared.pins).toMatchObject([{ why: ['transport unicast → multicast'] }]);
+  });
+
+  it('are not updated if a BACKUP among them would have to be held', async () => {
+    const cluster = await runningNewerSchema('lb1', 'lb2');
+    const { ended, hosts } = await cluster.apply(newVrid);
+    expect([ended, listUpdates(cluster)]).toEqual(['failed', []]);
+    expect(hosts.flatMap(({ failure }) => failure ?? [])).toMatchObject([
+      {
+        message: "lb2: cannot force this director to stay BACKUP because lvsctl cannot read its agent's state.",
+        hints: [expect.stringContaining('Apply the previous topology first')],
+      },
+    ]);
+  });
+
+  it('are replaced without a hold, and then accept the incompatible change', async () => {
+    const cluster = await runningNewerSchema('lb1', 'lb2');
+    expect((await cluster.apply(loadExampleTopology('dr'))).ended).toBe('done');
+    expect([listUpdates(cluster), agentRequests(cluster)]).toEqual([['lb2: agent', 'lb1: agent'], []]);
+    expect((await cluster.apply(newVrid)).ended).toBe('done');
+  });
+
+  it('do not block the change if only the MASTER is among them', async () => {
+    const cluster = await runningNewerSchema('lb1');
+    expect((await cluster.apply(newVrid)).ended).toBe('done');
+    expect(agentRequests(cluster)).toEqual(['lb2: /v1/hold public', 'lb2: /v1/release lvsctl apply']);
+  });
+});
