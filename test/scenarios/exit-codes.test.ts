@@ -3,7 +3,7 @@
  * lock is stored there. Code 1 means a bug, so its test injects one. Codes 3 and 130 need a cluster: see test/lab,
  * drain-command.test.ts, apply-interrupted.test.ts and maintain-interrupted.test.ts.
  */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -80,6 +80,39 @@ describe.runIf(userInfo().uid === 0)('exit code', () => {
     const { exitCode, stderr } = await lvsctl('plan', topology('same'), '--limit', 'web*,!wbe1');
     expect(stderr).toMatch(/--limit: unknown host or group 'wbe1'; did you mean web1\?/);
     expect(exitCode).toBe(5);
+  });
+
+  it('5 for an empty host pattern, before any connection', async () => {
+    const [file, inventory, marker] = ['proxied.yaml', 'proxied-hosts.yaml', 'connected'].map((name) =>
+      join(folder, name),
+    );
+    const host = `{ ansible_host: 127.0.0.1, ansible_ssh_common_args: "-o ProxyCommand='touch ${marker}'" }`;
+    writeFileSync(inventory, `all: { hosts: { lb1: ${host}, web1: ${host} } }\n`);
+    writeFileSync(
+      file,
+      `cluster: a
+inventory: ${inventory}
+directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
+realservers: { web1: { rip: 10.0.0.3 } }
+vrrp: { public: { vrid: 51, vips: [10.0.0.100], prefer: [lb1] } }
+services: { http: { listen: 10.0.0.100:80, mode: dr, checks: [{ tcp: 80 }] } }
+`,
+    );
+    const listCommands = (pattern) => [
+      ['maintain', pattern, '--run', 'true'],
+      ['destroy', '--limit', pattern, '--yes'],
+    ];
+    for (const command of listCommands('')) {
+      const { exitCode, stderr } = await lvsctl(...command, '-t', file);
+      expect([exitCode, existsSync(marker)], `${command[0]}: ${stderr}`).toEqual([5, false]);
+      expect(stderr).toContain('the host pattern is empty');
+    }
+    // With a host name, the same commands do start the ProxyCommand.
+    for (const command of listCommands('web1')) {
+      const { stderr } = await lvsctl(...command, '-t', file);
+      expect(existsSync(marker), `${command[0]}: ${stderr}`).toBe(true);
+      rmSync(marker);
+    }
   });
 
   it('6 when another run holds the lock, with the name of the holder', async () => {
