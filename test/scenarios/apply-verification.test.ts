@@ -65,6 +65,15 @@ describe.runIf(userInfo().uid === 0)('the verification of apply', { timeout: 300
     expect(await holdsVip('lb2')).toBe(true);
   });
 
+  it('fails over while a secret of the topology cannot be fetched', async () => {
+    const path = writeVariant('vrid: 91', `vrid: 91, hmac: { key: "\${cmd:false}" }`);
+    expect((await lvsctl(5, 'plan', path)).stderr).toContain('cannot read the secret');
+    for (const target of ['lb1', 'lb2']) {
+      await lvsctl(0, 'failover', '--to', target, '-t', path);
+      expect([await holdsVip('lb1'), await holdsVip('lb2')]).toEqual([target === 'lb1', target === 'lb2']);
+    }
+  });
+
   it('undoes a change that puts the BACKUP into FAULT, and leaves nothing to repair', async () => {
     const before = await readConfigs();
     const tracked = writeVariant('vrid: 91', 'vrid: 91, track: { files: [/etc/passwd] }');
