@@ -1,4 +1,4 @@
-import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
@@ -53,6 +53,19 @@ it('saves the events of a failed write later', async () => {
   rmSync(join(folder, 'late'), { recursive: true });
   await file.close();
   expect(openJournal('late').journal.since(0)).toMatchObject([{ message: 'one' }]);
+});
+
+it('sets an unreadable file aside, and saves new events under the old name', async () => {
+  const path = join(folder, 'events.jsonl');
+  // A link to itself is unreadable even for root.
+  symlinkSync('events.jsonl', path);
+  const errors = [];
+  const { file, journal } = openJournal('events.jsonl', errors);
+  journal.record('info', 'agent.peer_lost', 'one');
+  await file.close();
+  expect(readlinkSync(`${path}.unreadable-1`)).toBe('events.jsonl');
+  expect(openJournal('events.jsonl', errors).journal.since(0)).toMatchObject([{ message: 'one' }]);
+  expect(errors).toEqual([expect.stringContaining(`the file is kept as ${path}.unreadable-1`)]);
 });
 
 it('keeps the last 1,000 events and limits the file size', async () => {

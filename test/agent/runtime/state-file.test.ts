@@ -3,9 +3,14 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { ProbePaths } from '../../../src/agent/checks/via-vip-probe-routing.ts';
 import { ConfigStore } from '../../../src/agent/config/config-store.ts';
+import { HandOverManager } from '../../../src/agent/failover/hand-over-manager.ts';
+import { KeyRotator } from '../../../src/agent/failover/hmac-key-rotation.ts';
 import { HoldStore } from '../../../src/agent/failover/takeover-hold-store.ts';
 import { serializeOverrideSet } from '../../../src/agent/ipvs/table/weight-override-set.ts';
+import { TableReconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
+import { TemporarySysctls } from '../../../src/agent/ipvs/temporary-sysctls.ts';
 import { LastNotifiedStore } from '../../../src/agent/notify/last-notified-store.ts';
 import { OverrideStore } from '../../../src/agent/overrides/override-store.ts';
 import { toEntries, toOverrideSet } from '../../../src/agent/peer-sync/override-encoding.ts';
@@ -13,6 +18,7 @@ import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { getSetAsideAlarms } from '../../../src/agent/runtime/set-aside-files.ts';
 import { openClockOffsetStore } from '../../../src/agent/vrrp/process/hmac-clock-offset-store.ts';
 import { readFixture } from '../../compatibility/released.ts';
+import { FakeSysctls } from '../kernel/fakes/fake-sysctls.ts';
 
 const wall = () => 1_000_000;
 let folder: string;
@@ -117,6 +123,75 @@ describe('an invalid entry', () => {
     const store = new LastNotifiedStore(join(folder, 'notified.json'), journal);
     expect([store.get('a'), store.get('b')]).toEqual([entry, undefined]);
     expect(read('notified.json.unreadable-1')).toBe(original);
+  });
+});
+
+const managed = { drain: { timeoutMs: 600_000, waitForPersistent: false }, leaving: {} };
+const relay = { instance: 'public', director: 'lb1', to: '10.77.1.11', since: 900_000 };
+const lease = { number: 408, unwantedSince: null };
+const rotation = { wanted: null, sends: null, former: [] };
+const sysctlChange = { before: '0', now: '1' };
+
+// Each store reads its file in its constructor, and gets only the options that it needs for that.
+describe.each([
+  {
+    name: 'table.json',
+    open: (path) => new TableReconciler({ ownershipPath: path, journal, wall }),
+    code: 'agent.state_read_failed',
+    valid: { 'tcp 10.77.1.100:80': managed },
+    mixed: { schema: 2, 'tcp 10.77.1.100:80': managed, 'tcp 10.77.1.101:80': { ...managed, drain: 'soon' } },
+  },
+  {
+    name: 'relays.json',
+    open: () => new HandOverManager({ folder, journal, wall }),
+    code: 'agent.state_read_failed',
+    valid: [relay],
+    mixed: [{ ...relay, instance: 'inside', to: 'nowhere' }, relay],
+  },
+  {
+    name: 'probe-paths.json',
+    open: (path) => new ProbePaths({ leasesPath: path, journal, wall }),
+    code: 'check.leases_read_failed',
+    valid: { marks: { good: lease }, ports: { good: { path: lease } } },
+    mixed: {
+      marks: { bad: { ...lease, number: -1 }, good: lease },
+      ports: { good: { path: lease }, bad: { path: null } },
+    },
+  },
+  {
+    name: 'holds.json',
+    open: openHolds,
+    code: 'vrrp.holds_read_failed',
+    valid: [hold],
+    mixed: [{ ...hold, owner: 'bob', until: 'noon' }, hold],
+  },
+  {
+    name: 'hmac.json',
+    open: (path) => new KeyRotator({ paths: { hmacState: path, lastGood: join(folder, 'last-good.json') }, journal }),
+    code: 'vrrp.hmac_read_failed',
+    valid: { public: rotation },
+    mixed: { inside: { ...rotation, former: 'none' }, public: rotation },
+  },
+  {
+    name: 'sysctls.json',
+    open: (path) => new TemporarySysctls(new FakeSysctls(), journal, path, () => undefined),
+    code: 'agent.state_read_failed',
+    valid: { 'net.a': sysctlChange },
+    mixed: { 'net.a': sysctlChange, 'net.b': { before: 0, now: '1' } },
+  },
+])('$name', ({ name, open, code, valid, mixed }) => {
+  it('is set aside and reported once if it is cut off', () => {
+    const original = write(name, JSON.stringify(valid).slice(0, -5));
+    for (const _start of [1, 2]) open(join(folder, name));
+    expect(readdirSync(folder)).toEqual([`${name}.unreadable-1`]);
+    expect([read(`${name}.unreadable-1`), codes()]).toEqual([original, [code]]);
+  });
+
+  it('keeps its valid entries beside an invalid one, and the original is set aside', () => {
+    const original = write(name, mixed);
+    for (const _start of [1, 2]) open(join(folder, name));
+    expect(JSON.parse(read(name))).toEqual(valid);
+    expect([read(`${name}.unreadable-1`), codes()]).toEqual([original, [code]]);
   });
 });
 
