@@ -23,8 +23,10 @@ import { openClockOffsetStore } from '../../src/agent/vrrp/process/hmac-clock-of
 import { getDrainOwnership } from '../../src/controller/cluster/drain/maintenance-drains.ts';
 import { inspectLock } from '../../src/controller/cluster/lock.ts';
 import { POLL_SCRIPT, parseCommandStatus } from '../../src/controller/cluster/maintenance/detached-command.ts';
+import { parseRunningConfig } from '../../src/controller/cluster/plan/plan-single-service.ts';
 import { parseSavedPlan } from '../../src/controller/cluster/plan/saved-plan.ts';
 import { findLastFailedHosts } from '../../src/controller/cluster/run-history.ts';
+import { sha256Hex } from '../../src/controller/commands/context/load-cluster.ts';
 import { readPreferences } from '../../src/controller/commands/top/preferences-file.ts';
 import { HEADER_MARK, RECORD_MARK } from '../../src/controller/host/desired/managed-file.ts';
 import { agentFact } from '../../src/controller/host/facts/agent-status.ts';
@@ -71,6 +73,11 @@ describe("the agent's files", () => {
     const { stored, error } = new ConfigStore(join(folder, 'config.json'), journal).load();
     expect(error).toBeNull();
     expect(stored).toMatchObject(readJsonFixture('director/state/config.json'));
+  });
+
+  it('config.json, as lvsctl reads it for --service and for undoing a change', () => {
+    const name = 'director/state/config.json';
+    expect(parseRunningConfig(readFixture(name), sha256Hex)).toEqual(readStored('config.json').config);
   });
 
   it('overrides.json and removals.json', () => {
