@@ -1,6 +1,8 @@
 /** Diagnostic rules for individual hosts: reachability, drift from the topology, capacity, firewall and MTU. Does no I/O. */
 
+import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import type { OperationDiff } from '../../host/operations/host-changes.ts';
+import type { Change } from '../../host/operations/host-operation-interface.ts';
 import { describeDriftedSysctls } from '../../host/operations/sysctl-conflicts.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import { renderForDisplay } from '../../transport/shell/render-command.ts';
@@ -57,9 +59,7 @@ function diagnoseDrift({ host, wanted, read }: HostEvidence): Finding[] {
   const driftedSysctls = read === null ? [] : describeDriftedSysctls(wanted, read.facts);
   return (read?.differences ?? []).map((difference) => {
     const isClientVisible = isRealserver && CLIENT_VISIBLE_OPERATIONS.has(difference.name);
-    const first = difference.changes
-      .slice(0, 3)
-      .map(({ sign, what, why }) => `${CHANGE_LABELS[sign]} ${what} (${why})`);
+    const first = difference.changes.slice(0, 3).map(describeDifference);
     const more = difference.changes.length > 3 ? ` and ${difference.changes.length - 3} more` : '';
     const isDrift = difference.name === 'sysctls' && driftedSysctls.length > 0;
     return {
@@ -84,6 +84,11 @@ const CHANGE_LABELS = {
   '-': 'should not have',
   '!': 'needs a disruptive change of',
 } as const;
+
+/** Describes a planned change as a difference between the host and the topology. */
+function describeDifference({ sign, what, why }: Change): string {
+  return what === `${AGENT_UNIT} started` ? 'lvs-agent is not running' : `${CHANGE_LABELS[sign]} ${what} (${why})`;
+}
 
 function listFixCommands(host: string, { commands }: OperationDiff): string[] {
   const plain = commands

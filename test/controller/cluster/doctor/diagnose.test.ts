@@ -280,6 +280,21 @@ it.each([
   expect(diagnose({ ...evidence, hosts }, null)).toMatchObject([{ what: 'lb1: the clock is wrong', mend: [fix] }]);
 });
 
+it('says that lvs-agent is not running if its unit is stopped', () => {
+  const stopAgent = (facts) => ({
+    ...facts,
+    agent: { ...facts.agent, state: null, silence: 'it is not running' },
+    units: { ...facts.units, 'lvs-agent.service': { ...facts.units['lvs-agent.service'], active: false } },
+  });
+  const evidence = buildEvidence({ lb2: { facts: stopAgent } });
+  const { wanted, read } = evidence.hosts.find(({ host }) => host === 'lb2');
+  read.differences = listOperationDiffs(wanted, read.facts, CONTEXT).filter(({ name }) => name === 'agent');
+  const drift = diagnose(evidence, null).filter(({ step }) => step === 'host');
+  expect(drift).toMatchObject([
+    { host: 'lb2', what: expect.stringMatching(/, lvs-agent is not running$/), mend: ['lvsctl apply'] },
+  ]);
+});
+
 it('reports the fault of a realserver once, and as a problem even if the realserver gets no traffic', () => {
   const verification = ['lb1', 'lb2'].flatMap((director) => [
     {
