@@ -157,6 +157,18 @@ it('a hand-over is logged with the cause that the supervisor gives', () => {
   expect(a.transitions[0].cause).toContain(`handed over (${cause})`);
 });
 
+it('a recovery is logged as such when the interface is up again', () => {
+  const { segment, b } = elect(configuration([instance()]));
+  for (const running of [false, true]) {
+    b.kernel.setLink({ index: 2, name: 'eth1', running });
+    segment.clock.advance(5_000);
+  }
+  expect(b.transitions).toMatchObject([
+    { to: 'FAULT', cause: 'interface eth1 is down' },
+    { to: 'BACKUP', cause: 'recovered; the fault was: interface eth1 is down' },
+  ]);
+});
+
 it('advertisements that the kernel refuses are not counted as sent', () => {
   const { segment, a } = elect(configuration([instance()]));
   const { advertsSent } = a.getReport();
