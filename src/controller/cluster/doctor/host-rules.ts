@@ -57,9 +57,14 @@ const CLIENT_VISIBLE_OPERATIONS = new Set(['VIPs', 'sysctls', 'tunnels', 'return
 function diagnoseDrift({ host, wanted, read }: HostEvidence): Finding[] {
   const isRealserver = wanted.director === null;
   const driftedSysctls = read === null ? [] : describeDriftedSysctls(wanted, read.facts);
+  const isAgentStopped = !read?.facts.units[AGENT_UNIT]?.active;
   return (read?.differences ?? []).map((difference) => {
     const isClientVisible = isRealserver && CLIENT_VISIBLE_OPERATIONS.has(difference.name);
-    const first = difference.changes.slice(0, 3).map(describeDifference);
+    // If the agent is stopped, the last change to its units starts it.
+    const agentStart = isAgentStopped && difference.changes.findLast(({ code }) => code === 'agent-unit');
+    const first = difference.changes
+      .slice(0, 3)
+      .map((change) => (change === agentStart ? 'lvs-agent is not running' : describeChange(change)));
     const more = difference.changes.length > 3 ? ` and ${difference.changes.length - 3} more` : '';
     const isDrift = difference.name === 'sysctls' && driftedSysctls.length > 0;
     return {
@@ -85,9 +90,8 @@ const CHANGE_LABELS = {
   '!': 'needs a disruptive change of',
 } as const;
 
-/** Describes a planned change as a difference between the host and the topology. */
-function describeDifference({ sign, what, why }: Change): string {
-  return what === `${AGENT_UNIT} started` ? 'lvs-agent is not running' : `${CHANGE_LABELS[sign]} ${what} (${why})`;
+function describeChange({ sign, what, why }: Change): string {
+  return `${CHANGE_LABELS[sign]} ${what} (${why})`;
 }
 
 function listFixCommands(host: string, { commands }: OperationDiff): string[] {
