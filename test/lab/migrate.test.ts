@@ -143,7 +143,9 @@ describe('a keepalived pair', () => {
 
     const rule = `PREROUTING -d ${VIP} -p tcp -m multiport --dports 8080,8443 -j MARK --set-mark 26`;
     const onBoth = (script) => Promise.all(DIRECTORS.map((director) => runScript(lab(), director, script)));
-    await onBoth(`iptables -t mangle -A ${rule}\nipvsadm -A -f 26 -s rr -p\nipvsadm -a -f 26 -r 10.77.1.21 -w 3`);
+    await onBoth(
+      `iptables-legacy -t mangle -A ${rule}\nipvsadm -A -f 26 -s rr -p\nipvsadm -a -f 26 -r 10.77.1.21 -w 3`,
+    );
     try {
       const marked = await importHosts();
       expectSuccess(marked);
@@ -159,7 +161,7 @@ describe('a keepalived pair', () => {
       expect(fromProc.stderr).toMatch(/Not imported:\n( {2}.*: fwmark 26: without ipvsadm.*\n){2}\S/);
       expect(parse(fromProc.stdout).services['mark-26']).toMatchObject(service);
     } finally {
-      await onBoth(`iptables -t mangle -D ${rule}\nipvsadm -D -f 26`);
+      await onBoth(`iptables-legacy -t mangle -D ${rule}\nipvsadm -D -f 26`);
     }
   });
 
@@ -190,7 +192,7 @@ describe('a keepalived pair', () => {
   it.runIf(IS_SOAK)('gets keepalived back if the new agent does not hear the MASTER', async () => {
     const dropIn = '/etc/systemd/system/keepalived.service.d/deaf.conf';
     const rule = 'INPUT -p 112 -j DROP';
-    const settings = `[Service]\nExecStopPost=iptables -I ${rule}\nExecStartPre=-iptables -D ${rule}`;
+    const settings = `[Service]\nExecStopPost=iptables-legacy -I ${rule}\nExecStartPre=-iptables-legacy -D ${rule}`;
     await runScript(
       lab(),
       'lb2',
