@@ -5,6 +5,7 @@ import { execa } from 'execa';
 
 const ROOT = resolve(import.meta.dirname, '..');
 const TIMEOUT_MS = 900_000;
+export const SYSTEM_PATH = '/usr/local/bin:/usr/bin:/bin';
 
 /** The user `nobody`, who has no cross compiler, runs the script in `$HOME`. */
 const AS_NOBODY = `for compiler in /usr/bin/*-linux-gnu-gcc; do
@@ -36,7 +37,7 @@ export async function installLvsctl(source: 'tarball' | 'git', home: string) {
   const env = {
     ...Object.fromEntries(kept),
     HOME: home,
-    PATH: '/usr/local/bin:/usr/bin:/bin',
+    PATH: SYSTEM_PATH,
     npm_config_registry: registry,
   };
   const options = { env, extendEnv: false, all: true, timeout: TIMEOUT_MS };

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
 import { getLabPaths } from '../../vm-lab/lab-paths.ts';
-import { installLvsctl } from '../install-lvsctl.ts';
+import { installLvsctl, SYSTEM_PATH } from '../install-lvsctl.ts';
 import { TEST_LAB } from './lab-for-tests.ts';
 
 const TIMEOUT_MS = 1_800_000;
@@ -23,6 +23,16 @@ it.runIf(userInfo().uid === 0).each(['tarball', 'git'] as const)(
     expect(await readFile(join(installed, 'dist/THIRD-PARTY-NOTICES.txt'), 'utf8')).toMatch(
       /^ssh2 1\..*\n\nCopyright/m,
     );
+
+    // npm can lose its Node package during an installation from Git. The machine's own Node may be too old.
+    if (source === 'git') {
+      await rm(join(installed, 'node_modules'), { recursive: true });
+      const { stdout: version } = await execa(program, ['--version'], {
+        env: { PATH: SYSTEM_PATH },
+        timeout: TIMEOUT_MS,
+      });
+      expect(version).toMatch(/^\d+\.\d+\.\d+$/);
+    }
 
     const lvsctl = (...args: string[]) => execa(program, args, { cwd: home, stdin: 'ignore', timeout: TIMEOUT_MS });
     const name = ['--name', TEST_LAB];
