@@ -16,7 +16,7 @@ it('lists settings that keepalived cannot express and exits with 2, and requires
     exitCode: 2,
     stdout: expect.stringContaining('virtual_server fwmark 6 {'),
     stderr:
-      'Not exported, because keepalived does not support it:\n  services.web.fwmark: keepalived does not mark packets; add firewall rules that mark the traffic to 10.77.1.105 tcp/80, 10.77.1.105 tcp/443',
+      'Not exported:\n  services.web.fwmark: keepalived does not mark packets; add firewall rules that mark the traffic to 10.77.1.105 tcp/80, 10.77.1.105 tcp/443',
   });
   expect(await lvsctl('export', 'keepalived', topology('dr'))).toMatchObject({
     exitCode: 5,

@@ -45,6 +45,13 @@ describe('lvsctl import', () => {
     expect(topology).toContain('one: { dip:');
   });
 
+  it('names the options that match no host', async () => {
+    const options = ['--dip', 'lb3:eth0=10.0.0.13', '--name', '10.0.0.99=web1'];
+    const { stderr } = await lvsctl('import', resolve(CASES, 'pair/lb1.conf'), ...options);
+    expect(stderr).toContain('--dip lb3: not used, because the directors are lb1');
+    expect(stderr).toContain('--name 10.0.0.99=web1: not used');
+  });
+
   it('resolves includes relative to the including file', async () => {
     mkdirSync(join(FOLDER, 'conf.d'));
     writeFileSync(join(FOLDER, 'lb1.conf'), 'include conf.d/*.conf\n');

@@ -134,12 +134,7 @@ async function exportFiles(options: ExportOptions): Promise<number> {
   else output.text(first.text.trimEnd());
   output.document({ schema: 1, files: selected, untold });
   if (untold.length > 0)
-    output.note(
-      [
-        'Not exported, because keepalived does not support it:',
-        ...untold.map(({ path, why }) => `  ${path}: ${why}`),
-      ].join('\n'),
-    );
+    output.note(['Not exported:', ...untold.map(({ path, why }) => `  ${path}: ${why}`)].join('\n'));
   return toExitCode([untold.length > 0 ? 'differences' : 'done']);
 }
 
@@ -152,7 +147,7 @@ async function writeFiles(folder: string, files: readonly { director: string; te
     throw new Failure(
       EXIT.badInput,
       `cannot write to ${folder}: ${describeFileError(error as NodeJS.ErrnoException)}`,
-      [],
+      ['-o takes the name of a folder that you can write to'],
       {
         cause: error,
       },

@@ -72,6 +72,16 @@ describe('an import of ipvsadm rules', () => {
     expect(text).toContain('{ name: rs1, weight: 2 }');
   });
 
+  it('needs the name of the director beside a keepalived.conf', () => {
+    const files = [INSTANCES, '-A -t 10.0.0.100:80'].map((text, index) => ({
+      director: null,
+      file: { name: `file${index}`, text },
+    }));
+    const { topology, notes } = importKeepalived({ files, addresses: [], names: new Map(), cluster: 'c' });
+    expect(topology).toBeNull();
+    expect(notes).toContainEqual(expect.objectContaining({ kind: 'wrong', why: expect.stringContaining('lb1=RULES') }));
+  });
+
   it('reports what a topology cannot express', () => {
     const { lost } = importRules(`-A -u 10.0.0.100:5060 -p 9 --pe sip
 -a -u 10.0.0.100:5060 -r 10.0.0.21 -g

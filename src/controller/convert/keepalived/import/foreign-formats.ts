@@ -3,6 +3,7 @@
 const FORMATS: readonly (readonly [pattern: RegExp, description: string])[] = [
   [/^virtual6?[ \t]*=/m, 'an ldirectord configuration'],
   [/^\s*\S*ipvsadm -A -[tuf] /m, 'a shell script; import the output of ipvsadm -Sn instead'],
+  [/^IP Virtual Server version/m, 'an IPVS table; import the output of ipvsadm -Sn instead'],
   [/^(?:frontend|backend|listen) \S+[ \t]*$/m, 'an HAProxy configuration'],
   [/^(?:http|stream|upstream \S+)[ \t]*\{/m, 'an nginx configuration'],
   [/^directors:/m, 'an lvsctl topology'],

@@ -39,8 +39,10 @@ export interface ImportResult {
 
 export function importKeepalived(request: ImportRequest): ImportResult {
   const notes = new ImportNotes();
+  reportUnnamedRules(request.files, notes);
   const directors = parseDirectors(request, notes);
   if (notes.hasErrors) return { topology: null, notes: notes.all };
+  reportUnusedOptions(request, directors, notes);
   const addresses = [...request.addresses, ...directors.flatMap((found) => findAddresses(found, request.addresses))];
   const draft = buildDraft(inferSourceAddresses(directors), { ...request, addresses }, notes);
   const topology = markOpenQuestions(draft, notes);
@@ -111,6 +113,15 @@ function parseDirectors({ files, include }: ImportRequest, notes: ImportNotes): 
   });
 }
 
+/** Beside a keepalived.conf, a file of rules belongs to one of the directors and is not a director of its own. */
+function reportUnnamedRules(files: readonly DirectorFile[], notes: ImportNotes): void {
+  const rules = files.filter(({ file }) => isIpvsadmRules(file.text));
+  if (rules.length === files.length) return;
+  const reason = 'pass ipvsadm rules and keepalived.conf with the name of their director: lb1=CONF lb1=RULES';
+  for (const { director, file } of rules)
+    if (director === null) notes.add('wrong', { file: file.name, line: 1 }, 'this file', reason);
+}
+
 /** Sorts the files of one director by their format. */
 function collectSource(files: readonly DirectorFile[], notes: ImportNotes): DirectorSource {
   const [name = ''] = files.map(({ director, file }) => director ?? getStem(file));
@@ -131,6 +142,20 @@ function requireContent({ conf, rules }: DirectorSource, found: KeepalivedConfig
   if (file === undefined || found.instances.length + found.services.length > 0 || notes.hasErrors) return;
   const reason = conf === null ? 'found no service with a realserver' : explainEmptyFile(conf.text);
   notes.add('wrong', { file: file.name, line: 1 }, 'this file', reason);
+}
+
+function reportUnusedOptions(options: DraftOptions, directors: readonly ReadDirector[], notes: ImportNotes): void {
+  const at = { file: 'command line', line: 1 };
+  const names = directors.map(({ name }) => name);
+  const destinations = directors.flatMap(({ keepalived }) =>
+    keepalived.services.flatMap((found) => found.destinations),
+  );
+  for (const { director } of options.addresses)
+    if (!names.includes(director))
+      notes.add('decide', at, `--dip ${director}`, `not used, because the directors are ${names.join(', ')}`);
+  for (const [address, name] of options.names)
+    if (!destinations.some((destination) => destination.address === address))
+      notes.add('decide', at, `--name ${address}=${name}`, 'not used, because no realserver has this address');
 }
 
 /** Returns the director's own addresses, except on interfaces for which the user has given one. */
