@@ -70,7 +70,7 @@ const lvsctl = (...args: readonly string[]): LvsctlProcess =>
 function createBlockingCommand() {
   count += 1;
   const go = join(folder, `go-${count}`);
-  const command = `echo >>/root/begun-${count}; until [ -e ${go} ]; do sleep 0.1; done`;
+  const command = `echo >>/root/begun-${count}; until [ -e ${go} ] || [ ! -d ${folder} ]; do sleep 0.1; done`;
   return { command, number: count, finish: () => writeFileSync(go, '') };
 }
 
