@@ -3,10 +3,12 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, inject, onTestFinished } from 'vitest';
+import { statusDocument } from '../../src/model/status/status-json-output.ts';
 import { verificationFinding } from '../../src/model/status/verification.ts';
 import type { Lab } from '../../vm-lab/open-running-lab.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 import { lvsctl } from './cluster-commands.ts';
+import { eventually } from './lab-for-tests.ts';
 
 const ROUNDS = inject('soak') ? 10 : 3;
 const REQUEST_TIMEOUT_MS = 5_000;
@@ -22,12 +24,23 @@ async function copyWithoutDns(topology: string): Promise<string> {
   return path;
 }
 
+/** An apply may hand a VIP over. The old MASTER is then a lame duck for some seconds, and cannot probe through it. */
+async function waitForEndOfHandOver(lab: Lab, topology: string): Promise<void> {
+  await eventually(
+    async () => statusDocument.parse(JSON.parse((await lvsctl(lab, ['status', topology, '--json'])).stdout)),
+    ({ directors }) =>
+      directors.every(({ state }) => state?.vrrp.instances.every(({ lameDuckUntil }) => lameDuckUntil === undefined)),
+    60_000,
+  );
+}
+
 /**
  * Runs `doctor` repeatedly while clients send requests to the URLs. No request may fail, and the verification may report
  * nothing. A skipped probe is a finding too, so a verification that tests nothing does not pass.
  */
 export async function expectVerifiedUnderLoad(lab: Lab, topology: string, urls: readonly string[]): Promise<void> {
   const path = await copyWithoutDns(topology);
+  await waitForEndOfHandOver(lab, path);
   const plan = { intervalMs: 50, timeoutMs: REQUEST_TIMEOUT_MS, freshSource: true };
   const loads = urls.map((url) => startRequests(lab, url, plan));
   try {
