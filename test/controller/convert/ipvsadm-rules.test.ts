@@ -96,7 +96,9 @@ describe('an import of ipvsadm rules', () => {
 -a -t 10.0.0.100:81 -r 10.0.0.21
 -A -t 10.0.0.100:82
 -a -t 10.0.0.100:82 -r 10.0.0.21 -w heavy
--A -t 10.0.0.100:82 -s`);
+-A -t 10.0.0.100:82 -s
+-A -t 10.0.0.100:83 -w 5
+-a -t 10.0.0.100:82 -r 10.0.0.21 -s rr`);
     expect(text).toBeUndefined();
     expect(wrong.map((line) => line.replace(/: .*: /, ': '))).toEqual([
       '1: www:http is not a numeric address and port; save the rules with ipvsadm -Sn',
@@ -104,6 +106,8 @@ describe('an import of ipvsadm rules', () => {
       '3: no earlier rule adds the service tcp 10.0.0.100:81 with -A',
       '5: expected a number after --weight, but found heavy',
       '6: -s needs a value',
+      '7: --weight is not valid with -A',
+      '8: --scheduler is not valid with -a',
     ]);
   });
 

@@ -124,6 +124,7 @@ function applyRule(services: ServiceTable, options: Options, at: Origin): void {
     services.clear();
     return;
   }
+  rejectMisplacedOptions(options);
   const listener = parseListener(options);
   const key = formatListener(listener);
   const service = services.get(key);
@@ -135,6 +136,15 @@ function applyRule(services: ServiceTable, options: Options, at: Origin): void {
   if (!options.has('--add-server')) throw new RuleError('expected -A or -a');
   if (service === undefined) throw new RuleError(`no earlier rule adds the service ${key} with -A`);
   service.destinations.push(parseDestination(options, listener, at));
+}
+
+const SERVICE_OPTION = /^--(scheduler|sched-flags|persistent|netmask|pe|ops)$/;
+const SERVER_OPTION = /^--(add-server|real-server|gatewaying|ipip|masquerading|weight|.-threshold|tun-.*)$/;
+
+function rejectMisplacedOptions(options: Options): void {
+  const [command, foreign] = options.has('--add-service') ? ['-A', SERVER_OPTION] : ['-a', SERVICE_OPTION];
+  const misplaced = [...options.keys()].find((name) => foreign.test(name));
+  if (misplaced !== undefined) throw new RuleError(`${misplaced} is not valid with ${command}`);
 }
 
 function parseListener(options: Options): IpvsListener {
