@@ -20,6 +20,7 @@ const NEEDED_BY_TESTS: PackageRequirements = {
   openssl: 'openssl',
   smtpd: 'opensmtpd',
   unbound: 'unbound',
+  'redis-server': 'redis-server',
   nginx: 'nginx-light',
   tmux: 'tmux',
   sudo: 'sudo',
