@@ -4,6 +4,7 @@
  */
 
 import type { CheckKind, HttpExpectation } from './health-check.ts';
+import { resolveRunAs } from './resolve/run-as.ts';
 import type { RawCheck } from './schema/health-check.ts';
 
 type KindName = CheckKind['kind'];
@@ -79,7 +80,7 @@ export const CHECK_KINDS: { readonly [Kind in KindName]: CheckKindProperties<Kin
   script: {
     protocol: null,
     isExpensive: true,
-    resolve: (raw) => ({ kind: 'script', run: raw.script, setsWeight: raw.sets_weight, user: raw.user }),
+    resolve: (raw) => ({ kind: 'script', run: raw.script, setsWeight: raw.sets_weight, ...resolveRunAs(raw) }),
     describe: ({ run }, endpoint) => `script ${run.join(' ')} for ${endpoint}`,
   },
   file: {

@@ -53,6 +53,12 @@ export interface RealserverConfig {
    * the default route.
    */
   readonly gateway: { readonly via: Address; readonly scope: 'rip' | 'host' } | null;
+  /** Set if something other than lvsctl routes the NAT replies through the MASTER. `gateway` is then null. */
+  readonly externalGateway?: true;
+  /** The source address for connections that the realserver opens. `true` selects that of the outgoing interface. */
+  readonly masquerade?: true | Address;
+  /** Set if lvsctl never logs in to the realserver. */
+  readonly unmanaged?: true;
   readonly groups: readonly string[];
   readonly ssh: SshConfig;
   readonly sysctl: Readonly<Record<string, string>>;
@@ -180,6 +186,8 @@ export const configSchema = z.object({
   firewall: unchecked<'manage' | 'check' | 'ignore'>(),
   directors: z.array(directorSchema),
   realservers: unchecked<RealserverConfig[]>(),
+  /** VIPs of services that another program, such as a routing daemon, brings to the directors. */
+  externalVips: z.optional(z.array(addressSchema)),
   scripts: z.array(trackScriptSchema),
   instances: z.array(instanceSchema),
   syncGroups: z.array(syncGroupSchema),

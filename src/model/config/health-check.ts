@@ -11,9 +11,9 @@ import {
   MAX_DURATION_MS,
   markSchema,
   matching,
-  nameSchema,
   portSchema,
 } from './field-schemas.ts';
+import { runAsSchema } from './run-as.ts';
 
 const hexSchema = matching((value) => /^(?:[0-9a-f]{2}){1,4000}$/i.test(value), 'bytes in hexadecimal digits');
 const httpStatus = integer(100, 599);
@@ -84,7 +84,7 @@ export const anyCheckSchema = z.discriminatedUnion('kind', [
     expect: z.nullable(z.string()),
   }),
   checkOfKind('udp', { sendHex: hexSchema, expectHex: z.nullable(hexSchema) }),
-  checkOfKind('script', { run: argvSchema, setsWeight: z.boolean(), user: nameSchema }),
+  checkOfKind('script', { run: argvSchema, setsWeight: z.boolean(), ...runAsSchema.shape }),
   checkOfKind('file', { path: z.string() }),
 ]);
 export type CheckConfig = Infer<typeof anyCheckSchema>;

@@ -19,6 +19,7 @@ import {
 } from './field-schemas.ts';
 import { anyCheckSchema } from './health-check.ts';
 import { listenerSchema } from './listen-address-schema.ts';
+import { runAsSchema } from './run-as.ts';
 
 const modeSchema = z.literal(['dr', 'nat', 'tun']);
 export type Mode = Infer<typeof modeSchema>;
@@ -46,6 +47,13 @@ const checkSchema = anyCheckSchema.check(
   }),
 );
 
+const realserverNotifySchema = z.object({
+  up: z.nullable(argvSchema),
+  down: z.nullable(argvSchema),
+  ...runAsSchema.shape,
+});
+export type RealserverNotifyConfig = Infer<typeof realserverNotifySchema>;
+
 const destinationSchema = z.object({
   /** The realserver's name. */
   name: nameSchema,
@@ -67,6 +75,8 @@ const destinationSchema = z.object({
    * checks pass.
    */
   checks: z.array(checkSchema),
+  /** If present, these commands replace the `notify` commands of the service. */
+  notify: z.optional(realserverNotifySchema),
 });
 /** A realserver with its settings in one service. */
 export type DestinationConfig = Infer<typeof destinationSchema>;
@@ -124,7 +134,7 @@ export const serviceSchema = z.object({
    */
   failOpenShare: addedLater(decimal(0, 100)),
   sorry: addedLater(z.nullable(sorrySchema)),
-  notify: addedLater(z.object({ up: z.nullable(argvSchema), down: z.nullable(argvSchema), user: nameSchema })),
+  notify: addedLater(realserverNotifySchema),
   onlyWhenMaster: addedLater(z.boolean()),
 });
 export type ServiceConfig = Infer<typeof serviceSchema>;

@@ -17,9 +17,10 @@ import {
   unchecked,
 } from './field-schemas.ts';
 import { hmacSchema } from './hmac-schema.ts';
+import { runAsSchema } from './run-as.ts';
 import type { SecretSource } from './secret-source.ts';
 
-/** A program and its arguments. It is never run through a shell. */
+/** A program and its arguments. A command that the topology gives as a string starts with a shell. */
 export type Argv = Infer<typeof argvSchema>;
 
 const count = integer(0, 1_000);
@@ -88,7 +89,7 @@ const notifySchema = z.object({
   fault: z.nullable(argvSchema),
   stop: z.nullable(argvSchema),
   any: z.nullable(argvSchema),
-  user: nameSchema,
+  ...runAsSchema.shape,
 });
 export type NotifyConfig = Infer<typeof notifySchema>;
 
@@ -148,7 +149,7 @@ export const trackScriptSchema = z.object({
   reverse: z.boolean(),
   rise: integer(1, 1_000),
   fall: integer(1, 1_000),
-  user: nameSchema,
+  ...runAsSchema.shape,
   /** The script's assumed state until its first run finishes. */
   start: z.literal(['up', 'down', 'unknown']),
 });

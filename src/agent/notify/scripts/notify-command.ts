@@ -3,6 +3,7 @@
  * arguments. The command set in `any` follows, with the four arguments that keepalived passes. Does no I/O.
  */
 
+import type { RunAs } from '../../../model/config/run-as.ts';
 import type { Argv, NotifyConfig } from '../../../model/config/vrrp-instance.ts';
 import { toSingleLine } from '../../../model/single-line-text.ts';
 import type { Program } from '../../runtime/script-runner.ts';
@@ -16,7 +17,7 @@ import type { AnyStateChange } from './state-change-queue.ts';
  */
 const COMMAND_TIMEOUT_MS = 30_000;
 
-export type CommandName = Exclude<keyof NotifyConfig, 'user'> | keyof ServiceSubject['commands'];
+export type CommandName = Exclude<keyof NotifyConfig, keyof RunAs> | keyof ServiceSubject['commands'];
 
 export interface NotifyCommand {
   readonly name: CommandName;
@@ -28,7 +29,9 @@ export interface NotificationOrigin {
   readonly director: string;
 }
 
-const COMMAND_BY_STATE: Readonly<Record<Exclude<NotifiedState, 'UP' | 'DOWN'>, Exclude<keyof NotifyConfig, 'user'>>> = {
+const COMMAND_BY_STATE: Readonly<
+  Record<Exclude<NotifiedState, 'UP' | 'DOWN'>, Exclude<keyof NotifyConfig, keyof RunAs>>
+> = {
   MASTER: 'master',
   BACKUP: 'backup',
   FAULT: 'fault',

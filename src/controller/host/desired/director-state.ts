@@ -95,10 +95,12 @@ function listRootScripts(config: Config, director: string): DesiredDirector['roo
     speakers.some((speaker) => speaker.director === director),
   );
   const groups = config.syncGroups.filter(({ members }) => instances.some(({ name }) => members.includes(name)));
-  const notified = [...instances, ...groups].map(({ name, notify: { user, ...commands } }) => ({
+  const notified = [...instances, ...groups].map(({ name, notify }) => ({
     name: `a notify command of ${name}`,
-    user,
-    commands: Object.values(commands).filter((command) => command !== null),
+    user: notify.user,
+    commands: [notify.master, notify.backup, notify.fault, notify.stop, notify.any].filter(
+      (command) => command !== null,
+    ),
   }));
   const checked = config.services.flatMap(listCheckScripts);
   const services = config.services.map(({ name, quorum, notify }) => ({

@@ -51,10 +51,12 @@ function describeDirector({ dips, vips, sysctl, ...rest }: DirectorConfig): obje
   };
 }
 
-function describeRealserver({ rips, sysctl, ...rest }: RealserverConfig): object {
+function describeRealserver({ rips, sysctl, externalGateway, unmanaged, ...rest }: RealserverConfig): object {
   return {
     rip: unwrapSingle(rips),
     ...rest,
+    gateway: externalGateway ? 'external' : rest.gateway,
+    managed: unmanaged ? false : null,
     sysctl: toNamedSettings(Object.entries(sysctl)),
     name: null,
     groups: null,

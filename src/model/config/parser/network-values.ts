@@ -10,6 +10,13 @@ export const address = scalar<Address>('an IP address such as 192.0.2.10', { typ
   return typeof raw.value === 'string' ? parseAddress(raw.value) : undefined;
 });
 
+/** Parses a key that turns source address translation on or off, or gives the new source address. */
+export const sourceAddress = scalar<boolean | Address>(
+  'true, false or an IP address',
+  { type: ['boolean', 'string'] },
+  ({ value, source }) => (typeof value === 'boolean' ? value : parseAddress(source)),
+);
+
 /**
  * Parses a network interface name of at most 15 characters (IFNAMSIZ is 16, including the terminating NUL). '/', ':'
  * and whitespace are not allowed, because the kernel rejects them (dev_valid_name).

@@ -8,6 +8,7 @@ import type { RawTopology } from '../schema/topology.ts';
 import type { TrackScriptConfig } from '../vrrp-instance.ts';
 import { resolveConnectionSync, resolveIpvs } from './ipvs-settings.ts';
 import type { ResolveContext } from './resolve-context.ts';
+import { resolveRunAs } from './run-as.ts';
 import { resolveSecretPath } from './secret-source.ts';
 import { resolveServices } from './virtual-service.ts';
 import { resolveInstances, resolveSyncGroups } from './vrrp-instance.ts';
@@ -25,6 +26,7 @@ export function resolveConfig(context: ResolveContext): Config {
     firewall: rawTopology.firewall,
     directors: resolveDirectors(context),
     realservers: resolveRealservers(context),
+    ...(rawTopology.external_vips.length > 0 && { externalVips: rawTopology.external_vips }),
     scripts: resolveScripts(rawTopology),
     instances: resolveInstances(context),
     syncGroups: resolveSyncGroups(context),
@@ -64,7 +66,10 @@ function resolveRealservers({ rawTopology, base }: ResolveContext): RealserverCo
     name,
     rips: raw.rip,
     weight: raw.weight,
-    gateway: raw.gateway ?? null,
+    gateway: raw.gateway === 'external' ? null : (raw.gateway ?? null),
+    ...(raw.gateway === 'external' && { externalGateway: true }),
+    ...(raw.masquerade !== false && { masquerade: raw.masquerade }),
+    ...(!raw.managed && { unmanaged: true }),
     groups: rawTopology.groups.filter(([, members]) => members.includes(name)).map(([group]) => group),
     ssh: resolveSsh(raw.ssh, base),
     sysctl: Object.fromEntries(raw.sysctl),
@@ -81,7 +86,7 @@ function resolveScripts(rawTopology: RawTopology): TrackScriptConfig[] {
     reverse: raw.reverse,
     rise: raw.rise,
     fall: raw.fall,
-    user: raw.user,
+    ...resolveRunAs(raw),
     start: raw.start,
   }));
 }

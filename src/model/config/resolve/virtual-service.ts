@@ -8,10 +8,11 @@ import { waitsForPersistentClients } from '../drain-policy.ts';
 import type { CheckConfig } from '../health-check.ts';
 import type { RawTopology } from '../schema/topology.ts';
 import { DEFAULT_FAIL_OPEN_SHARE } from '../schema/virtual-service.ts';
-import type { DestinationConfig, ServiceConfig, SorryConfig } from '../virtual-service.ts';
+import type { DestinationConfig, RealserverNotifyConfig, ServiceConfig, SorryConfig } from '../virtual-service.ts';
 import { assignMarks } from './firewall-marks.ts';
 import { resolveCheck } from './health-check.ts';
 import type { ResolveContext } from './resolve-context.ts';
+import { resolveRunAs } from './run-as.ts';
 
 export type RawService = RawTopology['services'][number][1];
 type RawRealserverEntry = NonNullable<RawService['realservers']>[number];
@@ -70,7 +71,7 @@ function resolveService(name: string, raw: RawService, mark: number | null, look
     },
     failOpenShare: raw.fail_open?.share ?? (raw.sorry === undefined ? DEFAULT_FAIL_OPEN_SHARE : 1),
     sorry: resolveSorry(raw, lookups.rawTopology),
-    notify: { up: raw.notify.up ?? null, down: raw.notify.down ?? null, user: raw.notify.user },
+    notify: resolveRealserverNotify(raw.notify),
     onlyWhenMaster: raw.only_when_master,
   };
 }
@@ -83,6 +84,10 @@ function resolveService(name: string, raw: RawService, mark: number | null, look
  */
 function getDefaultFailAction(service: RawService): ServiceConfig['onFail']['action'] {
   return service.scheduler.name === 'dh' || waitsForPersistentClients(service) ? 'remove' : 'quiesce';
+}
+
+function resolveRealserverNotify(raw: RawService['notify']): RealserverNotifyConfig {
+  return { up: raw.up ?? null, down: raw.down ?? null, ...resolveRunAs(raw) };
 }
 
 function resolvePersistence(raw: RawService): ServiceConfig['persistence'] {
@@ -133,7 +138,7 @@ function listRealserverEntries(raw: RawService, rawTopology: RawTopology): reado
   const unset = { port: undefined, weight: undefined, upper_threshold: undefined, lower_threshold: undefined };
   return rawTopology.realservers
     .filter(([, { rip }]) => rip.some((address) => getFamily(address) === getServiceFamily(raw)))
-    .map(([name]) => ({ name, ...unset, checks: [] }));
+    .map(([name]) => ({ name, ...unset, checks: [], notify: undefined }));
 }
 
 function getServiceFamily({ listen: [first] }: RawService): Family {
@@ -148,6 +153,7 @@ function mergeEntries(before: RawRealserverEntry, after: RawRealserverEntry): Ra
     upper_threshold: after.upper_threshold ?? before.upper_threshold,
     lower_threshold: after.lower_threshold ?? before.lower_threshold,
     checks: after.checks.length > 0 ? after.checks : before.checks,
+    notify: after.notify ?? before.notify,
   };
 }
 
@@ -174,6 +180,7 @@ function resolveDestinations(raw: RawService, mark: number | null, lookups: Look
         checks: [...raw.checks, ...entry.checks].map((check) =>
           withDefaultPort(resolveCheck(check, rawTopology.check_defaults), entry.port === undefined ? markPort : null),
         ),
+        ...(entry.notify !== undefined && { notify: resolveRealserverNotify(entry.notify) }),
       },
     ];
   });

@@ -8,6 +8,7 @@ import type { RawTopology } from '../schema/topology.ts';
 import { suggestName } from '../suggest-name.ts';
 import type { GarpConfig, InstanceConfig, NotifyConfig, SyncGroupConfig, VrrpRouterConfig } from '../vrrp-instance.ts';
 import type { ResolveContext } from './resolve-context.ts';
+import { resolveRunAs } from './run-as.ts';
 import { resolveSecretPath } from './secret-source.ts';
 
 export type RawInstance = RawTopology['vrrp'][number][1];
@@ -81,7 +82,7 @@ export function resolveNotify(raw: RawInstance['notify']): NotifyConfig {
     fault: raw.fault ?? null,
     stop: raw.stop ?? null,
     any: raw.any ?? null,
-    user: raw.user,
+    ...resolveRunAs(raw),
   };
 }
 

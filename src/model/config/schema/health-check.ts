@@ -22,7 +22,7 @@ import { suggestName } from '../suggest-name.ts';
 import type { Finding } from '../validation-problem.ts';
 import { commonCheckFields } from './check-timing-and-target.ts';
 import { hostName, httpFields, line, path } from './http-check.ts';
-import { userName } from './track-script.ts';
+import { runAsFields } from './run-as.ts';
 
 const hex = text('up to 1000 bytes as pairs of hexadecimal digits', /^(?:[0-9a-fA-F]{2}){1,1000}$/);
 const domainName = text(
@@ -135,13 +135,7 @@ const kinds = {
       'By default a script cannot change the weight, because weights normally come from the topology.',
       'true',
     ),
-    user: defaulted(
-      userName,
-      'lvs-script',
-      'The user that runs the check script.',
-      'The default is an unprivileged user, because a health check needs no privileges.',
-      'lvs-script',
-    ),
+    ...runAsFields,
     ...commonCheckFields,
   }),
   file: record('a file check', {

@@ -1,18 +1,9 @@
 /** Schema of the topology sections `ssh`, `directors`, `realservers` and `groups`. */
 
-import {
-  alternatives,
-  defaulted,
-  list,
-  mapped,
-  named,
-  oneOrMore,
-  optional,
-  record,
-  required,
-} from '../parser/combinators.ts';
-import { address, interfaceName, port, vip } from '../parser/network-values.ts';
-import { integer, name, oneOf, text, textOrNumber } from '../parser/scalars.ts';
+import { type Address, parseAddress } from '../../address.ts';
+import { alternatives, defaulted, list, named, oneOrMore, optional, record, required } from '../parser/combinators.ts';
+import { address, interfaceName, port, sourceAddress, vip } from '../parser/network-values.ts';
+import { flag, integer, name, oneOf, scalar, text, textOrNumber } from '../parser/scalars.ts';
 
 const sshWord = text('text without spaces', /^[^\s-]\S*$/);
 
@@ -94,8 +85,17 @@ export const director = record('a director', {
   sysctl: sysctlField,
 });
 
-const gateway = alternatives('the address of a gateway, or { via: address, scope: rip | host }', {
-  scalar: mapped(address, (via) => ({ via, scope: 'rip' as 'rip' | 'host' })),
+type RawGateway = { readonly via: Address; readonly scope: 'rip' | 'host' } | 'external';
+
+const GATEWAY = 'the address of a gateway, { via: address, scope: rip | host }, or external';
+
+const gateway = alternatives<RawGateway>(GATEWAY, {
+  scalar: scalar<RawGateway>(GATEWAY, { type: 'string' }, ({ source }) => {
+    if (source === 'external') return source;
+    if (source.includes('/')) return { because: 'has a prefix length; write the address without it' };
+    const via = parseAddress(source);
+    return via === undefined ? undefined : { via, scope: 'rip' };
+  }),
   map: record('{ via: address, scope: rip | host }', {
     via: required(
       address,
@@ -127,9 +127,23 @@ export const realserver = record('a realserver', {
   ),
   gateway: optional(
     gateway,
-    'none; a realserver of a NAT service must set this key',
-    "The gateway through which the realserver sends its replies in NAT mode. Use a VIP that the directors have on the realserver's network.",
+    'none; a realserver of a NAT service must set this key, unless the service sets `source_nat`',
+    "The gateway through which the realserver sends its replies in NAT mode. Use a VIP that the directors have on the realserver's network. With `gateway: external`, something else routes the replies through the MASTER, and lvsctl does not change the realserver's routes.",
     '{ via: 192.0.2.102, scope: host }',
+  ),
+  masquerade: defaulted(
+    sourceAddress,
+    'false',
+    "Whether the directors translate the source address of the connections that this realserver opens through them. With `true`, the new source is the director's address on the outgoing interface. You can also give a VIP. These connections do not survive a failover.",
+    'Masquerading is off by default, because it gives the realserver access to other networks.',
+    'true',
+  ),
+  managed: defaulted(
+    flag,
+    'true',
+    'Whether lvsctl logs in to the realserver and configures it. An unmanaged realserver, such as a Windows host or an appliance, is still balanced, checked and drained, but its owner must configure it.',
+    'Realservers are managed by default, because a missing VIP or ARP setting makes clients fail.',
+    'false',
   ),
   ssh: sshField,
   sysctl: sysctlField,

@@ -3,18 +3,10 @@
 import { defaulted, optional, record } from '../parser/combinators.ts';
 import { flag } from '../parser/scalars.ts';
 import { argv } from '../parser/secrets-and-commands.ts';
-import { userName } from './track-script.ts';
+import { runAsFields } from './run-as.ts';
 
 const command = (when: string, exampleArgument: string) =>
   optional(argv, 'no command', `The command to run ${when}.`, `[/usr/local/bin/announce, ${exampleArgument}]`);
-
-export const notifyUser = defaulted(
-  userName,
-  'lvs-script',
-  'The user that runs the notify commands. A command may run as root only if no other user can modify the program or its parent folders.',
-  'The default is an unprivileged user, because notify commands normally need no privileges.',
-  'lvs-script',
-);
 
 const notify = record('commands to run on state transitions', {
   master: command('when the instance or sync group becomes MASTER', 'up'),
@@ -28,16 +20,30 @@ const notify = record('commands to run on state transitions', {
     'on every VRRP state transition. It runs after the command for the specific state (such as `master`). As in keepalived, the agent appends four arguments: the type (INSTANCE or GROUP), the name, the new state (MASTER, BACKUP, FAULT or STOP), and the priority (0 for a group)',
     'any',
   ),
-  user: notifyUser,
+  ...runAsFields,
 });
 
 export const notifyField = defaulted(
   notify,
   '{}',
-  'Commands to run on VRRP state transitions. They run one at a time, in order, for at most 30s each. When a command exits, its child processes are killed. Each command gets the environment variables LVS_CLUSTER, LVS_DIRECTOR, LVS_TYPE, LVS_NAME, LVS_STATE, LVS_FROM, LVS_PRIORITY, LVS_CAUSE, LVS_TIME and LVS_VIPS.',
+  'Commands to run on VRRP state transitions. They run one at a time, in order, for at most 30s each. When a command exits, its child processes are killed, unless `unconfined` is set. Each command gets the environment variables LVS_CLUSTER, LVS_DIRECTOR, LVS_TYPE, LVS_NAME, LVS_STATE, LVS_FROM, LVS_PRIORITY, LVS_CAUSE, LVS_TIME and LVS_VIPS.',
   'No notify commands run by default, because they depend on your environment.',
   '{ master: [/usr/local/bin/announce, up] }',
 );
+const realserverCommand = (state: string) =>
+  optional(
+    argv,
+    'no command',
+    `The command to run when a realserver of the service goes ${state}.`,
+    `[/usr/local/bin/rs, ${state}]`,
+  );
+
+export const realserverNotify = record('{ up, down, user, group, unconfined }', {
+  up: realserverCommand('up'),
+  down: realserverCommand('down'),
+  ...runAsFields,
+});
+
 export const alertField = defaulted(
   flag,
   'true',

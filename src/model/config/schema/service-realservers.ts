@@ -1,9 +1,19 @@
 /** Schema of `services.*.realservers` and `services.*.sorry`. */
 import type { Address } from '../../address.ts';
-import { alternatives, defaulted, list, mapped, optional, record, required } from '../parser/combinators.ts';
+import {
+  alternatives,
+  defaulted,
+  list,
+  mapped,
+  optional,
+  type Parsed,
+  record,
+  required,
+} from '../parser/combinators.ts';
 import { address, port } from '../parser/network-values.ts';
 import { flag, integer, name, oneOf } from '../parser/scalars.ts';
 import { check, type RawCheck } from './health-check.ts';
+import { realserverNotify } from './notify.ts';
 
 const weight = integer(0, 65535);
 const threshold = integer(0, 2_147_483_647);
@@ -17,6 +27,7 @@ interface RawRealserverEntry {
   readonly upper_threshold: number | undefined;
   readonly lower_threshold: number | undefined;
   readonly checks: readonly RawCheck[];
+  readonly notify: Parsed<typeof realserverNotify> | undefined;
 }
 
 export const realserverEntry = alternatives<RawRealserverEntry>(
@@ -31,9 +42,10 @@ export const realserverEntry = alternatives<RawRealserverEntry>(
         upper_threshold: undefined,
         lower_threshold: undefined,
         checks: [],
+        notify: undefined,
       }),
     ),
-    map: record('{ name, port, weight, upper_threshold, lower_threshold, checks }', {
+    map: record('{ name, port, weight, upper_threshold, lower_threshold, checks, notify }', {
       name: required(name, 'The name of a realserver or a group.', 'web1'),
       port: optional(
         port,
@@ -65,6 +77,12 @@ export const realserverEntry = alternatives<RawRealserverEntry>(
         "Health checks for this realserver only, in addition to the service's checks.",
         'A realserver has no checks of its own by default, because all realservers of a service usually need the same checks.',
         '[{ file: /run/app.up }]',
+      ),
+      notify: optional(
+        realserverNotify,
+        'the `notify` commands of the service',
+        "Commands to run when this realserver goes up or down. They replace the service's `notify` section for this realserver.",
+        '{ down: [/usr/local/bin/fence, web1] }',
       ),
     }),
   },

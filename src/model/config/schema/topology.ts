@@ -1,6 +1,7 @@
 /** The root of the topology schema. Validation, defaults, `lvsctl explain` and the JSON Schema all derive from it. */
 
-import { defaulted, named, optional, type Parsed, record, required } from '../parser/combinators.ts';
+import { defaulted, list, named, optional, type Parsed, record, required } from '../parser/combinators.ts';
+import { address } from '../parser/network-values.ts';
 import { name, oneOf, text } from '../parser/scalars.ts';
 import { checkDefaults } from './check-timing-and-target.ts';
 import { alerts, dns, ipvs, sync } from './cluster-settings.ts';
@@ -66,6 +67,13 @@ export const topology = record(
       'The VRRP instances of the cluster. Each instance is a set of VIPs that fails over between directors.',
       'VRRP instances are optional, because a cluster with a single director cannot fail over.',
       '{ public: { vrid: 51, vips: [192.0.2.100], prefer: [lb1, lb2] } }',
+    ),
+    external_vips: defaulted(
+      list(address),
+      '[]',
+      'VIPs that another program or device brings to the directors, such as Pacemaker or a cloud API. Services can listen on these addresses. lvsctl never adds them to a director or removes them.',
+      'The list is empty by default, so that a mistyped address in `listen` is an error.',
+      '[192.0.2.120]',
     ),
     sync_groups: defaulted(
       named(name, syncGroup),

@@ -1,10 +1,9 @@
 /** Schema of the topology section `scripts`, which defines the scripts that VRRP instances can track. */
 
 import { defaulted, optional, record, required } from '../parser/combinators.ts';
-import { duration, flag, integer, oneOf, text } from '../parser/scalars.ts';
+import { duration, flag, integer, oneOf } from '../parser/scalars.ts';
 import { argv } from '../parser/secrets-and-commands.ts';
-
-export const userName = text('a user name', /^[a-z_][a-z0-9_-]{0,31}$/);
+import { runAsFields } from './run-as.ts';
 
 /**
  * Parses the weight of a VRRP tracker. The range is the same as in keepalived, and is large enough to move a priority
@@ -60,13 +59,7 @@ export const script = record('a script', {
     'By default two runs must fail, because one slow run on a busy host should not cause a failover.',
     '3',
   ),
-  user: defaulted(
-    userName,
-    'lvs-script',
-    'The user that runs the script.',
-    'The default is an unprivileged user, because a tracked script needs no privileges. `lvsctl apply` creates this user.',
-    'lvs-script',
-  ),
+  ...runAsFields,
   start: defaulted(
     oneOf('up', 'down', 'unknown'),
     'unknown',

@@ -14,7 +14,7 @@ import {
 import { listener, port } from '../parser/network-values.ts';
 import { duration, flag, integer, oneOf, share } from '../parser/scalars.ts';
 import { argv } from '../parser/secrets-and-commands.ts';
-import { notifyUser } from './notify.ts';
+import { realserverNotify } from './notify.ts';
 import { fwmark, persistence, scheduler } from './scheduler.ts';
 import { checks, mode, realserverEntry, sorry } from './service-realservers.ts';
 
@@ -103,14 +103,6 @@ const quorum = record('{ weight, hysteresis, up, down, on_stop }', {
     'down',
   ),
 });
-
-const realserverCommand = (state: string) =>
-  optional(
-    argv,
-    'no command',
-    `The command to run when a realserver of the service goes ${state}.`,
-    `[/usr/local/bin/rs, ${state}]`,
-  );
 
 export const service = record('a virtual service', {
   listen: required(
@@ -248,7 +240,7 @@ export const service = record('a virtual service', {
     '{ address: 192.0.2.200, port: 8080, mode: nat }',
   ),
   notify: defaulted(
-    record('{ up, down, user }', { up: realserverCommand('up'), down: realserverCommand('down'), user: notifyUser }),
+    realserverNotify,
     '{}',
     'Commands to run when a realserver of the service goes up or down. Each command may run for at most 30s. A command gets the same environment variables as a VRRP notify command, plus LVS_SERVICE and LVS_REALSERVER.',
     'No notify commands run by default, because they depend on your environment.',

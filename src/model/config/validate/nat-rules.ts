@@ -27,6 +27,7 @@ function checkReturnPath(
 ): void {
   const { config, report } = context;
   const { gateway, name } = realserver;
+  if (realserver.externalGateway) return;
   if (gateway === null) {
     const message = `realserver ${name} has no \`gateway\`, but NAT replies must return through the director`;
     const expected = `gateway: ADDRESS under realservers.${name}, where ADDRESS is a VIP that the directors have on the realserver's network`;

@@ -1,0 +1,13 @@
+/** The account and the privileges of a command in the validated configuration. */
+import * as z from 'zod/mini';
+import { type Infer, nameSchema } from './field-schemas.ts';
+
+/** The optional fields are absent by default, so that the configuration hash of an older topology does not change. */
+export const runAsSchema = z.object({
+  user: nameSchema,
+  /** If absent, the command runs with the primary group of the user. */
+  group: z.optional(nameSchema),
+  /** Set if the command runs outside the agent's sandbox. */
+  unconfined: z.optional(z.literal(true)),
+});
+export type RunAs = Infer<typeof runAsSchema>;

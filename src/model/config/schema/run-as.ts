@@ -1,0 +1,31 @@
+/** Schema of the keys that set the account and the privileges of a command. */
+
+import { defaulted, optional } from '../parser/combinators.ts';
+import { flag, text } from '../parser/scalars.ts';
+
+const ACCOUNT_NAME = /^[A-Za-z_][A-Za-z0-9_.-]{0,31}$/;
+
+export const userName = text('a user name', ACCOUNT_NAME);
+
+export const runAsFields = {
+  user: defaulted(
+    userName,
+    'lvs-script',
+    'The user that runs the command. A command may run as root only if no other user can modify the program or its parent folders.',
+    'The default is an unprivileged user, because most commands need no privileges. `lvsctl apply` creates this user.',
+    'lvs-script',
+  ),
+  group: optional(
+    text('a group name', ACCOUNT_NAME),
+    'the primary group of `user`',
+    'The group that runs the command.',
+    'nogroup',
+  ),
+  unconfined: defaulted(
+    flag,
+    'false',
+    "Runs the command outside the agent's sandbox, with all rights of its user. The command can then write under /etc, use sudo, and start programs that keep running after it exits.",
+    'The sandbox is the default, because it limits the damage that a faulty command can do.',
+    'true',
+  ),
+};
