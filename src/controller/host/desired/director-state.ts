@@ -1,7 +1,6 @@
 /** Computes the desired state of a director: kernel modules, sysctls, inbound traffic and agent configuration. */
 
 import { type Family, formatEndpoint, getFamily } from '../../../model/address.ts';
-import { listExecutedFiles } from '../../../model/config/command-executable-paths.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import { listIpvsSysctls } from '../../../model/config/connection-sync.ts';
 import { getHmacWindowMs } from '../../../model/config/hmac-time-window.ts';
@@ -11,10 +10,10 @@ import { listPeerSyncEndpoints } from '../../../model/config/peer-sync-settings.
 import { getReservedMarks, listInPathProbes } from '../../../model/config/via-vip-probes.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { getVrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
-import type { Argv, InstanceConfig, VipConfig } from '../../../model/config/vrrp-instance.ts';
-import { listTrackedObjects } from '../../../model/config/vrrp-tracked-objects.ts';
+import type { InstanceConfig, VipConfig } from '../../../model/config/vrrp-instance.ts';
 import { serializeAgentConfig } from './agent-config.ts';
 import type { DesiredDirector, DesiredModule, InboundTraffic } from './desired-host.ts';
+import { listRootScripts } from './director-commands.ts';
 import { listDirectorInboundTraffic } from './director-inbound-traffic.ts';
 import { listKernelRequirements } from './kernel-requirements.ts';
 import { buildInPathSysctls } from './vip-health-check-settings.ts';
@@ -83,50 +82,6 @@ export function buildDirectorRequirements(config: Config, director: DirectorConf
       configText: serializeAgentConfig(config, director.name),
     },
   };
-}
-
-function listRootScripts(config: Config, director: string): DesiredDirector['rootScripts'] {
-  const scripts = listTrackedObjects(config, director).scripts.map(({ name, run, user }) => ({
-    name: `script ${name}`,
-    user,
-    commands: [run],
-  }));
-  const instances = config.instances.filter(({ speakers }) =>
-    speakers.some((speaker) => speaker.director === director),
-  );
-  const groups = config.syncGroups.filter(({ members }) => instances.some(({ name }) => members.includes(name)));
-  const notified = [...instances, ...groups].map(({ name, notify }) => ({
-    name: `a notify command of ${name}`,
-    user: notify.user,
-    commands: [notify.master, notify.backup, notify.fault, notify.stop, notify.any].filter(
-      (command) => command !== null,
-    ),
-  }));
-  const checked = config.services.flatMap(listCheckScripts);
-  const services = config.services.map(({ name, quorum, notify }) => ({
-    name: `a quorum or notify command of service ${name}`,
-    user: notify.user,
-    commands: [quorum.up, quorum.down, notify.up, notify.down].filter((command) => command !== null),
-  }));
-  return [...scripts, ...notified, ...checked, ...services].flatMap(({ name, user, commands }) => {
-    const files = [...new Set(commands.flatMap(listExecutedFiles))];
-    return user === 'root' && files.length > 0 ? [{ name, files }] : [];
-  });
-}
-
-/**
- * Returns the script checks of a service. Duplicates are removed, because the configuration has a copy of each check
- * for every realserver.
- */
-function listCheckScripts({
-  name,
-  realservers,
-  sorry,
-}: ServiceConfig): { name: string; user: string; commands: Argv[] }[] {
-  const all = [...realservers.flatMap(({ checks }) => checks), ...(sorry?.kind === 'host' ? sorry.checks : [])];
-  const scripts = all.flatMap((checkConfig) => (checkConfig.kind === 'script' ? [checkConfig] : []));
-  const commands = new Map(scripts.map((script) => [JSON.stringify([script.user, script.run]), script]));
-  return [...commands.values()].map(({ user, run }) => ({ name: `a script check of service ${name}`, user, commands: [run] })); // biome-ignore format: one line
 }
 
 function formatListeners({ mark, listen }: ServiceConfig): string[] {

@@ -5,7 +5,7 @@ import type { CheckConfig } from '../health-check.ts';
 import type { Listener } from '../listen-address-schema.ts';
 import { hasFallbackFlag } from '../resolve/virtual-service.ts';
 import type { DestinationConfig, ServiceConfig, SorryConfig } from '../virtual-service.ts';
-import { toNamedSettings } from './setting.ts';
+import { describeCheckKeys } from './describe-check.ts';
 
 export function describeService(service: ServiceConfig): object {
   const { listen, mark, mode, tunnel, scheduler, schedulerPort, schedulerFallback, realservers, ...others } = service;
@@ -59,44 +59,4 @@ function describeDestination(destination: DestinationConfig, commonChecks: numbe
 
 function describeSorry(sorry: SorryConfig): string | object {
   return sorry.kind === 'local' ? 'local' : { ...sorry, kind: null, checks: sorry.checks.map(describeCheckKeys) };
-}
-
-/** Returns the keys of a check. The first key is the kind of the check. */
-function describeCheckKeys(check: CheckConfig): object {
-  const { address, ...target } = check.target;
-  return {
-    ...describeCheckKind(check),
-    ...target,
-    connect: address && { address },
-    ...check.timing,
-    kind: null,
-    timing: null,
-    target: null,
-  };
-}
-
-function describeCheckKind(check: CheckConfig): object {
-  switch (check.kind) {
-    case 'http':
-    case 'https':
-      return {
-        [check.kind]: check.path,
-        ...check,
-        path: null,
-        headers: toNamedSettings(Object.entries(check.headers)),
-        status: check.status.map(([low, high]) => (low === high ? low : `${low}-${high}`)),
-      };
-    case 'dns':
-      return { dns: check.name, ...check, name: null };
-    case 'udp':
-      return { udp: { hex: check.sendHex }, expect: check.expectHex, ...check, sendHex: null, expectHex: null };
-    case 'script':
-      return { script: check.run, ...check, run: null };
-    case 'file':
-      return { file: check.path, ...check, path: null };
-    case 'tcp':
-    case 'ping':
-    case 'smtp':
-      return { [check.kind]: true, ...check };
-  }
 }

@@ -2,8 +2,9 @@
 
 import { type Address, parseAddress } from '../../address.ts';
 import { alternatives, defaulted, list, named, oneOrMore, optional, record, required } from '../parser/combinators.ts';
-import { address, interfaceName, port, sourceAddress, vip } from '../parser/network-values.ts';
+import { address, interfaceName, port, sourceAddress } from '../parser/network-values.ts';
 import { flag, integer, name, oneOf, scalar, text, textOrNumber } from '../parser/scalars.ts';
+import { vip } from '../parser/vip.ts';
 
 const sshWord = text('text without spaces', /^[^\s-]\S*$/);
 

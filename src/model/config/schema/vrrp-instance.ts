@@ -11,9 +11,10 @@ import {
   required,
   type ValueParser,
 } from '../parser/combinators.ts';
-import { address, interfaceName, vip } from '../parser/network-values.ts';
+import { address, interfaceName } from '../parser/network-values.ts';
 import { duration, flag, integer, name, oneOf, scalar } from '../parser/scalars.ts';
 import { secret } from '../parser/secrets-and-commands.ts';
+import { vip } from '../parser/vip.ts';
 import { garp } from './gratuitous-arp.ts';
 import { alertField, notifyField } from './notify.ts';
 import { track } from './vrrp-track.ts';

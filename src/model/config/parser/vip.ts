@@ -1,0 +1,75 @@
+/** Parser for a VIP and its settings. */
+import { type Address, getHostPrefix, parseAddress } from '../../address.ts';
+import type { VipConfig } from '../vrrp-instance.ts';
+import { alternatives, defaulted, mapped, optional, record, required, type ValueParser } from './combinators.ts';
+import { address, interfaceName } from './network-values.ts';
+import { oneOf, scalar, text } from './scalars.ts';
+
+interface AddressWithPrefix {
+  readonly address: Address;
+  readonly prefixLength: number;
+}
+
+const addressOrPrefix: ValueParser<AddressWithPrefix> = scalar(
+  'an address such as 192.0.2.100 or 192.0.2.100/24',
+  { type: 'string' },
+  (raw) => {
+    const [, host, length] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(raw.source) ?? [];
+    const value = parseAddress(host ?? '');
+    if (value === undefined) return undefined;
+    const prefixLength = length === undefined ? getHostPrefix(value) : Number(length);
+    return prefixLength >= 1 && prefixLength <= getHostPrefix(value) ? { address: value, prefixLength } : undefined;
+  },
+);
+
+function toDefaultVip(prefixed: AddressWithPrefix): VipConfig {
+  return { ...prefixed, interface: null, label: null, scope: 'global', broadcast: null };
+}
+
+const fullVip = mapped(
+  record('a virtual address with its settings', {
+    address: required(
+      addressOrPrefix,
+      'The virtual IP address (VIP). The prefix length defaults to /32 for IPv4 and /128 for IPv6.',
+      '192.0.2.101/24',
+    ),
+    interface: optional(
+      interfaceName,
+      'the interface whose subnet contains the VIP',
+      'The interface to which the VIP is added.',
+      'eth0',
+    ),
+    label: optional(
+      text('a label of at most 15 characters', /^[^\s/]{1,15}$/),
+      'none',
+      'The label of the VIP, which `ip addr` shows next to the address (IPv4 only).',
+      '"eth0:web"',
+    ),
+    scope: defaulted(
+      oneOf('global', 'link', 'host'),
+      'global',
+      'The scope of the VIP, as in `ip addr add … scope` (IPv4 only).',
+      'The default scope is `global`, because a VIP must normally be reachable from other networks.',
+      'link',
+    ),
+    broadcast: optional(
+      address,
+      'none',
+      'The broadcast address of the VIP (IPv4 only).',
+      '192.0.2.255',
+      'No broadcast address is set by default, because a VIP normally has the prefix length /32, which has no broadcast address.',
+    ),
+  }),
+  (raw): VipConfig => ({
+    ...raw.address,
+    interface: raw.interface ?? null,
+    label: raw.label ?? null,
+    scope: raw.scope,
+    broadcast: raw.broadcast ?? null,
+  }),
+);
+
+export const vip: ValueParser<VipConfig> = alternatives('a virtual address such as 192.0.2.100', {
+  scalar: mapped(addressOrPrefix, toDefaultVip),
+  map: fullVip,
+});
