@@ -1,5 +1,6 @@
 /** Represents the values of a Config with the key names and value formats of the topology file. */
 import type { SecretSource } from '../secret-source.ts';
+import { findShellText } from '../shell-command.ts';
 
 export type Setting = string | number | boolean | SecretSource | readonly Setting[] | Settings;
 export type Settings = ReadonlyMap<string, Setting>;
@@ -34,7 +35,7 @@ export function toNamedSettings(entries: Iterable<readonly [name: string, value:
 }
 
 function toSetting(value: unknown): Setting {
-  if (Array.isArray(value)) return value.map(toSetting);
+  if (Array.isArray(value)) return findShellText(value) ?? value.map(toSetting);
   if (typeof value !== 'object' || value === null || isSettings(value)) return value as Setting;
   return 'source' in value && 'value' in value ? (value as SecretSource) : toSettings(value);
 }

@@ -1,8 +1,10 @@
 /** Parsers for secrets and commands. */
 import type { SecretSource } from '../secret-source.ts';
+import { toShellCommand } from '../shell-command.ts';
 import type { Argv } from '../vrrp-instance.ts';
-import { list, mapped, reportMismatch, type ValueParser } from './combinators.ts';
+import { alternatives, list, reportMismatch, type ValueParser } from './combinators.ts';
 import { scalar, textOrNumber } from './scalars.ts';
+import { createNodeError, describeNode } from './yaml-node-tree.ts';
 
 const REFERENCE = /^\$\{(env|file|cmd):([^}]+)\}$/;
 
@@ -25,27 +27,39 @@ export const secret = scalar<SecretSource>(
   },
 );
 
-const argumentList = list(textOrNumber, 1);
-const COMMAND = 'a command written as a list: the absolute path of a program, followed by its arguments';
+const COMMAND = 'a command: a list of a program and its arguments, or a string that a shell runs';
 
-/** Parses a command: the absolute path of a program, followed by its arguments. The command is run without a shell. */
-export const argv: ValueParser<Argv> = {
-  ...mapped(argumentList, (value): Argv => value),
-  expected: COMMAND,
+/** Parses a shell string. `${NAME}` is left to the shell, because it cannot be mistaken for a secret reference. */
+const shellString = scalar<Argv>(COMMAND, { type: 'string', pattern: '\\S' }, ({ value }) => {
+  if (typeof value !== 'string' || value.trim() === '') return undefined;
+  if (/(?<!\$)\$\{(env|file|cmd):/.test(value))
+    return {
+      because:
+        'contains a secret reference, which this key does not support; if you mean the literal text ${, write $${',
+    };
+  if (value.includes('\0')) return { because: 'contains a NUL byte' };
+  if (/^[-+]/.test(value)) return { because: 'starts with an option instead of a program' };
+  return toShellCommand(value.replaceAll('$${', () => '${'));
+});
+
+const words = list(textOrNumber, 1);
+
+const argumentList: ValueParser<Argv> = {
+  ...words,
   parse(raw, findings) {
-    if (raw.kind !== 'list' || raw.items.length === 0) return reportMismatch(raw, COMMAND, findings);
-    const value = argumentList.parse(raw, findings);
-    const [program] = raw.items;
-    if (value === undefined || value[0] === undefined) return undefined;
-    if (value[0].startsWith('/') || program === undefined) return value;
-    findings.push({
-      ...program.position,
-      path: program.path,
-      message: `'${value[0]}' is not an absolute path`,
-      expected: 'the absolute path of a program, because commands run without a shell or PATH lookup',
-      suggestion: null,
-      severity: 'error',
-    });
+    const first = raw.kind === 'list' ? raw.items[0] : undefined;
+    if (first === undefined) return reportMismatch(raw, COMMAND, findings);
+    const value = words.parse(raw, findings);
+    const program = value?.[0];
+    if (program === undefined) return undefined;
+    if (program.startsWith('/') || /^[^\s/]+$/.test(program)) return value;
+    const [problem, expected] = /\s/.test(program)
+      ? ['is not the name of a program', 'each argument as its own list item, or the whole command as a string']
+      : ['is not an absolute path', 'an absolute path, or the name of a program in the PATH'];
+    findings.push(createNodeError(first, `${describeNode(first)} ${problem}`, expected));
     return undefined;
   },
 };
+
+/** Parses a command. A list runs without a shell, and a program without a slash is looked up in the PATH. */
+export const argv: ValueParser<Argv> = alternatives(COMMAND, { list: argumentList, scalar: shellString });

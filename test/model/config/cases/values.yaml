@@ -121,13 +121,13 @@ alerts: { webhook: { url: "https://x.example", headers: { authorization: "Bearer
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
 scripts:
-  a: { run: /usr/bin/pgrep nginx }
-  b: { run: [pgrep, nginx] }
+  a: { run: [pgrep nginx] }
+  b: { run: [bin/pgrep, nginx] }
   c: { run: [] }
   d: { run: [/usr/bin/pgrep, 5, true] }
-#! 4:13: scripts.a.run: '/usr/bin/pgrep nginx' is not valid here (expected a command written as a list: the absolute path of a program, followed by its arguments)
-#! 5:14: scripts.b.run[0]: 'pgrep' is not an absolute path (expected the absolute path of a program, because commands run without a shell or PATH lookup)
-#! 6:13: scripts.c.run: a list is not valid here (expected a command written as a list: the absolute path of a program, followed by its arguments)
+#! 4:14: scripts.a.run[0]: 'pgrep nginx' is not the name of a program (expected each argument as its own list item, or the whole command as a string)
+#! 5:14: scripts.b.run[0]: 'bin/pgrep' is not an absolute path (expected an absolute path, or the name of a program in the PATH)
+#! 6:13: scripts.c.run: a list is not valid here (expected a command: a list of a program and its arguments, or a string that a shell runs)
 --- # invalid checks
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
@@ -146,7 +146,7 @@ services:
       - { tcp: 0 }
       - { status: 200 }
       - { http: /a, body: "(" }
-      - { script: check-app }
+      - { script: 5 }
       - { udp: { hex: "303" } }
       -
       - [http, /a]
@@ -159,7 +159,7 @@ services:
 #! 15:16: services.a.checks[5].tcp: 0 is not valid here (expected a port from 1 to 65535, or true)
 #! 16:9: services.a.checks[6]: the check has no kind: none of its keys (status) is a kind of check (expected a check: { KIND: argument, … }, where KIND is one of tcp, http, https, smtp, dns, udp, ping, script, file; or just one of the words tcp, ping, smtp)
 #! 17:27: services.a.checks[7].body: '(' is not a valid regular expression: Invalid regular expression: /(/: Unterminated group (expected a regular expression)
-#! 18:19: services.a.checks[8].script: 'check-app' is not valid here (expected a command written as a list: the absolute path of a program, followed by its arguments)
+#! 18:19: services.a.checks[8].script: 5 is not valid here (expected a command: a list of a program and its arguments, or a string that a shell runs)
 #! 19:23: services.a.checks[9].udp.hex: '303' is not valid here (expected up to 1000 bytes as pairs of hexadecimal digits)
 #! 20:8: services.a.checks[10]: an empty value is not valid here (expected a check: { KIND: argument, … }, where KIND is one of tcp, http, https, smtp, dns, udp, ping, script, file; or just one of the words tcp, ping, smtp)
 #! 21:9: services.a.checks[11]: a list is not valid here (expected a check: { KIND: argument, … }, where KIND is one of tcp, http, https, smtp, dns, udp, ping, script, file; or just one of the words tcp, ping, smtp)

@@ -1,0 +1,26 @@
+/** Converts between a command that the topology gives as a string and the program and arguments that run it. */
+import type { Argv } from './vrrp-instance.ts';
+
+/** Bash is used because, unlike dash, it can open /dev/tcp/HOST/PORT, which many keepalived trackers rely on. */
+const SHELL = '/bin/bash';
+/**
+ * The value of `$0`. With it, appended arguments start at `$1`. It also distinguishes a string from the list
+ * `[/bin/bash, -c, TEXT]`, in which they start at `$0`.
+ */
+const SHELL_NAME = 'lvs-shell';
+
+export function toShellCommand(text: string): Argv {
+  return [SHELL, '-c', text, SHELL_NAME];
+}
+
+/** Returns the string of a command that the topology gives as a string, or undefined for any other list. */
+export function findShellText(command: readonly unknown[]): string | undefined {
+  const [program, option, text, name] = command;
+  const isShell = command.length === 4 && program === SHELL && option === '-c' && name === SHELL_NAME;
+  return isShell && typeof text === 'string' ? text : undefined;
+}
+
+/** Formats a command for a message. The result is not quoted for a shell. */
+export function formatCommand(command: Argv): string {
+  return findShellText(command) ?? command.join(' ');
+}
