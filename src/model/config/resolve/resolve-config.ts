@@ -69,9 +69,9 @@ function resolveRealservers({ rawTopology, base }: ResolveContext): RealserverCo
     gateway: raw.gateway === 'external' ? null : (raw.gateway ?? null),
     ...(raw.gateway === 'external' && { externalGateway: true }),
     ...(raw.masquerade !== false && { masquerade: raw.masquerade }),
-    ...(!raw.managed && { unmanaged: true }),
+    ...((!raw.managed || raw.ssh === false) && { unmanaged: true }),
     groups: rawTopology.groups.filter(([, members]) => members.includes(name)).map(([group]) => group),
-    ssh: resolveSsh(raw.ssh, base),
+    ssh: raw.ssh === false ? {} : resolveSsh(raw.ssh, base),
     sysctl: Object.fromEntries(raw.sysctl),
   }));
 }

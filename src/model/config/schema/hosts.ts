@@ -1,7 +1,17 @@
 /** Schema of the topology sections `ssh`, `directors`, `realservers` and `groups`. */
 
 import { type Address, parseAddress } from '../../address.ts';
-import { alternatives, defaulted, list, named, oneOrMore, optional, record, required } from '../parser/combinators.ts';
+import {
+  alternatives,
+  defaulted,
+  list,
+  named,
+  oneOrMore,
+  optional,
+  type Parsed,
+  record,
+  required,
+} from '../parser/combinators.ts';
 import { address, interfaceName, port, sourceAddress } from '../parser/network-values.ts';
 import { flag, integer, name, oneOf, scalar, text, textOrNumber } from '../parser/scalars.ts';
 import { vip } from '../parser/vip.ts';
@@ -113,6 +123,13 @@ const gateway = alternatives<RawGateway>(GATEWAY, {
   }),
 });
 
+const SSH_OR_FALSE = 'SSH settings, or false';
+
+const sshOrFalse = alternatives<Parsed<typeof ssh> | false>(SSH_OR_FALSE, {
+  scalar: scalar<false>(SSH_OR_FALSE, { const: false }, ({ value }) => (value === false ? false : undefined)),
+  map: ssh,
+});
+
 export const realserver = record('a realserver', {
   rip: required(
     oneOrMore(address),
@@ -146,7 +163,12 @@ export const realserver = record('a realserver', {
     'Realservers are managed by default, because a missing VIP or ARP setting makes clients fail.',
     'false',
   ),
-  ssh: sshField,
+  ssh: optional(
+    sshOrFalse,
+    'the top-level `ssh` settings',
+    'SSH settings for this host only. `ssh: false` is another way to write `managed: false`.',
+    '{ host: web1.mgmt.example.com }',
+  ),
   sysctl: sysctlField,
 });
 

@@ -16,7 +16,8 @@ export interface VipAssignment {
 }
 
 /**
- * Lists all VIPs, each with the director or VRRP instance to which it belongs. The static VIPs of directors come first.
+ * Lists the VIPs that lvsctl manages, each with the director or VRRP instance to which it belongs. The static VIPs of
+ * directors come first.
  */
 export function listVipAssignments(config: Config): VipAssignment[] {
   const staticVips = config.directors.flatMap(({ name, vips }) =>
@@ -98,12 +99,13 @@ function checkVipIsNotHostAddress({ config, report }: RuleContext): void {
 }
 
 function checkListenersUseVips({ config, report }: RuleContext): void {
-  const vips = new Set(listVipAssignments(config).map(({ vip }) => vip.address));
+  const vips = new Set([...listVipAssignments(config).map(({ vip }) => vip.address), ...(config.externalVips ?? [])]);
   for (const { name, listen } of config.services) {
     for (const [index, { address }] of listen.entries()) {
       if (vips.has(address)) continue;
       report(['services', name, 'listen', index], `${address} is not a VIP of any VRRP instance or director`, {
-        expected: 'an address listed under `vips` of an instance or a director',
+        expected:
+          'an address listed under `vips` of an instance or a director, or in `external_vips` if something else holds it',
         suggestion: suggestName(address, vips),
       });
     }
@@ -153,7 +155,7 @@ export const ADDRESS_RULES: readonly Rule[] = [
   { requires: [], check: checkDuplicateVips },
   { requires: [], check: checkDuplicateHostAddresses },
   { requires: ['directors'], requiresValidNames: true, check: checkVipIsNotHostAddress },
-  { requires: ['directors', 'vrrp'], check: checkListenersUseVips },
+  { requires: ['directors', 'vrrp', 'external_vips'], check: checkListenersUseVips },
   { requires: [], check: checkAdvertisedVips },
   { requires: [], check: checkIpv6VipSettings },
 ];

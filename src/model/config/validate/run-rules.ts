@@ -17,12 +17,14 @@ import { SYNC_GROUP_RULES } from './sync-group-rules.ts';
 import { TRACKER_RULES } from './tracker-rules.ts';
 import { TRACKER_WEIGHT_RULES } from './tracker-weight-rules.ts';
 import { TUNNEL_RULES } from './tunnel-rules.ts';
+import { UNMANAGED_RULES } from './unmanaged-rules.ts';
 import { IN_PATH_RULES } from './via-vip-probe-rules.ts';
 import { VIRTUAL_MAC_RULES } from './virtual-mac-rules.ts';
 import { INSTANCE_RULES } from './vrrp-instance-rules.ts';
 
 const RULES: readonly Rule[] = [
   ...ADDRESS_RULES,
+  ...UNMANAGED_RULES,
   ...INSTANCE_RULES,
   ...VIRTUAL_MAC_RULES,
   ...TRACKER_RULES,
