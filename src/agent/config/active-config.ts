@@ -3,6 +3,7 @@
  * if it cannot be saved, or if the kernel or the VRRP process rejects it.
  */
 
+import { selectDirectorConfig } from '../../model/config/per-director.ts';
 import { HttpError } from '../runtime/http-error.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { StoredConfig } from './config-schema.ts';
@@ -25,6 +26,8 @@ export interface ActiveConfigOptions {
 export class ActiveConfig {
   readonly #options: ActiveConfigOptions;
   readonly #store: ConfigStore;
+  /** The configuration as it is on disk, with the values of all directors. */
+  #saved: StoredConfig | null = null;
   #stored: StoredConfig | null = null;
   #error: string | null = null;
   #installing: Promise<void> = Promise.resolve();
@@ -34,6 +37,7 @@ export class ActiveConfig {
     this.#store = new ConfigStore(options.configPath, options.journal);
   }
 
+  /** The active configuration, with this director's own values. */
   get stored(): StoredConfig | null {
     return this.#stored;
   }
@@ -46,10 +50,8 @@ export class ActiveConfig {
   /** Loads the configuration from disk at start-up and makes it the active one. */
   load(): StoredConfig | null {
     const { stored: loaded, error } = this.#store.load();
-    const stored = loaded && upgradeConfig(loaded);
-    this.#stored = stored;
     this.#error = error;
-    return stored;
+    return this.#activate(loaded && upgradeConfig(loaded));
   }
 
   /**
@@ -66,7 +68,7 @@ export class ActiveConfig {
 
   async #install(next: StoredConfig, allowsOlder: boolean): Promise<void> {
     const { journal, onConfirmed } = this.#options;
-    const previous = this.#stored;
+    const previous = this.#saved;
     if (!allowsOlder && previous !== null && next.generation < previous.generation) {
       throw new HttpError(
         'stale_generation',
@@ -77,7 +79,7 @@ export class ActiveConfig {
     if (problems.length === 0) {
       this.#store.saveLastGood(next);
       this.#error = null;
-      onConfirmed(next);
+      onConfirmed(this.#stored ?? next);
       journal.log('notice', 'config.activated', `configuration generation ${next.generation} is now active`, {
         hash: next.hash,
       });
@@ -95,7 +97,12 @@ export class ActiveConfig {
     } catch (error) {
       return [`cannot save it to disk: ${(error as Error).message}`];
     }
-    this.#stored = next;
-    return this.#options.apply(next);
+    return this.#options.apply(this.#activate(next));
+  }
+
+  #activate(saved: StoredConfig | null): StoredConfig | null {
+    this.#saved = saved;
+    this.#stored = saved && { ...saved, config: selectDirectorConfig(saved.config, saved.self) };
+    return this.#stored;
   }
 }

@@ -177,6 +177,11 @@ const alertsSchema = z.object({
 });
 export type AlertsConfig = Infer<typeof alertsSchema>;
 
+/** Adds the variants of an item for single directors, keyed by director name (see per-director.ts). */
+function withVariants<Shape extends z.core.$ZodShape>(item: z.ZodMiniObject<Shape>) {
+  return z.object({ ...item.shape, perDirector: z.optional(dictionary(item)) });
+}
+
 export const configSchema = z.object({
   cluster: z.string(),
   /** SSH defaults for all hosts. A host's own `ssh` settings and the inventory override them. */
@@ -188,15 +193,15 @@ export const configSchema = z.object({
   realservers: unchecked<RealserverConfig[]>(),
   /** VIPs of services that another program, such as a routing daemon, brings to the directors. */
   externalVips: z.optional(z.array(addressSchema)),
-  scripts: z.array(trackScriptSchema),
-  instances: z.array(instanceSchema),
-  syncGroups: z.array(syncGroupSchema),
+  scripts: z.array(withVariants(trackScriptSchema)),
+  instances: z.array(withVariants(instanceSchema)),
+  syncGroups: z.array(withVariants(syncGroupSchema)),
   sync: connectionSyncSchema,
   ipvs: ipvsSchema,
   alerts: alertsSchema,
   metrics: addedLater(metricsSchema),
   /** The DNS records for `lvsctl export dns`: the addresses of each name. */
   dns: unchecked<Record<string, Address[]>>(),
-  services: z.array(serviceSchema),
+  services: z.array(withVariants(serviceSchema)),
 });
 export type Config = Infer<typeof configSchema>;

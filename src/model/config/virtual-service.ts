@@ -75,6 +75,8 @@ const destinationSchema = z.object({
    * checks pass.
    */
   checks: z.array(checkSchema),
+  /** Set if only other directors forward to this realserver. It then has weight 0 and is not in the IPVS table. */
+  unused: z.optional(z.literal(true)),
   /** If present, these commands replace the `notify` commands of the service. */
   notify: z.optional(realserverNotifySchema),
 });

@@ -123,6 +123,7 @@ function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number
   const removed: IpvsDestination[] = [];
   const isSticky = hasStickyClients(service, id);
   for (const destination of service.realservers) {
+    if (destination.unused) continue;
     const weight = computeWeight(service, destination, inputs, policy, isSticky);
     if (weight === 'leaving') continue;
     const list = weight === 'removed' ? removed : destinations;

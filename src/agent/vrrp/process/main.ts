@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Config } from '../../../model/config/config.ts';
 import { WAIT_FOR_PEERS_MS } from '../../../model/config/peer-sync-settings.ts';
+import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import { readHmacState } from '../../config/hmac-state-file.ts';
 import { JOINING_FILE, JOINING_FORMAT, toJoinHold } from '../../config/joining-file.ts';
 import type { ServiceManager } from '../../kernel/systemd-notify.ts';
@@ -133,7 +134,7 @@ function loadConfig(loop: VrrpLoop, paths: VrrpProcessPaths, { log }: LoopDepend
     }
     const { self, config } = file as AgentConfigFile;
     loadKeyRotations(loop, paths, { log });
-    loop.configure(config, self);
+    loop.configure(selectDirectorConfig(config, self), self);
     return null;
   } catch (error) {
     const { message } = error as Error;

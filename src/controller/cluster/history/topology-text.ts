@@ -2,6 +2,7 @@
  * Converts a topology to the text that the history stores, and back. The text is generated from the parsed values.
  * It therefore has no comments, anchors or overridden values, any of which could contain a secret. Does no I/O.
  */
+
 import type { Config } from '../../../model/config/config.ts';
 import { describeConfig } from '../../../model/config/describe/describe-config.ts';
 import { formatYaml, toYamlScalar, type YamlTree } from '../../../model/config/describe/format-yaml.ts';
@@ -12,6 +13,8 @@ import {
   toYamlTree,
 } from '../../../model/config/describe/settings-to-yaml.ts';
 import type { ValueParser } from '../../../model/config/parser/combinators.ts';
+import { named } from '../../../model/config/parser/combinators.ts';
+import { name } from '../../../model/config/parser/scalars.ts';
 import { secret } from '../../../model/config/parser/secrets-and-commands.ts';
 import { parseYamlDocument } from '../../../model/config/parser/yaml-document.ts';
 import type { PathStep, Raw, RawScalar } from '../../../model/config/parser/yaml-node-tree.ts';
@@ -117,7 +120,10 @@ function mapScalars(
   if (raw.kind === 'list')
     return { kind: 'list', items: raw.items.map((item, at) => mapScalars(item, replace, parsers, [...steps, at])) };
   const entries = [...raw.entries].map(([key, child]) => {
-    const childParsers = findKeyDefinitions(parsers, key).map(({ parser }) => parser);
+    const childParsers = findKeyDefinitions(parsers, key).flatMap(({ step, parser }) =>
+      // Under a director's name, the keys are those of the enclosing entry.
+      step === 'per_director' ? parsers.map((entry) => named(name, entry)) : [parser],
+    );
     return [key, mapScalars(child, replace, childParsers, [...steps, key])] as const;
   });
   return { kind: 'map', entries: new Map(entries) };

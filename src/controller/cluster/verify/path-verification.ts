@@ -2,7 +2,9 @@
  * The path part of the cluster verification: a request for a VIP reaches each realserver, and the answer can return to
  * the client. This file asks the agents. The rules are in the other `path-*` files.
  */
+
 import type { Config } from '../../../model/config/config.ts';
+import { omitUnusedDestinations, selectDirectorConfig } from '../../../model/config/per-director.ts';
 import { pathProbeReport } from '../../../model/status/path-probe-report.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
@@ -68,9 +70,11 @@ async function probeThrough(
 ): Promise<{ readonly context: PathContext; readonly probes: ProbeOutcome }> {
   const connection = options.connections.get(director);
   if (connection === undefined) throw new Error('lvsctl is not connected to the host');
-  const config = await hosts.read(director, runningConfigFact, null);
-  if (config === null) throw new Error(`${AGENT_PATHS.config} is missing or cannot be read`);
+  const running = await hosts.read(director, runningConfigFact, null);
+  if (running === null) throw new Error(`${AGENT_PATHS.config} is missing or cannot be read`);
+  const config = selectDirectorConfig(running, director);
   const services = config.services
+    .map(omitUnusedDestinations)
     .filter(({ name }) => options.services?.includes(name) ?? true)
     .map((service) => ({
       ...service,

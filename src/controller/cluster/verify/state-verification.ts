@@ -2,8 +2,10 @@
  * The state part of the cluster verification. It judges what the agents report against what each director should hold
  * in its role. Does no I/O.
  */
+
 import type { Config } from '../../../model/config/config.ts';
 import { PEER_SYNC_PORT } from '../../../model/config/peer-sync-settings.ts';
+import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
@@ -26,7 +28,10 @@ export function verifyState(config: Config, views: readonly DirectorView[]): Ver
     ...config.instances.flatMap((instance) => verifyInstance(instance, views)),
     ...views.flatMap(({ director, state, silence, foreign }) => {
       if (state !== null)
-        return [...verifyPeerSync(director, state, views), ...verifyServices(config, director, state)];
+        return [
+          ...verifyPeerSync(director, state, views),
+          ...verifyServices(selectDirectorConfig(config, director), director, state),
+        ];
       const cause = foreign === undefined ? (silence ?? 'its agent does not respond') : `it runs ${foreign.program}`;
       return [createStateFinding('state.agent_unreadable', { director }, `${director} was not verified: ${cause}`)];
     }),

@@ -8,6 +8,7 @@ import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import type { AlertsConfig, Config } from '../../../model/config/config.ts';
 import { HMAC_KEY_FORMAT, parseHmacKey } from '../../../model/config/hmac-key.ts';
+import { mapVariants } from '../../../model/config/per-director.ts';
 import type { SecretSource } from '../../../model/config/secret-source.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import { EXIT } from '../../output/exit-code.ts';
@@ -25,7 +26,7 @@ export async function resolveSecrets(config: Config): Promise<Config> {
   // its configuration from a director.
   const resolvedConfig: Config = {
     ...config,
-    instances: await Promise.all(config.instances.map(resolveInstanceSecrets)),
+    instances: await Promise.all(config.instances.map((instance) => mapVariants(instance, resolveInstanceSecrets))),
     alerts: await resolveAlertSecrets(config.alerts),
   };
   for (const [index, { name, hmac }] of resolvedConfig.instances.entries()) {

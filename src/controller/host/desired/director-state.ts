@@ -7,6 +7,7 @@ import { getHmacWindowMs } from '../../../model/config/hmac-time-window.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { LOCAL_DELIVERY_MARK, listPeerForwardedServices } from '../../../model/config/local-realservers.ts';
 import { listPeerSyncEndpoints } from '../../../model/config/peer-sync-settings.ts';
+import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import { getReservedMarks, listInPathProbes } from '../../../model/config/via-vip-probes.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { getVrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
@@ -26,7 +27,8 @@ export interface DirectorRequirements {
   readonly director: DesiredDirector;
 }
 
-export function buildDirectorRequirements(config: Config, director: DirectorConfig): DirectorRequirements {
+export function buildDirectorRequirements(shared: Config, director: DirectorConfig): DirectorRequirements {
+  const config = selectDirectorConfig(shared, director.name);
   const usesIpvs = config.services.length > 0;
   const instances = config.instances.flatMap((instance) => {
     const speaker = instance.speakers.find((candidate) => candidate.director === director.name);
@@ -79,7 +81,7 @@ export function buildDirectorRequirements(config: Config, director: DirectorConf
       virtualInterfaces: virtual,
       virtualSysctls: buildVirtualInterfaceSysctls(instances),
       rootScripts: listRootScripts(config, director.name),
-      configText: serializeAgentConfig(config, director.name),
+      configText: serializeAgentConfig(shared, director.name),
     },
   };
 }

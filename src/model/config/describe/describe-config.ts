@@ -3,12 +3,14 @@
  * resolve/. Plans compare two results, and the history uses the result if it has no topology file for a configuration.
  * The result has no SSH settings and no inventory, because these belong to an operator and not to the cluster.
  */
+
 import { formatEndpoint } from '../../address.ts';
 import type { AlertsConfig, Config, DirectorConfig, IpvsConfig, RealserverConfig } from '../config.ts';
 import { getSyncThreshold } from '../connection-sync.ts';
+import { omitUnusedDestinations, type WithVariants } from '../per-director.ts';
 import { describeInstance, describeVip } from './describe-instance.ts';
 import { describeService } from './describe-service.ts';
-import { formatDuration, type Settings, toNamedSettings, toSettings } from './setting.ts';
+import { areSettingsEqual, formatDuration, isSettings, type Settings, toNamedSettings, toSettings } from './setting.ts';
 
 export function describeConfig(config: Config): Settings {
   const { cluster, directors, realservers, scripts, instances, syncGroups, ipvs, alerts, dns, services, ...rest } =
@@ -21,7 +23,7 @@ export function describeConfig(config: Config): Settings {
     scripts: describeByName(scripts, (script) => ({ ...script, name: null })),
     vrrp: describeByName(instances, (instance) => describeInstance(instance, directors)),
     syncGroups: describeByName(syncGroups, (group) => ({ ...group, name: null })),
-    services: describeByName(services, describeService),
+    services: describeByName(services, (service) => describeService(omitUnusedDestinations(service))),
     ...rest,
     sync: { ...config.sync, threshold: getSyncThreshold(config.sync), byPackets: null },
     ipvs: describeIpvs(ipvs),
@@ -33,10 +35,26 @@ export function describeConfig(config: Config): Settings {
 }
 
 function describeByName<Item extends { readonly name: string }>(
-  items: readonly Item[],
+  items: readonly WithVariants<Item>[],
   describe: (item: Item) => object,
 ): Settings {
-  return toNamedSettings(items.map((item) => [item.name, describe(item)]));
+  return toNamedSettings(items.map((item) => [item.name, describeWithVariants(item, describe)]));
+}
+
+/** Describes an item, and under `per_director` the keys that differ on each director. */
+function describeWithVariants<Item extends object>(
+  item: WithVariants<Item>,
+  describe: (item: Item) => object,
+): Settings {
+  const shared = toSettings(describe({ ...item, perDirector: undefined }));
+  const described = shared.get('per_director');
+  const perDirector = new Map(isSettings(described) ? described : []);
+  for (const [director, variant] of Object.entries(item.perDirector ?? {})) {
+    const own = [...toSettings(describe(variant))].filter(([key, value]) => !areSettingsEqual(value, shared.get(key)));
+    const earlier = perDirector.get(director);
+    perDirector.set(director, new Map([...(isSettings(earlier) ? earlier : []), ...own]));
+  }
+  return perDirector.size === 0 ? shared : new Map([...shared, ['per_director', perDirector]]);
 }
 
 function describeDirector({ dips, vips, sysctl, ...rest }: DirectorConfig): object {

@@ -2,7 +2,7 @@
 import { type Address, getFamily, getHostPrefix } from '../../address.ts';
 import type { DirectorConfig } from '../config.ts';
 import type { InstanceConfig, VipConfig } from '../vrrp-instance.ts';
-import { toNamedSettings } from './setting.ts';
+import { type Settings, toNamedSettings } from './setting.ts';
 
 export function describeInstance(instance: InstanceConfig, directors: readonly DirectorConfig[]): object {
   const { vrid, vips, extraVips, speakers, foreignPeers, multicastGroup, virtualMac, ...rest } = instance;
@@ -12,16 +12,26 @@ export function describeInstance(instance: InstanceConfig, directors: readonly D
     vips: vips.map(describeVip),
     extraVips: extraVips.map(describeVip),
     priority: toNamedSettings(speakers.map(({ director, priority }) => [director, priority])),
-    // The interfaces can differ only if the topology names none, so that each director uses its first one.
     interface: others.length === 0 ? first : null,
     source: findChosenSource(instance, directors),
     peers: foreignPeers,
     ...rest,
     multicastGroup: instance.transport === 'multicast' ? multicastGroup : null,
     virtualMac: { ...virtualMac, transmitFrom: virtualMac.enabled ? virtualMac.transmitFrom : null },
+    perDirector: others.length === 0 ? null : describeOwnInterfaces(instance, directors),
     name: null,
     family: null,
   };
+}
+
+/** Lists the directors that do not use their first interface, which is the default. */
+function describeOwnInterfaces({ speakers }: InstanceConfig, directors: readonly DirectorConfig[]): Settings | null {
+  const own = speakers.filter(
+    (speaker) => directors.find(({ name }) => name === speaker.director)?.dips[0]?.interface !== speaker.interface,
+  );
+  return own.length === 0
+    ? null
+    : toNamedSettings(own.map((speaker) => [speaker.director, { interface: speaker.interface }]));
 }
 
 /** Returns the source address that a director would not use by default, if the instance has one. */

@@ -53,3 +53,8 @@ export function formatDuration(ms: number): string {
   const [unit, size] = UNITS.find(([, unitMs]) => ms % unitMs === 0) ?? ['ms', 1];
   return `${ms / size}${unit}`;
 }
+
+export function areSettingsEqual(setting: Setting, other: Setting | undefined): boolean {
+  const serialize = (value: unknown) => JSON.stringify(value, (_, part) => (isSettings(part) ? [...part] : part));
+  return serialize(setting) === serialize(other);
+}

@@ -3,7 +3,7 @@
  * addresses and trackers.
  */
 import { type Address, type Family, getFamily, parseAddress } from '../../address.ts';
-import type { PathStep } from '../parser/yaml-node-tree.ts';
+import { describeNode, type PathStep } from '../parser/yaml-node-tree.ts';
 import type { RawTopology } from '../schema/topology.ts';
 import { suggestName } from '../suggest-name.ts';
 import type { GarpConfig, InstanceConfig, NotifyConfig, SyncGroupConfig, VrrpRouterConfig } from '../vrrp-instance.ts';
@@ -140,13 +140,16 @@ function resolveInterfaceAndSource(
   { report }: ResolveContext,
 ) {
   const [first] = dips;
-  const dip = raw.interface === undefined ? first : dips.find(([dipInterface]) => dipInterface === raw.interface);
+  const own = raw.per_director.find(([other]) => other === director)?.[1]['interface'];
+  const wanted = own === undefined ? raw.interface : own.kind === 'scalar' ? own.source : describeNode(own);
+  const dip = wanted === undefined ? first : dips.find(([dipInterface]) => dipInterface === wanted);
   if (dip === undefined) {
     if (first === undefined) return undefined;
     const interfaces = dips.map(([dipInterface]) => dipInterface);
-    report(['vrrp', name, 'interface'], `director '${director}' has no \`dip\` on interface ${raw.interface}`, {
+    const steps = ['vrrp', name, ...(own === undefined ? [] : ['per_director', director]), 'interface'];
+    report(steps, `director '${director}' has no \`dip\` on interface ${wanted}`, {
       expected: `one of ${interfaces.join(', ')}`,
-      suggestion: suggestName(raw.interface ?? '', interfaces),
+      suggestion: suggestName(wanted ?? '', interfaces),
     });
     return undefined;
   }

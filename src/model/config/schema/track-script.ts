@@ -3,6 +3,7 @@
 import { defaulted, optional, record, required } from '../parser/combinators.ts';
 import { duration, flag, integer, oneOf } from '../parser/scalars.ts';
 import { argv } from '../parser/secrets-and-commands.ts';
+import { perDirectorField } from './per-director.ts';
 import { runAsFields } from './run-as.ts';
 
 /**
@@ -66,5 +67,9 @@ export const script = record('a script', {
     "The state of the script until its first results are known. After an agent restart this key does not apply, because the agent remembers the script's previous state.",
     "The default is `unknown`, so that a VRRP instance waits briefly for the script's result before the instance can become MASTER.",
     'down',
+  ),
+  per_director: perDirectorField(
+    ['run', 'interval', 'timeout', 'weight', 'reverse', 'rise', 'fall', 'user', 'group', 'unconfined', 'start'],
+    '{ lb2: { run: [ping, -c1, 192.0.2.11] } }',
   ),
 });

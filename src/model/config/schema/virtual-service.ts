@@ -15,6 +15,7 @@ import { listener, port } from '../parser/network-values.ts';
 import { duration, flag, integer, oneOf, share } from '../parser/scalars.ts';
 import { argv } from '../parser/secrets-and-commands.ts';
 import { realserverNotify } from './notify.ts';
+import { perDirectorField } from './per-director.ts';
 import { fwmark, persistence, scheduler } from './scheduler.ts';
 import { checks, mode, realserverEntry, sorry } from './service-realservers.ts';
 
@@ -252,5 +253,9 @@ export const service = record('a virtual service', {
     "If this key is true, a director runs the service's health checks and creates its IPVS entries only while the director is MASTER for a VIP of the service. A BACKUP then starts the checks only when it becomes MASTER.",
     'By default a BACKUP also runs the checks, so that it already has the results and can take over immediately.',
     'true',
+  ),
+  per_director: perDirectorField(
+    ['scheduler', 'persistence', 'realservers', 'checks', 'start', 'on_fail', 'quorum', 'fail_open', 'sorry', 'notify'],
+    '{ lb2: { realservers: [web2] } }',
   ),
 });

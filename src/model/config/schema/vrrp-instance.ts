@@ -17,6 +17,7 @@ import { secret } from '../parser/secrets-and-commands.ts';
 import { vip } from '../parser/vip.ts';
 import { garp } from './gratuitous-arp.ts';
 import { alertField, notifyField } from './notify.ts';
+import { perDirectorField, type RawPerDirector } from './per-director.ts';
 import { track } from './vrrp-track.ts';
 
 const authentication = record('{ pass: … }', {
@@ -217,13 +218,23 @@ export const instance = record('a VRRP instance', {
     'By default the checksum includes the pseudo-header, as in RFC 5798. keepalived and FRR discard packets whose checksum omits it. RFC 9568 and some routers omit the pseudo-header.',
     'plain',
   ),
+  per_director: perDirectorField(
+    ['interface', 'vips', 'extra_vips', 'garp', 'preempt', 'preempt_delay', 'track', 'start_after', 'notify', 'alert'],
+    '{ lb2: { interface: ens4 } }',
+  ),
 });
 
 export const syncGroup = alternatives('a list of instance names, or { members, notify, alert }', {
-  list: mapped(list(name, 1), (members) => ({ members, notify: notifyField.fallback(), alert: true })),
+  list: mapped(list(name, 1), (members) => ({
+    members,
+    notify: notifyField.fallback(),
+    alert: true,
+    per_director: [] as RawPerDirector,
+  })),
   map: record('{ members, notify, alert }', {
     members: required(list(name, 1), 'The VRRP instances that become MASTER and BACKUP together.', '[public, plain]'),
     notify: notifyField,
     alert: alertField,
+    per_director: perDirectorField(['notify', 'alert'], '{ lb2: { alert: false } }'),
   }),
 });

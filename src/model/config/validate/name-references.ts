@@ -26,6 +26,14 @@ const REFERENCES: readonly Reference[] = [
   { path: ['vrrp', '*', 'priority'], sections: ['directors'], noun: 'director', keys: true },
   { path: ['vrrp', '*', 'track', 'scripts'], sections: ['scripts'], noun: 'script' },
   { path: ['vrrp', '*', 'track', 'services'], sections: ['services'], noun: 'service' },
+  ...['scripts', 'vrrp', 'sync_groups', 'services'].map(
+    (section): Reference => ({
+      path: [section, '*', 'per_director'],
+      sections: ['directors'],
+      noun: 'director',
+      keys: true,
+    }),
+  ),
   { path: ['sync_groups', '*'], sections: ['vrrp'], noun: 'instance' },
   { path: ['sync_groups', '*', 'members'], sections: ['vrrp'], noun: 'instance' },
   { path: ['services', '*', 'realservers'], sections: ['realservers', 'groups'], noun: 'realserver or group' },

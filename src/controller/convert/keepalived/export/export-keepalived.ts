@@ -2,8 +2,10 @@
  * Exports a topology as one keepalived.conf per director, for keepalived 2.2 and later. Settings that keepalived cannot
  * express are reported with their key path. `lvsctl import` can read the result.
  */
+
 import type { Config } from '../../../../model/config/config.ts';
 import { listIpvsSysctls } from '../../../../model/config/connection-sync.ts';
+import { omitUnusedDestinations, selectDirectorConfig } from '../../../../model/config/per-director.ts';
 import { toSingleLine } from '../../../../model/single-line-text.ts';
 import { type ConfNode, formatConf, formatSeconds, includeIf } from './conf-syntax.ts';
 import { type UnsupportedSetting, UnsupportedSettings } from './unsupported-settings.ts';
@@ -26,7 +28,7 @@ export function exportKeepalived(config: Config, secrets: 'shown' | 'left out'):
   reportClusterSettings(config, secrets, unsupported);
   const files = config.directors.map(({ name }) => ({
     director: name,
-    text: formatConf(buildDirectorBlocks(config, name, secrets === 'shown', unsupported)),
+    text: formatConf(buildDirectorBlocks(selectDirectorConfig(config, name), name, secrets === 'shown', unsupported)),
   }));
   return { files, untold: unsupported.all };
 }
@@ -62,7 +64,7 @@ function buildDirectorBlocks(
       const pass = includeSecrets ? (instance.authentication?.pass.value ?? null) : null;
       return buildInstanceBlock(instance, router, pass, [...exported.keys()], unsupported);
     }),
-    ...services.flatMap((service) => buildServiceBlocks(service, unsupported)),
+    ...services.flatMap((service) => buildServiceBlocks(omitUnusedDestinations(service), unsupported)),
   ];
 }
 
