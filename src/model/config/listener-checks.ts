@@ -2,6 +2,7 @@
 import { CHECK_KINDS } from './check-kinds.ts';
 import type { CheckConfig } from './health-check.ts';
 import type { Listener } from './listen-address-schema.ts';
+import { acceptsPort, hasSeveralPorts } from './listeners.ts';
 import type { DestinationConfig, ServiceConfig } from './virtual-service.ts';
 
 /** Returns the realserver's port if IPVS translates the listener's port to it, otherwise null. */
@@ -15,15 +16,15 @@ export function getTranslatedPort({ mode }: ServiceConfig, { port }: Destination
  */
 export function findListenerCheck(
   { checks, port: destinationPort }: DestinationConfig,
-  { protocol, port }: Listener,
+  listener: Listener,
   translatedPort: number | null,
 ): CheckConfig | undefined {
   const usable = checks.filter(({ kind, target }) => {
     const isPlain = target.address === null && target.from === null && target.mark === null;
     const testedPort = target.via === 'vip' ? target.port : (target.port ?? (destinationPort || null));
-    const wantedPort = target.via === 'vip' ? port : (translatedPort ?? port);
-    const testsPort = wantedPort === 0 ? testedPort !== null : testedPort === null || testedPort === wantedPort;
-    return CHECK_KINDS[kind].protocol === protocol && isPlain && testsPort;
+    const wanted = target.via === 'vip' || translatedPort === null ? listener : { port: translatedPort };
+    const testsPort = testedPort === null ? !hasSeveralPorts(wanted) : acceptsPort(wanted, testedPort);
+    return CHECK_KINDS[kind].protocol === listener.protocol && isPlain && testsPort;
   });
   const examinesAnswer = (check: CheckConfig): boolean =>
     check.kind === 'udp' ? check.expectHex !== null : check.kind !== 'tcp';

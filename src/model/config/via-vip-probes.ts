@@ -9,6 +9,7 @@ import { CHECK_KINDS } from './check-kinds.ts';
 import type { Config, DirectorConfig } from './config.ts';
 import type { CheckConfig } from './health-check.ts';
 import type { Listener } from './listen-address-schema.ts';
+import { acceptsPort, hasSeveralPorts } from './listeners.ts';
 import type { Mode, ServiceConfig } from './virtual-service.ts';
 
 /**
@@ -49,9 +50,8 @@ export function listProbeEndpoints({ kind, target }: CheckConfig, listen: readon
   if (protocol === null) return [];
   return listen
     .filter((listener) => listener.protocol === protocol)
-    .filter(({ port }) => port === 0 || target.port === null || target.port === port)
-    .map(({ address, port }) => ({ protocol, address, port: target.port ?? port }))
-    .filter(({ port }) => port !== 0);
+    .filter((listener) => (target.port === null ? !hasSeveralPorts(listener) : acceptsPort(listener, target.port)))
+    .map(({ address, port }) => ({ protocol, address, port: target.port ?? port }));
 }
 
 export function buildProbePath(

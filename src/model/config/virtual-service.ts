@@ -13,7 +13,6 @@ import {
   markSchema,
   matching,
   nameSchema,
-  nonEmptyList,
   portSchema,
   weightSchema,
 } from './field-schemas.ts';
@@ -96,15 +95,22 @@ const sorrySchema = z.discriminatedUnion('kind', [
 ]);
 export type SorryConfig = Infer<typeof sorrySchema>;
 
-export const serviceSchema = z.object({
+const serviceFields = z.object({
   name: nameSchema,
-  listen: nonEmptyList(listenerSchema),
+  /** Empty only if `externalMark` is set. */
+  listen: z.array(listenerSchema),
   /**
    * The firewall mark of the service, or null if it uses none. With a mark, all VIPs and ports of the service form a
    * single IPVS service. `fwmark: auto` in the topology has already been replaced with a number.
    */
   mark: z.nullable(markSchema),
+  /** Set if another program marks the packets. The agent then writes no rule for the mark. */
+  externalMark: z.optional(z.object({ family: z.literal([4, 6]) })),
   mode: modeSchema,
+  /** The source address for requests to the realservers in NAT mode. `true` selects that of the outgoing interface. */
+  sourceNat: z.optional(z.union([z.literal(true), addressSchema])),
+  /** The ports for the FTP helper, if they differ from the default. Read them with `listFtpPorts`. */
+  ftpPorts: z.optional(z.array(portSchema)),
   tunnel: z.object({ type: z.literal(['ipip', 'gue', 'gre']), port: portSchema, checksum: z.boolean() }),
   scheduler: matching<SchedulerName>((value) => /^[a-z]{1,15}$/.test(value), 'a scheduler name'),
   /**
@@ -139,4 +145,12 @@ export const serviceSchema = z.object({
   notify: addedLater(realserverNotifySchema),
   onlyWhenMaster: addedLater(z.boolean()),
 });
+
+export const serviceSchema = serviceFields.check(
+  z.refine(({ listen, mark, externalMark }) => listen.length > 0 || (mark !== null && externalMark !== undefined), {
+    error: 'at least one entry',
+    path: ['listen'],
+    abort: true,
+  }),
+);
 export type ServiceConfig = Infer<typeof serviceSchema>;

@@ -1,20 +1,22 @@
 /** Converts a virtual service of a Config, with its health checks, back to the keys of the topology file. */
-import { formatEndpoint } from '../../address.ts';
+
 import { toCanonicalJson } from '../canonical-json.ts';
 import type { CheckConfig } from '../health-check.ts';
 import type { Listener } from '../listen-address-schema.ts';
+import { formatListenAddress } from '../listeners.ts';
 import { hasFallbackFlag } from '../resolve/virtual-service.ts';
 import type { DestinationConfig, ServiceConfig, SorryConfig } from '../virtual-service.ts';
 import { describeCheckKeys } from './describe-check.ts';
 
 export function describeService(service: ServiceConfig): object {
   const { listen, mark, mode, tunnel, scheduler, schedulerPort, schedulerFallback, realservers, ...others } = service;
-  const { failOpenShare, sorry, ...rest } = others;
+  const { failOpenShare, sorry, externalMark, ftpPorts, ...rest } = others;
   const common = findCommonChecks(realservers);
   return {
-    listen: listen.map(describeListener),
-    fwmark: mark,
+    listen: listen.length === 0 ? null : listen.map(describeListener),
+    fwmark: externalMark === undefined ? mark : { mark, external: true, family: `ipv${externalMark.family}` },
     mode,
+    ftp: ftpPorts?.length === 0 ? false : ftpPorts,
     tunnel: mode === 'tun' || (sorry?.kind === 'host' && sorry.mode === 'tun') ? tunnel : null,
     scheduler:
       schedulerPort || schedulerFallback !== hasFallbackFlag(scheduler)
@@ -29,8 +31,8 @@ export function describeService(service: ServiceConfig): object {
   };
 }
 
-export function describeListener({ address, port, protocol }: Listener): string {
-  return `${formatEndpoint(address, port)}${protocol === 'tcp' ? '' : `/${protocol}`}`;
+export function describeListener(listener: Listener): string {
+  return `${formatListenAddress(listener)}${listener.protocol === 'tcp' ? '' : `/${listener.protocol}`}`;
 }
 
 /** Returns the service-level checks: the longest common prefix of the check lists of all realservers. */

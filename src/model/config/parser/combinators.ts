@@ -127,6 +127,26 @@ export function record<F extends Fields>(expected: string, fields: F): ValuePars
   }
 }
 
+/** Makes an optional key of a mapping required, except in the mappings for which `isOptional` returns true. */
+export function requiredUnless<T>(
+  parser: ValueParser<T>,
+  key: keyof T & string,
+  isOptional: (value: T) => boolean,
+): ValueParser<T> {
+  const field = parser.children.find(({ step }) => step === key)?.field;
+  return {
+    ...parser,
+    parse(raw, findings) {
+      const value = parser.parse(raw, findings);
+      if (raw.kind !== 'map' || !field) return value;
+      if (raw.entries.has(key)) return value?.[key] === undefined ? undefined : value;
+      if (value !== undefined && isOptional(value)) return value;
+      findings.push(createMissingKeyError(raw, key, field));
+      return undefined;
+    },
+  };
+}
+
 function parseField(parent: RawMap, key: string, field: Field<unknown>, findings: Finding[]): unknown {
   const child = parent.entries.get(key);
   if (child !== undefined) return field.parser.parse(child, findings) ?? field.fallback();

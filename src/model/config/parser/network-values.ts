@@ -32,20 +32,28 @@ export const port: ValueParser<number> = scalar(
     typeof value === 'number' && Number.isInteger(value) && value > 0 && value < 65536 ? value : undefined,
 );
 
-const LISTENER = /^(?:\[([^\]]+)\]|([^:[\]]+)):(\d{1,5})(?:\/(tcp|udp|sctp))?$/;
+const LISTENER = /^(?:\[([^\]]+)\]|([^:[\]]+)):(\d{1,5})(?:-(\d{1,5}))?(?:\/(tcp|udp|sctp))?$/;
 
 export const listener = scalar<Listener>(
   'an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp"',
-  { type: 'string', pattern: '^(\\[[0-9a-fA-F:.]+\\]|[0-9.]+):\\d{1,5}(/(tcp|udp|sctp))?$' },
+  { type: 'string', pattern: '^(\\[[0-9a-fA-F:.]+\\]|[0-9.]+):\\d{1,5}(-\\d{1,5})?(/(tcp|udp|sctp))?$' },
   (raw) => {
-    const [, ipv6, ipv4, portText, protocol] = LISTENER.exec(raw.source) ?? [];
+    const [, ipv6, ipv4, portText, lastText, protocol] = LISTENER.exec(raw.source) ?? [];
     const value = parseAddress(ipv6 ?? ipv4 ?? '');
-    if (value === undefined || Number(portText) > 65535) {
+    const [first, last] = [Number(portText), Number(lastText ?? portText)];
+    if (value === undefined || Math.max(first, last) > 65535) {
       if (parseAddress(raw.source) !== undefined) return { because: 'has no port' };
       return undefined;
     }
     if ((getFamily(value) === 6) !== (ipv6 !== undefined)) return undefined;
-    return { address: value, port: Number(portText), protocol: (protocol ?? 'tcp') as Protocol };
+    if (last < first) return { because: 'has a port range that ends before it starts' };
+    if (first === 0 && lastText !== undefined) return { because: 'has a port range that starts at 0; start it at 1' };
+    return {
+      address: value,
+      port: first,
+      ...(last > first && { lastPort: last }),
+      protocol: (protocol ?? 'tcp') as Protocol,
+    };
   },
 );
 

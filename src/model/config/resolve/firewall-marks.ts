@@ -18,11 +18,11 @@ export function assignMarks(rawTopology: RawTopology): ReadonlyMap<string, numbe
   const marks = new Map<string, number>();
   const taken = new Set<number>();
   for (const [name, { fwmark }] of rawTopology.services) {
-    if (typeof fwmark !== 'number') continue;
-    marks.set(name, fwmark);
-    taken.add(fwmark);
+    if (typeof fwmark?.mark !== 'number') continue;
+    marks.set(name, fwmark.mark);
+    taken.add(fwmark.mark);
   }
-  const automatic = rawTopology.services.filter(([, { fwmark }]) => fwmark === 'auto').map(([name]) => name);
+  const automatic = rawTopology.services.filter(([, service]) => needsAutomaticMark(service)).map(([name]) => name);
   for (const name of automatic.sort()) {
     let mark = FIRST_AUTO_MARK + (hashName(name) % AUTO_MARK_COUNT);
     while (taken.has(mark) || isProbeMark(mark, rawTopology.ipvs.probe_marks)) {
@@ -33,6 +33,11 @@ export function assignMarks(rawTopology: RawTopology): ReadonlyMap<string, numbe
     taken.add(mark);
   }
   return marks;
+}
+
+/** An IPVS service has only one port, so a port range needs a mark. */
+function needsAutomaticMark({ fwmark, listen = [] }: RawTopology['services'][number][1]): boolean {
+  return fwmark === undefined ? listen.some(({ lastPort }) => lastPort !== undefined) : fwmark.mark === 'auto';
 }
 
 export function isProbeMark(mark: number, range: RawTopology['ipvs']['probe_marks']): boolean {

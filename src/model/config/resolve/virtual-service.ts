@@ -5,7 +5,9 @@
 
 import { type Family, getFamily } from '../../address.ts';
 import { waitsForPersistentClients } from '../drain-policy.ts';
+import { listFtpPorts } from '../ftp-helper.ts';
 import type { CheckConfig } from '../health-check.ts';
+import { hasSeveralPorts } from '../listeners.ts';
 import type { RawTopology } from '../schema/topology.ts';
 import { DEFAULT_FAIL_OPEN_SHARE } from '../schema/virtual-service.ts';
 import type { DestinationConfig, RealserverNotifyConfig, ServiceConfig, SorryConfig } from '../virtual-service.ts';
@@ -48,9 +50,12 @@ function resolveService(name: string, raw: RawService, mark: number | null, look
   const { scheduler } = raw;
   return {
     name,
-    listen: raw.listen,
+    listen: raw.listen ?? [],
     mark,
+    ...(raw.fwmark?.external && { externalMark: { family: getServiceFamily(raw) } }),
     mode: raw.mode,
+    ...(raw.source_nat && { sourceNat: raw.source_nat }),
+    ...resolveFtpPorts(raw),
     tunnel: raw.tunnel,
     scheduler: scheduler.name,
     schedulerPort: scheduler.flags.includes('port'),
@@ -74,6 +79,13 @@ function resolveService(name: string, raw: RawService, mark: number | null, look
     notify: resolveRealserverNotify(raw.notify),
     onlyWhenMaster: raw.only_when_master,
   };
+}
+
+function resolveFtpPorts({ ftp, mode, listen = [] }: RawService): Pick<ServiceConfig, 'ftpPorts'> {
+  if (ftp === undefined) return {};
+  const singlePorts = listen.flatMap((one) => (one.protocol === 'tcp' && !hasSeveralPorts(one) ? [one.port] : []));
+  const ftpPorts = [...new Set(ftp === true ? singlePorts : ftp || [])];
+  return ftpPorts.join() === listFtpPorts({ mode, listen }).join() ? {} : { ftpPorts };
 }
 
 /**
@@ -141,8 +153,9 @@ function listRealserverEntries(raw: RawService, rawTopology: RawTopology): reado
     .map(([name]) => ({ name, ...unset, checks: [], notify: undefined }));
 }
 
-function getServiceFamily({ listen: [first] }: RawService): Family {
-  return first === undefined ? 4 : getFamily(first.address);
+function getServiceFamily({ listen: [first] = [], fwmark }: RawService): Family {
+  if (first !== undefined) return getFamily(first.address);
+  return fwmark?.family === 'ipv6' ? 6 : 4;
 }
 
 function mergeEntries(before: RawRealserverEntry, after: RawRealserverEntry): RawRealserverEntry {
@@ -188,10 +201,10 @@ function resolveDestinations(raw: RawService, mark: number | null, lookups: Look
 
 /**
  * Returns the default health check port of a firewall mark service, whose realservers have no port of their own. It is
- * the port that all `listen` entries share. Returns null if the ports differ or are 0, or if the service has no mark.
+ * the port that all `listen` entries share. Returns null if there are several ports, or if the service has no mark.
  */
-function getMarkProbePort({ listen }: RawService, mark: number | null): number | null {
-  const [port, ...others] = new Set(listen.map((listener) => listener.port));
+function getMarkProbePort({ listen = [] }: RawService, mark: number | null): number | null {
+  const [port, ...others] = new Set(listen.map((listener) => (hasSeveralPorts(listener) ? 0 : listener.port)));
   return mark === null || port === undefined || port === 0 || others.length > 0 ? null : port;
 }
 

@@ -34,7 +34,7 @@ export const scheduler = alternatives<RawScheduler>('a scheduler such as wlc, or
   }),
 });
 
-export const fwmark = scalar<number | 'auto'>(
+const mark = scalar<number | 'auto'>(
   'a firewall mark from 1 to 4294967295, or auto',
   { anyOf: [{ type: 'integer', minimum: 1, maximum: 0xffffffff }, { const: 'auto' }] },
   ({ value }) => {
@@ -42,6 +42,32 @@ export const fwmark = scalar<number | 'auto'>(
     return typeof value === 'number' && Number.isInteger(value) && value > 0 && value <= 0xffffffff ? value : undefined;
   },
 );
+
+interface RawFwmark {
+  readonly mark: number | 'auto';
+  readonly external: boolean;
+  readonly family: 'ipv4' | 'ipv6' | undefined;
+}
+
+export const fwmark = alternatives<RawFwmark>('a firewall mark, auto, or { mark, external, family }', {
+  scalar: mapped(mark, (value): RawFwmark => ({ mark: value, external: false, family: undefined })),
+  map: record('{ mark, external, family }', {
+    mark: required(mark, 'The firewall mark that selects the packets of the service.', '5'),
+    external: defaulted(
+      flag,
+      'false',
+      'Whether another program marks the packets. lvsctl then writes no rule for the mark, and `listen` is optional. If you give `listen`, lvsctl uses it to prepare the realservers and to verify the path to them.',
+      'By default lvsctl writes the rules, because a service without them gets no traffic.',
+      'true',
+    ),
+    family: optional(
+      oneOf('ipv4', 'ipv6'),
+      'the family of `listen`, or ipv4 if the service has no `listen`',
+      'The address family of the marked packets.',
+      'ipv6',
+    ),
+  }),
+});
 
 /**
  * Parses the persistence timeout. It must be a whole number of seconds, because the kernel stores the timeout in

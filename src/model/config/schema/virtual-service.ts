@@ -10,6 +10,7 @@ import {
   type Parsed,
   record,
   required,
+  requiredUnless,
 } from '../parser/combinators.ts';
 import { listener, port } from '../parser/network-values.ts';
 import { duration, flag, integer, oneOf, share } from '../parser/scalars.ts';
@@ -17,6 +18,7 @@ import { argv } from '../parser/secrets-and-commands.ts';
 import { realserverNotify } from './notify.ts';
 import { perDirectorField } from './per-director.ts';
 import { fwmark, persistence, scheduler } from './scheduler.ts';
+import { natFields } from './service-nat.ts';
 import { checks, mode, realserverEntry, sorry } from './service-realservers.ts';
 
 /**
@@ -105,16 +107,17 @@ const quorum = record('{ weight, hysteresis, up, down, on_stop }', {
   ),
 });
 
-export const service = record('a virtual service', {
-  listen: required(
+const serviceKeys = record('a virtual service', {
+  listen: optional(
     oneOrMore(listener),
-    'The VIP and port that clients connect to (a listener), or a list of listeners in one address family. The protocol is TCP unless you append /udp or /sctp. Write IPv6 addresses in brackets. Each listener becomes a separate IPVS service, unless `fwmark` is set.',
+    'none; only a service with `fwmark.external` may omit this key',
+    'The VIP and port that clients connect to (a listener), or a list of listeners in one address family. The protocol is TCP unless you append /udp or /sctp. Write IPv6 addresses in brackets. Each listener becomes a separate IPVS service, unless `fwmark` is set. A port range such as 192.0.2.100:30000-30999 implies `fwmark: auto`.',
     '[192.0.2.100:80, 192.0.2.101:80]',
   ),
   fwmark: optional(
     fwmark,
-    'none',
-    'Combines all addresses in `listen` into one IPVS service that matches this firewall mark. With `fwmark: auto`, lvsctl picks an unused mark. `lvsctl apply` creates the rules that mark the packets.',
+    'none, or auto if `listen` has a port range',
+    'Combines all addresses in `listen` into one IPVS service that matches this firewall mark. With `fwmark: auto`, lvsctl picks an unused mark. `lvsctl apply` creates the rules that mark the packets, unless `external` is set.',
     'auto',
   ),
   mode: required(
@@ -122,6 +125,7 @@ export const service = record('a virtual service', {
     "The forwarding method. `dr` (direct routing): realservers are on the directors' network and reply directly to clients. `nat`: requests and replies both pass through the director. `tun`: requests reach the realservers through an IP tunnel.",
     'dr',
   ),
+  ...natFields,
   tunnel: defaulted(
     tunnel,
     '{}',
@@ -259,3 +263,5 @@ export const service = record('a virtual service', {
     '{ lb2: { realservers: [web2] } }',
   ),
 });
+
+export const service = requiredUnless(serviceKeys, 'listen', (raw) => raw.fwmark?.external === true);

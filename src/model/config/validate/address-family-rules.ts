@@ -1,5 +1,6 @@
 /** Validation rules for mixed IPv4 and IPv6 and for link-local addresses. */
 import { getFamily, isLinkLocal } from '../../address.ts';
+import { getServiceFamily } from '../listeners.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
 /**
@@ -73,8 +74,9 @@ function checkGatewayAddresses({ config, report }: RuleContext): void {
  * realservers decapsulate IPv6 packets only on the ip6tnl0 device.
  */
 function checkIpv6TunnelType({ config, report }: RuleContext): void {
-  for (const { name, mode, tunnel, listen } of config.services) {
-    const isIpv6 = listen.some(({ address }) => getFamily(address) === 6);
+  for (const service of config.services) {
+    const { name, mode, tunnel } = service;
+    const isIpv6 = getServiceFamily(service) === 6;
     if (mode !== 'tun' || tunnel.type === 'ipip' || !isIpv6) continue;
     report(['services', name, 'tunnel', 'type'], `tunnel type ${tunnel.type} is supported only for IPv4`, {
       expected: 'type: ipip',

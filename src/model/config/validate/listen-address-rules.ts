@@ -2,14 +2,15 @@
  * Validation rules for `listen` entries (VIP, port and protocol) and firewall marks. No two services may use the same
  * entry or the same mark.
  */
-import { formatEndpoint, getFamily } from '../../address.ts';
+import { getFamily } from '../../address.ts';
 import type { Listener } from '../listen-address-schema.ts';
+import { areOverlapping, formatListenAddress, getServiceFamily } from '../listeners.ts';
 import { isProbeMark } from '../resolve/firewall-marks.ts';
 import type { ServiceConfig } from '../virtual-service.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
-export function formatListener({ address, port, protocol }: Listener): string {
-  return `${formatEndpoint(address, port)}/${protocol}`;
+export function formatListener(listener: Listener): string {
+  return `${formatListenAddress(listener)}/${listener.protocol}`;
 }
 
 function checkDuplicateListeners({ config, report }: RuleContext): void {
@@ -25,18 +26,68 @@ function checkDuplicateListeners({ config, report }: RuleContext): void {
   }
 }
 
+function checkOverlappingRanges({ config, report }: RuleContext): void {
+  const all = config.services.flatMap(({ name, listen }) =>
+    listen.map((listener, index) => ({ name, listener, index })),
+  );
+  for (const sameVip of Map.groupBy(all, ({ listener }) => listener.address).values()) {
+    if (sameVip.every(({ listener }) => listener.lastPort === undefined)) continue;
+    for (const [position, { name, listener, index }] of sameVip.entries()) {
+      const other = sameVip.slice(0, position).find((earlier) => areOverlapping(earlier.listener, listener));
+      // `checkDuplicateListeners` reports equal listeners.
+      if (other === undefined || formatListener(other.listener) === formatListener(listener)) continue;
+      const owner = other.name === name ? 'this service' : `service ${other.name}`;
+      report(
+        ['services', name, 'listen', index],
+        `${formatListener(listener)} overlaps ${formatListener(other.listener)} of ${owner}`,
+        { expected: 'ports that no other listener uses' },
+      );
+    }
+  }
+}
+
+function checkExternalMarks({ config, rawTopology, report }: RuleContext): void {
+  const written = new Map(rawTopology.services.map(([name, { fwmark }]) => [name, fwmark]));
+  for (const service of config.services) {
+    const { name, listen, onlyWhenMaster } = service;
+    const { mark, external, family } = written.get(name) ?? {};
+    if (external && mark === 'auto') {
+      report(['services', name, 'fwmark', 'mark'], 'lvsctl cannot choose a mark that another program sets', {
+        expected: 'the number that the other program sets',
+      });
+    }
+    if (family !== undefined && family !== `ipv${getServiceFamily(service)}`) {
+      report(['services', name, 'fwmark', 'family'], `the addresses in \`listen\` are not ${family} addresses`, {
+        expected: `ipv${getServiceFamily(service)}`,
+      });
+    }
+    if (onlyWhenMaster && external && listen.length === 0) {
+      report(['services', name, 'only_when_master'], '`only_when_master` needs the VIP of the service', {
+        expected: '`listen` with the VIP and port of the marked packets',
+      });
+    }
+  }
+}
+
+/** The kernel keeps the services of IPv4 and IPv6 apart, so an external mark can have one service in each family. */
+function canShareMark({ externalMark: left }: ServiceConfig, { externalMark: right }: ServiceConfig): boolean {
+  return left !== undefined && right !== undefined && left.family !== right.family;
+}
+
 function checkServiceMarks({ config, report }: RuleContext): void {
-  const seen = new Map<number, string>();
+  const seen = new Map<number, readonly ServiceConfig[]>();
   const { probeMarks } = config.ipvs;
-  for (const { name, mark } of config.services) {
+  for (const service of config.services) {
+    const { name, mark } = service;
     if (mark === null) continue;
-    const other = seen.get(mark);
+    const earlier = seen.get(mark) ?? [];
+    const other = earlier.findLast((candidate) => !canShareMark(candidate, service));
     if (other !== undefined) {
-      report(['services', name, 'fwmark'], `mark ${mark} is already used by service ${other}`, {
+      report(['services', name, 'fwmark'], `mark ${mark} is already used by service ${other.name}`, {
         expected: 'another firewall mark, or `fwmark: auto`',
       });
     }
-    seen.set(mark, name);
+    seen.set(mark, [...earlier, service]);
     if (isProbeMark(mark, probeMarks)) {
       const range = `0x${probeMarks.base.toString(16)}/${probeMarks.prefixLength}`;
       report(
@@ -72,11 +123,9 @@ function checkListenerOptions({ config, report }: RuleContext): void {
   }
 }
 
-function checkListenerFamilies(
-  { name, listen, mark, persistence }: ServiceConfig,
-  report: RuleContext['report'],
-): void {
-  const families = new Set(listen.map(({ address }) => getFamily(address)));
+function checkListenerFamilies(service: ServiceConfig, report: RuleContext['report']): void {
+  const { name, listen, mark, persistence } = service;
+  const families = new Set([getServiceFamily(service), ...listen.map(({ address }) => getFamily(address))]);
   if (mark !== null && families.size > 1) {
     report(['services', name, 'listen'], 'a service with `fwmark` cannot mix IPv4 and IPv6 listeners', {
       expected: 'a separate service for each address family',
@@ -92,6 +141,8 @@ function checkListenerFamilies(
 
 export const LISTENER_RULES: readonly Rule[] = [
   { requires: [], check: checkDuplicateListeners },
+  { requires: [], check: checkOverlappingRanges },
+  { requires: [], check: checkExternalMarks },
   { requires: ['ipvs'], check: checkServiceMarks },
   { requires: [], check: checkListenerOptions },
 ];

@@ -1,17 +1,19 @@
 /** Validation rules for NAT. Replies must return through the director that translated the request. */
 import { type Address, getFamily, isInNetwork, parseAddress } from '../../address.ts';
 import type { Config, RealserverConfig } from '../config.ts';
+import { getServiceFamily } from '../listeners.ts';
 import type { ServiceConfig } from '../virtual-service.ts';
 import { listVipAssignments, type VipAssignment } from './address-rules.ts';
+import { FTP_RULES } from './ftp-rules.ts';
 import { findRealserverEntryPath } from './realserver-rules.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
 function checkReturnPaths(context: RuleContext): void {
   const { config } = context;
   const realservers = new Map(config.realservers.map((realserver) => [realserver.name, realserver]));
-  const assignments = new Map(listVipAssignments(config).map((assignment) => [assignment.vip.address, assignment]));
+  const assignments = mapVipAssignments(config);
   for (const service of config.services) {
-    if (service.mode !== 'nat') continue;
+    if (service.mode !== 'nat' || service.sourceNat !== undefined) continue;
     for (const { name } of service.realservers) {
       const realserver = realservers.get(name);
       if (realserver !== undefined) checkReturnPath(service, realserver, assignments, context);
@@ -30,34 +32,124 @@ function checkReturnPath(
   if (realserver.externalGateway) return;
   if (gateway === null) {
     const message = `realserver ${name} has no \`gateway\`, but NAT replies must return through the director`;
-    const expected = `gateway: ADDRESS under realservers.${name}, where ADDRESS is a VIP that the directors have on the realserver's network`;
+    const expected = `gateway: ADDRESS under realservers.${name}, where ADDRESS is a VIP that the directors have on the realserver's network; or \`gateway: external\` if something else routes the replies; or \`source_nat: true\` in the service`;
     report(findRealserverEntryPath(context, service.name, name), message, { expected });
     return;
   }
-  const other = service.listen.find(({ address }) => getFamily(address) !== getFamily(gateway.via));
-  if (other !== undefined) {
-    const message = `the gateway ${gateway.via} of realserver ${name} is not in the same address family as ${other.address}`;
+  if (getFamily(gateway.via) !== getServiceFamily(service)) {
+    const served = service.listen[0]?.address ?? `service ${service.name}`;
+    const message = `the gateway ${gateway.via} of realserver ${name} is not in the same address family as ${served}`;
     report(findRealserverEntryPath(context, service.name, name), message, {
       expected: 'mode: dr or tun, or a gateway in the same address family',
     });
     return;
   }
-  const inside = assignments.get(gateway.via);
-  const steps = ['realservers', name, 'gateway'];
-  for (const { address } of service.listen) {
+  for (const { reason, expected } of listSeparations(config, assignments, service, gateway.via, 'a gateway')) {
+    const message = `NAT replies of service ${service.name} use the gateway ${gateway.via}, ${reason}`;
+    report(['realservers', name, 'gateway'], message, { expected });
+  }
+}
+
+/**
+ * Explains why `via` can be on another director than a VIP of the service.
+ * @param role - what the topology uses `via` as, for the hint
+ */
+function listSeparations(
+  config: Config,
+  assignments: ReadonlyMap<Address, VipAssignment>,
+  { listen }: ServiceConfig,
+  via: Address,
+  role: string,
+): { readonly reason: string; readonly expected: string }[] {
+  const inside = assignments.get(via);
+  return [...new Set(listen.map(({ address }) => address))].flatMap((address) => {
     const outside = assignments.get(address);
-    if (outside === undefined || staysOnSameDirector(config, outside, inside, gateway.via)) continue;
+    if (outside === undefined || staysOnSameDirector(config, outside, inside, via)) return [];
     const reason =
       inside === undefined
         ? 'which is not a VIP of any VRRP instance or director'
         : `which does not fail over together with ${address}`;
-    report(steps, `NAT replies of service ${service.name} use the gateway ${gateway.via}, ${reason}`, {
-      expected:
-        inside?.instance === null || outside.instance === null || inside === undefined
-          ? 'a gateway that stays with the VIP of the service: both in one VRRP instance, or both static VIPs of one director'
-          : `a sync group that contains the instances ${outside.instance} and ${inside.instance}`,
-    });
+    const expected =
+      inside?.instance === null || outside.instance === null || inside === undefined
+        ? `${role} that stays with the VIP of the service: both in one VRRP instance, or both static VIPs of one director`
+        : `a sync group that contains the instances ${outside.instance} and ${inside.instance}`;
+    return [{ reason, expected }];
+  });
+}
+
+function checkSourceNat({ config, report }: RuleContext): void {
+  const assignments = mapVipAssignments(config);
+  for (const service of config.services) {
+    const { name, mode, sourceNat } = service;
+    if (sourceNat === undefined) continue;
+    const steps = ['services', name, 'source_nat'];
+    if (mode !== 'nat') {
+      report(steps, `source NAT works only in NAT mode, but this service has mode ${mode}`, { expected: 'mode: nat' });
+    } else if (sourceNat !== true && getFamily(sourceNat) !== getServiceFamily(service)) {
+      report(steps, `${sourceNat} is not in the address family of the service`, { expected: TRUE_OR_VIP });
+    } else if (sourceNat !== true) {
+      const [first] = listSeparations(config, assignments, service, sourceNat, '`true`, or an address');
+      const problem = first ?? findForeignSource(config, assignments, sourceNat);
+      if (problem !== undefined)
+        report(steps, `replies go to ${sourceNat}, ${problem.reason}`, { expected: problem.expected });
+    }
   }
+}
+
+const TRUE_OR_VIP = 'true, or a VIP in the same address family';
+
+/** A director's own address can be the translated source only if there is no other director that would use it too. */
+function findForeignSource(
+  { directors, externalVips = [] }: Config,
+  assignments: ReadonlyMap<Address, VipAssignment>,
+  source: Address,
+): { readonly reason: string; readonly expected: string } | undefined {
+  const isOwn = directors.every(({ dips }) => dips.some(({ address }) => address === source));
+  if (isOwn || assignments.has(source) || externalVips.includes(source)) return undefined;
+  return { reason: 'which is not a VIP of any VRRP instance or director', expected: TRUE_OR_VIP };
+}
+
+function checkMasquerading({ config, report }: RuleContext): void {
+  const assignments = mapVipAssignments(config);
+  for (const realserver of config.realservers) {
+    const { name, masquerade, gateway, externalGateway, unmanaged } = realserver;
+    if (masquerade === undefined) continue;
+    const steps = ['realservers', name, 'masquerade'];
+    const problem =
+      masquerade === true ? undefined : findMasqueradeProblem(config, assignments, realserver, masquerade);
+    if (problem !== undefined) {
+      report(steps, `replies go to ${masquerade}, ${problem.reason}`, { expected: problem.expected });
+    } else if (!config.services.some(({ realservers }) => realservers.some((member) => member.name === name))) {
+      report(steps, `realserver ${name} cannot be masqueraded, because it belongs to no service`);
+    } else if (gateway?.scope !== 'host' && !externalGateway && !unmanaged) {
+      report(steps, `lvsctl does not route the connections that ${name} opens through the directors`, {
+        severity: 'warning',
+        expected: '`gateway: { via: ADDRESS, scope: host }`, or `gateway: external` if something else sets the route',
+      });
+    }
+  }
+}
+
+function findMasqueradeProblem(
+  config: Config,
+  assignments: ReadonlyMap<Address, VipAssignment>,
+  { rips, gateway }: RealserverConfig,
+  source: Address,
+): { readonly reason: string; readonly expected: string } | undefined {
+  if ((gateway === null ? rips : [gateway.via]).every((address) => getFamily(address) !== getFamily(source)))
+    return { reason: "which is not in the address family of the realserver's route", expected: TRUE_OR_VIP };
+  const [outside, inside] = [assignments.get(source), gateway === null ? undefined : assignments.get(gateway.via)];
+  if (gateway === null || outside === undefined || inside === undefined)
+    return findForeignSource(config, assignments, source);
+  if (staysOnSameDirector(config, outside, inside, gateway.via)) return undefined;
+  return {
+    reason: `which does not fail over together with the gateway ${gateway.via}`,
+    expected: 'true, or a VIP in the VRRP instance or sync group of the gateway',
+  };
+}
+
+function mapVipAssignments(config: Config): ReadonlyMap<Address, VipAssignment> {
+  return new Map(listVipAssignments(config).map((assignment) => [assignment.vip.address, assignment]));
 }
 
 /**
@@ -151,6 +243,13 @@ export const NAT_RULES: readonly Rule[] = [
     requiresValidNames: true,
     check: checkReturnPaths,
   },
+  { requires: ['directors', 'vrrp', 'sync_groups', 'external_vips'], requiresValidNames: true, check: checkSourceNat },
+  {
+    requires: ['services', 'groups', 'directors', 'vrrp', 'sync_groups', 'external_vips'],
+    requiresValidNames: true,
+    check: checkMasquerading,
+  },
   { requires: [], check: checkNatSorryServer },
   { requires: ['realservers', 'groups'], check: checkHostWideGateways },
+  ...FTP_RULES,
 ];

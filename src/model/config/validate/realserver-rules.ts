@@ -3,6 +3,7 @@
 import { getFamily } from '../../address.ts';
 import { usesPort } from '../check-kinds.ts';
 import type { CheckConfig } from '../health-check.ts';
+import { formatPorts, getServiceFamily } from '../listeners.ts';
 import type { PathStep } from '../parser/yaml-node-tree.ts';
 import type { DestinationConfig, ServiceConfig } from '../virtual-service.ts';
 import { findDnsExpectProblem, findTargetProblem } from './health-check-option-rules.ts';
@@ -79,11 +80,11 @@ function checkDestinationPort(
   context: RuleContext,
 ): void {
   if (mode === 'nat' || port === null || (mark !== null && port === 0)) return;
-  const mismatch = listen.find((listener) => listener.port !== port);
+  const mismatch = listen.find((listener) => listener.port !== port || listener.lastPort !== undefined);
   if (mismatch === undefined) return;
   context.report(
     [...findRealserverEntryPath(context, name, realserver), 'port'],
-    `mode ${mode} cannot translate port ${mismatch.port} to ${port}`,
+    `mode ${mode} cannot translate port ${formatPorts(mismatch)} to ${port}`,
     {
       expected: `mode: nat; alternatively, remove \`port\` from the realserver`,
     },
@@ -91,14 +92,16 @@ function checkDestinationPort(
 }
 
 function checkDestinationFamily(
-  { name, listen }: ServiceConfig,
+  service: ServiceConfig,
   { name: realserver, address }: DestinationConfig,
   context: RuleContext,
 ): void {
+  const { name, listen, mark } = service;
+  const family = getServiceFamily(service);
   // Skip a service that has both IPv4 and IPv6 VIPs, because another validation rule reports that error.
-  const mismatch = listen.find((listener) => getFamily(listener.address) !== getFamily(address));
-  if (mismatch === undefined || new Set(listen.map((listener) => getFamily(listener.address))).size > 1) return;
-  const message = `realserver ${realserver} (${address}) is not in the same address family as ${mismatch.address}`;
+  if (getFamily(address) === family || listen.some((listener) => getFamily(listener.address) !== family)) return;
+  const served = listen[0]?.address ?? `the IPv${family} packets with mark ${mark}`;
+  const message = `realserver ${realserver} (${address}) is not in the same address family as ${served}`;
   context.report(findRealserverEntryPath(context, name, realserver), message, {
     expected: 'a realserver address in the address family of the service',
   });
@@ -164,10 +167,8 @@ function findCheckProblem(
 ): readonly [message: string, expected: string] | undefined {
   const anyPort = port === 0 || (port === null && listen.some((listener) => listener.port === 0));
   if (usesPort(check.kind) && check.target.port === null && anyPort) {
-    return [
-      `the ${check.kind} check needs a port, because the service listens on several ports or on port 0 (any port)`,
-      '`port: NUMBER` in the check',
-    ];
+    const reason = listen.length === 0 ? 'has no `listen`' : 'listens on several ports or on port 0 (any port)';
+    return [`the ${check.kind} check needs a port, because the service ${reason}`, '`port: NUMBER` in the check'];
   }
   if ((check.kind === 'http' || check.kind === 'https') && check.method === 'HEAD') {
     const compared = (['md5', 'sha256', 'body'] as const).find((key) => check[key] !== null);

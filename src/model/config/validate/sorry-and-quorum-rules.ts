@@ -2,6 +2,7 @@
 
 import { getFamily } from '../../address.ts';
 import { usesPort } from '../check-kinds.ts';
+import { getServiceFamily } from '../listeners.ts';
 import type { ServiceConfig } from '../virtual-service.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
@@ -19,11 +20,10 @@ function checkSorryServers(context: RuleContext): void {
         'a host that is not a realserver of the service',
       );
     }
-    const other = listen.find(({ address }) => getFamily(address) !== getFamily(sorry.address));
-    if (other !== undefined) {
+    if (getServiceFamily(service) !== getFamily(sorry.address)) {
       report(
         'address',
-        `the sorry server ${sorry.address} is not in the same address family as ${other.address}`,
+        `the sorry server ${sorry.address} is not in the same address family as ${listen[0]?.address ?? 'the service'}`,
         'a sorry server in the address family of the service',
       );
     }
@@ -50,10 +50,13 @@ function checkSorryCheckPorts(
   { port, checks }: SorryHost,
   { report }: RuleContext,
 ): void {
-  if ((port !== null && port !== 0) || listen.some((listener) => listener.port !== 0)) return;
+  const hasRange = listen.some(({ lastPort }) => lastPort !== undefined);
+  if ((port !== null && port !== 0) || (!hasRange && listen.some((listener) => listener.port !== 0))) return;
+  const ports = hasRange ? 'a port range' : 'port 0 (any port)';
+  const reason = listen.length === 0 ? 'has no `listen`' : `listens on ${ports}`;
   for (const [index, { kind, target }] of checks.entries()) {
     if (target.port !== null || !usesPort(kind)) continue;
-    const message = `the ${kind} check needs a port, because the service listens on port 0 (any port)`;
+    const message = `the ${kind} check needs a port, because the service ${reason}`;
     report(['services', name, 'sorry', 'checks', index], message, { expected: '`port: NUMBER` in the check' });
   }
 }

@@ -1,0 +1,28 @@
+/**
+ * Selects the ports for the kernel's FTP helper (ip_vs_ftp). In NAT mode, the helper rewrites the addresses in the FTP
+ * control connection and forwards the data connections. It selects connections by their port on the VIP.
+ */
+import { acceptsPort } from './listeners.ts';
+import type { ServiceConfig } from './virtual-service.ts';
+
+export const FTP_PORT = 21;
+/** IP_VS_APP_MAX_PORTS in include/net/ip_vs.h. */
+export const MAX_FTP_PORTS = 8;
+
+type FtpSettings = Pick<ServiceConfig, 'mode' | 'listen' | 'ftpPorts'>;
+
+/** Whether the service accepts TCP connections on this port. */
+export function acceptsTcpPort({ listen }: Pick<ServiceConfig, 'listen'>, port: number): boolean {
+  return listen.some((listener) => listener.protocol === 'tcp' && acceptsPort(listener, port));
+}
+
+/** Returns the FTP control ports of a service that need the helper. */
+export function listFtpPorts({ mode, listen, ftpPorts }: FtpSettings): readonly number[] {
+  const namesFtpPort = listen.some(({ protocol, port }) => protocol === 'tcp' && port === FTP_PORT);
+  return ftpPorts ?? (mode === 'nat' && namesFtpPort ? [FTP_PORT] : []);
+}
+
+/** Returns the ports for the helper on a director, in ascending order. */
+export function listHelperPorts(services: readonly FtpSettings[]): number[] {
+  return [...new Set(services.flatMap(listFtpPorts))].sort((a, b) => a - b);
+}
