@@ -121,7 +121,7 @@ function warnAboutMasterOnlyService(
 }
 
 /**
- * Reports a non-zero weight on a tracked interface that the VRRP instance itself runs on. The weight has no effect,
+ * Warns about a non-zero weight on a tracked interface that the VRRP instance itself runs on. The weight has no effect,
  * because a failure of that interface always puts the instance into FAULT. The same applies to the interfaces of the
  * other members of a sync group.
  */
@@ -131,9 +131,12 @@ function checkTrackedVrrpInterfaces({ config, report }: RuleContext): void {
       if (kind !== 'interfaces' || weight === 0) continue;
       const fault =
         'so that interface is always tracked: if it goes down, the instance goes to FAULT and the weight has no effect';
-      const hint = { expected: 'weight 0; alternatively, track an interface that the instance does not run on' };
+      const expected = 'weight 0; alternatively, track an interface that the instance does not run on';
       if (runsOnInterface(instance, name)) {
-        report([...steps, 'weight'], `instance ${instance.name} runs on ${label}, ${fault}`, hint);
+        report([...steps, 'weight'], `instance ${instance.name} runs on ${label}, ${fault}`, {
+          expected,
+          severity: 'warning',
+        });
         continue;
       }
       const other = findOtherGroupMembers(config, instance).find((candidate) => runsOnInterface(candidate, name));

@@ -1,7 +1,7 @@
 /**
  * Checks that tracker weights are large enough to cause a failover. A weight that is too small is a very common mistake
  * in keepalived configurations. This rule simulates all tracker failures and shows the priority calculation in the
- * error message.
+ * warning. It is not an error, because a tracked script still runs, and such scripts often repair things.
  */
 import type { Config } from '../config.ts';
 import { applySyncGroupSettings } from '../sync-group.ts';
@@ -81,6 +81,7 @@ function checkTrackerWeights({ config, report }: RuleContext): void {
           `the weight of ${label} can never cause a failover, because ${preferred.director} is the only director`,
           {
             expected: 'a second director, or weight 0 (a failure then puts the instance into FAULT)',
+            severity: 'warning',
           },
         );
       }
@@ -101,9 +102,8 @@ function haveSameDirectors(members: readonly InstanceConfig[]): boolean {
 }
 
 /**
- * Simulates failovers with the preferred director as MASTER, and reports problems as errors. If there are no errors,
- * simulates each of the other directors as MASTER, with all higher-priority directors down. Problems in these cases are
- * warnings.
+ * Simulates failovers with the preferred director as MASTER. If that finds no problem, simulates each of the other
+ * directors as MASTER, with all higher-priority directors down.
  */
 function checkElections(unit: FailoverUnit, report: RuleContext['report']): void {
   const { candidates, trackers } = unit;
@@ -111,7 +111,8 @@ function checkElections(unit: FailoverUnit, report: RuleContext['report']): void
   const [preferred, ...others] = candidates;
   const election = preferred === undefined ? undefined : simulateElection(preferred, others, bonus);
   const problems = election === undefined ? [] : findWeightProblems(election, unit);
-  for (const { tracker, message, expected } of problems) report([...tracker.steps, 'weight'], message, { expected });
+  for (const { tracker, message, expected } of problems)
+    report([...tracker.steps, 'weight'], message, { expected, severity: 'warning' });
   if (problems.length > 0) return;
   for (const [index, master] of others.entries()) {
     const next = simulateElection(master, others.slice(index + 1), bonus);

@@ -49,6 +49,9 @@ describe('a setting that keeps its meaning', () => {
     ['script-escaped-quotes', script({ run: ['/bin/sh', '-c', 'test -d /run'] })],
     ['script-on-path', script({ run: ['/usr/bin/env', 'pidof', 'exampled'] })],
     ['script-dev-tcp', script({ run: ['/bin/bash', '-c', '</dev/tcp/192.0.2.11/80'] })],
+    ['script-weight-single', front({ track: { scripts: [{ name: 'alive' }] } })],
+    ['script-weight-small', front({ track: { scripts: [{ name: 'alive' }] } })],
+    ['script-weight-nopreempt', front({ track: { scripts: [{ name: 'alive' }] } })],
     ['script-fall', script({ fall: 1 })],
     ['script-reverse', script({ reverse: true, weight: -30 })],
     ['group-track-script', { instances: Array(2).fill({ track: { scripts: [{ name: 'alive', weight: 0 }] } }) }],
@@ -117,9 +120,6 @@ describe('a setting that the topology cannot express as it is', () => {
     ['nat-no-inside-vip', { services: { http: { mode: 'nat' } } }],
     ['nat-without-sync-group', { services: { http: { mode: 'nat' } } }],
     ['service-without-vrrp', { services: { http: { listen: '192.0.2.100:80' } } }],
-    ['script-weight-single', { vrrp: { front: { track: { scripts: ['alive'] } } } }],
-    ['script-weight-small', { vrrp: { front: { track: { scripts: ['alive'] } } } }],
-    ['script-weight-nopreempt', { vrrp: { front: { track: { scripts: ['alive'] } } } }],
   ])('%s is kept as an open question, and the topology is refused', (name, kept) => {
     const { yaml, text, required } = importSample(name);
     expect(yaml).toMatchObject(kept);

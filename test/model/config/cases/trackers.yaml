@@ -2,13 +2,13 @@
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], preempt: true, track: { interfaces: [{ name: eth0, weight: -3 }], files: [{ path: /run/x, weight: 4 }] } } }
-#! 3:122: vrrp.one.track.interfaces[0].weight: when interface eth0 goes down and file /run/x appears on lb1, its priority is 114 − 3 − 4 = 107, which is not below lb2's priority of 104, so no tracker can cause a failover (expected weights that add up to at least ±11, or 0 (a failure then puts the instance into FAULT))
+#! 3:122: warning: vrrp.one.track.interfaces[0].weight: when interface eth0 goes down and file /run/x appears on lb1, its priority is 114 − 3 − 4 = 107, which is not below lb2's priority of 104, so no tracker can cause a failover (expected weights that add up to at least ±11, or 0 (a failure then puts the instance into FAULT))
 --- # a weight that matters only after another has caused the failover
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 scripts: { x: { run: [/bin/true], weight: -20 }, y: { run: [/bin/true], weight: -1 } }
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], preempt: true, track: { scripts: [x, y] } } }
-#! 4:100: vrrp.one.track.scripts[1].weight: when script y fails on lb1, its priority is 110 − 1 = 109, which is not below lb2's priority of 100, so this tracker can never cause a failover, even together with others (expected a weight of at least ±11, or 0 (a failure then puts the instance into FAULT))
+#! 4:100: warning: vrrp.one.track.scripts[1].weight: when script y fails on lb1, its priority is 110 − 1 = 109, which is not below lb2's priority of 100, so this tracker can never cause a failover, even together with others (expected a weight of at least ±11, or 0 (a failure then puts the instance into FAULT))
 --- # a small weight that causes a failover together with another
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
@@ -19,14 +19,14 @@ cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 scripts: { x: { run: [/bin/true], weight: -6 }, y: { run: [/bin/true], reverse: false, weight: 6 } }
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], track: { scripts: [x, y] } } }
-#! 4:82: vrrp.one.track.scripts[0].weight: when script y fails and script x fails on lb1, its priority is 116 − 6 − 6 = 104, which is below lb2's priority of 106, but there is no failover because `preempt` is false (expected preempt: true, or weight 0 (a failure then puts the instance into FAULT))
-#! 4:85: vrrp.one.track.scripts[1].weight: when script x fails and script y fails on lb1, its priority is 116 − 6 − 6 = 104, which is below lb2's priority of 106, but there is no failover because `preempt` is false (expected preempt: true, or weight 0 (a failure then puts the instance into FAULT))
+#! 4:82: warning: vrrp.one.track.scripts[0].weight: when script y fails and script x fails on lb1, its priority is 116 − 6 − 6 = 104, which is below lb2's priority of 106, but there is no failover because `preempt` is false (expected preempt: true, or weight 0 (a failure then puts the instance into FAULT))
+#! 4:85: warning: vrrp.one.track.scripts[1].weight: when script x fails and script y fails on lb1, its priority is 116 − 6 − 6 = 104, which is below lb2's priority of 106, but there is no failover because `preempt` is false (expected preempt: true, or weight 0 (a failure then puts the instance into FAULT))
 --- # a positive weight that gives both healthy directors the maximum priority
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 scripts: { x: { run: [/usr/bin/check], weight: 100 } }
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], priority: { lb1: 200, lb2: 160 }, preempt: true, track: { scripts: [x] } } }
-#! 4:111: vrrp.one.track.scripts[0].weight: while all trackers are up, lb1 has priority 200 + 100 = 300 (limited to 254) and lb2 has priority 160 + 100 = 260 (limited to 254), so neither is preferred (expected priorities that stay below 255 after all positive weights are added)
+#! 4:111: warning: vrrp.one.track.scripts[0].weight: while all trackers are up, lb1 has priority 200 + 100 = 300 (limited to 254) and lb2 has priority 160 + 100 = 260 (limited to 254), so neither is preferred (expected priorities that stay below 255 after all positive weights are added)
 --- # a positive weight that is partly lost to the limit of 254
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
@@ -34,12 +34,12 @@ scripts: { x: { run: [/usr/bin/check], weight: 60 } }
 vrrp:
   one: { vrid: 1, vips: [10.0.0.9], priority: { lb1: 250, lb2: 180 }, preempt: true, track: { scripts: [x] } }
   two: { vrid: 2, vips: [10.0.0.8], priority: { lb1: 250, lb2: 191 }, preempt: true, track: { scripts: [x] } }
-#! 5:105: vrrp.one.track.scripts[0].weight: when script x fails on lb1, its priority is 250 + 60 − 60 = 250, which is not below lb2's priority of 240, so this tracker can never cause a failover (expected a weight of at least ±71, or 0 (a failure then puts the instance into FAULT))
+#! 5:105: warning: vrrp.one.track.scripts[0].weight: when script x fails on lb1, its priority is 250 + 60 − 60 = 250, which is not below lb2's priority of 240, so this tracker can never cause a failover (expected a weight of at least ±71, or 0 (a failure then puts the instance into FAULT))
 --- # a BACKUP with the minimum priority
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], priority: { lb1: 100, lb2: 1 }, preempt: true, track: { files: [{ path: /run/hold, weight: -200 }] } } }
-#! 3:134: vrrp.one.track.files[0].weight: when file /run/hold appears on lb1, its priority is 100 − 200 = −100 (raised to 1), which is not below lb2's priority of 1, so this tracker can never cause a failover (expected a higher priority for lb2)
+#! 3:134: warning: vrrp.one.track.files[0].weight: when file /run/hold appears on lb1, its priority is 100 − 200 = −100 (raised to 1), which is not below lb2's priority of 1, so this tracker can never cause a failover (expected a higher priority for lb2)
 --- # three directors: the second would never fail over to the third
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } }, lb3: { dip: { eth1: 10.0.0.3 } } }
@@ -53,7 +53,7 @@ cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 vrrp:
   one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], preempt: true, track: { files: [{ path: /a, weight: -2 }, { path: /b, weight: -2 }, { path: /c, weight: -2 }, { path: /d, weight: -2 }, { path: /e, weight: -2 }] } }
-#! 4:109: vrrp.one.track.files[0].weight: when every tracker fails on lb1, its priority is 110 − 10 = 100, which is not below lb2's priority of 100, so no tracker can cause a failover (expected weights that add up to at least ±11, or 0 (a failure then puts the instance into FAULT))
+#! 4:109: warning: vrrp.one.track.files[0].weight: when every tracker fails on lb1, its priority is 110 − 10 = 100, which is not below lb2's priority of 100, so no tracker can cause a failover (expected weights that add up to at least ±11, or 0 (a failure then puts the instance into FAULT))
 --- # trackers that are always down
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
@@ -90,7 +90,7 @@ vrrp:
   one: { vrid: 1, interface: eth1, vips: [10.0.0.9], prefer: [lb1, lb2], preempt: true, track: { interfaces: [{ name: eth1, weight: -20 }, eth0] } }
   two: { vrid: 2, vips: [10.0.0.8], prefer: [lb1, lb2], preempt: true, track: { interfaces: [eth1, { name: eth0, weight: -20 }] } }
   three: { vrid: 3, interface: eth1, vips: [10.0.0.7], prefer: [lb1, lb2], track: { interfaces: [eth1] } }
-#! 4:133: vrrp.one.track.interfaces[0].weight: instance one runs on interface eth1, so that interface is always tracked: if it goes down, the instance goes to FAULT and the weight has no effect (expected weight 0; alternatively, track an interface that the instance does not run on)
+#! 4:133: warning: vrrp.one.track.interfaces[0].weight: instance one runs on interface eth1, so that interface is always tracked: if it goes down, the instance goes to FAULT and the weight has no effect (expected weight 0; alternatively, track an interface that the instance does not run on)
 --- # duplicate tracker
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
@@ -110,7 +110,7 @@ vrrp:
   out: { vrid: 1, vips: [10.0.0.9], priority: { lb1: 110, lb2: 100 }, preempt: true, track: { scripts: [x, y] } }
   in: { vrid: 2, interface: eth2, vips: [10.1.0.9], priority: { lb1: 150, lb2: 100 }, preempt: true }
 sync_groups: { g: [out, in] }
-#! 5:105: vrrp.out.track.scripts[0].weight: when script x fails on lb1, its priority is 150 − 20 = 130, which is not below lb2's priority of 100 in instance in, so this tracker can never cause a failover, even together with others (expected a weight of at least ±51, or 0 (a failure then puts the instance into FAULT))
+#! 5:105: warning: vrrp.out.track.scripts[0].weight: when script x fails on lb1, its priority is 150 − 20 = 130, which is not below lb2's priority of 100 in instance in, so this tracker can never cause a failover, even together with others (expected a weight of at least ±51, or 0 (a failure then puts the instance into FAULT))
 --- # sync group members with conflicting settings
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1, eth2: 10.1.0.1 } }, lb2: { dip: { eth1: 10.0.0.2, eth2: 10.1.0.2 } } }

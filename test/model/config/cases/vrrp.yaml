@@ -84,13 +84,13 @@ cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 scripts: { nginx: { run: [/bin/true], weight: -5 } }
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], preempt: true, track: { scripts: [nginx] } } }
-#! 4:97: vrrp.one.track.scripts[0].weight: when script nginx fails on lb1, its priority is 110 − 5 = 105, which is not below lb2's priority of 100, so this tracker can never cause a failover (expected a weight of at least ±11, or 0 (a failure then puts the instance into FAULT))
+#! 4:97: warning: vrrp.one.track.scripts[0].weight: when script nginx fails on lb1, its priority is 110 − 5 = 105, which is not below lb2's priority of 100, so this tracker can never cause a failover (expected a weight of at least ±11, or 0 (a failure then puts the instance into FAULT))
 --- # a positive weight too small to cause a failover
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 scripts: { nginx: { run: [/bin/true], weight: 10 } }
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], preempt: true, track: { scripts: [nginx] } } }
-#! 4:97: vrrp.one.track.scripts[0].weight: when script nginx fails on lb1, its priority is 120 − 10 = 110, which is not below lb2's priority of 110, so this tracker can never cause a failover (expected a weight of at least ±11, or 0 (a failure then puts the instance into FAULT))
+#! 4:97: warning: vrrp.one.track.scripts[0].weight: when script nginx fails on lb1, its priority is 120 − 10 = 110, which is not below lb2's priority of 110, so this tracker can never cause a failover (expected a weight of at least ±11, or 0 (a failure then puts the instance into FAULT))
 --- # two small weights that cause a failover together
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
@@ -101,7 +101,7 @@ cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 scripts: { nginx: { run: [/bin/true] } }
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], track: { scripts: [{ name: nginx, weight: -20 }] } } }
-#! 4:105: vrrp.one.track.scripts[0].weight: when script nginx fails on lb1, its priority is 110 − 20 = 90, which is below lb2's priority of 100, but there is no failover because `preempt` is false (expected preempt: true, or weight 0 (a failure then puts the instance into FAULT))
+#! 4:105: warning: vrrp.one.track.scripts[0].weight: when script nginx fails on lb1, its priority is 110 − 20 = 90, which is below lb2's priority of 100, but there is no failover because `preempt` is false (expected preempt: true, or weight 0 (a failure then puts the instance into FAULT))
 --- # weights on an address owner and on a single director
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
@@ -109,8 +109,8 @@ scripts: { nginx: { run: [/bin/true], weight: -50 } }
 vrrp:
   one: { vrid: 1, vips: [10.0.0.9], priority: { lb1: 255, lb2: 100 }, preempt: true, track: { scripts: [nginx] } }
   two: { vrid: 2, vips: [10.0.0.8], prefer: [lb1], preempt: true, track: { scripts: [nginx] } }
-#! 5:105: vrrp.one.track.scripts[0].weight: when script nginx fails on lb1, its priority is 255 − 50 = 255, which is not below lb2's priority of 100, so this tracker can never cause a failover (expected a priority below 255)
-#! 6:86: vrrp.two.track.scripts[0].weight: the weight of script nginx can never cause a failover, because lb1 is the only director (expected a second director, or weight 0 (a failure then puts the instance into FAULT))
+#! 5:105: warning: vrrp.one.track.scripts[0].weight: when script nginx fails on lb1, its priority is 255 − 50 = 255, which is not below lb2's priority of 100, so this tracker can never cause a failover (expected a priority below 255)
+#! 6:86: warning: vrrp.two.track.scripts[0].weight: the weight of script nginx can never cause a failover, because lb1 is the only director (expected a second director, or weight 0 (a failure then puts the instance into FAULT))
 --- # conflicting sync groups
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }

@@ -33,9 +33,7 @@ vrrp:
     advert_interval: 1s
     # DECIDE: true behaves like keepalived without the nopreempt option. The default, false, avoids dropping connections when a director returns.
     preempt: true
-    track:
-      # DECIDE (required): when script weak fails on lb1, its priority is 100 − 2 = 98, which is not below lb2's priority of 90, so this tracker can never cause a failover; expected a weight of at least ±11, or 0 (a failure then puts the instance into FAULT)
-      scripts: [weak]
+    track: { scripts: [weak] }
     priority: { lb1: 100, lb2: 90 }
     # DECIDE: these VRRP peers are not directors in this topology. To manage them, import their keepalived.conf too.
     peers: [198.51.100.13]
