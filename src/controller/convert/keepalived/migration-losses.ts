@@ -1,10 +1,14 @@
 /** Lists what keepalived does on a director today and lvs-agent would not do with a topology. */
+
+import { type Address, formatEndpoint } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
+import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { InstanceConfig, NotifyConfig } from '../../../model/config/vrrp-instance.ts';
-import type { Entry } from '../editable-yaml-tree.ts';
+import { type Entry, toPlainValue } from '../editable-yaml-tree.ts';
 import { compareIpvsTables } from '../ipvsadm/compare-tables.ts';
 import type { DirectorImport } from './import/import-keepalived.ts';
 import { formatImportNote, formatOrigin } from './import/import-notes.ts';
+import type { KeepalivedDestination } from './import/real-server-block.ts';
 import type { KeepalivedService } from './import/virtual-server-block.ts';
 import type { KeepalivedInstance } from './import/vrrp-instance-block.ts';
 import { findService, listKeepalivedKeys } from './service-keys.ts';
@@ -83,28 +87,48 @@ function listServiceLosses(config: Config, service: KeepalivedService): Loss[] {
   const ours = findService(config, key);
   if (ours === undefined) return [];
   const { parts, destinations } = service;
-  const has = (name: string): boolean => parts.some((found) => found.key === name);
-  const commands = (['notify', 'quorum'] as const).flatMap((section) =>
-    listEntries(parts, section)
-      .filter(({ key: event }) => (event === 'up' || event === 'down') && ours[section][event] === null)
-      .map((found) =>
-        createLoss(`${section}_${found.key}`, found, `the topology has no \`${section}.${found.key}\` command`),
-      ),
-  );
-  const realservers = destinations.flatMap((destination) => {
-    const { address, checks } = destination;
-    const counterpart = ours.realservers.find((realserver) => realserver.address === address);
-    if (counterpart === undefined)
-      return [createLoss('real_server', destination, `${ours.name}: the topology has no realserver ${address}`)];
-    const isUnchecked = (checks.length > 0 || has('checks')) && counterpart.checks.length === 0;
-    return isUnchecked
-      ? [createLoss('checks', destination, `${ours.name}: the topology does not check ${address}`)]
-      : [];
-  });
-  const sorry = has('sorry') && ours.sorry === null;
+  const commands = listEntries(parts, 'quorum')
+    .filter(({ key: event }) => (event === 'up' || event === 'down') && ours.quorum[event] === null)
+    .map((found) => createLoss(`quorum_${found.key}`, found, `the topology has no \`quorum.${found.key}\` command`));
+  const realservers = destinations.flatMap((destination) => listRealserverLosses(ours, service, destination));
+  const sorry = parts.some((found) => found.key === 'sorry') && ours.sorry === null;
   return [
     ...realservers,
     ...commands,
     ...(sorry ? [createLoss('sorry_server', service, `${ours.name}: the topology has no \`sorry\` server`)] : []),
+  ];
+}
+
+function listRealserverLosses(
+  ours: ServiceConfig,
+  { parts, destinations }: KeepalivedService,
+  destination: KeepalivedDestination,
+): Loss[] {
+  const { address, checks, policy } = destination;
+  const hasAddress = (other: { readonly address: Address }): boolean => other.address === address;
+  const candidates = ours.realservers.filter(hasAddress);
+  const port = destination.parts.find(({ key }) => key === 'port')?.draft;
+  // The port tells the entries of one host apart.
+  const ownPort = port !== undefined && destinations.filter(hasAddress).length > 1 ? toPlainValue(port) : null;
+  const counterpart = candidates.find((found) => ownPort === null || (found.port ?? ours.listen[0]?.port) === ownPort);
+  const label = ownPort === null ? address : formatEndpoint(address, Number(ownPort));
+  if (counterpart === undefined)
+    return [createLoss('real_server', destination, `${ours.name}: the topology has no realserver ${label}`)];
+  const isUnchecked =
+    (checks.length > 0 || parts.some(({ key }) => key === 'checks')) && counterpart.checks.length === 0;
+  const notify = counterpart.notify ?? ours.notify;
+  const commands = (
+    [
+      ['up', policy.notifyUp],
+      ['down', policy.notifyDown],
+    ] as const
+  ).flatMap(([event, statement]) =>
+    statement === null || notify[event] !== null
+      ? []
+      : [createLoss(`notify_${event}`, statement, `the topology has no \`notify.${event}\` command for ${label}`)],
+  );
+  return [
+    ...(isUnchecked ? [createLoss('checks', destination, `${ours.name}: the topology does not check ${label}`)] : []),
+    ...commands,
   ];
 }
