@@ -1,5 +1,5 @@
 /**
- * Builds the C components (rawio.node, stdio, lvs-run, twin) into dist/native/<arch>/, for each architecture whose
+ * Builds the C components in src/agent/native into dist/native/<arch>/, for each architecture whose
  * compiler is installed. Uses plain `cc`, or a cross compiler, with the headers of the pinned Node. Run
  * `node bin/build-native.ts` to build only these components.
  */
@@ -84,6 +84,7 @@ async function buildTarget(target: Target, flags: readonly string[]): Promise<vo
     compile(target, 'stdio', [...flags, '-nostartfiles', source('stdio.c')]),
     compile(target, 'lvs-run', [...flags, '-nostartfiles', source('lvs-run.c')]),
     compile(target, 'twin', [...flags, '-nostartfiles', source('twin.c')]),
+    compile(target, 'vrrp-capture', [...flags, '-nostartfiles', source('vrrp-capture.c')]),
   ]);
 }
 

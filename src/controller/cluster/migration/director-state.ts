@@ -1,5 +1,8 @@
 /** The state of one director during a migration: which daemon runs VRRP and which VIPs it has. Does no I/O. */
+
+import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
+import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import { GRE_DEVICE } from '../../host/desired/tunnels.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
@@ -42,6 +45,12 @@ export function findHeldInstances(config: Config, director: string, { network }:
   );
   return config.instances
     .filter(({ speakers }) => speakers.some((speaker) => speaker.director === director))
-    .filter(({ vips }) => vips.every(({ address }) => assigned.has(address)))
+    .filter((instance) => listMasterAddresses(instance).length > 0)
+    .filter((instance) => listMasterAddresses(instance).every((address) => assigned.has(address)))
     .map(({ name }) => name);
+}
+
+/** Returns the addresses by which the MASTER of an instance is recognised. An instance may have none. */
+export function listMasterAddresses({ vips, extraVips }: InstanceConfig): Address[] {
+  return (vips.length > 0 ? vips : extraVips).map(({ address }) => address);
 }

@@ -10,7 +10,7 @@ import { failHost, type HostRun, type Run, reportActivity, runSteps } from '../a
 import { applyDirector } from '../apply/update-directors.ts';
 import { createHostFailure } from '../host-failure.ts';
 import { handOverToAgent } from './agent-hand-over.ts';
-import { findHeldInstances } from './director-state.ts';
+import { findHeldInstances, listMasterAddresses } from './director-state.ts';
 import {
   buildConfigStep,
   findSuccessor,
@@ -117,7 +117,9 @@ export async function verifySingleMaster(context: MigrationContext): Promise<boo
     run.absent.length > 0 || config.instances.some(({ foreignPeers }) => foreignPeers.length > 0);
   const isRight = (count: number): boolean => count === 1 || (count === 0 && mayBeHeldElsewhere);
   const findInvalidInstance = () =>
-    config.instances.map(({ name }) => name).find((name) => !isRight(owners(name).length));
+    config.instances.find(
+      (instance) => listMasterAddresses(instance).length > 0 && !isRight(owners(instance.name).length),
+    )?.name;
   const conflictDeadline = Date.now() + getConflictTimeoutMs(config);
   const isConflict = (): boolean =>
     Date.now() > conflictDeadline && config.instances.some(({ name }) => owners(name).length > 1);

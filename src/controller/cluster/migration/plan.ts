@@ -4,7 +4,7 @@
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
-import type { DirectorMigrationState } from './director-state.ts';
+import { type DirectorMigrationState, listMasterAddresses } from './director-state.ts';
 import { canBePreempted, TAKEOVER_PRIORITY } from './raise-priority.ts';
 
 export interface MigrationRequest {
@@ -69,7 +69,7 @@ export function planMigration(request: MigrationRequest): MigrationPlan {
     done,
     refusals,
     taker: successor?.director ?? null,
-    warnings: done ? [] : listWarnings(request, strategy, successor, moving),
+    warnings: done ? [] : [...listWarnings(request, strategy, successor, moving), ...listUnmovedWarnings(request)],
     steps: done || refusals.length > 0 ? [] : describeSteps(request, strategy, successor, moving),
   };
 }
@@ -188,6 +188,31 @@ function listWarnings(
   return [];
 }
 
+/** Warns about what the migration cannot move to another director before it stops the daemon. */
+function listUnmovedWarnings({ config, director }: MigrationRequest): string[] {
+  const instances = config.instances.filter(({ speakers }) =>
+    speakers.some((speaker) => speaker.director === director),
+  );
+  const moved = new Set(
+    instances.flatMap(({ vips, extraVips }) => [...vips, ...extraVips].map(({ address }) => address)),
+  );
+  const services = config.services.filter(({ listen }) =>
+    listen.length === 0 ? moved.size === 0 : listen.some(({ address }) => !moved.has(address)),
+  );
+  return [
+    ...services.map(
+      ({ name }) =>
+        `${name}: no VRRP instance moves the address of this service, and ${director} does not balance it for a few seconds while the daemons change; send its traffic to another director first.`,
+    ),
+    ...instances
+      .filter((instance) => listMasterAddresses(instance).length === 0)
+      .map(
+        (instance) =>
+          `${instance.name}: the instance has no address that shows its MASTER; if that is ${director}, the instance has no MASTER for up to ${instance.advertIntervalMs / 1000} s.`,
+      ),
+  ];
+}
+
 function describeSteps(
   request: MigrationRequest,
   strategy: MigrationStrategy,
@@ -230,7 +255,7 @@ function describeSteps(
 function formatVips({ config }: MigrationRequest, names: readonly string[]): string {
   const vips = config.instances
     .filter(({ name }) => names.includes(name))
-    .flatMap((instance) => instance.vips.map(({ address }) => address));
+    .flatMap((instance) => listMasterAddresses(instance));
   return vips.join(', ');
 }
 

@@ -1,8 +1,11 @@
 /** The checks that `lvsctl migrate` runs before it changes anything. */
 import type { Config } from '../../../model/config/config.ts';
+import { omitUnusedDestinations, selectDirectorConfig } from '../../../model/config/per-director.ts';
 import { type DirectorMigrationState, getMigrationState } from '../../cluster/migration/director-state.ts';
+import { type Findings, mergeFindings } from '../../cluster/migration/findings.ts';
 import { type MigrationPlan, planMigration } from '../../cluster/migration/plan.ts';
 import { withRaisedPriority } from '../../cluster/migration/raise-priority.ts';
+import { verifyAdvertisements } from '../../cluster/migration/verify-advertisements.ts';
 import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
 import { planHosts } from '../../cluster/plan/plan.ts';
 import type { HostSnapshot } from '../../cluster/read-hosts.ts';
@@ -11,9 +14,8 @@ import type { Loss } from '../../convert/keepalived/migration-losses.ts';
 import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
 import { listMixedConfigs } from '../../host/desired/keepalived-peer-config.ts';
 import { isKeepalivedRunning, KEEPALIVED_UNIT } from '../../host/operations/keepalived-service.ts';
-import type { Connection } from '../../transport/ssh/connection.ts';
 import { sha256Hex } from '../context/load-cluster.ts';
-import { readKeepalivedDirector } from '../context/read-keepalived-director.ts';
+import { type KeepalivedDirector, readKeepalivedDirector } from '../context/read-keepalived-director.ts';
 
 export interface CheckOptions {
   readonly back?: boolean;
@@ -39,8 +41,9 @@ export async function checkMigration(
   config: Config,
   { hostSnapshots, shared }: ClusterSnapshot,
   director: string,
-  { back = false, partial = false, acceptLoss = [] }: CheckOptions,
+  options: CheckOptions,
 ): Promise<CheckedMigration> {
+  const { back = false, partial = false, acceptLoss = [] } = options;
   const present = hostSnapshots.flatMap((reading) => ('facts' in reading ? [reading] : []));
   const unread = hostSnapshots.flatMap((reading) => ('failure' in reading ? [reading.target.wanted.host] : []));
   const sides = present.map(({ target, facts }) => getMigrationState(config, target.wanted.host, facts));
@@ -58,20 +61,44 @@ export async function checkMigration(
   if (migration.done) return { migration, sides, problems: [], warnings: [], losses: [], unread };
   const problems = [...migration.refusals, ...(back ? [] : checkPreconditions(hostSnapshots, shared, director))];
   const warnings = [...migration.warnings];
-  const lossesByHost = new Map<string, readonly Loss[]>();
-  for (const { target, facts, connection } of present) {
-    const { host } = target.wanted;
-    if (!(back ? host === director && hasPeerWithAgent(sides, director) : isKeepalivedRunning(facts))) continue;
-    const found = await compareKeepalivedConfig(config, host, connection);
-    const prefixHost = (all: readonly string[]): string[] => all.map((message) => nameHost(host, message));
-    problems.push(...prefixHost(found.vrrpProblems), ...(back ? [] : prefixHost(found.services)));
-    warnings.push(...(back ? prefixHost(found.services) : []), ...prefixHost(found.remarks));
-    lossesByHost.set(host, found.losses);
+  let ownLosses: readonly Loss[] = [];
+  for (const snapshot of present) {
+    const { host } = snapshot.target.wanted;
+    if (!(back ? host === director && hasPeerWithAgent(sides, director) : isKeepalivedRunning(snapshot.facts)))
+      continue;
+    const found = await checkDirector(config, snapshot, { ...options, isMigrated: host === director });
+    problems.push(...found.problems.map((message) => nameHost(host, message)));
+    warnings.push(...found.warnings.map((message) => nameHost(host, message)));
+    if (host === director) ownLosses = found.losses;
   }
-  const losses = back ? [] : judgeLosses(director, lossesByHost.get(director) ?? [], acceptLoss);
+  const losses = judgeLosses(director, ownLosses, acceptLoss);
   problems.push(...describeRefusedLosses(losses.filter(({ accepted }) => !accepted)));
   warnings.push(...losses.flatMap(({ accepted, message }) => (accepted ? [`accepted loss: ${message}`] : [])));
   return { migration, sides, problems, warnings, losses, unread };
+}
+
+/** Returns the configuration with the values and the realservers of one director. */
+function getOwnConfig(config: Config, director: string): Config {
+  const own = selectDirectorConfig(config, director);
+  return { ...own, services: own.services.map(omitUnusedDestinations) };
+}
+
+/** Compares a director's keepalived with the topology: its files, and on the migrated director its behaviour too. */
+async function checkDirector(
+  config: Config,
+  { target, facts, connection }: Extract<HostSnapshot, { facts: unknown }>,
+  { back, isMigrated }: CheckOptions & { readonly isMigrated: boolean },
+): Promise<Findings> {
+  const director = target.wanted.host;
+  const own = getOwnConfig(config, director);
+  const keepalived = await readKeepalivedDirector(connection);
+  const { vrrpProblems, services, remarks, losses } = compareKeepalivedConfig(own, director, keepalived);
+  if (back) return { problems: vrrpProblems, warnings: [...services, ...remarks], losses: [] };
+  const inFiles = { problems: [...vrrpProblems, ...services], warnings: remarks, losses };
+  if (!isMigrated) return inFiles;
+  const host = { connection, architecture: facts.system.architecture };
+  const addresses = keepalived.host.addresses.map(({ address }) => address);
+  return mergeFindings([inFiles, await verifyAdvertisements(own, director, host, addresses)]);
 }
 
 /** A message about a line of a director's file already starts with the director's name. */
@@ -104,12 +131,11 @@ function describeRefusedLosses(losses: readonly Loss[]): string[] {
  * Compares the director's keepalived.conf with the topology. With --back, keepalived is not running yet, so the file
  * that it will read at start-up is compared.
  */
-async function compareKeepalivedConfig(
+function compareKeepalivedConfig(
   config: Config,
   director: string,
-  connection: Connection,
-): Promise<KeepalivedCompatibility> {
-  const { conf, host } = await readKeepalivedDirector(connection);
+  { conf, host }: KeepalivedDirector,
+): KeepalivedCompatibility {
   if (conf !== null) return checkKeepalivedCompatibility(config, director, conf, host.include, host);
   const problem = `cannot compare the topology with keepalived's configuration: ${host.keepalived.config} does not exist`;
   return { vrrpProblems: [problem], services: [], losses: [], remarks: [] };
