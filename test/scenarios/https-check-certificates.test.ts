@@ -85,7 +85,7 @@ describe('https', () => {
       /sent a body with SHA-256 [0-9a-f]{64}, expected 0{64}$/,
     ],
     ['status 502', 'valid', {}, /answered 502 Bad Gateway, expected 200–299$/, 'HTTP/1.1 502 Bad Gateway\r\n\r\n'],
-    ['a truncated response', 'valid', {}, /in the middle of the response/, OK.slice(0, -2)],
+    ['a truncated response', 'valid', { body: 'web' }, /in the middle of the response/, OK.slice(0, -2)],
   ])('fails on %s', async (_title, certificate, options, error, response) => {
     expect(await probeOutcome(certificate, options, response)).toMatch(error);
   });

@@ -1,5 +1,6 @@
 /** Runs each probe at its configured interval and keeps its check state. All probes share one timer. */
 
+import { acceptsSilence } from '../../model/config/check-kinds.ts';
 import type { Clock } from '../kernel/clock.ts';
 import {
   type CheckState,
@@ -252,5 +253,5 @@ export class Prober {
 }
 
 function getPool({ check }: ProbeSpec): ProbePool {
-  return check.kind === 'udp' && check.expectHex === null ? 'silent' : 'prompt';
+  return acceptsSilence(check) ? 'silent' : 'prompt';
 }

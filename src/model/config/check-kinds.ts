@@ -3,7 +3,7 @@
  * compile error.
  */
 
-import type { CheckKind, HttpExpectation } from './health-check.ts';
+import type { Bytes, CheckKind, HttpExpectation, TlsOptions } from './health-check.ts';
 import { resolveRunAs } from './resolve/run-as.ts';
 import type { RawCheck } from './schema/health-check.ts';
 
@@ -32,8 +32,14 @@ export const CHECK_KINDS: { readonly [Kind in KindName]: CheckKindProperties<Kin
   tcp: {
     protocol: 'tcp',
     isExpensive: false,
-    resolve: () => ({ kind: 'tcp' }),
-    describe: (_check, endpoint) => `tcp ${endpoint}`,
+    resolve: (raw) => ({
+      kind: 'tcp',
+      ...(raw.send !== undefined && { send: raw.send }),
+      ...(raw.expect !== undefined && { expect: raw.expect }),
+      ...(raw.tls && { tls: resolveTlsOptions(raw) }),
+    }),
+    describe: ({ tls, expect }, endpoint) =>
+      `tcp ${endpoint}${tls === undefined ? '' : ' tls'}${expect === undefined ? '' : ` expect ${formatBytes(expect)}`}`,
   },
   http: {
     protocol: 'tcp',
@@ -44,13 +50,7 @@ export const CHECK_KINDS: { readonly [Kind in KindName]: CheckKindProperties<Kin
   https: {
     protocol: 'tcp',
     isExpensive: true,
-    resolve: (raw) => ({
-      kind: 'https',
-      sni: raw.sni ?? null,
-      verify: raw.verify,
-      expiresWithinMs: raw.expires_within ?? null,
-      ...resolveHttpOptions(raw),
-    }),
+    resolve: (raw) => ({ kind: 'https', ...resolveTlsOptions(raw), ...resolveHttpOptions(raw) }),
     describe: ({ path }, endpoint) => `https ${endpoint} ${path}`,
   },
   smtp: {
@@ -68,7 +68,7 @@ export const CHECK_KINDS: { readonly [Kind in KindName]: CheckKindProperties<Kin
   udp: {
     protocol: 'udp',
     isExpensive: false,
-    resolve: (raw) => ({ kind: 'udp', ...resolveDatagrams(raw) }),
+    resolve: resolveUdpCheck,
     describe: (_check, endpoint) => `udp ${endpoint}`,
   },
   ping: {
@@ -95,6 +95,21 @@ export function usesPort(kind: KindName): boolean {
   return CHECK_KINDS[kind].protocol !== null;
 }
 
+/** Whether starting a probe takes much CPU time. */
+export function isExpensive(check: CheckKind): boolean {
+  return CHECK_KINDS[check.kind].isExpensive || (check.kind === 'tcp' && check.tls !== undefined);
+}
+
+/** Whether the check passes if the realserver sends nothing. Only a UDP check can. */
+export function acceptsSilence(check: CheckKind): boolean {
+  if (check.kind !== 'udp') return false;
+  return (check.expectHex ?? check.requireReply ?? check.minReplyLength ?? check.maxReplyLength) === undefined;
+}
+
+export function formatBytes(bytes: Bytes): string {
+  return typeof bytes === 'string' ? JSON.stringify(bytes) : `0x${bytes.hex}`;
+}
+
 export function resolveCheckKind<Kind extends KindName>(raw: Raw<Kind> & { readonly kind: Kind }): Check<Kind> {
   return CHECK_KINDS[raw.kind as Kind].resolve(raw);
 }
@@ -116,15 +131,34 @@ function resolveHttpOptions(raw: Raw<'http' | 'https'>): HttpExpectation {
     md5: raw.md5?.toLowerCase() ?? null,
     sha256: raw.sha256?.toLowerCase() ?? null,
     body: raw.body ?? null,
+    ...(raw.not_body !== undefined && { notBody: raw.not_body }),
   };
 }
 
-/** Converts the payload and the expected reply to hex. The topology may give them as text or as hex. */
-function resolveDatagrams({ udp, expect }: Raw<'udp'>): {
-  readonly sendHex: string;
-  readonly expectHex: string | null;
-} {
+function resolveTlsOptions(raw: Raw<'tcp' | 'https'>): TlsOptions {
+  const { ca, client_certificate: client } = raw;
+  const password = client?.password === undefined ? {} : { password: client.password };
+  return {
+    sni: raw.sni ?? null,
+    verify: raw.verify,
+    expiresWithinMs: raw.expires_within ?? null,
+    ...(ca !== undefined && { ca }),
+    ...(client !== undefined && { clientCertificate: { cert: client.cert, key: client.key, ...password } }),
+  };
+}
+
+/** Converts the payload and the expected reply to hex, and omits the options that other options imply. */
+function resolveUdpCheck(raw: Raw<'udp'>): Check<'udp'> {
+  const { udp, expect, min_reply_length: min = 0, max_reply_length: max } = raw;
   const isText = typeof udp === 'string';
   const toHex = (input: string): string => (isText ? Buffer.from(input).toString('hex') : input.toLowerCase());
-  return { sendHex: toHex(isText ? udp : udp.hex), expectHex: expect === undefined ? null : toHex(expect) };
+  const expectHex = expect === undefined ? null : toHex(expect);
+  const check: Check<'udp'> = {
+    kind: 'udp',
+    sendHex: toHex(isText ? udp : udp.hex),
+    expectHex,
+    ...(min > (expectHex ?? '').length / 2 && { minReplyLength: min }),
+    ...(max !== undefined && { maxReplyLength: max }),
+  };
+  return raw.require_reply && acceptsSilence(check) ? { ...check, requireReply: true } : check;
 }

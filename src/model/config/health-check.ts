@@ -1,5 +1,6 @@
 /** Defines a health check in the validated configuration: its kind, options, timing and target. */
 import * as z from 'zod/mini';
+import { compileBodyPattern } from './body-pattern.ts';
 import {
   addressSchema,
   argvSchema,
@@ -14,8 +15,17 @@ import {
   portSchema,
 } from './field-schemas.ts';
 import { runAsSchema } from './run-as.ts';
+import type { SecretSource } from './secret-source.ts';
 
 const hexSchema = matching((value) => /^(?:[0-9a-f]{2}){1,4000}$/i.test(value), 'bytes in hexadecimal digits');
+/** Like `hexSchema`, but `x` stands for any digit. */
+const hexPatternSchema = matching((value) => /^(?:[0-9a-fx]{2}){1,4000}$/i.test(value), 'bytes in hexadecimal digits');
+const patternSchema = matching(isRegex, 'a regular expression');
+/** The agent accepts only a secret's value. lvsctl resolves references before it sends the configuration. */
+const secretSchema = z.object({
+  source: matching<SecretSource['source']>((source) => source === 'literal', 'literal'),
+  value: z.string(),
+});
 const httpStatus = integer(100, 599);
 
 const timingSchema = z.object({
@@ -55,9 +65,26 @@ const httpSchema = z.object({
   md5: z.nullable(z.string()),
   sha256: z.nullable(z.string()),
   /** A regular expression that the HTTP response body must match. */
-  body: z.nullable(matching(isRegex, 'a regular expression')),
+  body: z.nullable(patternSchema),
+  /** A regular expression that the HTTP response body must not match. */
+  notBody: z.optional(patternSchema),
 });
 export type HttpExpectation = Infer<typeof httpSchema>;
+
+const tlsSchema = z.object({
+  sni: z.nullable(z.string()),
+  verify: z.boolean(),
+  expiresWithinMs: z.nullable(durationSchema),
+  /** The path of a PEM file on the director. Its CAs replace those of the system. */
+  ca: z.optional(z.string()),
+  /** The paths of PEM files on the director, and the password of an encrypted key. */
+  clientCertificate: z.optional(z.object({ cert: z.string(), key: z.string(), password: z.optional(secretSchema) })),
+});
+export type TlsOptions = Infer<typeof tlsSchema>;
+
+const bytesSchema = z.union([z.string(), z.object({ hex: hexSchema })], 'text or bytes in hexadecimal digits');
+/** Text, which is encoded as UTF-8, or bytes in hexadecimal digits. */
+export type Bytes = Infer<typeof bytesSchema>;
 
 function checkOfKind<const Kind extends string, Options extends z.core.$ZodShape>(kind: Kind, options: Options) {
   return z.object({ kind: z.literal(kind), ...options, timing: timingSchema, target: targetSchema });
@@ -68,22 +95,30 @@ function checkOfKind<const Kind extends string, Options extends z.core.$ZodShape
  * handle the new kind, starting with check-kinds.ts.
  */
 export const anyCheckSchema = z.discriminatedUnion('kind', [
-  checkOfKind('tcp', {}),
+  checkOfKind('tcp', {
+    /** The parts of the request, which are sent without separators. */
+    send: z.optional(z.array(z.union([bytesSchema, secretSchema], 'text, hexadecimal digits or a literal secret'))),
+    /** The bytes that the reply must contain. */
+    expect: z.optional(bytesSchema),
+    tls: z.optional(tlsSchema),
+  }),
   checkOfKind('ping', {}),
   checkOfKind('http', httpSchema.shape),
-  checkOfKind('https', {
-    ...httpSchema.shape,
-    sni: z.nullable(z.string()),
-    verify: z.boolean(),
-    expiresWithinMs: z.nullable(durationSchema),
-  }),
+  checkOfKind('https', { ...httpSchema.shape, ...tlsSchema.shape }),
   checkOfKind('smtp', { helo: z.nullable(z.string()) }),
   checkOfKind('dns', {
     name: matching(isDomainName, 'a domain name'),
     type: z.literal(['A', 'NS', 'CNAME', 'SOA', 'PTR', 'MX', 'TXT', 'AAAA', 'SRV']),
     expect: z.nullable(z.string()),
   }),
-  checkOfKind('udp', { sendHex: hexSchema, expectHex: z.nullable(hexSchema) }),
+  checkOfKind('udp', {
+    sendHex: hexSchema,
+    expectHex: z.nullable(hexPatternSchema),
+    /** Present only if no other option requires a reply. */
+    requireReply: z.optional(z.literal(true)),
+    minReplyLength: z.optional(integer(0, 65_535)),
+    maxReplyLength: z.optional(integer(0, 65_535)),
+  }),
   checkOfKind('script', { run: argvSchema, setsWeight: z.boolean(), ...runAsSchema.shape }),
   checkOfKind('file', { path: z.string() }),
 ]);
@@ -95,7 +130,7 @@ type WithoutCommonFields<Check> = Check extends unknown ? Omit<Check, 'timing' |
 
 function isRegex(source: string): boolean {
   try {
-    new RegExp(source, 'u');
+    compileBodyPattern(source);
     return true;
   } catch {
     return false;

@@ -9,3 +9,8 @@ export interface SecretSource {
    */
   readonly value: string;
 }
+
+/** Whether a value of the topology is a reference such as `${env:NAME}`. */
+export function isSecretReference(value: unknown): boolean {
+  return typeof value === 'string' && /^\$\{(?:env|file|cmd):[^}]+\}$/.test(value);
+}

@@ -4,6 +4,7 @@
  * connection. Does no I/O.
  */
 import { formatEndpoint } from '../../../model/address.ts';
+import { acceptsSilence } from '../../../model/config/check-kinds.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { CheckConfig, CheckTiming } from '../../../model/config/health-check.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
@@ -65,7 +66,7 @@ function planProbe(
   const own = findListenerCheck(destination, configured, translatedPort);
   const listener = { ...configured, port: configured.port || (own?.target.port ?? translatedPort ?? 0) };
   const realserverPort = translatedPort ?? listener.port;
-  const mayStaySilent = own?.kind === 'udp' && own.expectHex === null;
+  const mayStaySilent = own !== undefined && acceptsSilence(own);
   const planned = { service, destination, listener, realserverPort, mayStaySilent };
   if (listener.port === 0) return { ...planned, spec: { skipReason: 'no check of the service names a port' } };
   if (own === undefined && listener.protocol !== 'tcp')
@@ -85,8 +86,7 @@ function planProbe(
 /** Fills in the defaults of a check, so that the realserver gets the same request as from the ordinary check. */
 function keepRequest(check: CheckConfig, { address }: DestinationConfig, port: number, self: string): CheckConfig {
   if (check.kind === 'smtp') return { ...check, helo: check.helo ?? self };
-  // An empty `expectHex` matches every answer. A probe without an answer then times out instead of passing.
-  if (check.kind === 'udp') return { ...check, expectHex: check.expectHex ?? '' };
+  if (check.kind === 'udp') return { ...check, requireReply: true };
   if ((check.kind !== 'http' && check.kind !== 'https') || check.target.via === 'vip') return check;
   const defaultPort = check.kind === 'https' ? 443 : 80;
   const endpoint = formatEndpoint(address, port);

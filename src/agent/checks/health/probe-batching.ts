@@ -4,7 +4,7 @@
  * own interval. Does no I/O.
  */
 
-import { CHECK_KINDS } from '../../../model/config/check-kinds.ts';
+import { isExpensive } from '../../../model/config/check-kinds.ts';
 import type { CheckState } from './check-state.ts';
 import type { ProbeSpec } from './probes-from-config.ts';
 
@@ -26,6 +26,6 @@ export function canCoalesce(
   { contraryResults, nextMs }: CheckState,
   nowMs: number,
 ): boolean {
-  if (contraryResults > 0 || CHECK_KINDS[check.kind].isExpensive) return false;
+  if (contraryResults > 0 || isExpensive(check)) return false;
   return nextMs - nowMs <= timing.intervalMs * MAX_EARLY_SHARE;
 }

@@ -1,5 +1,6 @@
 /** Sends one HTTP/1.1 request on a connected stream and checks the response. Used for both TCP and TLS. */
 import { createHash, type Hash } from 'node:crypto';
+import { compileBodyPattern } from '../../../model/config/body-pattern.ts';
 import type { HttpExpectation } from '../../../model/config/health-check.ts';
 import type { ProbeConnection } from '../../kernel/raw-tcp-connection.ts';
 import type { ProbeSpec } from '../health/probes-from-config.ts';
@@ -51,7 +52,7 @@ export function exchangeHttp(
     if (!isSettled) conclude(reader.push(data));
   });
   stream.on('end', () => {
-    if (!isSettled) conclude(reader.end());
+    if (!isSettled) conclude(reader.end({ allowsShortBody: !body.mustMatch }));
   });
   stream.on('error', (error) => settle(formatSocketError(spec, error, attempt.stage)));
   stream.write(formatRequest(spec, expected));
@@ -106,38 +107,45 @@ class BodyMatcher {
     this.#length += part.length;
     this.#md5?.update(part);
     this.#sha256?.update(part);
-    if (this.#expected.body !== null && this.#length <= MAX_BODY_BYTES) this.#parts.push(part);
+    if (this.#hasPattern && this.#length <= MAX_BODY_BYTES) this.#parts.push(part);
   }
 
-  get #mustMatch(): boolean {
-    return this.#expected.md5 !== null || this.#expected.sha256 !== null || this.#expected.body !== null;
+  get #hasPattern(): boolean {
+    return this.#expected.body !== null || this.#expected.notBody !== undefined;
+  }
+
+  get mustMatch(): boolean {
+    return this.#expected.md5 !== null || this.#expected.sha256 !== null || this.#hasPattern;
   }
 
   get isTooLong(): boolean {
-    return this.#mustMatch && this.#length > MAX_BODY_BYTES;
+    return this.mustMatch && this.#length > MAX_BODY_BYTES;
   }
 
   get isEnough(): boolean {
-    return !this.#mustMatch && this.#length >= MAX_UNCHECKED_BODY_BYTES;
+    return !this.mustMatch && this.#length >= MAX_UNCHECKED_BODY_BYTES;
   }
 
   findMismatch(): string | undefined {
-    const { md5, sha256, body } = this.#expected;
+    const { md5, sha256, body, notBody } = this.#expected;
     const [actualMd5, actualSha256] = [this.#md5?.digest('hex'), this.#sha256?.digest('hex')];
     if (md5 !== null && actualMd5 !== md5.toLowerCase()) return `sent a body with MD5 ${actualMd5}, expected ${md5}`;
     if (sha256 !== null && actualSha256 !== sha256.toLowerCase()) {
       return `sent a body with SHA-256 ${actualSha256}, expected ${sha256}`;
     }
-    if (body === null) return undefined;
-    // The pattern is valid, because invalid patterns are rejected when the configuration is loaded. The `u` flag makes
-    // "." and character classes match whole code points.
+    return this.#matchPattern(body ?? undefined, true) ?? this.#matchPattern(notBody, false);
+  }
+
+  #matchPattern(pattern: string | undefined, isWanted: boolean): string | undefined {
+    if (pattern === undefined) return undefined;
+    // The pattern is valid, because invalid patterns are rejected when the configuration is loaded.
     try {
-      const matches = new RegExp(body, 'u').test(Buffer.concat(this.#parts).toString('utf8'));
-      return matches ? undefined : `sent a body that does not match /${body}/`;
+      if (compileBodyPattern(pattern).test(Buffer.concat(this.#parts).toString('utf8')) === isWanted) return undefined;
+      return `sent a body that ${isWanted ? `does not match /${pattern}/` : `matches /${pattern}/ (\`not_body\`)`}`;
     } catch (error) {
       // V8 can throw when a pattern repeats over megabytes of input. Report that as a failed check, because a
       // realserver's response must not crash this process.
-      return `sent a body of ${this.#length} bytes that could not be matched against /${body}/: ${(error as Error).message}`;
+      return `sent a body of ${this.#length} bytes that could not be matched against /${pattern}/: ${(error as Error).message}`;
     }
   }
 }

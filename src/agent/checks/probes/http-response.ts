@@ -14,6 +14,7 @@ export interface ResponseHead {
 const MAX_HEAD_BYTES = 16_384;
 /** The size limit for a chunk header, which is a hex size and an optional extension. */
 const MAX_LINE_BYTES = 1_024;
+const LINE_FEED = 0x0a;
 
 type Framing = { readonly kind: 'length'; left: number } | { readonly kind: 'chunked' } | { readonly kind: 'close' };
 type Stage = 'head' | 'body' | 'chunk-size' | 'chunk-data' | 'chunk-end' | 'trailer' | 'done';
@@ -57,10 +58,11 @@ export class ResponseReader {
 
   /**
    * Signals the end of the input. Call this when the server has closed the connection.
+   * @param allowsShortBody - whether a body may be shorter than its Content-Length
    * @returns an error message, or undefined if the response is complete
    */
-  end(): string | undefined {
-    if (this.#stage === 'body' && this.#framing.kind === 'close') this.#stage = 'done';
+  end({ allowsShortBody = false } = {}): string | undefined {
+    if (this.#stage === 'body' && (this.#framing.kind === 'close' || allowsShortBody)) this.#stage = 'done';
     if (this.#stage === 'done') return undefined;
     if (this.#stage !== 'head') {
       const of = this.#expected === null ? '' : ` of ${this.#expected}`;
@@ -96,15 +98,17 @@ export class ResponseReader {
   }
 
   #readHead(): boolean | string {
-    const end = this.#buffer.indexOf('\r\n\r\n');
-    if (end < 0) {
+    const text = this.#buffer.toString('latin1', 0, MAX_HEAD_BYTES + 4);
+    const blankLine = /\r?\n\r?\n/.exec(text);
+    if (blankLine === null) {
       if (!looksLikeHttp(this.#buffer)) return 'sent a response that is not HTTP/1.x';
       return this.#buffer.length > MAX_HEAD_BYTES ? `sent more than ${MAX_HEAD_BYTES} bytes of headers` : false;
     }
+    const end = blankLine.index;
     if (end > MAX_HEAD_BYTES) return `sent more than ${MAX_HEAD_BYTES} bytes of headers`;
-    const head = parseHead(this.#buffer.toString('latin1', 0, end));
+    const head = parseHead(text.slice(0, end));
     if (typeof head === 'string') return head;
-    this.#buffer = this.#buffer.subarray(end + 4);
+    this.#buffer = this.#buffer.subarray(end + blankLine[0].length);
     // Skip interim responses (RFC 9110 section 15.2).
     if (head.status < 200 && head.status !== 101) return true;
     const framing = this.#isHeadRequest || head.status === 204 || head.status === 304 ? EMPTY : getFraming(head);
@@ -143,7 +147,7 @@ export class ResponseReader {
   }
 
   #readChunkEnd(): boolean | string {
-    if (this.#buffer.length < 2) return false;
+    if (this.#buffer.length < (this.#buffer[0] === LINE_FEED ? 1 : 2)) return false;
     if (this.#readLine() !== '') return 'sent a malformed chunk';
     this.#stage = 'chunk-size';
     return true;
@@ -164,12 +168,13 @@ export class ResponseReader {
     return part.length;
   }
 
+  /** A line may end in a single LF (RFC 9112 section 2.2). */
   #readLine(): string | undefined {
-    const end = this.#buffer.indexOf('\r\n');
+    const end = this.#buffer.indexOf(LINE_FEED);
     if (end < 0) return undefined;
     const line = this.#buffer.toString('latin1', 0, end);
-    this.#buffer = this.#buffer.subarray(end + 2);
-    return line;
+    this.#buffer = this.#buffer.subarray(end + 1);
+    return line.replace(/\r$/, '');
   }
 }
 
@@ -184,16 +189,17 @@ function looksLikeHttp(bytes: Buffer): boolean {
 }
 
 function parseHead(text: string): ResponseHead | string {
-  const [statusLine = '', ...lines] = text.split('\r\n');
-  const match = /^HTTP\/1\.[01] ([1-9]\d\d)(?: (.*))?$/.exec(statusLine);
+  const [statusLine = '', ...lines] = text.split(/\r?\n/);
+  const match = /^HTTP\/1\.[01] +([1-9]\d\d)(?: (.*))?$/.exec(statusLine);
   if (match === null) return 'sent a response that is not HTTP/1.x';
   const headers = new Map<string, string>();
-  for (const line of lines) {
-    const field = /^([!#$%&'*+\-.^_`|~\w]+):[ \t]*(.*?)[ \t]*$/.exec(line);
-    if (field === null) return 'sent a malformed header';
-    const name = (field[1] ?? '').toLowerCase();
+  // A line that starts with white space continues the previous one (RFC 9112 section 5.2).
+  const fields = lines.join('\n').replaceAll(/\n[ \t]+/g, ' ');
+  // Other lines that are not headers are skipped, as browsers do.
+  for (const [, field = '', rest = ''] of fields.matchAll(/^([!#$%&'*+\-.^_`|~\w]+)[ \t]*:(.*)$/gm)) {
+    const [name, value] = [field.toLowerCase(), rest.trim()];
     const before = headers.get(name);
-    headers.set(name, before === undefined ? (field[2] ?? '') : `${before}, ${field[2] ?? ''}`);
+    headers.set(name, before === undefined ? value : `${before}, ${value}`);
   }
   return { status: Number(match[1]), reason: match[2] ?? '', headers };
 }

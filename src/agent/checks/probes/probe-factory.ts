@@ -31,7 +31,7 @@ export function createProbeFactory({ sockets, streams, runScript }: ProbeDepende
     const { check } = spec;
     switch (check.kind) {
       case 'tcp':
-        return (signal) => runTcpProbe(spec, streams, signal);
+        return (signal) => runTcpProbe(spec, check, streams, signal);
       case 'http':
         return (signal) => runHttpProbe(spec, check, streams, signal);
       case 'https':

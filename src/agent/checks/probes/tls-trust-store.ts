@@ -8,8 +8,11 @@ import { createSecureContext, getCACertificates, rootCertificates, type SecureCo
 let cached: SecureContext | undefined;
 
 export function getSystemTrustStore(): SecureContext {
-  if (cached !== undefined) return cached;
-  const system = getCACertificates('system');
-  cached = createSecureContext({ ca: system.length > 0 ? system : [...rootCertificates] });
+  cached ??= createSecureContext({ ca: listSystemCas() });
   return cached;
+}
+
+export function listSystemCas(): string[] {
+  const system = getCACertificates('system');
+  return system.length > 0 ? system : [...rootCertificates];
 }

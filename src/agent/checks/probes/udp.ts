@@ -1,11 +1,12 @@
 /**
- * The UDP probe sends one datagram and checks the response. Without `expect`, any response passes. The probe also
- * passes if no response arrives, because many UDP servers ignore unknown requests. Only an ICMP error shows that
- * nothing is listening.
+ * The UDP probe sends one datagram and checks the response. Unless the check requires a reply, the probe also passes if
+ * no response arrives, because many UDP servers ignore unknown requests. Only an ICMP error then shows that nothing is
+ * listening.
  *
- * Without `expect`, the probe waits at least as long as the kernel needs to declare a host unreachable (three ARP or
- * neighbour discovery requests, one second apart). With a shorter wait, a dead host would never be detected.
+ * Such a probe waits at least as long as the kernel needs to declare a host unreachable (three ARP or neighbour
+ * discovery requests, one second apart). With a shorter wait, a dead host would never be detected.
  */
+import { acceptsSilence } from '../../../model/config/check-kinds.ts';
 import type { CheckKind } from '../../../model/config/health-check.ts';
 import type { ProbeSockets } from '../../kernel/probe-sockets.ts';
 import type { ProbeResult } from '../health/check-state.ts';
@@ -21,28 +22,38 @@ const MAX_SHOWN_BYTES = 16;
 
 export function runUdpProbe(
   spec: ProbeSpec,
-  { sendHex, expectHex }: UdpCheck,
+  check: UdpCheck,
   sockets: ProbeSockets,
   signal: AbortSignal,
 ): Promise<ProbeResult> {
-  const expected = expectHex === null ? null : Buffer.from(expectHex, 'hex');
-  const timeoutMs = Math.max(spec.timing.timeoutMs, expected === null ? MIN_SILENCE_MS : 0);
+  const passesOnTimeout = acceptsSilence(check);
+  const timeoutMs = Math.max(spec.timing.timeoutMs, passesOnTimeout ? MIN_SILENCE_MS : 0);
   return exchangeDatagrams({ ...spec, timing: { ...spec.timing, timeoutMs } }, sockets, signal, {
     kind: 'udp',
-    request: Buffer.from(sendHex, 'hex'),
-    passesOnTimeout: expected === null,
+    request: Buffer.from(check.sendHex, 'hex'),
+    passesOnTimeout,
     onData: (bytes, { settle }) => {
-      if (expected === null || expected.equals(bytes.subarray(0, expected.length))) settle();
-      else
-        settle(
-          `${describeTarget(spec)} answered ${formatBytes(bytes)}, expected a response starting with ${formatBytes(expected)}`,
-        );
+      const mismatch = findMismatch(check, Buffer.from(bytes));
+      settle(mismatch && `${describeTarget(spec)} answered ${mismatch}`);
     },
   });
 }
 
-function formatBytes(bytes: Uint8Array): string {
-  if (bytes.length === 0) return 'an empty datagram';
-  const hex = Buffer.from(bytes.subarray(0, MAX_SHOWN_BYTES)).toString('hex');
-  return `0x${hex}${bytes.length > MAX_SHOWN_BYTES ? '…' : ''}`;
+function findMismatch({ expectHex, minReplyLength, maxReplyLength }: UdpCheck, reply: Buffer): string | undefined {
+  const hex = reply.toString('hex');
+  if (expectHex !== null && !startsWith(hex, expectHex.toLowerCase()))
+    return `${formatHex(hex)}, expected a response starting with ${formatHex(expectHex)}`;
+  if (reply.length < (minReplyLength ?? 0)) return `with ${reply.length} bytes, expected at least ${minReplyLength}`;
+  if (reply.length > (maxReplyLength ?? reply.length))
+    return `with ${reply.length} bytes, expected at most ${maxReplyLength}`;
+  return undefined;
+}
+
+function startsWith(hex: string, pattern: string): boolean {
+  return hex.length >= pattern.length && [...pattern].every((digit, at) => digit === 'x' || digit === hex[at]);
+}
+
+function formatHex(hex: string): string {
+  if (hex === '') return 'an empty datagram';
+  return `0x${hex.slice(0, 2 * MAX_SHOWN_BYTES)}${hex.length > 2 * MAX_SHOWN_BYTES ? '…' : ''}`;
 }

@@ -19,6 +19,7 @@ import { secret } from '../../../model/config/parser/secrets-and-commands.ts';
 import { parseYamlDocument } from '../../../model/config/parser/yaml-document.ts';
 import type { PathStep, Raw, RawScalar } from '../../../model/config/parser/yaml-node-tree.ts';
 import { topology } from '../../../model/config/schema/topology.ts';
+import { isSecretReference } from '../../../model/config/secret-source.ts';
 import { findSecrets } from '../redact-secrets.ts';
 
 /** A secret of at least this length is also masked inside other values. A shorter one would match ordinary words. */
@@ -97,7 +98,7 @@ function formatPosition({ position }: RawScalar): string {
 interface ScalarSite {
   readonly scalar: RawScalar;
   readonly steps: readonly PathStep[];
-  /** Whether the schema of the topology defines this key as a secret. */
+  /** Whether the schema of the topology defines this key as a secret, or the value refers to a secret. */
   readonly isSecret: boolean;
 }
 
@@ -116,7 +117,8 @@ function mapScalars(
   parsers: readonly ValueParser<unknown>[] = [topology],
   steps: readonly PathStep[] = [],
 ): YamlTree {
-  if (raw.kind === 'scalar') return replace({ scalar: raw, steps, isSecret: parsers.includes(secret) });
+  if (raw.kind === 'scalar')
+    return replace({ scalar: raw, steps, isSecret: parsers.includes(secret) || isSecretReference(raw.value) });
   if (raw.kind === 'list')
     return { kind: 'list', items: raw.items.map((item, at) => mapScalars(item, replace, parsers, [...steps, at])) };
   const entries = [...raw.entries].map(([key, child]) => {

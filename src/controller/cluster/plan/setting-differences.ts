@@ -48,14 +48,15 @@ function serialize(setting: Setting | undefined): string | undefined {
 const HIDDEN = '***';
 
 /**
- * Formats the value at `path` on one line. Plans end up in CI logs, so HTTP header values and the path of the webhook
- * URL are hidden like secrets. They often contain tokens.
+ * Formats the value at `path` on one line. Plans end up in CI logs, so HTTP header values, the data that a TCP check
+ * sends and the path of the webhook URL are hidden like secrets. They often contain tokens.
  */
 export function formatSetting(setting: Setting, path: readonly string[]): string {
   return formatFlow(toYamlTree(hideTokens(setting, path))).replaceAll(`"${HIDDEN}"`, HIDDEN);
 }
 
 function hideTokens(setting: Setting, path: readonly string[]): Setting {
+  if (path.length > 3 && path.at(-1) === 'send' && path.includes('checks')) return HIDDEN;
   if (isSettingList(setting)) return setting.map((item) => hideTokens(item, path));
   if (isSettings(setting)) return new Map([...setting].map(([key, item]) => [key, hideTokens(item, [...path, key])]));
   if (typeof setting === 'object' || (path.length > 3 && path.at(-2) === 'headers')) return HIDDEN;

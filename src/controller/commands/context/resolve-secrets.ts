@@ -6,10 +6,12 @@
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
+import { replaceCheckSecrets } from '../../../model/config/check-secrets.ts';
 import type { AlertsConfig, Config } from '../../../model/config/config.ts';
 import { HMAC_KEY_FORMAT, parseHmacKey } from '../../../model/config/hmac-key.ts';
 import { mapVariants } from '../../../model/config/per-director.ts';
 import type { SecretSource } from '../../../model/config/secret-source.ts';
+import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
@@ -28,6 +30,7 @@ export async function resolveSecrets(config: Config): Promise<Config> {
     ...config,
     instances: await Promise.all(config.instances.map((instance) => mapVariants(instance, resolveInstanceSecrets))),
     alerts: await resolveAlertSecrets(config.alerts),
+    services: await resolveCheckSecrets(config.services),
   };
   for (const [index, { name, hmac }] of resolvedConfig.instances.entries()) {
     const key = hmac === null ? {} : parseHmacKey(hmac.key.value);
@@ -58,6 +61,19 @@ async function resolveAlertSecrets({ smtp, webhook }: AlertsConfig): Promise<Ale
     smtp: smtp && { ...smtp, password: smtp.password && (await resolveSecret(smtp.password)) },
     webhook: webhook && { ...webhook, headers: Object.fromEntries(headers) },
   };
+}
+
+/** Fetches each secret only once, because every realserver of a service has a copy of the service's checks. */
+async function resolveCheckSecrets(services: readonly ServiceConfig[]): Promise<ServiceConfig[]> {
+  const toKey = ({ source, value }: SecretSource): string => `${source}:${value}`;
+  const secrets = new Map<string, SecretSource>();
+  const collect = (secret: SecretSource): SecretSource => {
+    secrets.set(toKey(secret), secret);
+    return secret;
+  };
+  for (const service of services) replaceCheckSecrets(service, collect);
+  for (const [key, secret] of secrets) secrets.set(key, await resolveSecret(secret));
+  return services.map((service) => replaceCheckSecrets(service, (secret) => secrets.get(toKey(secret)) ?? secret));
 }
 
 async function resolveSecret(secret: SecretSource): Promise<SecretSource> {

@@ -35,7 +35,12 @@ function describeCheckKind(check: CheckConfig): object {
       return { script: check.run, ...check, run: null };
     case 'file':
       return { file: check.path, ...check, path: null };
-    case 'tcp':
+    case 'tcp': {
+      const { send, expect, tls } = check;
+      // Beside `send: { hex }`, a plain `expect` would be read as hex. The list form keeps it as text.
+      const isOneText = send?.length === 1 && !(typeof send[0] === 'object' && 'hex' in send[0]);
+      return { tcp: true, send: isOneText ? send[0] : send, expect, tls: tls && true, ...tls };
+    }
     case 'ping':
     case 'smtp':
       return { [check.kind]: true, ...check };

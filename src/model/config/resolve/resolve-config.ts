@@ -2,6 +2,8 @@
  * Converts the parsed topology to a Config. It follows references between sections, and applies defaults that depend on
  * other keys.
  */
+
+import { replaceCheckSecrets } from '../check-secrets.ts';
 import type { AlertsConfig, Config, DirectorConfig, RealserverConfig, SshConfig } from '../config.ts';
 import { resolveFilePath } from '../file-path.ts';
 import type { RawTopology } from '../schema/topology.ts';
@@ -39,7 +41,9 @@ export function resolveConfig(context: ResolveContext): Config {
       textfile: rawTopology.metrics.textfile ?? null,
     },
     dns: Object.fromEntries(rawTopology.dns),
-    services: resolveServices(context),
+    services: resolveServices(context).map((service) =>
+      replaceCheckSecrets(service, (secret) => resolveSecretPath(secret, context.base)),
+    ),
   };
 }
 

@@ -5,7 +5,6 @@
 
 import type { CheckKind } from '../health-check.ts';
 import {
-  alternatives,
   defaulted,
   optional,
   type Parsed,
@@ -14,8 +13,7 @@ import {
   required,
   type ValueParser,
 } from '../parser/combinators.ts';
-import { port } from '../parser/network-values.ts';
-import { absolutePath, duration, flag, oneOf, scalar, text } from '../parser/scalars.ts';
+import { absolutePath, flag, oneOf, scalar, text } from '../parser/scalars.ts';
 import { argv } from '../parser/secrets-and-commands.ts';
 import { createNodeError, type Raw } from '../parser/yaml-node-tree.ts';
 import { suggestName } from '../suggest-name.ts';
@@ -23,8 +21,10 @@ import type { Finding } from '../validation-problem.ts';
 import { commonCheckFields } from './check-timing-and-target.ts';
 import { hostName, httpFields, line, path } from './http-check.ts';
 import { runAsFields } from './run-as.ts';
+import { tcpCheck } from './tcp-check.ts';
+import { tlsFields } from './tls-check.ts';
+import { udpCheck } from './udp-check.ts';
 
-const hex = text('up to 1000 bytes as pairs of hexadecimal digits', /^(?:[0-9a-fA-F]{2}){1,1000}$/);
 const domainName = text(
   'a domain name of at most 253 characters (1 to 63 in each label), or . for the root',
   /^(?!.{255})(?:\.|(?:[!-\-/-[\]-~]{1,63}\.){0,126}[!-\-/-[\]-~]{1,63}\.?)$/,
@@ -37,27 +37,8 @@ const smtpHelo = optional(
   'lb.example.com',
 );
 
-const payload = text('text of up to 1000 characters', /^[\s\S]{1,1000}$/);
-const datagram = required(
-  alternatives<string | { readonly hex: string }>('text of up to 1000 characters, or { hex: … }', {
-    scalar: payload,
-    map: record('{ hex: … }', { hex: required(hex, 'The UDP payload as hexadecimal digits.', '"3031"') }),
-  }),
-  'UDP check: sends this payload, given as text or as { hex: … }. Write the expected reply (`expect`) in the same form, text or hex.',
-  '{ hex: "3031" }',
-);
-const UDP_EXPECT_DEFAULT =
-  'none. Without `expect`, only an ICMP error fails the check: the check passes if any reply arrives, or if nothing arrives before the timeout. If nothing arrives, the check waits at least 4s, because the kernel needs that long to report an unreachable host';
-
 const kinds = {
-  tcp: record('a tcp check', {
-    tcp: required(
-      alternatives<number | true>("a port, or true for the realserver's port", { scalar: portOrTrue() }),
-      'TCP check: connects to this port. If the value is `true`, the check uses the port on which the realserver receives the traffic of this service.',
-      '80',
-    ),
-    ...commonCheckFields,
-  }),
+  tcp: tcpCheck,
   http: record('an http check', {
     http: required(path, 'HTTP check: requests this path using HTTP/1.1.', '/healthz'),
     ...httpFields,
@@ -65,25 +46,7 @@ const kinds = {
   }),
   https: record('an https check', {
     https: required(path, 'HTTPS check: requests this path over TLS.', '/'),
-    sni: optional(
-      hostName,
-      'the value of `host`',
-      'The server name (SNI) to send in the TLS handshake.',
-      'www.example.com',
-    ),
-    verify: defaulted(
-      flag,
-      'true',
-      "Whether the realserver's TLS certificate must be valid for the server name.",
-      'The certificate is verified by default, because browsers reject an invalid or expired certificate. For users, that is an outage.',
-      'false',
-    ),
-    expires_within: optional(
-      duration({ min: '1h', max: '365d' }),
-      'not checked',
-      'Fails the check if the TLS certificate expires within this time.',
-      '14d',
-    ),
+    ...tlsFields,
     ...httpFields,
     ...commonCheckFields,
   }),
@@ -117,7 +80,7 @@ const kinds = {
     ),
     ...commonCheckFields,
   }),
-  udp: buildUdpCheckParser(),
+  udp: udpCheck,
   ping: record('a ping check', {
     ping: required(trueOnly, 'Ping check: sends an ICMP or ICMPv6 echo request and requires a reply.', 'true'),
     ...commonCheckFields,
@@ -148,41 +111,8 @@ const kinds = {
   }),
 } satisfies Record<CheckKind['kind'], unknown>;
 
-/**
- * Builds the parser for a UDP check. The expected reply (`expect`) must use the same notation as the payload: either
- * text or hex.
- */
-function buildUdpCheckParser() {
-  const description =
-    'For a UDP check: the bytes that the reply must start with, in the same notation (text or hex) as the payload.';
-  const hexCheck = record('a udp check', {
-    udp: datagram,
-    expect: optional(hex, UDP_EXPECT_DEFAULT, description, '"32"'),
-    ...commonCheckFields,
-  });
-  const textCheck = record('a udp check', {
-    udp: datagram,
-    expect: optional(payload, UDP_EXPECT_DEFAULT, description, 'PONG'),
-    ...commonCheckFields,
-  });
-  const isText = (raw: Raw): boolean => raw.kind === 'map' && raw.entries.get('udp')?.kind === 'scalar';
-  return {
-    ...hexCheck,
-    json: { anyOf: [hexCheck.json, textCheck.json] },
-    children: [...hexCheck.children, ...textCheck.children],
-    parse: (raw: Raw, findings: Finding[]) => (isText(raw) ? textCheck : hexCheck).parse(raw, findings),
-  };
-}
-
 function literalTrue(): ValueParser<true> {
   return scalar('true', { const: true }, ({ value }) => (value === true ? true : undefined));
-}
-
-function portOrTrue(): ValueParser<number | true> {
-  return scalar('a port from 1 to 65535, or true', { anyOf: [port.json, { const: true }] }, ({ value }) => {
-    if (value === true) return true;
-    return typeof value === 'number' && Number.isInteger(value) && value > 0 && value < 65536 ? value : undefined;
-  });
 }
 
 type Kinds = typeof kinds;

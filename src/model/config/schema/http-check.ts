@@ -1,5 +1,6 @@
 /** Schema of the options that HTTP and HTTPS checks share. */
 
+import { compileBodyPattern } from '../body-pattern.ts';
 import { alternatives, defaulted, list, named, optional, type ValueParser } from '../parser/combinators.ts';
 import { oneOf, scalar, text } from '../parser/scalars.ts';
 
@@ -18,15 +19,11 @@ const token = text('a header name', /^[A-Za-z0-9!#$%&'*+.^_`|~-]+$/);
 export const line = text('text without line breaks', /^[^\r\n\0]*$/);
 export const hostName = text('a host name', /^[A-Za-z0-9_.:[\]-]+$/);
 
-/**
- * Parses a regular expression. It is compiled without JavaScript's `u` flag, because the syntax without that flag is
- * closest to the syntax of nginx and keepalived.
- */
 const pattern = scalar<string>('a regular expression', { type: 'string', format: 'regex' }, (raw) => {
   if (typeof raw.value !== 'string') return undefined;
   const source = raw.value.replaceAll('$${', '${');
   try {
-    new RegExp(source);
+    compileBodyPattern(source);
     return source;
   } catch (error) {
     return { because: `is not a valid regular expression: ${error instanceof Error ? error.message : String(error)}` };
@@ -80,6 +77,12 @@ export const httpFields = {
     'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855',
   ),
   body: optional(pattern, 'not checked', 'A regular expression that the response body must match.', '"^ok"'),
+  not_body: optional(
+    pattern,
+    'not checked',
+    'A regular expression that the response body must not match.',
+    '"FAILED|maintenance"',
+  ),
 };
 
 function toSingletonList<T>(value: T | undefined): readonly T[] | undefined {

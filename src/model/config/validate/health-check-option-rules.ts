@@ -48,6 +48,30 @@ export function findTargetProblem({ kind, target }: CheckConfig, realserver: Add
   ];
 }
 
+/** Returns a problem if no reply of a realserver can satisfy the options of a check. */
+export function findExpectationProblem(check: CheckConfig): CheckProblem | undefined {
+  return findHeadBodyProblem(check) ?? findReplyLengthProblem(check) ?? findDnsExpectProblem(check);
+}
+
+function findHeadBodyProblem(check: CheckConfig): CheckProblem | undefined {
+  if ((check.kind !== 'http' && check.kind !== 'https') || check.method !== 'HEAD') return undefined;
+  const { md5, sha256, body, notBody = null } = check;
+  const [key] = Object.entries({ md5, sha256, body, not_body: notBody }).find(([, value]) => value !== null) ?? [];
+  if (key === undefined) return undefined;
+  return [`\`${key}\` cannot be checked, because the response to a HEAD request has no body`, 'method: GET'];
+}
+
+function findReplyLengthProblem(check: CheckConfig): CheckProblem | undefined {
+  if (check.kind !== 'udp' || check.maxReplyLength === undefined) return undefined;
+  const min = check.minReplyLength ?? (check.expectHex ?? '').length / 2;
+  if (min <= check.maxReplyLength) return undefined;
+  const key = check.minReplyLength === undefined ? 'expect' : 'min_reply_length';
+  return [
+    `the check can never pass, because \`${key}\` requires a reply of at least ${min} bytes`,
+    `a \`max_reply_length\` of at least ${min}`,
+  ];
+}
+
 /** Returns a problem if a DNS check expects a value (`expect`) that an A or AAAA record can never contain. */
 export function findDnsExpectProblem(check: CheckConfig): CheckProblem | undefined {
   if (check.kind !== 'dns' || check.expect === null || (check.type !== 'A' && check.type !== 'AAAA')) return undefined;

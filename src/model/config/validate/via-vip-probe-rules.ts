@@ -1,7 +1,7 @@
 /** Validation rules for health checks that go through the VIP (`via: vip`), and for the firewall marks of checks. */
 
 import { getFamily } from '../../address.ts';
-import { CHECK_KINDS } from '../check-kinds.ts';
+import { acceptsSilence, CHECK_KINDS } from '../check-kinds.ts';
 import type { Config } from '../config.ts';
 import type { CheckConfig } from '../health-check.ts';
 import type { PathStep } from '../parser/yaml-node-tree.ts';
@@ -84,10 +84,10 @@ function findViaVipProblem(
   if (protocol === null) {
     return [`a ${kind} check does not support \`via: vip\``, 'via: rip, or a tcp, http, https, smtp, dns or udp check'];
   }
-  if (check.kind === 'udp' && check.expectHex === null) {
+  if (acceptsSilence(check)) {
     return [
-      'a UDP check with `via: vip` requires `expect`: otherwise the check passes even when nothing is listening',
-      '`expect: REPLY`, where REPLY is the start of the expected reply',
+      'a UDP check with `via: vip` requires `expect` or `require_reply`: otherwise the check passes even when nothing is listening',
+      '`expect: REPLY`, where REPLY is the start of the expected reply, or `require_reply: true`',
     ];
   }
   const given = (['address', 'from', 'mark'] as const).filter((key) => target[key] !== null);

@@ -38,6 +38,21 @@ describe('udp', () => {
     expect(seen.map((request) => Buffer.from(request).toString('hex'))).toEqual(['3031']);
   });
 
+  it.each<[object, FakeAnswer, string]>([
+    [{ requireReply: true }, [hex('')], 'passed'],
+    [{ requireReply: true }, [], 'did not answer within 100 ms'],
+    [{ maxReplyLength: 2 }, [], 'did not answer within 100 ms'],
+    [{ minReplyLength: 2, maxReplyLength: 2 }, [hex('0102')], 'passed'],
+    [{ minReplyLength: 2 }, [hex('01')], 'answered with 1 bytes, expected at least 2'],
+    [{ maxReplyLength: 2 }, [hex('010203')], 'answered with 3 bytes, expected at most 2'],
+    [{ expectHex: 'xx8x' }, [hex('0781')], 'passed'],
+    [{ expectHex: 'xx8x' }, [hex('0701')], 'expected a response starting with 0xxx8x'],
+    [{ expectHex: 'xxxx' }, [hex('07')], 'expected a response starting with 0xxxxx'],
+  ])('applies %j to the reply %j', async (options, answer, outcome) => {
+    const result = await runProbe({ ...check(null), ...options }, () => answer);
+    expect(result.ok ? 'passed' : result.error).toContain(outcome);
+  });
+
   it.each<[string, string | null, FakeAnswer]>([
     ['any response if `expect` is not set', null, [hex('00')]],
     ['an answer that is just long enough', '3233', [hex('3233')]],

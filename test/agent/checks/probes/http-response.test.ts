@@ -58,6 +58,20 @@ describe('a response', () => {
     expect(read([...text].map(bytes))).toEqual(whole);
   });
 
+  it.each([
+    ['a folded header', 'HTTP/1.1 200 OK\r\nA: b\r\n\t c\r\nContent-Length:\r\n 2\r\n\r\nok'],
+    ['a blank before a colon', 'HTTP/1.1 200 OK\r\nA : b c\r\nContent-Length : 2\r\n\r\nok'],
+    ['lines that are not headers', 'HTTP/1.1 200 OK\r\n x: y\r\nno colon\r\nA: b c\r\nContent-Length: 2\r\n\r\nok'],
+    ['lines that end in LF', 'HTTP/1.1 200 OK\nA: b c\nContent-Length: 2\n\nok'],
+    ['chunks that end in LF', 'HTTP/1.1 200 OK\r\nA: b c\nTransfer-Encoding: chunked\n\r\n2\nok\n0\n\n'],
+  ])('may have %s, wherever it is split', (_title, text) => {
+    for (let at = 1; at <= text.length; at++) {
+      const seen = read([bytes(text.slice(0, at)), bytes(text.slice(at))]);
+      expect(seen).toMatchObject({ head: { status: 200 }, body: 'ok', complete: true, problem: undefined });
+      expect(seen.head?.headers.get('a')).toBe('b c');
+    }
+  });
+
   it('ignores data after its end', () => {
     expect(read([bytes(`${RECORDED.length}HTTP/1.1 500 No\r\n\r\n`)])).toMatchObject({
       body: 'web1\n',
@@ -81,8 +95,6 @@ describe('a response', () => {
     ['HTTP/2.0 200 OK\r\n\r\n', 'sent a response that is not HTTP/1.x'],
     ['HTTP/1.1 99 Low\r\n\r\n', 'sent a response that is not HTTP/1.x'],
     ['HTTP/1.1 2000 High\r\n\r\n', 'sent a response that is not HTTP/1.x'],
-    ['HTTP/1.1 200 OK\r\nno colon\r\n\r\n', 'sent a malformed header'],
-    ['HTTP/1.1 200 OK\r\n folded: x\r\n\r\n', 'sent a malformed header'],
     ['HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n', 'sent a malformed Content-Length'],
     ['HTTP/1.1 200 OK\r\nContent-Length: 5\r\nContent-Length: 6\r\n\r\n', 'sent a malformed Content-Length'],
     ['HTTP/1.1 200 OK\r\nContent-Length: 9999999999999999\r\n\r\n', 'sent a malformed Content-Length'],

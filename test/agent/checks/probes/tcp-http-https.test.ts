@@ -40,6 +40,22 @@ describe('tcp', () => {
     expect(sockets.size).toBe(0);
   });
 
+  it('finds the expected bytes in a greeting that arrives in parts', async () => {
+    const port = await servers.serve((socket) => socket.write('SSH-', () => setTimeout(() => socket.write('2.0'), 20)));
+    expect(await runProbe(buildCheck({ kind: 'tcp', expect: { hex: '2d32' } }), port)).toMatchObject({ ok: true });
+  });
+
+  it.each<[string, (socket: Socket) => void, string]>([
+    ['stays silent', () => {}, 'did not answer within 500 ms (connected, waiting for "ok")'],
+    ['closes', answering(Buffer.from([27, 155])), 'closed the connection (expected "ok", received "\\u001b\\u009b")'],
+    ['sends too much', answering(`${'x'.repeat(65_535)}ok`), 'sent 65536 bytes without a match'],
+    ['echoes a part of the secret', answering('bad: hunte!'), 'received "bad: ***!"'],
+  ])('fails a server that %s', async (_title, behave, error) => {
+    const check = { kind: 'tcp', send: [{ source: 'literal', value: 'hunter2' }], expect: 'ok' } as const;
+    const result = await runProbe(buildCheck(check, { timeoutMs: 500 }), await servers.serve(behave));
+    expect(result).toMatchObject({ ok: false, error: expect.stringContaining(error) });
+  });
+
   it('reports a refused connection', async () => {
     const port = await servers.serve(() => {});
     await servers.close();
@@ -94,6 +110,9 @@ describe('http', () => {
     ['an interim response first', `HTTP/1.1 103 Early Hints\r\nLink: </x>\r\n\r\n${OK}`, { body: 'web1' }],
     ['the right MD5, in capitals', OK, { md5: md5.toUpperCase() }],
     ['an answer to HEAD, which has no body', 'HTTP/1.1 200 OK\r\nContent-Length: 999\r\n\r\n', { method: 'HEAD' }],
+    ['a body below its Content-Length if only the status is checked', OK.slice(0, -2), {}],
+    ['a body without the forbidden text', OK, { body: 'web', notBody: 'FAILED' }],
+    ['a pattern with an escape that only PCRE needs', OK, { body: 'web1\\"?' }],
     ['a status without a reason', 'HTTP/1.1 200\r\nContent-Length: 0\r\n\r\n', {}],
   ])('passes %s', async (_title, bytes, want) => {
     const port = await servers.serve(answering(bytes));
@@ -116,6 +135,7 @@ describe('http', () => {
       'closes in the body',
       answering(OK.slice(0, -2)),
       /in the middle of the response \(after 3 of 5 bytes of the body\)$/,
+      { notBody: 'FAILED' },
     ],
     [
       'closes in the headers',
@@ -140,6 +160,7 @@ describe('http', () => {
       /SHA-256 [0-9a-f]{64}, expected 0{64}$/,
       { sha256: '0'.repeat(64) },
     ],
+    ['sends the forbidden text in two chunks', answering(chunked), /matches \/web1\//, { notBody: 'web1' }],
     ['sends a body without the expected text', answering(OK), /does not match \/web2\/$/, { body: 'web2' }],
   ])('fails a server that %s', async (_title, behave, error, want = {}) => {
     const port = await servers.serve(behave);

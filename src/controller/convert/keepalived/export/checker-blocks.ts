@@ -1,5 +1,8 @@
 /** Exports a health check as a checker block of a keepalived `real_server`. */
+
+import { acceptsSilence } from '../../../../model/config/check-kinds.ts';
 import type { CheckConfig, CheckTiming } from '../../../../model/config/health-check.ts';
+import { MAX_DATAGRAM_BYTES } from '../../../../model/config/schema/udp-check.ts';
 import { type ConfNode, formatSeconds, includeIf, quoteWord } from './conf-syntax.ts';
 import { buildHttpLines } from './http-checker.ts';
 import type { UnsupportedSettings } from './unsupported-settings.ts';
@@ -70,6 +73,11 @@ type KindLines = readonly [keyword: string, lines: readonly ConfNode[]] | null;
 function buildKindLines(check: CheckConfig, path: string, unsupported: UnsupportedSettings): KindLines {
   switch (check.kind) {
     case 'tcp':
+      unsupported.addIf(
+        (check.expect ?? check.tls) !== undefined,
+        path,
+        "send, expect and tls are not supported; keepalived's TCP_CHECK only connects",
+      );
       return ['TCP_CHECK', []];
     case 'ping':
       return ['PING_CHECK', []];
@@ -119,8 +127,26 @@ function buildUdpLines(check: CheckOfKind<'udp'>, path: string, unsupported: Uns
     return null;
   }
   const [payload] = unsupported.formatLine('payload', sendHex, path);
-  const reply = expectHex === null ? [] : unsupported.formatLine('require_reply', expectHex, path);
-  return payload === undefined ? null : ['UDP_CHECK', [payload, ...reply]];
+  return payload === undefined ? null : ['UDP_CHECK', [payload, ...buildReplyLines(check, path, unsupported)]];
+}
+
+function buildReplyLines(check: CheckOfKind<'udp'>, path: string, unsupported: UnsupportedSettings): string[] {
+  const { expectHex, minReplyLength, maxReplyLength } = check;
+  if (acceptsSilence(check)) return [];
+  if (expectHex === null) {
+    unsupported.addIf(
+      (minReplyLength ?? maxReplyLength) !== undefined,
+      path,
+      'the reply length is not exported; keepalived checks it only together with `expect`',
+    );
+    return ['require_reply'];
+  }
+  // By default, keepalived accepts a reply that ends within the expected bytes, and rejects one of more than 255 bytes.
+  return [
+    ...unsupported.formatLine('require_reply', expectHex.replaceAll('x', 'X'), path),
+    `min_reply_length ${minReplyLength ?? expectHex.length / 2}`,
+    `max_reply_length ${maxReplyLength ?? MAX_DATAGRAM_BYTES}`,
+  ];
 }
 
 function buildScriptLines(check: CheckOfKind<'script'>, path: string, unsupported: UnsupportedSettings): KindLines {

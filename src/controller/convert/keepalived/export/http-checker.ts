@@ -1,6 +1,6 @@
 /** Exports an HTTP or HTTPS check as the contents of an HTTP_GET or SSL_GET block. */
 import type { CheckConfig, HttpExpectation } from '../../../../model/config/health-check.ts';
-import { findNegatedPattern } from '../negated-pattern.ts';
+import { convertToPcre } from '../pcre-pattern.ts';
 import { type ConfNode, includeIf, quoteWithEscapes } from './conf-syntax.ts';
 import type { UnsupportedSettings } from './unsupported-settings.ts';
 
@@ -19,9 +19,14 @@ export function buildHttpLines(
     `status_code ${ranges.join(' ')}`,
     ...unsupported.formatWord('virtualhost', check.host, path),
     ...(check.md5 === null ? [] : [`digest ${check.md5}`]),
-    ...(check.body === null ? [] : buildRegexLines(check.body, path, unsupported)),
   ];
-  if (check.kind === 'http') return ['HTTP_GET', [['url', url]]];
+  const patterns = [
+    buildRegexLines('body', check.body, path, unsupported),
+    buildRegexLines('not_body', check.notBody ?? null, path, unsupported),
+  ].filter((lines) => lines.length > 0);
+  unsupported.addIf(patterns.length > 1, path, '`body` and `not_body` are exported as two requests, one for each');
+  const urls = (patterns.length > 0 ? patterns : [[]]).map((lines): ConfNode => ['url', [...url, ...lines]]);
+  if (check.kind === 'http') return ['HTTP_GET', urls];
   const { verify, expiresWithinMs, sni, host } = check;
   unsupported.addIf(verify, path, 'verify is not supported; keepalived does not verify certificates');
   unsupported.addIf(
@@ -30,22 +35,24 @@ export function buildHttpLines(
     'expires_within is not supported; keepalived does not check certificates',
   );
   unsupported.addIf(sni !== null && sni !== host, path, 'sni is not exported; keepalived 2.2 sends the name in `host`');
-  return ['SSL_GET', [['url', url], ...includeIf(sni !== null, 'enable_sni')]];
+  return ['SSL_GET', [...urls, ...includeIf(sni !== null, 'enable_sni')]];
 }
 
-/** The syntax that JavaScript has, and that PCRE2 without UTF rejects or reads differently (pcre2pattern(3)). */
-const JAVASCRIPT_ONLY = /\\[upPv]|\[\^?\]/;
-
-function buildRegexLines(body: string, path: string, unsupported: UnsupportedSettings): string[] {
-  const negated = findNegatedPattern(body);
-  const pattern = negated ?? body;
-  const [syntax] = JAVASCRIPT_ONLY.exec(pattern.replaceAll(/\\[\\[]/g, '')) ?? [];
-  if (syntax !== undefined) {
-    unsupported.add(path, `body is not exported; ${syntax} has another meaning in keepalived's regular expressions`);
+function buildRegexLines(
+  key: 'body' | 'not_body',
+  source: string | null,
+  path: string,
+  unsupported: UnsupportedSettings,
+): string[] {
+  if (source === null) return [];
+  const { pattern, untranslatable } = convertToPcre(source);
+  if (untranslatable !== undefined) {
+    const reason = `${untranslatable} has another meaning in keepalived's regular expressions`;
+    unsupported.add(path, `${key} is not exported; ${reason}`);
     return [];
   }
   const lines = unsupported.formatLine('regex', quoteWithEscapes(pattern), path);
-  return lines.length === 0 || negated === null ? lines : [...lines, 'regex_no_match'];
+  return lines.length > 0 && key === 'not_body' ? [...lines, 'regex_no_match'] : lines;
 }
 
 function reportHttpOptions(

@@ -15,6 +15,7 @@ import { parseCommand, parseUser } from './commands.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { SKIPPED_IN_CHECKER } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
+import { buildUdpEntries, UDP_KEYWORDS, type UdpStatements } from './udp-checker.ts';
 import { parseUrl, parseVirtualHost } from './url-block.ts';
 
 /** What a check inherits from its real_server. */
@@ -39,9 +40,10 @@ interface CheckerState {
   readonly more: Entry[];
   /** The value of the topology key that selects the check type. For example, the value of `script` is the command. */
   argument: Draft | null;
-  sni: boolean;
+  sni: Entry | boolean;
   user: Entry;
   readonly urls: Statement[];
+  readonly udp: UdpStatements;
 }
 
 export const CHECKERS = [
@@ -69,6 +71,7 @@ export function parseChecker(statement: Statement, inherited: InheritedCheckSett
     sni: false,
     user: inherited.scriptUser,
     urls: [],
+    udp: {},
   };
   readBlock(
     getBlockStatements(statement),
@@ -137,27 +140,20 @@ function createKindHandlers(keyword: string, state: CheckerState, notes: ImportN
         state.user = parseUser(words.slice(1), at, notes) ?? state.user;
       },
     },
-    UDP_CHECK: {
-      payload: (statement) => {
-        const hex = entry('hex', statement.words.slice(1).join(''), statement.at);
-        state.argument = map(hex);
-      },
-      require_reply: (statement) => {
-        const hex = statement.words.slice(1).join('');
-        if (hex !== '') state.more.push(entry('expect', hex, statement.at));
-        else notes.add('lost', statement.at, 'require_reply', ANY_REPLY_REASON);
-      },
-    },
+    UDP_CHECK: Object.fromEntries(
+      UDP_KEYWORDS.map((key) => [key, (statement: Statement) => void Object.assign(state.udp, { [key]: statement })]),
+    ),
   };
   const ssl: KeywordHandlers = {
     enable_sni: (statement) => {
-      state.sni = isOn(statement);
+      if (typeof state.sni === 'boolean' || !isOn(statement)) state.sni = isOn(statement);
+    },
+    sni_name: ({ words: [, name], at }) => {
+      state.sni = name === undefined || entry('sni', escapeSecretSyntax(name), at);
     },
   };
   return keyword === 'SSL_GET' ? { ...handlersByKind['HTTP_GET'], ...ssl } : (handlersByKind[keyword] ?? {});
 }
-
-const ANY_REPLY_REASON = 'the check also passes without a reply; set `expect` to the first bytes of the reply';
 
 type CheckEntries = readonly (Entry | null)[];
 
@@ -182,18 +178,11 @@ function buildKindEntries(
     const type = more.some(({ key }) => key === 'type') ? null : entry('type', 'SOA', at);
     return [[entry('dns', argument ?? '.', at), type, ...more]];
   }
+  if (keyword === 'UDP_CHECK') return [[...buildUdpEntries(state.udp, at, notes), ...more]];
   if (argument === null) {
-    notes.add(
-      'lost',
-      at,
-      formatStatement(statement),
-      keyword === 'UDP_CHECK'
-        ? 'the UDP check has no payload; keepalived then sends random data, but lvsctl requires a fixed payload'
-        : 'the check has no usable misc_path',
-    );
+    notes.add('lost', at, formatStatement(statement), 'the check has no usable misc_path');
     return [];
   }
-  if (keyword === 'UDP_CHECK') return [[entry('udp', argument, at), ...more]];
   return [[entry('script', argument, at), ...more, state.user]];
 }
 
@@ -206,7 +195,7 @@ function buildUrlEntries(
   const { at } = statement;
   if (state.urls.length === 0) notes.add('lost', at, formatStatement(statement), 'the check has no url block');
   const kind = keyword === 'SSL_GET' ? 'https' : 'http';
-  const settings = { kind, virtualhost: state.virtualhost, sendsSni: state.sni } as const;
+  const settings = { kind, virtualhost: state.virtualhost, sni: state.sni } as const;
   return state.urls.map((url) => [...parseUrl(url, settings, notes), ...state.more]);
 }
 

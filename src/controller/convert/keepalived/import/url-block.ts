@@ -1,7 +1,7 @@
 /** Converts a `url { … }` block of HTTP_GET or SSL_GET into the entries of a health check. */
 import { parseAddress } from '../../../../model/address.ts';
 import { type Entry, entry, type Item, value } from '../../editable-yaml-tree.ts';
-import { negatePattern } from '../negated-pattern.ts';
+import { convertFromPcre } from '../pcre-pattern.ts';
 import { escapeSecretSyntax, getBlockStatements, type KeywordHandlers, readBlock } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { SKIPPED_IN_URL } from './skipped-keywords.ts';
@@ -12,7 +12,8 @@ import { splitQuotedWords } from './tokenizer.ts';
 export interface UrlSettings {
   readonly kind: 'http' | 'https';
   readonly virtualhost: Entry | null;
-  readonly sendsSni: boolean;
+  /** The name to send in the TLS handshake, or whether to send the name of the virtual host. */
+  readonly sni: Entry | boolean;
 }
 
 export function parseVirtualHost({ words, at }: Statement): Entry {
@@ -20,15 +21,17 @@ export function parseVirtualHost({ words, at }: Statement): Entry {
 }
 
 export function parseUrl(url: Statement, settings: UrlSettings, notes: ImportNotes): (Entry | null)[] {
-  const { kind, sendsSni } = settings;
+  const { kind, sni } = settings;
   const found = new Map<string, Statement>();
   const statuses: Item[] = [];
+  const regexOptions: string[] = [];
   const remember = (line: Statement): void => void found.set(line.words[0] ?? '', line);
   const handlers: KeywordHandlers = {
     path: remember,
     digest: remember,
     regex: remember,
     regex_no_match: remember,
+    regex_options: ({ words }) => void regexOptions.push(...words.slice(1)),
     virtualhost: remember,
     status_code: ({ words, at }) =>
       void statuses.push(...words.slice(1).map((word) => ({ draft: value(parseStatus(word)), at }))),
@@ -38,16 +41,15 @@ export function parseUrl(url: Statement, settings: UrlSettings, notes: ImportNot
   if (path !== undefined && path.words.length > 2)
     notes.add('decide', path.at, path.text, 'keepalived ignores the words after the path, so they are not imported');
   const host = virtualhost === undefined ? settings.virtualhost : parseVirtualHost(virtualhost);
-  const isName = host?.draft.kind === 'value' && parseAddress(String(host.draft.value)) === undefined;
   return [
     entry(kind, escapeSecretSyntax(path?.words[1] ?? '/'), (path ?? url).at),
     host,
-    sendsSni && isName ? entry('sni', host.draft, url.at) : null,
+    buildSniEntry(sni, host),
     // keepalived does not verify certificates (check_ssl.c).
     kind === 'https' ? entry('verify', false, url.at) : null,
     statuses.length === 0 ? null : entry('status', { kind: 'list', items: statuses }, statuses[0]?.at),
     digest === undefined ? null : entry('md5', digest.words[1] ?? '', digest.at),
-    regex === undefined ? null : buildBodyEntry(regex, found.has('regex_no_match')),
+    regex === undefined ? null : buildBodyEntry(regex, regexOptions, found.has('regex_no_match'), notes),
   ];
 }
 
@@ -55,7 +57,21 @@ function parseStatus(word: string): number | string {
   return /^\d+$/.test(word) ? Number(word) : word;
 }
 
-function buildBodyEntry({ text, words, at }: Statement, isNegated: boolean): Entry {
-  const pattern = (splitQuotedWords(text) ?? words)[1] ?? '';
-  return entry('body', escapeSecretSyntax(isNegated ? negatePattern(pattern) : pattern), at);
+function buildSniEntry(sni: Entry | boolean, host: Entry | null): Entry | null {
+  if (typeof sni !== 'boolean') return sni;
+  const isName = host?.draft.kind === 'value' && parseAddress(String(host.draft.value)) === undefined;
+  return sni && isName ? entry('sni', host.draft, host.at) : null;
+}
+
+function buildBodyEntry(
+  { text, words, at }: Statement,
+  options: readonly string[],
+  isNegated: boolean,
+  notes: ImportNotes,
+): Entry {
+  const key = isNegated ? 'not_body' : 'body';
+  const { pattern, untranslatable } = convertFromPcre((splitQuotedWords(text) ?? words)[1] ?? '', options);
+  if (untranslatable !== undefined)
+    notes.add('lost', at, text, `JavaScript's regular expressions do not have ${untranslatable}; rewrite \`${key}\``);
+  return entry(key, escapeSecretSyntax(pattern), at);
 }

@@ -1,0 +1,25 @@
+/** Parsers for the data that TCP and UDP checks send and expect. */
+
+import type { ValueParser } from '../parser/combinators.ts';
+import { text } from '../parser/scalars.ts';
+import type { Raw } from '../parser/yaml-node-tree.ts';
+
+export const hex = text('up to 1000 bytes as pairs of hexadecimal digits', /^(?:[0-9a-fA-F]{2}){1,1000}$/);
+export const payload = text('text of up to 1000 characters', /^[\s\S]{1,1000}$/);
+
+/**
+ * Creates a parser for a check whose `expect` is written in the same notation as its payload.
+ * @param isHex - whether the check gives its payload as { hex: … }
+ */
+export function selectByNotation<T>(
+  isHex: (raw: Raw) => boolean,
+  hexCheck: ValueParser<T>,
+  textCheck: ValueParser<T>,
+): ValueParser<T> {
+  return {
+    expected: hexCheck.expected,
+    json: { anyOf: [hexCheck.json, textCheck.json] },
+    children: [...textCheck.children, ...hexCheck.children],
+    parse: (raw, findings) => (isHex(raw) ? hexCheck : textCheck).parse(raw, findings),
+  };
+}

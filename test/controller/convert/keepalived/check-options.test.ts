@@ -1,0 +1,90 @@
+/** Imports and exports the options of HTTP_GET, SSL_GET and UDP_CHECK. */
+import { describe, expect, it } from 'vitest';
+import { exportKeepalived } from '../../../../src/controller/convert/keepalived/export/export-keepalived.ts';
+import { importKeepalived } from '../../../../src/controller/convert/keepalived/import/import-keepalived.ts';
+import { compileBodyPattern } from '../../../../src/model/config/body-pattern.ts';
+
+const buildConf = (checker: string): string => `
+vrrp_instance front {
+  interface eth0
+  virtual_router_id 51
+  unicast_src_ip 192.0.2.11
+  virtual_ipaddress {
+    192.0.2.100/24
+  }
+}
+virtual_server 192.0.2.100 80 {
+  lvs_method DR
+  protocol TCP
+  real_server 192.0.2.21 80 {
+    ${checker}
+  }
+}
+`;
+
+function importText(text: string) {
+  const files = [{ director: 'lb1', file: { name: 'keepalived.conf', text } }];
+  const { topology, notes } = importKeepalived({
+    files,
+    include: () => [],
+    addresses: [],
+    names: new Map(),
+    cluster: 'c',
+  });
+  const lost = notes.filter(({ kind }) => kind === 'lost').map(({ why }) => why);
+  return { ...topology, lost, check: topology.config?.services[0].realservers[0].checks[0] };
+}
+
+/** Returns the imported check, after confirming that nothing is lost and that an export gives the same check. */
+function importAndExport(text: string) {
+  const { config, check, lost } = importText(text);
+  expect(lost).toEqual([]);
+  const exported = exportKeepalived(config, 'shown').files[0].text;
+  expect(importText(exported.replace('virtual_router_id', 'unicast_src_ip 192.0.2.11\n$&')).check).toEqual(check);
+  return check;
+}
+
+const withUrl = (lines: string): string => buildConf(`HTTP_GET {\nurl {\npath /\n${lines}\n}\n}`);
+
+describe('a regex', () => {
+  it('becomes `not_body` with regex_no_match', () => {
+    expect(importAndExport(withUrl('regex FAILED\nregex_no_match'))).toMatchObject({ body: null, notBody: 'FAILED' });
+  });
+
+  it.each([
+    ['regex "^OK$"', 'OK\n', 'OK\nno'],
+    ['regex "^OK$"\nregex_options dollar_endonly', 'OK', 'OK\n'],
+    ['regex "^OK$"\nregex_options multiline caseless', 'a\nok\nb', 'a ok'],
+    ['regex "(?i)ok[$]"', 'OK$', 'OK'],
+    ['regex "a.b"\nregex_options dotall', 'a\nb', 'ab'],
+    ['regex "^[[:digit:]]+[]]"', '12]', 'd]'],
+    [String.raw`regex "\\Aup\\:\\h1\\z"`, 'up: 1', 'up: 1\n'],
+  ])('keeps the meaning of %j', (lines, matching, other) => {
+    const pattern = compileBodyPattern(importAndExport(withUrl(lines)).body);
+    expect([pattern.test(matching), pattern.test(other)]).toEqual([true, false]);
+  });
+
+  it.each([
+    [String.raw`regex "\\Qa.b\\E"`, '\\Q'],
+    ['regex "a b"\nregex_options extended', 'extended'],
+  ])('reports %j as lost', (lines, named) => {
+    expect(importText(withUrl(lines)).lost).toEqual([expect.stringContaining(named)]);
+  });
+});
+
+it.each([
+  ['payload 1 02 a0b', { sendHex: '0102a00b', expectHex: null }],
+  ['', { sendHex: Buffer.from('keepalived check - keepalived ch').toString('hex') }],
+  ['payload 01\nrequire_reply\nmin_reply_length 9', { expectHex: null, requireReply: true }],
+  ['payload 01\nrequire_reply XX 8X', { expectHex: 'xx8x', maxReplyLength: 255 }],
+  [
+    'payload 01\nrequire_reply 02\nmin_reply_length 3\nmax_reply_length 900',
+    { minReplyLength: 3, maxReplyLength: 900 },
+  ],
+])('imports a UDP_CHECK with %j', (lines, expected) => {
+  expect(importAndExport(buildConf(`UDP_CHECK {\n${lines}\n}`))).toMatchObject(expected);
+});
+
+it('imports sni_name', () => {
+  expect(importText(buildConf('SSL_GET {\nsni_name a.example\nurl {\npath /\n}\n}')).check.sni).toBe('a.example');
+});
