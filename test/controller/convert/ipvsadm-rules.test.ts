@@ -67,8 +67,8 @@ describe('an import of ipvsadm rules', () => {
 
   it('asks who holds the VIP if there is no keepalived.conf', () => {
     const { text, config } = importRules('-A -t 10.0.0.100:80\n-a -t 10.0.0.100:80 -r 10.0.0.21 -w 2\n', null);
-    expect(config).toBeNull();
-    expect(text).toMatch(/# DECIDE \(required\): .*10\.0\.0\.100/);
+    expect(config.externalVips).toEqual(['10.0.0.100']);
+    expect(text).toContain('# DECIDE: no VRRP instance holds these addresses');
     expect(text).toContain('{ name: rs1, weight: 2 }');
   });
 

@@ -2,8 +2,10 @@
  * Exports the IPVS table in the format of `ipvsadm -R` and `ipvsadm -Sn`, assuming that all realservers are healthy.
  */
 
-import { formatEndpoint, getFamily, getHostPrefix } from '../../../model/address.ts';
+import { formatEndpoint } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
+import { getServiceFamily } from '../../../model/config/listeners.ts';
+import { omitUnusedDestinations } from '../../../model/config/per-director.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 
 const PROTOCOLS = { tcp: '-t', udp: '-u', sctp: '--sctp-service' } as const;
@@ -11,6 +13,7 @@ const METHODS = { dr: '-g', nat: '-m', tun: '-i' } as const;
 
 export function formatIpvsadmRules({ services }: Pick<Config, 'services'>): string {
   return services
+    .map(omitUnusedDestinations)
     .flatMap((service) => listKernelServices(service).flatMap((kernel) => formatServiceRules(service, kernel)))
     .join('');
 }
@@ -25,8 +28,9 @@ interface KernelService {
  * Returns the IPVS services for a topology service: one for each VIP and port, or a single one if it uses a firewall
  * mark.
  */
-function listKernelServices({ listen, mark }: ServiceConfig): KernelService[] {
-  const isV6 = listen.some(({ address }) => getFamily(address) === 6);
+function listKernelServices(service: ServiceConfig): KernelService[] {
+  const { listen, mark } = service;
+  const isV6 = getServiceFamily(service) === 6;
   if (mark !== null) return [{ words: `-f ${mark}${isV6 ? ' -6' : ''}`, port: 0 }];
   return listen.map(({ address, port, protocol }) => ({
     words: `${PROTOCOLS[protocol]} ${formatEndpoint(address, port)}`,
@@ -42,12 +46,12 @@ function formatServiceRules(service: ServiceConfig, { words, port }: KernelServi
   ];
 }
 
-function buildPersistenceArgs({ persistence, listen: [first] }: ServiceConfig): string[] {
-  if (persistence === null) return [];
-  const { timeoutMs, netmask } = persistence;
-  const isV6 = first !== undefined && getFamily(first.address) === 6;
+function buildPersistenceArgs(service: ServiceConfig): string[] {
+  if (service.persistence === null) return [];
+  const { timeoutMs, netmask } = service.persistence;
+  const isV6 = getServiceFamily(service) === 6;
   const mask = isV6 ? String(netmask) : formatNetmask(netmask);
-  const isHostMask = first === undefined || netmask === getHostPrefix(first.address);
+  const isHostMask = netmask === (isV6 ? 128 : 32);
   return ['-p', String(Math.round(timeoutMs / 1000)), ...(isHostMask ? [] : ['-M', mask])];
 }
 

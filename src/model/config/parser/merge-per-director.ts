@@ -1,7 +1,6 @@
 /** Builds the YAML tree of a topology as one director sees it. */
+import { PER_DIRECTOR_KEYS } from '../schema/per-director.ts';
 import type { Raw } from './yaml-node-tree.ts';
-
-const SECTIONS: readonly string[] = ['scripts', 'vrrp', 'sync_groups', 'services'];
 
 /** All directors must know the interface of each VRRP router, so `resolveInstances` reads this key itself. */
 const SHARED_KEY = 'interface';
@@ -19,7 +18,7 @@ export function mergePerDirectorValues(root: Raw, director: string): Raw | null 
     };
   };
   const merged = mapChildren(root, (section, key) =>
-    SECTIONS.includes(key) ? mapChildren(section, mergeEntry) : section,
+    Object.hasOwn(PER_DIRECTOR_KEYS, key) ? mapChildren(section, mergeEntry) : section,
   );
   return hasValues ? merged : null;
 }

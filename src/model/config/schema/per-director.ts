@@ -13,8 +13,41 @@ export type RawPerDirector = readonly (readonly [
 /** Accepts any value. `loadTopology` parses the value later, in the place of the value that it replaces. */
 const replacement: ValueParser<Raw> = { expected: 'a value', json: {}, children: [], parse: (raw) => raw };
 
-/** @param keys - the keys that may differ between the directors */
-export function perDirectorField(keys: readonly string[], example: string): Field<RawPerDirector> {
+/** The keys of each section's entries that may differ between the directors. */
+export const PER_DIRECTOR_KEYS: Readonly<Record<PerDirectorSection, readonly string[]>> = {
+  scripts: ['run', 'interval', 'timeout', 'weight', 'reverse', 'rise', 'fall', 'user', 'group', 'unconfined', 'start'],
+  vrrp: [
+    'interface',
+    'vips',
+    'extra_vips',
+    'routes',
+    'garp',
+    'preempt',
+    'preempt_delay',
+    'track',
+    'start_after',
+    'notify',
+    'alert',
+  ],
+  sync_groups: ['track', 'notify', 'alert'],
+  services: [
+    'scheduler',
+    'persistence',
+    'realservers',
+    'checks',
+    'start',
+    'on_fail',
+    'quorum',
+    'fail_open',
+    'sorry',
+    'notify',
+  ],
+};
+
+export type PerDirectorSection = 'scripts' | 'vrrp' | 'sync_groups' | 'services';
+
+export function perDirectorField(section: PerDirectorSection, example: string): Field<RawPerDirector> {
+  const keys = PER_DIRECTOR_KEYS[section];
   const field = optional(replacement, 'the value for all directors', 'The value for this director.', '');
   const values = record('the keys that differ on this director', Object.fromEntries(keys.map((key) => [key, field])));
   return defaulted(

@@ -68,8 +68,5 @@ export const script = record('a script', {
     "The default is `unknown`, so that a VRRP instance waits briefly for the script's result before the instance can become MASTER.",
     'down',
   ),
-  per_director: perDirectorField(
-    ['run', 'interval', 'timeout', 'weight', 'reverse', 'rise', 'fall', 'user', 'group', 'unconfined', 'start'],
-    '{ lb2: { run: [ping, -c1, 192.0.2.11] } }',
-  ),
+  per_director: perDirectorField('scripts', '{ lb2: { run: [ping, -c1, 192.0.2.11] } }'),
 });

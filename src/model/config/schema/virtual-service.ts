@@ -258,10 +258,7 @@ const serviceKeys = record('a virtual service', {
     'By default a BACKUP also runs the checks, so that it already has the results and can take over immediately.',
     'true',
   ),
-  per_director: perDirectorField(
-    ['scheduler', 'persistence', 'realservers', 'checks', 'start', 'on_fail', 'quorum', 'fail_open', 'sorry', 'notify'],
-    '{ lb2: { realservers: [web2] } }',
-  ),
+  per_director: perDirectorField('services', '{ lb2: { realservers: [web2] } }'),
 });
 
 export const service = requiredUnless(serviceKeys, 'listen', (raw) => raw.fwmark?.external === true);

@@ -218,10 +218,7 @@ export const instance = record('a VRRP instance', {
     'By default the checksum includes the pseudo-header, as in RFC 5798. keepalived and FRR discard packets whose checksum omits it. RFC 9568 and some routers omit the pseudo-header.',
     'plain',
   ),
-  per_director: perDirectorField(
-    ['interface', 'vips', 'extra_vips', 'garp', 'preempt', 'preempt_delay', 'track', 'start_after', 'notify', 'alert'],
-    '{ lb2: { interface: ens4 } }',
-  ),
+  per_director: perDirectorField('vrrp', '{ lb2: { interface: ens4 } }'),
 });
 
 export const syncGroup = alternatives('a list of instance names, or { members, notify, alert }', {
@@ -235,6 +232,6 @@ export const syncGroup = alternatives('a list of instance names, or { members, n
     members: required(list(name, 1), 'The VRRP instances that become MASTER and BACKUP together.', '[public, plain]'),
     notify: notifyField,
     alert: alertField,
-    per_director: perDirectorField(['notify', 'alert'], '{ lb2: { alert: false } }'),
+    per_director: perDirectorField('sync_groups', '{ lb2: { alert: false } }'),
   }),
 });

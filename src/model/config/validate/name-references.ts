@@ -4,6 +4,7 @@
  */
 
 import { createNodeError, findClosestNode, listSectionNames, type Raw } from '../parser/yaml-node-tree.ts';
+import { PER_DIRECTOR_KEYS } from '../schema/per-director.ts';
 import { suggestName } from '../suggest-name.ts';
 import { type Finding, sortFindings } from '../validation-problem.ts';
 
@@ -26,7 +27,7 @@ const REFERENCES: readonly Reference[] = [
   { path: ['vrrp', '*', 'priority'], sections: ['directors'], noun: 'director', keys: true },
   { path: ['vrrp', '*', 'track', 'scripts'], sections: ['scripts'], noun: 'script' },
   { path: ['vrrp', '*', 'track', 'services'], sections: ['services'], noun: 'service' },
-  ...['scripts', 'vrrp', 'sync_groups', 'services'].map(
+  ...Object.keys(PER_DIRECTOR_KEYS).map(
     (section): Reference => ({
       path: [section, '*', 'per_director'],
       sections: ['directors'],

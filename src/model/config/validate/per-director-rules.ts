@@ -5,7 +5,11 @@ import type { VipConfig } from '../vrrp-instance.ts';
 
 /** A director may put a VIP on another interface, but all directors must fail over the same addresses. */
 export function checkSameVips(shared: Config, own: Config, report: ProblemReporter): void {
-  const format = (vips: readonly VipConfig[]): string => vips.map(({ address }) => address).join(', ');
+  const format = (vips: readonly VipConfig[]): string =>
+    vips
+      .map(({ address }) => address)
+      .toSorted()
+      .join(', ');
   for (const instance of own.instances) {
     const other = shared.instances.find(({ name }) => name === instance.name) ?? instance;
     for (const [key, field] of [
@@ -14,7 +18,7 @@ export function checkSameVips(shared: Config, own: Config, report: ProblemReport
     ] as const) {
       if (format(instance[field]) === format(other[field])) continue;
       report(['vrrp', instance.name, key], `the addresses differ from those of the other directors`, {
-        expected: `the same addresses in the same order: [${format(other[field])}]`,
+        expected: `the same addresses: [${format(other[field])}]`,
       });
     }
   }

@@ -44,19 +44,19 @@ describe('a setting that keeps its meaning', () => {
     ['parameters', front({ speakers: [{ interface: 'eth0' }] })],
     ['conditions', front({ speakers: [{ priority: 110 }] })],
     ['missing-last-brace', front({ vrid: 61 })],
-    ['notify-script-user', front({ notify: { user: 'root' } })],
-    ['script-user-default', script({ user: 'root' })],
+    ['notify-script-user', front({ notify: { user: 'root', unconfined: true } })],
+    ['script-user-default', script({ user: 'root', unconfined: true })],
     ['script-escaped-quotes', script({ run: ['/bin/sh', '-c', 'test -d /run'] })],
-    ['script-on-path', script({ run: ['/usr/bin/env', 'pidof', 'exampled'] })],
-    ['script-dev-tcp', script({ run: ['/bin/bash', '-c', '</dev/tcp/192.0.2.11/80'] })],
+    ['script-on-path', script({ run: ['pidof', 'exampled'] })],
+    ['script-dev-tcp', script({ run: ['/bin/bash', '-c', '</dev/tcp/192.0.2.11/80', 'lvs-shell'] })],
     ['script-weight-single', front({ track: { scripts: [{ name: 'alive' }] } })],
     ['script-weight-small', front({ track: { scripts: [{ name: 'alive' }] } })],
     ['script-weight-nopreempt', front({ track: { scripts: [{ name: 'alive' }] } })],
     ['script-fall', script({ fall: 1 })],
     ['script-reverse', script({ reverse: true, weight: -30 })],
     ['group-track-script', { instances: Array(2).fill({ track: { scripts: [{ name: 'alive', weight: 0 }] } }) }],
-    ['misc-check-user', check({ user: 'root' })],
-    ['misc-check-on-path', check({ run: ['/usr/bin/env', 'test', '-e', '/run/app.ok'] })],
+    ['misc-check-user', check({ user: 'root', unconfined: true })],
+    ['misc-check-on-path', check({ run: ['test', '-e', '/run/app.ok'] })],
     ['misc-check-timeout', check({ timing: { timeoutMs: 20_000, retries: 0 } })],
     [
       'check-defaults',
@@ -68,6 +68,42 @@ describe('a setting that keeps its meaning', () => {
     ['same-host-two-ports', { services: [{ realservers: [{ port: 8081 }, { port: 8082 }] }] }],
     ['director-is-realserver', { realservers: [{ name: 'lb1' }, { name: 'lb2' }] }],
     ['dead-keywords', { services: [{ name: 'http' }] }],
+    ['fwmark-service', { services: [{ mark: 9, externalMark: { family: 4 }, listen: [] }] }],
+    ['nat-no-inside-vip', { realservers: [{ externalGateway: true }, { externalGateway: true }] }],
+    ['nat-without-sync-group', { realservers: [{ externalGateway: true }] }],
+    ['service-without-vrrp', { externalVips: ['192.0.2.100'], services: [{ name: 'http' }] }],
+    [
+      'realserver-notify',
+      {
+        services: [
+          {
+            notify: { down: null },
+            realservers: ['192.0.2.21', '192.0.2.22'].map((address) => ({
+              address,
+              notify: { down: ['/usr/local/bin/fence', address] },
+            })),
+          },
+        ],
+      },
+    ],
+    [
+      'pair-script-differs',
+      script({
+        run: ['/usr/local/bin/probe', '192.0.2.11'],
+        perDirector: { lb2: { run: ['/usr/local/bin/probe', '192.0.2.12'] } },
+      }),
+    ],
+    [
+      'pair-own-realserver',
+      {
+        services: [
+          {
+            realservers: [{ address: '192.0.2.21', weight: 1 }, { unused: true }],
+            perDirector: { lb2: { realservers: [{ address: '192.0.2.22', weight: 1 }, { unused: true }] } },
+          },
+        ],
+      },
+    ],
     ['mail', { alerts: { smtp: { to: ['ops@example.com'], tls: 'none' } } }],
   ])('%s', (name, expected) => {
     const { config, lost, required } = importSample(name);
@@ -79,6 +115,50 @@ describe('a setting that keeps its meaning', () => {
     const { body } = importSample('regex-no-match').config.services[0].realservers[0].checks[0];
     const results = ['ok', 'db ok\ncache FAILED\n', ''].map((text) => new RegExp(body, 'u').test(text));
     expect(results).toEqual([true, false, true]);
+  });
+
+  it.each([
+    ['fwmark-service', 'DECIDE: add `listen`'],
+    ['nat-no-inside-vip', 'DECIDE: rs1 must send its NAT replies through the MASTER'],
+    ['service-without-vrrp', 'DECIDE: no VRRP instance holds these addresses'],
+  ])('%s asks what keepalived.conf does not say', (name, question) => {
+    expect(importSample(name).text).toContain(question);
+  });
+
+  it('tells that the VIP and the gateway of NAT do not fail over together', () => {
+    expect(importSample('nat-without-sync-group').notes.map(({ why }) => why)).toContainEqual(
+      expect.stringContaining('do not fail over together'),
+    );
+  });
+
+  it.each([
+    ['notify /bin/a nobody', { user: 'nobody', any: ['/bin/a'] }],
+    ['notify /bin/a nobody adm', { user: 'nobody', group: 'adm', any: ['/bin/a'] }],
+    ['notify "sudo /bin/a" nobody', { user: 'nobody', unconfined: true, any: ['sudo', '/bin/a'] }],
+    [
+      'notify_master /bin/a root\nnotify /bin/b nobody adm',
+      {
+        user: 'root',
+        unconfined: true,
+        master: ['/bin/a'],
+        any: ['runuser', '-u', 'nobody', '-g', 'adm', '--', '/bin/b'],
+      },
+    ],
+  ])('keeps the owner of %j', (lines, expected) => {
+    const { config, lost } = importSample('control', (text) => text.replace('priority 100', lines));
+    expect(lost).toEqual([]);
+    expect(config.instances[0].notify).toEqual({ master: null, backup: null, fault: null, stop: null, ...expected });
+  });
+
+  it('keeps interface names that differ between the directors', () => {
+    const second = (name) =>
+      `vrrp_instance back {\ninterface ${name}\nvirtual_router_id 9\nvirtual_ipaddress {\n10.9.0.1\n}\n}\n`;
+    const { config, lost } = importSample(
+      'pair-script-differs',
+      (text) => text + second(text.includes('110') ? 'eth1' : 'ens4'),
+    );
+    expect(lost).toEqual([]);
+    expect(config.instances[1].speakers.map((router) => router.interface)).toEqual(['eth1', 'ens4']);
   });
 
   it('shares the timing of checks in check_defaults', () => {
@@ -116,12 +196,10 @@ describe('a setting that keeps its meaning', () => {
 
 describe('a setting that the topology cannot express as it is', () => {
   it.each([
-    ['fwmark-service', { services: { 'mark-9': { fwmark: 9, realservers: ['rs1', 'rs2'] } } }],
-    ['nat-no-inside-vip', { services: { http: { mode: 'nat' } } }],
-    ['nat-without-sync-group', { services: { http: { mode: 'nat' } } }],
-    ['service-without-vrrp', { services: { http: { listen: '192.0.2.100:80' } } }],
-  ])('%s is kept as an open question, and the topology is refused', (name, kept) => {
-    const { yaml, text, required } = importSample(name);
+    ['script-fall', /script ".*"/, 'script ./check', { scripts: { alive: { run: ['./check'] } } }],
+    ['fail-open', 'lb_algo rr', 'lb_algo other', { services: { http: { scheduler: 'other' } } }],
+  ])('%s with an invalid value is kept as an open question, and the topology is refused', (name, from, to, kept) => {
+    const { yaml, text, required } = importSample(name, (original) => original.replace(from, to));
     expect(yaml).toMatchObject(kept);
     expect(text).toContain('# DECIDE (required): ');
     const errors = loadTopology(text, 'topology.yaml').problems.filter(({ severity }) => severity === 'error');
@@ -131,19 +209,12 @@ describe('a setting that the topology cannot express as it is', () => {
   it.each([
     ['auth-ah', 'auth_type AH'],
     ['include-absolute', 'include /etc/keepalived/example.d/*.conf'],
-    ['pair-own-realserver', 'realservers of http'],
-    ['pair-script-differs', 'scripts.alive'],
-    ['realserver-notify', 'notify_down /usr/local/bin/fence 192.0.2.21'],
     ['sorry-local-port', 'sorry_server'],
     ['udp-require-reply', 'require_reply'],
     ['vip-no-track', '198.51.100.1/24 dev eth1 no_track'],
     ['vmac-name', 'use_vmac front0'],
   ])('%s is reported as lost', (name, what) => {
     expect(importSample(name).lost).toContain(what);
-  });
-
-  it("never runs one realserver's command for another", () => {
-    expect(importSample('realserver-notify').text).not.toContain('fence');
   });
 });
 

@@ -3,7 +3,7 @@
 import { acceptsSilence } from '../../../../model/config/check-kinds.ts';
 import type { CheckConfig, CheckTiming } from '../../../../model/config/health-check.ts';
 import { MAX_DATAGRAM_BYTES } from '../../../../model/config/schema/udp-check.ts';
-import { type ConfNode, formatSeconds, includeIf, quoteWord } from './conf-syntax.ts';
+import { type ConfNode, formatSeconds, includeIf } from './conf-syntax.ts';
 import { buildHttpLines } from './http-checker.ts';
 import type { UnsupportedSettings } from './unsupported-settings.ts';
 
@@ -155,7 +155,7 @@ function buildScriptLines(check: CheckOfKind<'script'>, path: string, unsupporte
   const timeout = unsupported.formatWholeSeconds('misc_timeout', check.timing.timeoutMs, path);
   return [
     'MISC_CHECK',
-    [command, timeout, ...includeIf(check.setsWeight, 'misc_dynamic'), `user ${quoteWord(check.user)}`],
+    [command, timeout, ...includeIf(check.setsWeight, 'misc_dynamic'), `user ${unsupported.formatOwner(check, path)}`],
   ];
 }
 

@@ -107,7 +107,7 @@ function listSyncSysctlComments(config: Config): string[] {
 }
 
 function reportClusterSettings(
-  { alerts, directors, instances, metrics }: Config,
+  { alerts, directors, instances, metrics, realservers }: Config,
   secrets: string,
   unsupported: UnsupportedSettings,
 ): void {
@@ -132,6 +132,12 @@ function reportClusterSettings(
       vips.length > 0,
       `directors.${name}.vips`,
       "static VIPs are not exported; add them to the host's network configuration",
+    );
+  for (const { name, masquerade } of realservers)
+    unsupported.addIf(
+      masquerade !== undefined,
+      `realservers.${name}.masquerade`,
+      'not exported; add a masquerading rule to the firewall of the directors',
     );
   if (secrets === 'shown') return;
   for (const { name, authentication } of instances)

@@ -1,4 +1,5 @@
 /** Collects the topology settings that keepalived.conf cannot express, so that the export reports them. */
+import type { RunAs } from '../../../../model/config/run-as.ts';
 import type { Argv } from '../../../../model/config/vrrp-instance.ts';
 import { formatSeconds, isQuotable, MAX_LINE_BYTES, quoteCommand, quoteWord } from './conf-syntax.ts';
 
@@ -42,11 +43,25 @@ export class UnsupportedSettings {
     return [];
   }
 
-  /** Like `formatLine`, for `KEYWORD "command" USER`. Returns no line if there is no command. */
-  formatCommand(keyword: string, argv: Argv | null, user: string | null, path: string): string[] {
-    return argv === null
-      ? []
-      : this.formatLine(keyword, `${quoteCommand(argv)}${user === null ? '' : ` ${user}`}`, path);
+  /** Like `formatLine`, for `KEYWORD "command" USER GROUP`. Returns no line if there is no command. */
+  formatCommand(keyword: string, argv: Argv | null, runAs: RunAs | null, path: string): string[] {
+    if (argv === null) return [];
+    return this.formatLine(
+      keyword,
+      [quoteCommand(argv), ...(runAs === null ? [] : [this.formatOwner(runAs, path)])].join(' '),
+      path,
+    );
+  }
+
+  /** Returns `USER [GROUP]`. An import of the result sets `unconfined` for root only. */
+  formatOwner({ user, group, unconfined }: RunAs, path: string): string {
+    const key = unconfined ? '`unconfined` is not exported' : 'the sandbox is not exported';
+    this.addIf(
+      (user === 'root') !== Boolean(unconfined),
+      path,
+      `${key}; keepalived runs every command with all rights of its user`,
+    );
+    return [user, ...(group === undefined ? [] : [group])].map(quoteWord).join(' ');
   }
 
   /** Returns the line for a duration that keepalived 2.2 accepts only in whole seconds. The value is rounded up. */

@@ -1,7 +1,7 @@
 /** Exports a service as one `virtual_server` per port, because a keepalived real_server has only one port. */
 
-import { getFamily, getHostPrefix } from '../../../../model/address.ts';
 import type { Listener } from '../../../../model/config/listen-address-schema.ts';
+import { formatPorts, getServiceFamily } from '../../../../model/config/listeners.ts';
 import { DEFAULT_FAIL_OPEN_SHARE } from '../../../../model/config/schema/virtual-service.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../../model/config/virtual-service.ts';
 import { formatNetmask } from '../../ipvsadm/format-rules.ts';
@@ -14,9 +14,15 @@ export function buildServiceBlocks(service: ServiceConfig, unsupported: Unsuppor
   reportServiceSettings(service, unsupported);
   const { name, listen, mark } = service;
   if (mark !== null) {
-    unsupported.add(
+    unsupported.addIf(
+      service.externalMark === undefined,
       `services.${name}.fwmark`,
       `keepalived does not mark packets; add firewall rules that mark the traffic to ${listen.map(formatListener).join(', ')}`,
+    );
+    unsupported.addIf(
+      service.externalMark !== undefined && listen.length > 0,
+      `services.${name}.listen`,
+      'not exported; a virtual_server on a firewall mark has no addresses',
     );
     return [buildVirtualServerBlock(`fwmark ${mark}`, service, listen[0], unsupported)];
   }
@@ -40,8 +46,8 @@ export function buildServiceBlocks(service: ServiceConfig, unsupported: Unsuppor
   });
 }
 
-function formatListener({ address, port, protocol }: Listener): string {
-  return `${address} ${protocol}/${port}`;
+function formatListener(listener: Listener): string {
+  return `${listener.address} ${listener.protocol}/${formatPorts(listener)}`;
 }
 
 function buildVirtualServerBlock(
@@ -67,8 +73,8 @@ function buildVirtualServerBlock(
       ...includeIf(onFail.action === 'quiesce', 'inhibit_on_failure'),
       `quorum ${quorum.weight}`,
       ...includeIf(quorum.hysteresis > 0, `hysteresis ${quorum.hysteresis}`),
-      ...unsupported.formatCommand('quorum_up', quorum.up, quoteWord(notify.user), `${path}.quorum.up`),
-      ...unsupported.formatCommand('quorum_down', quorum.down, quoteWord(notify.user), `${path}.quorum.down`),
+      ...unsupported.formatCommand('quorum_up', quorum.up, notify, `${path}.quorum.up`),
+      ...unsupported.formatCommand('quorum_down', quorum.down, notify, `${path}.quorum.down`),
       ...buildSorryLines(service, listener),
       ...realservers.map((realserver) => buildRealServerBlock(realserver, service, listener, unsupported)),
     ],
@@ -90,11 +96,11 @@ function formatMethod({ mode, tunnel }: ServiceConfig): string {
   return `TUN type ${tunnel.type}${port} ${tunnel.checksum ? 'csum' : 'nocsum'}`;
 }
 
-function buildPersistenceLines({ persistence, listen: [first] }: ServiceConfig): string[] {
-  if (persistence === null) return [];
-  const { timeoutMs, netmask } = persistence;
-  const hostBits = first === undefined ? 32 : getHostPrefix(first.address);
-  const isV6 = first !== undefined && getFamily(first.address) === 6;
+function buildPersistenceLines(service: ServiceConfig): string[] {
+  if (service.persistence === null) return [];
+  const { timeoutMs, netmask } = service.persistence;
+  const isV6 = getServiceFamily(service) === 6;
+  const hostBits = isV6 ? 128 : 32;
   const mask = isV6 ? String(netmask) : formatNetmask(netmask);
   return [
     `persistence_timeout ${formatSeconds(timeoutMs)}`,
@@ -102,13 +108,11 @@ function buildPersistenceLines({ persistence, listen: [first] }: ServiceConfig):
   ];
 }
 
-function buildSorryLines({ sorry, mode }: ServiceConfig, listener: Listener | undefined): readonly ConfNode[] {
+function buildSorryLines(service: ServiceConfig, listener: Listener | undefined): readonly ConfNode[] {
+  const { sorry, mode } = service;
   if (sorry === null) return [];
   const port = listener?.port ?? 0;
-  if (sorry.kind === 'local')
-    return [
-      `sorry_server ${listener !== undefined && getFamily(listener.address) === 6 ? '::1' : '127.0.0.1'} ${port}`,
-    ];
+  if (sorry.kind === 'local') return [`sorry_server ${getServiceFamily(service) === 6 ? '::1' : '127.0.0.1'} ${port}`];
   return [
     `sorry_server ${sorry.address} ${sorry.port ?? port}`,
     ...includeIf(sorry.quiesce, 'sorry_server_inhibit'),
@@ -118,10 +122,11 @@ function buildSorryLines({ sorry, mode }: ServiceConfig, listener: Listener | un
 
 function buildRealServerBlock(
   { name: realserver, address, weight, checks, upperThreshold, lowerThreshold, ...own }: DestinationConfig,
-  { name, notify, mark, realservers }: ServiceConfig,
+  { name, notify: shared, mark, realservers }: ServiceConfig,
   listener: Listener | undefined,
   unsupported: UnsupportedSettings,
 ): ConfNode {
+  const notify = own.notify ?? shared;
   const port = own.port ?? (mark === null ? (listener?.port ?? 0) : 0);
   const path = `services.${name}`;
   const timing = realservers.flatMap((config) => config.checks)[0]?.timing;
@@ -132,8 +137,8 @@ function buildRealServerBlock(
       `weight ${weight}`,
       ...includeIf(upperThreshold > 0, `uthreshold ${upperThreshold}`),
       ...includeIf(lowerThreshold > 0, `lthreshold ${lowerThreshold}`),
-      ...unsupported.formatCommand('notify_up', notify.up, quoteWord(notify.user), `${path}.notify.up`),
-      ...unsupported.formatCommand('notify_down', notify.down, quoteWord(notify.user), `${path}.notify.down`),
+      ...unsupported.formatCommand('notify_up', notify.up, notify, `${path}.notify.up`),
+      ...unsupported.formatCommand('notify_down', notify.down, notify, `${path}.notify.down`),
       ...checks.flatMap((check) =>
         timing === undefined ? [] : buildCheckerBlock(check, { timing, port, path: `${path}.checks` }, unsupported),
       ),
@@ -150,6 +155,16 @@ function reportServiceSettings(service: ServiceConfig, unsupported: UnsupportedS
     failOpenShare < 1 && (failOpenShare !== DEFAULT_FAIL_OPEN_SHARE || sorry !== null),
     `${path}.fail_open`,
     'not supported; keepalived takes every failing realserver out of service, like `fail_open: false`',
+  );
+  unsupported.addIf(
+    service.sourceNat !== undefined,
+    `${path}.source_nat`,
+    'not exported; set net.ipv4.vs.conntrack=1 and add an SNAT rule for the connections of IPVS',
+  );
+  unsupported.addIf(
+    service.ftpPorts !== undefined,
+    `${path}.ftp`,
+    'not exported; the FTP ports are a parameter of the kernel module ip_vs_ftp',
   );
   unsupported.addIf(
     slowStartMs > 0,

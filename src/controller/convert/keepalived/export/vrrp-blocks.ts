@@ -28,7 +28,7 @@ export function buildScriptBlock(script: TrackScriptConfig, unsupported: Unsuppo
       `weight ${convertScriptWeight(weight, reverse)}${reverse ? ' reverse' : ''}`,
       `rise ${script.rise}`,
       `fall ${script.fall}`,
-      `user ${quoteWord(script.user)}`,
+      `user ${unsupported.formatOwner(script, path)}`,
       ...includeIf(start === 'down', 'init_fail'),
     ],
   ];
@@ -56,9 +56,7 @@ function buildNotifyLines(notify: NotifyConfig, path: string, unsupported: Unsup
     ['notify_stop', 'stop'],
     ['notify', 'any'],
   ] as const;
-  return lines.flatMap(([keyword, key]) =>
-    unsupported.formatCommand(keyword, notify[key], quoteWord(notify.user), `${path}.${key}`),
-  );
+  return lines.flatMap(([keyword, key]) => unsupported.formatCommand(keyword, notify[key], notify, `${path}.${key}`));
 }
 
 /**

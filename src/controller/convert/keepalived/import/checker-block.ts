@@ -11,7 +11,7 @@ import {
   readBlock,
 } from './block-reader.ts';
 import { createDurationHandler, createTimingHandlers, resolveTiming, type Timing } from './check-timing.ts';
-import { parseCommand, parseUser } from './commands.ts';
+import { buildRunAsEntries, parseCommand, parseUser } from './commands.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { SKIPPED_IN_CHECKER } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
@@ -137,7 +137,7 @@ function createKindHandlers(keyword: string, state: CheckerState, notes: ImportN
         if (isOn(statement)) state.more.push(entry('sets_weight', true, statement.at));
       },
       user: ({ words, at }) => {
-        state.user = parseUser(words.slice(1), at, notes) ?? state.user;
+        state.user = parseUser(words.slice(1), at) ?? state.user;
       },
     },
     UDP_CHECK: Object.fromEntries(
@@ -183,7 +183,8 @@ function buildKindEntries(
     notes.add('lost', at, formatStatement(statement), 'the check has no usable misc_path');
     return [];
   }
-  return [[entry('script', argument, at), ...more, state.user]];
+  const script = entry('script', argument, at);
+  return [[script, ...more, ...buildRunAsEntries(state.user, [script], notes)]];
 }
 
 function buildUrlEntries(

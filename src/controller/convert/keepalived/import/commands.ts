@@ -1,5 +1,15 @@
 /** Converts the commands of scripts, checks and `notify` statements, and the users that run them. */
-import { type Draft, type Entry, entry, type Origin, values } from '../../editable-yaml-tree.ts';
+import { toShellCommand } from '../../../../model/config/shell-command.ts';
+import {
+  type Draft,
+  type Entry,
+  entry,
+  map,
+  type Origin,
+  toPlainValue,
+  value,
+  values,
+} from '../../editable-yaml-tree.ts';
 import { escapeSecretSyntax, formatStatement } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
@@ -7,7 +17,7 @@ import { splitQuotedWords } from './tokenizer.ts';
 
 export interface ImportedCommand {
   readonly run: Draft;
-  /** The user that the statement names after the command, or null. */
+  /** The owner that the statement names after the command, or null. */
   readonly user: Entry | null;
 }
 
@@ -22,10 +32,7 @@ export function parseCommand(statement: Statement, notes: ImportNotes): Imported
   const takesUser = !/^(script|misc_path)\s/.test(text);
   if (!takesUser && owner.length > 0) notes.add('decide', at, formatStatement(statement), UNQUOTED_REASON);
   if (words.length > 0)
-    return {
-      run: values(toArguments(words).map(escapeSecretSyntax), at),
-      user: parseUser(takesUser ? owner : [], at, notes),
-    };
+    return { run: toCommand(words.map(escapeSecretSyntax), at), user: parseUser(takesUser ? owner : [], at) };
   notes.add('lost', at, formatStatement(statement), 'the command is empty, or has a quote that is not closed');
   return undefined;
 }
@@ -33,32 +40,56 @@ export function parseCommand(statement: Statement, notes: ImportNotes): Imported
 const UNQUOTED_REASON = 'keepalived ignores arguments outside the quotes, so they are not imported; add them if needed';
 
 /**
- * keepalived runs a command without a shell, and searches PATH for a bare name. The exception is a command such as
- * `</dev/tcp/HOST/PORT`, which a shell must open (keepalived's notify.c). Only bash knows /dev/tcp.
+ * keepalived runs a command without a shell. The exception is a command such as `</dev/tcp/HOST/PORT`, which a shell
+ * must open (keepalived's notify.c).
  */
-function toArguments(words: readonly string[]): readonly string[] {
+function toCommand(words: readonly string[], at: Origin): Draft {
   const line = words.join(' ');
-  if (/^<\s*\//.test(line)) return ['/bin/bash', '-c', line];
-  return words[0]?.includes('/') ? words : ['/usr/bin/env', ...words];
+  return /^<\s*\//.test(line) ? value(line) : values(words, at);
 }
 
-/** Parses `USER [GROUP]`. Returns null if there is no user. */
-export function parseUser([name, group]: readonly string[], at: Origin, notes: ImportNotes): Entry | null {
+/** Parses `USER [GROUP]` into an owner: an entry whose value has the keys `user` and `group`. */
+export function parseUser([name, group]: readonly string[], at: Origin | null): Entry | null {
   if (name === undefined) return null;
-  if (group !== undefined && group !== name)
-    notes.add('lost', at, `group ${group}`, 'lvsctl cannot set the group; the command has the groups of its user');
-  return entry('user', name, at);
+  return entry('owner', map(entry('user', name, at), group === undefined ? null : entry('group', group, at)), at);
 }
 
-/** The user of commands if keepalived.conf names none. */
-export const DEFAULT_SCRIPT_USER: Entry = entry(
-  'user',
-  'root',
-  null,
-  'DECIDE: keepalived runs this as keepalived_script if that user exists, and otherwise as root.',
-);
+const DEFAULT_USER_COMMENT =
+  'DECIDE: keepalived runs this as keepalived_script if that user exists, and otherwise as root.';
 
-/** Returns the user of commands on a director where it is known whether keepalived_script exists. */
+/** The owner of commands if keepalived.conf names none. */
+export const DEFAULT_SCRIPT_USER: Entry = entry('owner', map(entry('user', 'root', null, DEFAULT_USER_COMMENT)));
+
+export const ROOT_OWNER: Entry = entry('owner', map(entry('user', 'root')));
+
+/** Wraps a command that root starts, so that it runs as its owner. */
+export function switchToOwner(command: Entry, owner: Entry): Entry {
+  const { user, group } = toPlainValue(owner.draft) as { readonly user: string; readonly group?: string };
+  if (user === 'root' && group === undefined) return command;
+  const run = toPlainValue(command.draft) as string | string[];
+  const words = typeof run === 'string' ? toShellCommand(run) : run;
+  const options = ['-u', user, ...(group === undefined ? [] : ['-g', group])];
+  return { ...command, draft: values(['runuser', ...options, '--', ...words], command.at) };
+}
+
+/** Returns the owner of commands on a director where it is known whether keepalived_script exists. */
 export function getHostScriptUser(hasScriptUser: boolean): Entry {
-  return entry('user', hasScriptUser ? 'keepalived_script' : 'root');
+  return hasScriptUser ? entry('owner', map(entry('user', 'keepalived_script'))) : ROOT_OWNER;
+}
+
+const SANDBOX_REASON =
+  'it runs in a sandbox; set `unconfined: true` if it uses sudo, writes under /etc or starts a program that keeps running';
+
+/**
+ * Returns the keys `user`, `group` and `unconfined` for some commands. keepalived has no sandbox, and a command with
+ * root's rights usually needs them.
+ */
+export function buildRunAsEntries({ draft }: Entry, commands: readonly Entry[], notes: ImportNotes): Entry[] {
+  const owner = draft.kind === 'map' ? draft.entries : [];
+  const user = owner[0] && toPlainValue(owner[0].draft);
+  const usesSudo = commands.some((command) => /\b(sudo|doas)\b/.test(String(toPlainValue(command.draft))));
+  if (user === 'root' || usesSudo) return [...owner, entry('unconfined', true)];
+  const at = commands[0]?.at;
+  if (at != null && user !== 'lvs-script') notes.add('decide', at, `command of user ${user}`, SANDBOX_REASON);
+  return [...owner];
 }

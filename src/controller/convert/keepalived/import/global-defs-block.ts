@@ -86,7 +86,7 @@ function createHandlers(state: GlobalState, notes: ImportNotes): KeywordHandlers
     vrrp_mcast_group4: setMulticastGroup(4),
     vrrp_mcast_group6: setMulticastGroup(6),
     script_user: ({ words, at }) => {
-      state.scriptUser = parseUser(words.slice(1), at, notes) ?? state.scriptUser;
+      state.scriptUser = parseUser(words.slice(1), at) ?? state.scriptUser;
     },
     lvs_sync_daemon: (statement) => {
       state.syncDaemon = statement;

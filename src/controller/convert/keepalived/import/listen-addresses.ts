@@ -38,6 +38,11 @@ export function resolveListeners(
   return group ?? [];
 }
 
+/** Returns the addresses of `listen` entries in topology syntax. */
+export function listListenAddresses(listen: readonly string[]): Address[] {
+  return listen.flatMap((text) => parseAddress(text.slice(0, text.lastIndexOf(':')).replace(/^\[|\]$/g, '')) ?? []);
+}
+
 function parseListener(statement: Statement, words: readonly string[], notes: ImportNotes): KeepalivedListener[] {
   const [first = '', second] = words;
   if (first === 'fwmark') {

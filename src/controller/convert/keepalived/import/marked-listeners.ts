@@ -12,34 +12,17 @@ export function addMarkedListeners(
 ): KeepalivedService {
   const { at, mark } = service;
   if (mark === null) return service;
-  const listen = rules
-    .filter((rule) => rule.mark === mark)
-    .flatMap(({ text, conditions }) => {
-      const listeners = listListeners(conditions);
-      if (listeners.length === 0)
-        notes.add(
-          'lost',
-          at,
-          `fwmark ${mark}`,
-          `this rule names no single addresses; write \`listen\` yourself: ${text}`,
-        );
-      else if (!conditions.every(isConvertible))
-        notes.add(
-          'lost',
-          at,
-          `fwmark ${mark}`,
-          `\`listen\` keeps only the address, protocol and port of this rule: ${text}`,
-        );
-      else
-        notes.add(
-          'harmless',
-          at,
-          `fwmark ${mark}`,
-          `lvsctl sets the mark itself; after the migration, remove: ${text}`,
-        );
-      return listeners;
-    });
-  return { ...service, listen: [...new Set(listen)] };
+  const own = rules.filter((rule) => rule.mark === mark);
+  const listeners = own.map(({ conditions }) => listListeners(conditions));
+  // lvsctl can take over the marking only if `listen` selects the same packets as the rules.
+  const isMarkExternal =
+    own.length === 0 ||
+    own.some(({ conditions }, index) => listeners[index]?.length === 0 || !conditions.every(isConvertible));
+  for (const { text } of own)
+    if (isMarkExternal) notes.add('decide', at, `fwmark ${mark}`, `keep this rule, because it sets the mark: ${text}`);
+    else
+      notes.add('harmless', at, `fwmark ${mark}`, `lvsctl sets the mark itself; after the migration, remove: ${text}`);
+  return { ...service, isMarkExternal, listen: [...new Set(listeners.flat())] };
 }
 
 /** A rule for an interface or an address family selects the same clients as its destination address. */

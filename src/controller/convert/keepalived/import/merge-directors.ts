@@ -1,7 +1,5 @@
-/** Merges the keepalived.conf files of several directors into one cluster, and reports where they conflict. */
+/** Matches the VRRP instances and realservers in the keepalived.conf files of several directors, and names them. */
 import type { Address } from '../../../../model/address.ts';
-import { areDraftsEqual, type Draft, type Entry, entry, map, value } from '../../editable-yaml-tree.ts';
-import { formatOrigin, type ImportNotes } from './import-notes.ts';
 import type { KeepalivedConfig } from './keepalived-config.ts';
 import type { KeepalivedInstance } from './vrrp-instance-block.ts';
 
@@ -100,36 +98,6 @@ export function findHighestPrioritySide({ sides }: VirtualRouter): VirtualRouter
   return [...sides].sort((a, b) => b.instance.priority - a.instance.priority)[0];
 }
 
-/**
- * Merges the topology entries from several files by key. `sides` has one list of entries per file. The first list is
- * used, and each difference from the other lists is reported.
- */
-export function mergeEntries(sides: readonly (readonly Entry[])[], what: string, notes: ImportNotes): Entry[] {
-  const [first = [], ...others] = sides;
-  for (const other of others) {
-    for (const mine of first) {
-      const theirs = other.find(({ key }) => key === mine.key);
-      if (theirs !== undefined && areDraftsEqual(mine.draft, theirs.draft)) continue;
-      reportDifference(mine, theirs, what, notes);
-    }
-    for (const theirs of other.filter(({ key }) => !first.some((mine) => mine.key === key)))
-      reportDifference(theirs, undefined, what, notes);
-  }
-  return [...first];
-}
-
-function reportDifference(current: Entry, other: Entry | undefined, what: string, notes: ImportNotes): void {
-  if (current.at === null) return;
-  const where = other?.at ? `differs from ${formatOrigin(other.at)}` : 'missing from the other file';
-  // Only the director with the highest priority preempts, so a different `preempt` setting normally has no effect.
-  notes.add(
-    current.key === 'preempt' ? 'decide' : 'lost',
-    current.at,
-    `${current.key} of ${what}`,
-    `${where}; the topology uses one value for both directors`,
-  );
-}
-
 /** Maps the address of each realserver to its name. */
 export type RealserverNames = ReadonlyMap<Address, string>;
 
@@ -155,66 +123,4 @@ export function assignRealserverNames(
     }
   }
   return names;
-}
-
-/** Merges the services of all keepalived.conf files. Services with the same VIPs and ports become one. */
-export function mergeServices(
-  directors: readonly ImportedDirector[],
-  names: RealserverNames,
-  notes: ImportNotes,
-): Entry[] {
-  const found = new Map<string, KeepalivedConfig['services'][number][]>();
-  for (const { keepalived } of directors) {
-    for (const service of keepalived.services) {
-      const key = service.mark === null ? service.listen.join() : `mark ${service.mark}`;
-      found.set(key, [...(found.get(key) ?? []), service]);
-    }
-  }
-  const taken = new Set<string>();
-  return [...found.values()].flatMap((copies) => {
-    const [first] = copies;
-    if (first === undefined) return [];
-    const name = claimUniqueName(first.name, 'service', taken);
-    if (directors.length > 1 && copies.length === 1)
-      notes.add(
-        'lost',
-        first.at,
-        `virtual_server (${name})`,
-        'only one director has this service; the topology applies it to all directors',
-      );
-    const entriesPerFile = copies.map((service) => [
-      ...service.parts,
-      entry('realservers', buildRealserverList(service, names), service.at),
-    ]);
-    const parts = mergeEntries(entriesPerFile, name, notes);
-    const order = ['mode', 'tunnel', 'scheduler', 'one_packet', 'persistence', 'realservers'];
-    const rank = ({ key }: Entry): number => (order.indexOf(key) + order.length + 1) % (order.length + 1);
-    const mark = first.mark === null ? null : entry('fwmark', first.mark, first.at);
-    return [entry(name, map(buildListenEntry(first), mark, ...parts.sort((a, b) => rank(a) - rank(b))), first.at)];
-  });
-}
-
-function buildListenEntry({ listen, mark, at }: KeepalivedConfig['services'][number]): Entry {
-  const [only, ...more] = listen;
-  const list: Draft = { kind: 'list', items: listen.map((listener) => ({ draft: value(listener), at })) };
-  return entry(
-    'listen',
-    more.length === 0 && only !== undefined ? only : list,
-    at,
-    mark === null || only !== undefined ? null : MARK_COMMENT,
-  );
-}
-
-const MARK_COMMENT = 'List the addresses and ports that your firewall marks. lvsctl then creates the marking rules.';
-
-function buildRealserverList({ destinations }: KeepalivedConfig['services'][number], names: RealserverNames): Draft {
-  return {
-    kind: 'list',
-    items: destinations.map(({ at, address, parts, checks }) => {
-      const name = names.get(address) ?? address;
-      const list: Draft = { kind: 'list', items: checks.map((draft) => ({ draft, at })) };
-      const more = [...parts, ...(checks.length > 0 ? [entry('checks', list, at)] : [])];
-      return { at, draft: more.length === 0 ? value(name) : map(entry('name', name, at), ...more) };
-    }),
-  };
 }

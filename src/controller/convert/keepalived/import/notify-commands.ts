@@ -1,51 +1,64 @@
 /** Collects the notify commands of a VRRP instance, a sync group or a service. */
 import { areDraftsEqual, type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import { formatStatement, type KeywordHandlers } from './block-reader.ts';
-import { parseCommand } from './commands.ts';
+import { buildRunAsEntries, parseCommand, ROOT_OWNER, switchToOwner } from './commands.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
+
+interface Command {
+  readonly section: 'notify' | 'quorum';
+  readonly command: Entry;
+  readonly owner: Entry;
+}
 
 /** Converts commands that share one `notify.user` key in the topology. */
 export class NotifyCommands {
   readonly #defaultUser: Entry;
   readonly #notes: ImportNotes;
-  readonly #commands = new Map<string, Entry>();
-  #user: Entry | null = null;
+  readonly #commands: Command[] = [];
 
   constructor(defaultUser: Entry, notes: ImportNotes) {
     this.#defaultUser = defaultUser;
     this.#notes = notes;
   }
 
-  /** Converts a command to an entry with the given key, and records its user. */
-  convert(key: string, statement: Statement): Entry | null {
-    const command = parseCommand(statement, this.#notes);
-    if (command === undefined) return null;
-    const user = command.user ?? this.#defaultUser;
-    this.#user ??= user;
-    if (!areDraftsEqual(user.draft, this.#user.draft))
-      this.#notes.add('lost', statement.at, formatStatement(statement), OTHER_USER_REASON);
-    return entry(key, command.run, statement.at);
-  }
-
-  /** Sets a command of the `notify` section. If the key is already set, the first command stays, as in keepalived. */
-  add(key: string, statement: Statement): void {
-    if (this.#commands.has(key)) {
+  /** Sets a command. If the key is already set, the first command stays, as in keepalived. */
+  add(key: string, statement: Statement, section: Command['section'] = 'notify'): void {
+    if (this.#commands.some((other) => other.section === section && other.command.key === key)) {
       this.#notes.add('harmless', statement.at, formatStatement(statement), REPEATED_REASON);
       return;
     }
-    const command = this.convert(key, statement);
-    if (command !== null) this.#commands.set(key, command);
+    const parsed = parseCommand(statement, this.#notes);
+    if (parsed === undefined) return;
+    this.#commands.push({
+      section,
+      command: entry(key, parsed.run, statement.at),
+      owner: parsed.user ?? this.#defaultUser,
+    });
+  }
+
+  list(section: Command['section']): Entry[] {
+    const isShared = this.#findSharedOwner() !== undefined;
+    return this.#commands
+      .filter((candidate) => candidate.section === section)
+      .map(({ command, owner }) => (isShared ? command : switchToOwner(command, owner)));
   }
 
   buildEntry(): Entry[] {
-    const commands = [...this.#commands.values()];
-    return this.#user === null ? [] : [entry('notify', map(...commands, this.#user), commands[0]?.at ?? null)];
+    const all = this.#commands.map(({ command }) => command);
+    if (all.length === 0) return [];
+    const runAs = buildRunAsEntries(this.#findSharedOwner() ?? ROOT_OWNER, all, this.#notes);
+    return [entry('notify', map(...this.list('notify'), ...runAs), all[0]?.at)];
+  }
+
+  /** If the commands have different owners, the section runs as root and each command switches to its owner. */
+  #findSharedOwner(): Entry | undefined {
+    const [first, ...others] = this.#commands.map(({ owner }) => owner);
+    return first && others.every(({ draft }) => areDraftsEqual(draft, first.draft)) ? first : undefined;
   }
 }
 
 const REPEATED_REASON = 'the keyword is repeated; keepalived also uses only the first command';
-const OTHER_USER_REASON = 'all commands of one `notify` section run as the same user; the first user is used';
 
 const KEYS: Readonly<Record<string, string>> = {
   notify_master: 'master',

@@ -1,8 +1,7 @@
 /** Converts the settings that keepalived has for each realserver, but the topology only for a whole service. */
 import { type Entry, entry, map, type Origin } from '../../editable-yaml-tree.ts';
-import { formatStatement } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
-import type { NotifyCommands } from './notify-commands.ts';
+import { NotifyCommands } from './notify-commands.ts';
 import type { KeepalivedDestination } from './real-server-block.ts';
 
 /** Builds the entries that say how a service reacts to its checks. lvsctl's defaults differ from keepalived's. */
@@ -31,25 +30,31 @@ export function buildFailurePolicy(
 const DIFFERENT_SETTING_REASON = 'all realservers of a service have the same setting; that of the first one is used';
 
 /**
- * Adds the notify commands that all realservers share. A command that differs is not imported, because it must never
- * run for another realserver.
+ * Converts the notify commands of the realservers. If all realservers have the same commands, they are added to the
+ * service's commands. Otherwise each realserver gets a `notify` section of its own.
  */
-export function addSharedCommands(
+export function convertRealserverCommands(
   destinations: readonly KeepalivedDestination[],
-  commands: NotifyCommands,
+  service: { readonly commands: NotifyCommands; readonly scriptUser: Entry },
   notes: ImportNotes,
-): void {
-  for (const [key, setting] of [
-    ['up', 'notifyUp'],
-    ['down', 'notifyDown'],
-  ] as const) {
-    const statements = destinations.flatMap(({ policy }) => policy[setting] ?? []);
-    const [first] = statements;
-    const isShared = destinations.every(({ policy }) => policy[setting]?.words.join() === first?.words.join());
-    if (first !== undefined && isShared) commands.add(key, first);
-    else for (const line of statements) notes.add('lost', line.at, formatStatement(line), DIFFERENT_COMMAND_REASON);
+): readonly KeepalivedDestination[] {
+  const add = (
+    { policy: { notifyUp, notifyDown } }: KeepalivedDestination,
+    commands: NotifyCommands,
+  ): NotifyCommands => {
+    if (notifyUp !== null) commands.add('up', notifyUp);
+    if (notifyDown !== null) commands.add('down', notifyDown);
+    return commands;
+  };
+  const variants = new Set(
+    destinations.map(({ policy }) => JSON.stringify([policy.notifyUp?.words, policy.notifyDown?.words])),
+  );
+  if (variants.size === 1 && destinations[0] !== undefined) {
+    add(destinations[0], service.commands);
+    return destinations;
   }
+  return destinations.map((destination) => {
+    const own = add(destination, new NotifyCommands(service.scriptUser, notes));
+    return { ...destination, parts: [...destination.parts, ...own.buildEntry()] };
+  });
 }
-
-const DIFFERENT_COMMAND_REASON =
-  'the realservers have different commands; set one `notify` command for the service, which reads LVS_REALSERVER';

@@ -1,18 +1,20 @@
 /** Assembles the sections of the imported topology from the configurations of all directors. */
+
 import type { Address } from '../../../../model/address.ts';
-import { areDraftsEqual, type Draft, type Entry, entry, map } from '../../editable-yaml-tree.ts';
+import { type Draft, type Entry, entry, map, type Origin, values } from '../../editable-yaml-tree.ts';
 import { extractCheckDefaults } from './check-defaults.ts';
 import { buildDirectorsSection, type DirectorAddress, type Login } from './directors-section.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { listListenAddresses } from './listen-addresses.ts';
 import {
   assignRealserverNames,
   type ImportedDirector,
-  mergeEntries,
-  mergeServices,
   mergeVirtualRouters,
   type RealserverNames,
 } from './merge-directors.ts';
-import { guessNatGateways } from './nat-gateways.ts';
+import { mergeEntries } from './merge-entries.ts';
+import { chooseNatGateways, type NatGateways } from './nat-gateways.ts';
+import { mergeServices } from './services-section.ts';
 import { buildSyncGroupsSection, buildVrrpSection } from './vrrp-section.ts';
 
 /** The facts that keepalived.conf does not contain. */
@@ -32,7 +34,7 @@ export interface DraftOptions {
 const CLUSTER_COMMENT = 'DECIDE: choose a name for the cluster. It appears in managed files and locks.';
 const HOSTS_COMMENT =
   'DECIDE: check that SSH can reach the hosts by these names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).';
-const REALSERVERS_COMMENT = `${HOSTS_COMMENT}\nNames are generated unless you pass --name ADDRESS=NAME.`;
+const REALSERVERS_COMMENT = `${HOSTS_COMMENT}\nNames are generated unless you pass --name ADDRESS=NAME. Set \`managed: false\` where lvsctl must not log in.`;
 
 const NO_SYNC = entry(
   'sync',
@@ -46,20 +48,22 @@ export function buildDraft(directors: readonly ImportedDirector[], options: Draf
   const routers = mergeVirtualRouters(directors);
   const known = new Map([...findDirectorNames(directors, addresses), ...options.names]);
   const names = assignRealserverNames(directors, known);
-  const realservers = buildRealserversSection(names, known, guessNatGateways(directors, routers));
+  const realservers = buildRealserversSection(names, known, chooseNatGateways(directors, notes));
   const merged = mergeServices(directors, names, notes);
   const { defaults, services } = extractCheckDefaults(map(...merged));
-  const scripts = directors.flatMap(({ keepalived }) => keepalived.scripts);
-  const sections = directors.map(({ keepalived }) => keepalived.sections);
+  const scripts = mergeScripts(directors, notes);
+  const sections = directors.map(({ name, keepalived }) => ({ director: name, entries: keepalived.sections }));
+  const isSynced = sections.some(({ entries }) => entries.some(({ key }) => key === 'sync'));
   return map(
     entry('cluster', cluster ?? 'imported', null, cluster === null ? CLUSTER_COMMENT : null),
     entry('directors', buildDirectorsSection(directors, routers, { addresses, logins }, notes), null, HOSTS_COMMENT),
     names.size === 0 ? null : entry('realservers', realservers, null, REALSERVERS_COMMENT),
-    scripts.length === 0 ? null : entry('scripts', map(...mergeScripts(scripts, notes))),
+    scripts.length === 0 ? null : entry('scripts', map(...scripts)),
     routers.length === 0 ? null : entry('vrrp', buildVrrpSection(routers, secrets, notes)),
     ...buildSyncGroupsSection(directors, routers, notes),
-    ...mergeEntries(sections, 'global_defs', notes),
-    directors.length > 1 && merged.length > 0 && !sections.flat().some(({ key }) => key === 'sync') ? NO_SYNC : null,
+    buildExternalVipsEntry(directors, notes),
+    ...mergeEntries(sections, { section: null, name: 'global_defs' }, notes),
+    directors.length > 1 && merged.length > 0 && !isSynced ? NO_SYNC : null,
     defaults,
     merged.length === 0 ? null : entry('services', services),
   );
@@ -73,17 +77,13 @@ function findDirectorNames(directors: readonly ImportedDirector[], given: readon
   return new Map([...sources, ...given.map(({ address, director }) => [address, director] as const)]);
 }
 
-function buildRealserversSection(
-  names: RealserverNames,
-  given: RealserverNames,
-  gateways: ReadonlyMap<Address, Address>,
-): Draft {
+function buildRealserversSection(names: RealserverNames, given: RealserverNames, gateways: NatGateways): Draft {
   return map(
     ...[...names].map(([address, name]) => {
       const gateway = gateways.get(address);
       const decide = [
         ...(given.has(address) ? [] : [`DECIDE: choose a name for ${address}.`]),
-        ...(gateway === undefined ? [] : [`DECIDE: check that ${gateway} is the gateway of ${name}.`]),
+        ...(gateway === undefined ? [] : [formatGatewayQuestion(name, gateway)]),
       ];
       const parts = map(entry('rip', address), gateway === undefined ? null : entry('gateway', gateway));
       return entry(name, parts, null, decide.length === 0 ? null : decide.join('\n'));
@@ -91,14 +91,47 @@ function buildRealserversSection(
   );
 }
 
-/** Keeps the first script with each name, and reports the later ones that differ from it. */
-function mergeScripts(entries: readonly Entry[], notes: ImportNotes): Entry[] {
-  const found = new Map<string, Entry>();
-  for (const part of entries) {
-    const first = found.get(part.key);
-    if (first === undefined) found.set(part.key, part);
-    else if (!areDraftsEqual(first.draft, part.draft) && part.at !== null)
-      notes.add('lost', part.at, `scripts.${part.key}`, 'differs between the files; the first file is used');
-  }
-  return [...found.values()];
+function formatGatewayQuestion(name: string, gateway: Address | 'external'): string {
+  return gateway === 'external'
+    ? `DECIDE: ${name} must send its NAT replies through the MASTER. To let lvsctl set that route, enter a VIP as \`gateway\`.`
+    : `DECIDE: check that ${gateway} is the gateway of ${name}.`;
+}
+
+/** Merges the scripts that have the same name. A director runs only the scripts that it tracks. */
+function mergeScripts(directors: readonly ImportedDirector[], notes: ImportNotes): Entry[] {
+  const all = directors.flatMap(({ name, keepalived }) =>
+    keepalived.scripts.map((script) => ({ director: name, script })),
+  );
+  return [...Map.groupBy(all, ({ script }) => script.key)].map(([name, copies]) => {
+    const sides = copies.map(({ director, script: { draft } }) => ({
+      director,
+      entries: draft.kind === 'map' ? draft.entries : [],
+    }));
+    return entry(
+      name,
+      map(...mergeEntries(sides, { section: 'scripts', name: `vrrp_script ${name}` }, notes)),
+      copies[0]?.script.at,
+    );
+  });
+}
+
+const EXTERNAL_VIPS_COMMENT =
+  'DECIDE: no VRRP instance holds these addresses. Check what adds them to a director, or move them to `vips`.';
+
+/** Lists the addresses of services that keepalived does not add to the director. */
+function buildExternalVipsEntry(directors: readonly ImportedDirector[], notes: ImportNotes): Entry | null {
+  const held = new Set(directors.flatMap(({ keepalived }) => keepalived.instances.flatMap(({ vips }) => vips)));
+  const external = new Map<Address, Origin>();
+  for (const { listen, at } of directors.flatMap(({ keepalived }) => keepalived.services))
+    for (const address of listListenAddresses(listen))
+      if (!held.has(address) && !external.has(address)) external.set(address, at);
+  for (const [address, at] of external)
+    notes.add(
+      'decide',
+      at,
+      address,
+      'no vrrp_instance holds this address, so something else must add it to a director',
+    );
+  const [at] = external.values();
+  return at === undefined ? null : entry('external_vips', values([...external.keys()], at), at, EXTERNAL_VIPS_COMMENT);
 }

@@ -26,7 +26,7 @@ import type { ImportNotes } from './import-notes.ts';
 import { type KeepalivedListener, resolveListeners } from './listen-addresses.ts';
 import { NotifyCommands } from './notify-commands.ts';
 import { type KeepalivedDestination, parseRealServer } from './real-server-block.ts';
-import { addSharedCommands, buildFailurePolicy } from './service-policy.ts';
+import { buildFailurePolicy, convertRealserverCommands } from './service-policy.ts';
 import { SKIPPED_IN_VIRTUAL_SERVER } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
 import { parseVirtualHost } from './url-block.ts';
@@ -38,6 +38,8 @@ export interface KeepalivedService {
   /** The VIPs and ports of the service, in topology syntax. Empty for a firewall mark whose rules are unknown. */
   readonly listen: readonly string[];
   readonly mark: number | null;
+  /** Set if the director's own firewall rules must keep setting the mark. */
+  readonly isMarkExternal: boolean;
   readonly parts: readonly Entry[];
   readonly destinations: readonly KeepalivedDestination[];
 }
@@ -93,6 +95,7 @@ export function parseVirtualServer(
     name: chooseServiceName(statement, serviceListeners, protocol, mark),
     listen: serviceListeners.map((listener) => formatListen(listener, protocol)),
     mark,
+    isMarkExternal: mark !== null,
     ...buildServiceContents(state, serviceListeners[0]?.port ?? null, at, notes),
   });
   return [
@@ -148,18 +151,19 @@ function buildServiceContents(
   at: Origin,
   notes: ImportNotes,
 ): Pick<KeepalivedService, 'parts' | 'destinations'> {
-  const destinations = state.servers.flatMap((server) => parseRealServer(server, state, port, notes) ?? []);
+  const parsed = state.servers.flatMap((server) => parseRealServer(server, state, port, notes) ?? []);
+  const destinations = convertRealserverCommands(parsed, state, notes);
   const shared = findSharedChecks(destinations);
-  addSharedCommands(destinations, state.commands, notes);
   const omega = state.quorum.get('on_stop')?.at;
   if (omega != null && destinations.some(({ policy }) => policy.notifyDown !== null))
     notes.add('lost', omega, 'omega', 'a stopping agent runs `quorum.down`, but not `notify.down`');
+  const quorum = [...state.quorum.values(), ...state.commands.list('quorum')];
   const parts = [
     entry('mode', state.mode, state.parts.get('mode')?.at ?? at),
     ...['tunnel', 'scheduler', 'one_packet', 'persistence'].flatMap((key) => getEntryWithFlags(key, state)),
     ...(shared === null ? [] : [entry('checks', toDraftList(shared, at), at)]),
     ...buildFailurePolicy(destinations, usesHashing(state), at, notes),
-    ...(state.quorum.size > 0 ? [entry('quorum', map(...state.quorum.values()), at)] : []),
+    ...(quorum.length > 0 ? [entry('quorum', map(...quorum), at)] : []),
     ...buildSorryEntry(state, port, notes),
     ...state.commands.buildEntry(),
   ];
@@ -206,9 +210,13 @@ function buildSorryEntry({ sorry, mode }: ServiceState, servicePort: number | nu
   // Only NAT can translate a port. In the other modes, keepalived uses the port of the service.
   const isNat = mode === 'nat' || sorry.some(({ key, draft }) => key === 'mode' && toPlainValue(draft) === 'nat');
   if (isLocal && isNat && port !== undefined && toPlainValue(port.draft) !== servicePort)
-    notes.add('lost', address.at, 'sorry_server', "`sorry: local` uses the service's VIP and port, not this port");
+    notes.add('lost', address.at, 'sorry_server', LOOPBACK_NAT_REASON);
   return [entry('sorry', isLocal ? 'local' : map(...sorry.filter((part) => isNat || part !== port)), address.at)];
 }
+
+// ip_vs_xmit.c drops these packets ("stopping DNAT to loopback address").
+const LOOPBACK_NAT_REASON =
+  "the kernel does not translate packets from clients to a loopback address; `sorry: local` needs a server on the service's VIP and port";
 
 function createHandlers(state: ServiceState, notes: ImportNotes): KeywordHandlers {
   const put = (key: string, draft: Draft | string | number | boolean | undefined, at: Origin): void => {
@@ -261,8 +269,8 @@ function createHandlers(state: ServiceState, notes: ImportNotes): KeywordHandler
     },
     quorum: quorumNumber('weight'),
     hysteresis: quorumNumber('hysteresis'),
-    quorum_up: (statement) => putQuorum(state.commands.convert('up', statement)),
-    quorum_down: (statement) => putQuorum(state.commands.convert('down', statement)),
+    quorum_up: (statement) => state.commands.add('up', statement, 'quorum'),
+    quorum_down: (statement) => state.commands.add('down', statement, 'quorum'),
     omega: ({ at }) => putQuorum(entry('on_stop', 'down', at)),
     sorry_server: (statement) => {
       const port =

@@ -10,7 +10,7 @@ import {
   parseSecondsAsMs,
   readBlock,
 } from './block-reader.ts';
-import { parseCommand, parseUser } from './commands.ts';
+import { buildRunAsEntries, parseCommand, parseUser } from './commands.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { SKIPPED_IN_SCRIPT } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
@@ -23,14 +23,12 @@ export interface KeepalivedScript {
   readonly part: Entry;
 }
 
-const KEY_ORDER = ['run', 'interval', 'timeout', 'weight', 'reverse', 'rise', 'fall', 'start', 'user'];
+const KEY_ORDER = ['run', 'interval', 'timeout', 'weight', 'reverse', 'rise', 'fall', 'start'];
 
 export function parseVrrpScript(statement: Statement, defaultUser: Entry, notes: ImportNotes): KeepalivedScript {
   // In keepalived, one failed run is enough by default.
-  const parts = new Map([
-    ['fall', entry('fall', 1, statement.at)],
-    ['user', defaultUser],
-  ]);
+  const parts = new Map([['fall', entry('fall', 1, statement.at)]]);
+  let owner = defaultUser;
   let weight = 0;
   let isReversed = false;
   const put = (part: Entry | null): void => {
@@ -53,10 +51,16 @@ export function parseVrrpScript(statement: Statement, defaultUser: Entry, notes:
     },
     rise: putCount('rise'),
     fall: putCount('fall'),
-    user: ({ words, at }) => put(parseUser(words.slice(1), at, notes)),
+    user: ({ words, at }) => {
+      owner = parseUser(words.slice(1), at) ?? owner;
+    },
     init_fail: ({ at }) => put(entry('start', 'down', at)),
   };
   readBlock(getBlockStatements(statement), handlers, SKIPPED_IN_SCRIPT, notes);
-  const ordered = KEY_ORDER.map((key) => parts.get(key) ?? null);
+  const run = parts.get('run');
+  const ordered = [
+    ...KEY_ORDER.map((key) => parts.get(key) ?? null),
+    ...buildRunAsEntries(owner, run ? [run] : [], notes),
+  ];
   return { weight, isReversed, part: entry(statement.words[1] ?? '', map(...ordered), statement.at) };
 }

@@ -1,4 +1,5 @@
 /** Builds the `vrrp` and `sync_groups` sections. */
+
 import type { Address } from '../../../../model/address.ts';
 import { type Draft, type Entry, entry, map, type Origin, values } from '../../editable-yaml-tree.ts';
 import { escapeSecretSyntax } from './block-reader.ts';
@@ -7,9 +8,9 @@ import {
   claimUniqueName,
   findHighestPrioritySide,
   type ImportedDirector,
-  mergeEntries,
   type VirtualRouter,
 } from './merge-directors.ts';
+import { mergeEntries, sortPerDirectorLast } from './merge-entries.ts';
 import type { KeepalivedSyncGroup } from './sync-group-block.ts';
 
 export function buildVrrpSection(
@@ -29,47 +30,48 @@ function buildInstanceEntry(
   const { name, sides } = router;
   const preferredSide = findHighestPrioritySide(router) ?? sides[0];
   const ordered = [...sides].sort((a, b) => (a === preferredSide ? -1 : b === preferredSide ? 1 : 0));
+  const interfaces = buildInterfaceEntries(router, routers);
   const shared = mergeEntries(
-    ordered.map(({ instance }) => instance.shared.filter(({ key }) => key !== 'preempt_delay')),
-    `vrrp_instance ${name}`,
+    ordered.map(({ director, instance }) => ({
+      director,
+      entries: instance.shared.toSpliced(1, 0, ...(interfaces.get(director) ?? [])),
+    })),
+    { section: 'vrrp', name: `vrrp_instance ${name}` },
     notes,
   );
-  // Use the `preempt_delay` of the director with the highest priority, because only that director preempts.
-  const delay = preferredSide?.instance.shared.find(({ key }) => key === 'preempt_delay');
-  const [vrid, ...rest] = delay === undefined ? shared : [...shared, delay];
   const at = preferredSide?.instance.at ?? null;
   const priority = map(...ordered.map(({ director, instance }) => entry(director, instance.priority, instance.at)));
   const peers = listUnmanagedPeers(router);
   const parts = [
-    ...(vrid === undefined ? [] : [vrid]),
-    ...buildInterfaceEntry(router, routers),
-    ...rest,
+    ...shared,
     entry('priority', priority, at),
     ...(peers.length === 0 ? [] : [entry('peers', values(peers, at), at, PEERS_COMMENT)]),
     ...buildAuthenticationEntry(router, secrets, notes),
     ...buildHmacEntry(router, secrets, notes),
   ];
-  return entry(name, map(...parts), at);
+  return entry(name, map(...sortPerDirectorLast(parts)), at);
 }
 
 const PEERS_COMMENT =
   'DECIDE: these VRRP peers are not directors in this topology. To manage them, import their keepalived.conf too.';
 
 /**
- * Builds the `interface` entry of a VRRP instance. The entry is omitted if, on every director, the instance uses the
+ * Builds the `interface` entry of each director. The entries are omitted if, on every director, the instance uses the
  * same interface as the first `vrrp_instance` in that director's file. The imported topology uses that interface by
  * default.
  */
-function buildInterfaceEntry({ sides }: VirtualRouter, routers: readonly VirtualRouter[]): Entry[] {
-  const [first] = sides;
-  const interfaceName = first?.instance.interface;
-  if (first === undefined || interfaceName == null) return [];
+function buildInterfaceEntries({ sides }: VirtualRouter, routers: readonly VirtualRouter[]): Map<string, Entry[]> {
   const findFirstInterface = (director: string) =>
     routers
       .flatMap((router) => router.sides.filter((side) => side.director === director))
       .find(({ instance }) => instance.interface !== null)?.instance.interface;
   const isFirst = sides.every(({ director, instance }) => findFirstInterface(director) === instance.interface);
-  return isFirst ? [] : [entry('interface', interfaceName, first.instance.at)];
+  return new Map(
+    sides.map(({ director, instance: { interface: name, at } }) => [
+      director,
+      isFirst || name === null ? [] : [entry('interface', name, at)],
+    ]),
+  );
 }
 
 function listUnmanagedPeers({ sides }: VirtualRouter): Address[] {
@@ -169,7 +171,7 @@ export function buildSyncGroupsSection(
   routers: readonly VirtualRouter[],
   notes: ImportNotes,
 ): Entry[] {
-  const found = new Map<string, KeepalivedSyncGroup[]>();
+  const found = new Map<string, (KeepalivedSyncGroup & { readonly director: string })[]>();
   for (const { name: director, keepalived } of directors) {
     for (const group of keepalived.groups) {
       const members = group.members.flatMap((member) => {
@@ -186,7 +188,7 @@ export function buildSyncGroupsSection(
         return router?.name ?? [];
       });
       const key = [...members].sort().join();
-      found.set(key, [...(found.get(key) ?? []), { ...group, members }]);
+      found.set(key, [...(found.get(key) ?? []), { ...group, members, director }]);
     }
   }
   const taken = new Set<string>();
@@ -201,8 +203,8 @@ export function buildSyncGroupsSection(
         'missing from the other file; the topology applies it to both directors',
       );
     const notify = mergeEntries(
-      copies.map((copy) => copy.notify),
-      `vrrp_sync_group ${group.name}`,
+      copies.map((copy) => ({ director: copy.director, entries: copy.notify })),
+      { section: 'sync_groups', name: `vrrp_sync_group ${group.name}` },
       notes,
     );
     const members = entry('members', values(group.members, group.at), group.at);

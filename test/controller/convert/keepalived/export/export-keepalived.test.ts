@@ -43,13 +43,15 @@ function roundTrip(config: Config): Config {
  * weight is set on the realserver or in the service, and default ports. Also removes `rise` and `fail_open`, which
  * keepalived lacks.
  */
-function normalize(config: Config): unknown {
+function normalize(config: Config) {
   return {
     ...config,
     sync: { ...config.sync, interface: config.sync.interface ?? config.directors[0]?.dips.at(-1)?.interface },
     realservers: config.realservers.map(({ weight: _weight, ...rest }) => rest),
     services: config.services.map((service) => ({
       ...service,
+      perDirector:
+        service.perDirector && normalize({ ...config, services: Object.values(service.perDirector) }).services,
       failOpenShare: undefined,
       realservers: service.realservers.map((realserver) => ({
         ...realserver,

@@ -8,7 +8,7 @@ directors:
   lb2: { dip: { eth0: 198.51.100.12 } }
 
 # DECIDE: check that SSH can reach the hosts by these names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).
-# Names are generated unless you pass --name ADDRESS=NAME.
+# Names are generated unless you pass --name ADDRESS=NAME. Set `managed: false` where lvsctl must not log in.
 realservers:
   # DECIDE: choose a name for 198.51.100.21.
   rs1: { rip: 198.51.100.21 }
@@ -24,6 +24,7 @@ scripts:
     fall: 1
     # DECIDE: keepalived runs this as keepalived_script if that user exists, and otherwise as root.
     user: root
+    unconfined: true
 
 vrrp:
   V1:
@@ -31,12 +32,19 @@ vrrp:
     version: 2
     vips: [198.51.100.100, 198.51.100.101, { address: 198.51.100.102, interface: eth0 }]
     advert_interval: 1s
-    # DECIDE: true behaves like keepalived without the nopreempt option. The default, false, avoids dropping connections when a director returns.
-    preempt: true
-    track: { scripts: [weak] }
     priority: { lb1: 100, lb2: 90 }
     # DECIDE: these VRRP peers are not directors in this topology. To manage them, import their keepalived.conf too.
     peers: [198.51.100.13]
+    per_director:
+      lb1:
+        # DECIDE: true behaves like keepalived without the nopreempt option. The default, false, avoids dropping connections when a director returns.
+        preempt: true
+        track: { scripts: [weak] }
+      lb2: { vips: [198.51.100.100, 198.51.100.101, 198.51.100.102] }
+
+# DECIDE: no VRRP instance holds these addresses. Check what adds them to a director, or move them to `vips`.
+external_vips:
+  - 203.0.113.9
 
 sync:
   interface: eth0
@@ -71,18 +79,24 @@ services:
           - script: [/usr/local/bin/check, "1"]
             # DECIDE: keepalived runs this as keepalived_script if that user exists, and otherwise as root.
             user: root
+            unconfined: true
             retries: 0
-      - { name: rs2, checks: [{ tcp: true, port: 8080 }] }
+      - name: rs2
+        notify:
+          up: [/usr/local/bin/rs, up]
+          down: [runuser, "-u", nobody, "--", /usr/local/bin/rs, down]
+          user: root
+          unconfined: true
+        checks: [{ tcp: true, port: 8080 }]
     start: up
     on_fail: { action: remove }
     fail_open: false
     quorum: { weight: 2 }
     sorry: local
   mark-7:
-    # List the addresses and ports that your firewall marks. lvsctl then creates the marking rules.
-    # DECIDE (required): the list is empty; expected a list in which each item is an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp"
-    listen: []
-    fwmark: 7
+    # DECIDE: add `listen` with the addresses and ports that your firewall marks. lvsctl then verifies the service
+    # and adds the VIPs to the realservers. Without `external`, lvsctl also sets the mark.
+    fwmark: { mark: 7, external: true }
     mode: dr
     # DECIDE (required): 'twos' is not valid here; expected one of rr, wrr, lc, wlc, lblc, lblcr, sh, dh, sed, nq, mh, fo, ovf
     scheduler: twos
@@ -92,15 +106,21 @@ services:
           - script: [/usr/local/bin/check, "1"]
             # DECIDE: keepalived runs this as keepalived_script if that user exists, and otherwise as root.
             user: root
+            unconfined: true
             retries: 0
-      - { name: rs2, checks: [{ tcp: true, port: 8080 }] }
+      - name: rs2
+        notify:
+          up: [/usr/local/bin/rs, up]
+          down: [runuser, "-u", nobody, "--", /usr/local/bin/rs, down]
+          user: root
+          unconfined: true
+        checks: [{ tcp: true, port: 8080 }]
     start: up
     on_fail: { action: remove }
     fail_open: false
     quorum: { weight: 2 }
     sorry: local
   udp-25:
-    # DECIDE (required): 203.0.113.9 is not a VIP of any VRRP instance or director; expected an address listed under `vips` of an instance or a director
     listen: 203.0.113.9:25/udp
     mode: dr
     realservers: [rs1]

@@ -8,7 +8,7 @@ directors:
   director: { dip: { eth0: 192.0.2.11, eth1: 192.0.2.12 } }
 
 # DECIDE: check that SSH can reach the hosts by these names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).
-# Names are generated unless you pass --name ADDRESS=NAME.
+# Names are generated unless you pass --name ADDRESS=NAME. Set `managed: false` where lvsctl must not log in.
 realservers:
   # DECIDE: choose a name for 10.0.0.21.
   # DECIDE: check that 10.0.0.1 is the gateway of rs1.
@@ -28,7 +28,11 @@ vrrp:
     transport: multicast
     garp: { refresh: 2m }
     track: { scripts: [proxy] }
-    notify: { master: [/usr/local/bin/announce, up], any: [/usr/local/bin/announce], user: nobody }
+    notify:
+      master: [runuser, "-u", nobody, "--", /usr/local/bin/announce, up]
+      any: [/usr/local/bin/announce]
+      user: root
+      unconfined: true
     priority: { director: 150 }
   inside:
     vrid: 62
@@ -46,6 +50,7 @@ sync_groups:
       backup: [/usr/local/bin/announce, group]
       # DECIDE: keepalived runs this as keepalived_script if that user exists, and otherwise as root.
       user: root
+      unconfined: true
 
 ipvs:
   timeouts: { tcp: 20m, udp: 2m }

@@ -8,7 +8,7 @@ directors:
   lb2: { dip: { eth1: 10.77.1.12 } }
 
 # DECIDE: check that SSH can reach the hosts by these names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).
-# Names are generated unless you pass --name ADDRESS=NAME.
+# Names are generated unless you pass --name ADDRESS=NAME. Set `managed: false` where lvsctl must not log in.
 realservers:
   # DECIDE: choose a name for 10.77.1.21.
   rs1: { rip: 10.77.1.21 }

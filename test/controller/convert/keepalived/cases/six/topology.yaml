@@ -10,7 +10,7 @@ directors:
   lb2: { dip: { eth1: "2001:db8::13", eth2: "2001:db8::14" } }
 
 # DECIDE: check that SSH can reach the hosts by these names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).
-# Names are generated unless you pass --name ADDRESS=NAME.
+# Names are generated unless you pass --name ADDRESS=NAME. Set `managed: false` where lvsctl must not log in.
 realservers:
   # DECIDE: choose a name for 2001:db8:1::21.
   rs1: { rip: "2001:db8:1::21" }
