@@ -146,7 +146,8 @@ describe('the agent on the MASTER', () => {
       '/opt/lvs-agent/current/lvs-run lvs-script -- /bin/grep -E "^(Uid|CapEff|CapPrm|CapBnd|CapAmb|NoNewPrivs)" /proc/self/status',
     );
     expect(output).toMatch(/CapEff:\s+0{16}/);
-    expect(output).toMatch(/CapBnd:\s+0{16}/);
+    expect(output).toMatch(/CapPrm:\s+0{16}/);
+    expect(output).toMatch(/NoNewPrivs:\s+1/);
     expect(output).not.toMatch(/Uid:\s+0\b/);
   });
 

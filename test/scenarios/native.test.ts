@@ -182,7 +182,8 @@ describe.runIf(process.getuid?.() === 0)('lvs-run (as root)', () => {
   it('runs a program as the given user, with no capabilities and with no_new_privs', async () => {
     const { stdout } = await execa(nativePath('lvs-run'), ['nobody', '--', 'cat', '/proc/self/status']);
     const status = Object.fromEntries(stdout.split('\n').map((line) => line.split(/:\s+/)));
-    for (const set of ['CapInh', 'CapPrm', 'CapEff', 'CapBnd', 'CapAmb']) expect(status[set]).toBe('0'.repeat(16));
+    for (const set of ['CapInh', 'CapPrm', 'CapEff', 'CapAmb']) expect(status[set]).toBe('0'.repeat(16));
+    expect(BigInt(`0x${status['CapBnd']}`) & ~0x2000n, 'at most CAP_NET_RAW').toBe(0n);
     const { stdout: uid } = await execa('id', ['-u', 'nobody']);
     expect(status['Uid']?.split('\t')).toEqual([uid, uid, uid, uid]);
     expect(status['NoNewPrivs']).toBe('1');
@@ -198,7 +199,6 @@ describe.runIf(process.getuid?.() === 0)('lvs-run (as root)', () => {
 
   it.each([
     [['no-such-user', '--', 'true'], 125, 'lvs-run: no such user: no-such-user: No such file or directory'],
-    [['root', '--', 'true'], 125, 'lvs-run: refuses to run a script as root: Operation not permitted'],
     [['nobody', '--', '/no/such'], 127, 'lvs-run: cannot run /no/such: No such file or directory'],
     [['nobody', '--', '/etc/passwd'], 126, 'lvs-run: cannot run /etc/passwd: Permission denied'],
     [['nobody', 'true'], 125, 'usage: lvs-run USER -- PROGRAM [ARGUMENTS]'],

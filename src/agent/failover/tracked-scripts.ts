@@ -1,4 +1,5 @@
 /** Runs the scripts that VRRP instances track, each at its interval, and keeps their states. */
+import { pickRunAs, type RunAs } from '../../model/config/run-as.ts';
 import type { TrackScriptConfig } from '../../model/config/vrrp-instance.ts';
 import { type ScriptTrackerState, updateScriptTracker } from '../checks/health/script-tracker.ts';
 import type { Clock } from '../kernel/clock.ts';
@@ -7,11 +8,13 @@ import type { TrackerState } from '../vrrp/protocol/tracked-state.ts';
 
 /**
  * Runs a tracked script once. Aborting the signal terminates the script. The promise never rejects.
+ * @param onHint - called if the script succeeded, but the sandbox probably prevented a part of its work
  * @returns why the script failed, or undefined if it succeeded
  */
 export type RunScript = (
-  script: Pick<TrackScriptConfig, 'run' | 'user' | 'timeoutMs'>,
+  script: Pick<TrackScriptConfig, 'run' | keyof RunAs | 'timeoutMs'>,
   signal: AbortSignal,
+  onHint?: (hint: string) => void,
 ) => Promise<string | undefined>;
 
 export interface TrackedScriptsOptions {
@@ -28,6 +31,8 @@ interface WatchedScript {
   status: ScriptTrackerState;
   /** Why the script's last run failed, or null if there was no failure. */
   problem: string | null;
+  /** A hint is logged only once, because the script would repeat it at every interval. */
+  hasLoggedHint: boolean;
   cancelTimer: () => void;
 }
 
@@ -55,6 +60,7 @@ export class TrackedScripts {
         aborter: new AbortController(),
         status: getInitialStatus(script, before.get(script.name)),
         problem: null,
+        hasLoggedHint: false,
         cancelTimer: () => {},
       };
       this.#watched.set(script.name, watched);
@@ -91,7 +97,7 @@ export class TrackedScripts {
     const { clock, run } = this.#options;
     const { script, aborter } = watched;
     const startedMs = clock.now();
-    const problem = await run(script, aborter.signal);
+    const problem = await run(script, aborter.signal, (hint) => this.#logHint(watched, hint));
     if (aborter.signal.aborted) return;
     const before = watched.status;
     watched.problem = problem ?? null;
@@ -99,6 +105,15 @@ export class TrackedScripts {
     const { state, isSettled } = watched.status;
     if (state !== before.state || isSettled !== before.isSettled) this.#reportChange(script.name, state, problem);
     watched.cancelTimer = clock.setTimer(startedMs + script.intervalMs, () => void this.#run(watched));
+  }
+
+  #logHint(watched: WatchedScript, hint: string): void {
+    if (watched.hasLoggedHint) return;
+    watched.hasLoggedHint = true;
+    const { name } = watched.script;
+    this.#options.journal.log('warning', 'tracker.script_restricted', `script ${name} succeeded (${hint})`, {
+      script: name,
+    });
   }
 
   #reportChange(name: string, state: TrackerState, problem: string | undefined): void {
@@ -118,13 +133,11 @@ export class TrackedScripts {
 
 /**
  * Returns the initial state of a tracked script. The state of a previous script with the same name is reused if the
- * command and user are unchanged.
+ * command and its rights are unchanged.
  */
-function getInitialStatus(
-  { run, user, start }: TrackScriptConfig,
-  before: WatchedScript | undefined,
-): ScriptTrackerState {
-  if (before === undefined) return { state: start, contraryResults: 0, isSettled: false };
-  const isSame = before.script.user === user && before.script.run.join('\0') === run.join('\0');
+function getInitialStatus(script: TrackScriptConfig, before: WatchedScript | undefined): ScriptTrackerState {
+  if (before === undefined) return { state: script.start, contraryResults: 0, isSettled: false };
+  const identify = (config: TrackScriptConfig): string => JSON.stringify([config.run, pickRunAs(config)]);
+  const isSame = identify(before.script) === identify(script);
   return isSame ? { ...before.status, contraryResults: 0 } : { state: 'unknown', contraryResults: 0, isSettled: false };
 }

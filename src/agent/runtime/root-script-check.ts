@@ -1,14 +1,20 @@
 /**
  * Checks that only root can modify a program before it is run as root. The check covers the file, every parent folder
- * and every symlink target. For an interpreter, it also covers the script.
+ * and every symlink target. For a program that is found by name, it also covers the folders that come earlier in the
+ * PATH, because a program of the same name could be put there.
  */
-import { lstatSync, readlinkSync, type Stats } from 'node:fs';
+import { lstatSync, readlinkSync, type Stats, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { listExecutedFiles } from '../../model/config/command-executable-paths.ts';
+import {
+  type ExecutedFile,
+  listCandidatePaths,
+  listExecutedFiles,
+} from '../../model/config/command-executable-paths.ts';
 
 /** The maximum number of symlinks that the kernel follows in one path lookup (path_resolution(7)). */
 const MAX_SYMLINKS = 40;
 const GROUP_OR_OTHER_WRITE = 0o022;
+const ANY_EXECUTE = 0o111;
 const STICKY = 0o1000;
 
 /**
@@ -21,15 +27,24 @@ export function findRootScriptProblem(command: readonly string[]): string | unde
     .find((problem) => problem !== undefined);
 }
 
-function findFileProblem(program: string): string | undefined {
-  try {
-    const writablePath = findWritableComponent(program);
-    return writablePath === undefined
-      ? undefined
-      : `refusing to run ${program} as root: ${writablePath} can be modified by a non-root user`;
-  } catch (error) {
-    return `${program} could not be started: ${(error as Error).message}`;
+function findFileProblem({ file, isRequired }: ExecutedFile): string | undefined {
+  const isSearched = !file.startsWith('/');
+  for (const path of listCandidatePaths(file)) {
+    try {
+      const writablePath = findWritableComponent(path);
+      if (writablePath !== undefined)
+        return `refusing to run ${file} as root: ${writablePath} can be modified by a non-root user`;
+      if (isExecutableFile(statSync(path))) return undefined;
+    } catch (error) {
+      const isMissing = ['ENOENT', 'ENOTDIR', 'ENAMETOOLONG'].includes((error as NodeJS.ErrnoException).code ?? '');
+      if (!isMissing || (isRequired && !isSearched)) return `${file} could not be started: ${(error as Error).message}`;
+    }
   }
+  return undefined;
+}
+
+function isExecutableFile(stats: Stats): boolean {
+  return stats.isFile() && (stats.mode & ANY_EXECUTE) !== 0;
 }
 
 /**

@@ -1,15 +1,21 @@
 /**
- * Runs a program from the topology as its configured user. A user other than root does not get the agent's Linux
- * capabilities (see lvs-run.c). The program gets its own process group, which is killed on timeout.
+ * Runs a command from the topology through lvs-run, which sets its user and privileges and supervises it. For a
+ * sandboxed command, lvs-run is a child of the agent. For an unconfined command, the service lvs-unconfined starts it.
+ * lvs-run.c describes the request and the report that both cases use.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
+import { connect } from 'node:net';
+import { constants } from 'node:os';
+import type { Readable, Writable } from 'node:stream';
+import { COMMAND_ENVIRONMENT, type RunAs, UNCONFINED_SOCKET } from '../../model/config/run-as.ts';
+import { findSandboxHint } from '../../model/config/sandbox-hint.ts';
+import { findShellText } from '../../model/config/shell-command.ts';
 import type { RunScript } from '../failover/tracked-scripts.ts';
 import { findRootScriptProblem } from './root-script-check.ts';
 
-export interface Program {
-  /** The absolute path of a program, and its arguments. */
+export interface Program extends RunAs {
+  /** A program and its arguments. */
   readonly run: readonly string[];
-  readonly user: string;
   readonly timeoutMs: number;
   /** Environment variables for the program, in addition to the default PATH and LANG. */
   readonly environment?: Readonly<Record<string, string>>;
@@ -24,30 +30,41 @@ export interface ProgramResult {
   readonly exitCode: number | null;
   /** The last part of the program's output. */
   readonly output: string;
+  /** Set if the sandbox probably prevented a part of the program's work. `problem` already contains this text. */
+  readonly hint?: string;
 }
 
 /** Runs a program and returns its result. The promise never rejects. Aborting the signal terminates the program. */
 export type RunProgram = (program: Program, signal: AbortSignal) => Promise<ProgramResult>;
 
-/** Delay between SIGTERM and SIGKILL. */
-const KILL_GRACE_MS = 1_000;
-/** How long to wait for output that is still in the pipes after the program has exited. */
-const OUTPUT_TIMEOUT_MS = 250;
-const MAX_OUTPUT_CHARS = 4_000;
+/** How long to wait for the report of a terminated program. lvs-run sends SIGKILL one second after SIGTERM. */
+const REPORT_TIMEOUT_MS = 3_000;
+/** The interval between attempts to reach lvs-unconfined, which may be starting or restarting. */
+const RECONNECT_MS = 100;
 /** The maximum number of characters of a program's output that are logged. */
 const MAX_LOGGED_CHARS = 400;
-
-const ENVIRONMENT = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', LANG: 'C.UTF-8' };
 
 /**
  * Returns a function that runs a program as its configured user.
  * @param helper - the path of the lvs-run program
  */
-export function createProgramRunner(helper: string): RunProgram {
-  return (program, signal) => {
+export function createProgramRunner(helper: string, unconfinedSocket = UNCONFINED_SOCKET): RunProgram {
+  return async (program, signal) => {
+    const name = describeProgram(program.run);
+    if (signal.aborted) return toFailure(`${name} was not started`);
     const unsafe = program.user === 'root' ? findRootScriptProblem(program.run) : undefined;
-    if (unsafe !== undefined) return Promise.resolve({ problem: unsafe, exitCode: null, output: '' });
-    return execute(helper, program, signal);
+    if (unsafe !== undefined) return toFailure(unsafe);
+    const deadline = performance.now() + program.timeoutMs;
+    try {
+      const request = encodeRequest(program);
+      const channel = program.unconfined ? await connectUntil(unconfinedSocket, deadline, signal) : spawnHelper(helper);
+      const { report, killReason } = await exchange(channel, request, deadline - performance.now(), signal);
+      const reasons = { timeout: `${name} timed out after ${program.timeoutMs} ms`, abort: `${name} was stopped` };
+      const result = toResult(program, report);
+      return killReason === undefined ? result : { ...toFailure(reasons[killReason]), output: result.output };
+    } catch (error) {
+      return toFailure(`${name} could not be started: ${(error as Error).message}`);
+    }
   };
 }
 
@@ -57,76 +74,111 @@ export function createProgramRunner(helper: string): RunProgram {
  */
 export function createScriptRunner(helper: string): RunScript {
   const runProgram = createProgramRunner(helper);
-  return async (script, signal) => (await runProgram(script, signal)).problem;
+  return async (script, signal, onHint) => {
+    const { problem, hint } = await runProgram(script, signal);
+    if (problem === undefined && hint !== undefined) onHint?.(hint);
+    return problem;
+  };
 }
 
-function execute(helper: string, program: Program, signal: AbortSignal): Promise<ProgramResult> {
-  const { promise, resolve } = Promise.withResolvers<ProgramResult>();
-  const path = program.run[0] ?? '';
-  if (signal.aborted) return Promise.resolve({ problem: `${path} was not started`, exitCode: null, output: '' });
-  let child: ChildProcess;
-  try {
-    child = spawnProgram(helper, program);
-  } catch (error) {
-    // spawn throws some errors instead of emitting them: ETXTBSY (the program is being written), out of memory, a NUL
-    // in an argument.
-    const problem = `${path} could not be started: ${(error as Error).message}`;
-    return Promise.resolve({ problem, exitCode: null, output: '' });
+function describeProgram(run: readonly string[]): string {
+  return findShellText(run.slice(0, 4)) === undefined ? (run[0] ?? '') : 'the shell command';
+}
+
+function toFailure(problem: string): ProgramResult {
+  return { problem, exitCode: null, output: '' };
+}
+
+function encodeRequest({ run, user, group = '', environment, keepsOutput }: Program): Buffer {
+  const variables = Object.entries({ ...COMMAND_ENVIRONMENT, ...environment }).map((pair) => pair.join('='));
+  const words = [user, group, keepsOutput ? 'stdout' : '', ...variables, '', ...run];
+  if (words.some((word) => word.includes('\0'))) throw new Error('its arguments must not contain null bytes');
+  const body = Buffer.from(`${words.join('\0')}\0`);
+  const length = Buffer.alloc(4);
+  length.writeUInt32BE(body.length);
+  return Buffer.concat([length, body]);
+}
+
+/** A connection to the lvs-run process that supervises one program. */
+interface Channel {
+  readonly requests: Writable;
+  readonly reports: Readable;
+}
+
+function spawnHelper(helper: string): Channel {
+  const child = spawn(helper, ['--sandboxed'], { env: {}, stdio: ['pipe', 'pipe', 'ignore'], detached: true });
+  child.once('error', (error) => child.stdout?.destroy(error));
+  if (!child.stdin || !child.stdout) throw new Error('the agent has too many open files');
+  return { requests: child.stdin, reports: child.stdout };
+}
+
+/** @param deadline - the time of the last attempt, on the clock of `performance.now()` */
+async function connectUntil(path: string, deadline: number, signal: AbortSignal): Promise<Channel> {
+  for (;;) {
+    const socket = connect(path);
+    const error = await new Promise<Error | undefined>((resolve) => {
+      socket.once('connect', () => resolve(undefined)).once('error', resolve);
+    });
+    if (error === undefined) return { requests: socket, reports: socket };
+    if (signal.aborted || performance.now() + RECONNECT_MS >= deadline)
+      throw new Error(`lvs-unconfined.service does not answer (${error.message}); run lvsctl apply to start it`);
+    await new Promise((resolve) => setTimeout(resolve, RECONNECT_MS));
   }
-  let output = '';
-  let killReason: string | undefined;
-  let hasEnded = false;
-  const signalGroup = (name: NodeJS.Signals): void => {
-    try {
-      if (child.pid !== undefined) process.kill(-child.pid, name);
-    } catch {
-      // The process group has already exited.
-    }
-  };
-  let killTimer: NodeJS.Timeout | undefined;
-  const terminate = (reason: string): void => {
-    killReason ??= reason;
-    signalGroup('SIGTERM');
-    killTimer ??= setTimeout(() => signalGroup('SIGKILL'), KILL_GRACE_MS);
-  };
-  const expire = (): void => {
-    if (!hasEnded) terminate(`${path} timed out after ${program.timeoutMs} ms`);
-  };
-  // If the event loop stalled, timers run before a pending exit event. setImmediate lets that event be handled first.
-  const timer = setTimeout(() => setImmediate(expire), program.timeoutMs);
-  const abort = (): void => terminate(`${path} was stopped`);
-  signal.addEventListener('abort', abort, { once: true });
-  const finish = (code: number | null, getProblem: () => string | undefined): void => {
-    hasEnded = true;
-    clearTimeout(timer);
-    clearTimeout(killTimer);
-    signal.removeEventListener('abort', abort);
-    // Kill any children that outlive the program.
-    signalGroup('SIGKILL');
-    void waitForOutput(child).then(() => {
-      const exitCode = killReason === undefined && !isHelperFailure(code, output) ? code : null;
-      resolve({ problem: killReason ?? getProblem(), exitCode, output });
-    });
-  };
-  for (const stream of [child.stdout, child.stderr])
-    stream?.setEncoding('utf8').on('data', (text: string) => {
-      output = `${output}${text}`.slice(-MAX_OUTPUT_CHARS);
-    });
-  child.once('error', (error) => finish(null, () => `${path} could not be started: ${error.message}`));
-  child.once('exit', (code, exitSignal) => finish(code, () => describeExit(path, code, exitSignal, output)));
-  return promise;
 }
 
-function spawnProgram(helper: string, { run: argv, user, environment, keepsOutput }: Program): ChildProcess {
-  // A script that runs as root inherits the agent's Linux capabilities. For other users, the helper lvs-run switches
-  // user and drops the capabilities.
-  const [file = '', ...args] = user === 'root' ? argv : [helper, user, '--', ...argv];
-  return spawn(file, args, {
-    cwd: '/',
-    env: { ...ENVIRONMENT, ...environment },
-    stdio: ['ignore', keepsOutput ? 'pipe' : 'ignore', 'pipe'],
-    detached: true,
+interface Exchange {
+  readonly report: string;
+  /** Set if the agent terminated the program. */
+  readonly killReason: 'timeout' | 'abort' | undefined;
+}
+
+/** Sends the request and waits for the report. Closing the request stream tells lvs-run to terminate the program. */
+function exchange({ requests, reports }: Channel, request: Buffer, timeoutMs: number, signal: AbortSignal) {
+  const { promise, resolve, reject } = Promise.withResolvers<Exchange>();
+  let report = '';
+  let killReason: Exchange['killReason'];
+  let reportTimer: NodeJS.Timeout | undefined;
+  const finish = (): void => resolve({ report, killReason });
+  const terminate = (reason: Exchange['killReason']): void => {
+    if (report !== '' || requests.destroyed) return;
+    killReason ??= reason;
+    requests.end();
+    reportTimer ??= setTimeout(finish, REPORT_TIMEOUT_MS);
+  };
+  // If the event loop stalled, timers run before a pending report is read. setImmediate lets the report be read first.
+  const timer = setTimeout(() => setImmediate(terminate, 'timeout'), timeoutMs);
+  const abort = (): void => terminate('abort');
+  signal.addEventListener('abort', abort, { once: true });
+  // A failed write needs no handling of its own, because the report is then missing.
+  requests.on('error', () => {});
+  reports.on('error', (error) => (report === '' ? reject(error) : finish()));
+  reports.setEncoding('utf8').on('data', (text: string) => {
+    report += text;
   });
+  reports.once('end', finish);
+  requests.write(request);
+  if (signal.aborted) abort();
+  return promise.finally(() => {
+    clearTimeout(timer);
+    clearTimeout(reportTimer);
+    signal.removeEventListener('abort', abort);
+    requests.destroy();
+    reports.destroy();
+  });
+}
+
+function toResult(program: Program, report: string): ProgramResult {
+  const name = describeProgram(program.run);
+  const [, ending, number, background, output = ''] = /^(exit|signal) (\d+) ([01])\n(.*)$/s.exec(report) ?? [];
+  if (ending === undefined) return toFailure(`the result of ${name} is unknown, because lvs-run ended unexpectedly`);
+  const code = ending === 'exit' ? Number(number) : null;
+  const exitCode = isHelperFailure(code, output) ? null : code;
+  const hint = exitCode === code ? findSandboxHint(program, output, background === '1') : undefined;
+  const result = { exitCode, output, ...(hint !== undefined && { hint }) };
+  if (code === 0) return { ...result, problem: undefined };
+  const how = code === null ? `was killed by ${getSignalName(Number(number))}` : `exited with code ${code}`;
+  const outputSuffix = output.trim() === '' ? '' : `: ${output.trim().slice(-MAX_LOGGED_CHARS)}`;
+  return { ...result, problem: `${name} ${how}${outputSuffix}${hint === undefined ? '' : ` (${hint})`}` };
 }
 
 /** True if lvs-run itself failed to switch user or to start the program. */
@@ -134,27 +186,6 @@ function isHelperFailure(code: number | null, output: string): boolean {
   return code !== null && code >= 125 && code <= 127 && output.startsWith('lvs-run: ');
 }
 
-/** Waits until both pipes are closed, with a timeout in case a child process keeps one open. */
-function waitForOutput(child: ChildProcess): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const timer = setTimeout(resolve, OUTPUT_TIMEOUT_MS);
-  child.once('close', () => resolve());
-  return promise.finally(() => {
-    clearTimeout(timer);
-    child.stdout?.destroy();
-    child.stderr?.destroy();
-  });
-}
-
-function describeExit(
-  program: string,
-  code: number | null,
-  exitSignal: string | null,
-  output: string,
-): string | undefined {
-  if (code === 0) return undefined;
-  const outputSuffix = output.trim() === '' ? '' : `: ${output.trim().slice(-MAX_LOGGED_CHARS)}`;
-  return code === null
-    ? `${program} was killed by ${exitSignal}${outputSuffix}`
-    : `${program} exited with code ${code}${outputSuffix}`;
+function getSignalName(number: number): string {
+  return Object.entries(constants.signals).find(([, value]) => value === number)?.[0] ?? `signal ${number}`;
 }

@@ -11,3 +11,11 @@ export const runAsSchema = z.object({
   unconfined: z.optional(z.literal(true)),
 });
 export type RunAs = Infer<typeof runAsSchema>;
+
+/** Returns only the account and the privileges from the settings of a command. */
+export function pickRunAs({ user, group, unconfined }: RunAs): RunAs {
+  return { user, ...(group !== undefined && { group }), ...(unconfined && { unconfined }) };
+}
+
+/** The socket of the service that runs unconfined commands for the agent. */
+export const UNCONFINED_SOCKET = '/run/lvs-agent/unconfined.sock';

@@ -1,4 +1,5 @@
 /** Converts between a command that the topology gives as a string and the program and arguments that run it. */
+import { findLastCommandEnd, usesArguments } from './shell-syntax.ts';
 import type { Argv } from './vrrp-instance.ts';
 
 /** Bash is used because, unlike dash, it can open /dev/tcp/HOST/PORT, which many keepalived trackers rely on. */
@@ -23,4 +24,15 @@ export function findShellText(command: readonly unknown[]): string | undefined {
 /** Formats a command for a message. The result is not quoted for a shell. */
 export function formatCommand(command: Argv): string {
   return findShellText(command) ?? command.join(' ');
+}
+
+/**
+ * Appends arguments to a command. A shell string gets them as positional parameters, so that the shell never interprets
+ * them. If the string does not read these parameters itself, they are passed on to its last command.
+ */
+export function appendArguments(command: Argv, args: readonly string[]): Argv {
+  const text = findShellText(command);
+  const end = text === undefined || usesArguments(text) ? undefined : findLastCommandEnd(text);
+  if (text === undefined || end === undefined) return [...command, ...args];
+  return [...toShellCommand(`${text.slice(0, end)} "$@"${text.slice(end)}`), ...args];
 }

@@ -97,6 +97,7 @@ export const EVENT_CODES = {
   'tracker.file_up': 'A tracked file was removed, so its tracker is up.',
   'tracker.file_watch_failed': 'The folder of a tracked file cannot be watched, so the agent polls the file.',
   'tracker.script_down': 'A tracked script is down.',
+  'tracker.script_restricted': 'A tracked script succeeded, but the sandbox probably prevented a part of its work.',
   'tracker.script_up': 'A tracked script is up.',
 
   'vrrp.auto_failover_started':

@@ -39,8 +39,7 @@ describe.runIf(isRoot)('a script', () => {
     expect(await run(['/bin/sh', '-c', `{ id -un; grep Cap /proc/self/status; env; } > ${file}`])).toBeUndefined();
     const seen = readFileSync(file, 'utf8');
     expect(seen).toMatch(/^nobody\n/);
-    for (const set of ['CapInh', 'CapPrm', 'CapEff', 'CapBnd', 'CapAmb'])
-      expect(seen).toMatch(new RegExp(`${set}:\t0{16}\n`));
+    for (const set of ['CapInh', 'CapPrm', 'CapEff', 'CapAmb']) expect(seen).toMatch(new RegExp(`${set}:\t0{16}\n`));
     expect(seen).not.toMatch(/^(NODE|npm|VITEST)/m);
   });
 

@@ -4,6 +4,7 @@
  * weight to the exit code minus 2.
  */
 import type { CheckKind } from '../../../model/config/health-check.ts';
+import { pickRunAs, type RunAs } from '../../../model/config/run-as.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probes-from-config.ts';
 
@@ -19,9 +20,8 @@ export interface ScriptOutcome {
 
 /** Runs a command as the given user, and kills the command on timeout. The promise never rejects. */
 export type RunScript = (
-  script: {
+  script: RunAs & {
     readonly run: readonly string[];
-    readonly user: string;
     readonly timeoutMs: number;
     readonly environment: Readonly<Record<string, string>>;
   },
@@ -33,13 +33,15 @@ const FIRST_WEIGHT_EXIT_CODE = 2;
 
 export async function runScriptProbe(
   { address, timing }: ProbeSpec,
-  { run, user, setsWeight }: ScriptCheck,
+  check: ScriptCheck,
   runScript: RunScript,
   signal: AbortSignal,
 ): Promise<ProbeResult> {
+  const { run, setsWeight } = check;
   const started = performance.now();
   const environment = { LVS_ADDRESS: address };
-  const { exitCode, problem } = await runScript({ run, user, timeoutMs: timing.timeoutMs, environment }, signal);
+  const script = { run, ...pickRunAs(check), timeoutMs: timing.timeoutMs, environment };
+  const { exitCode, problem } = await runScript(script, signal);
   const latencyMs = performance.now() - started;
   if (setsWeight && exitCode !== null && exitCode >= FIRST_WEIGHT_EXIT_CODE)
     return { ok: true, latencyMs, weight: exitCode - FIRST_WEIGHT_EXIT_CODE };

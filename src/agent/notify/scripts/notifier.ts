@@ -202,9 +202,11 @@ export class Notifier {
       journal.log('warning', 'notify.command_aborted', `${label} was terminated because the agent is stopping`, fields);
       return false;
     }
-    if (result.problem === undefined)
-      journal.log('info', 'notify.command_succeeded', `${label} succeeded${formatOutput(result)}`, fields);
-    else journal.log('warning', 'notify.command_failed', `${label} failed: ${result.problem}`, fields);
+    const success = `${label} succeeded${formatOutput(result)}`;
+    if (result.problem !== undefined)
+      journal.log('warning', 'notify.command_failed', `${label} failed: ${result.problem}`, fields);
+    else if (result.hint === undefined) journal.log('info', 'notify.command_succeeded', success, fields);
+    else journal.log('warning', 'notify.command_succeeded', `${success} (${result.hint})`, fields);
     return true;
   }
 
@@ -228,8 +230,7 @@ export class Notifier {
 
 function hasCommands(subject: VrrpSubject | ServiceSubject): boolean {
   if (isServiceSubject(subject)) return true;
-  const { user: _user, ...commands } = subject.notify;
-  return Object.values(commands).some((command) => command !== null);
+  return Object.values(subject.notify).some(Array.isArray);
 }
 
 /**

@@ -3,7 +3,8 @@
  * arguments. The command set in `any` follows, with the four arguments that keepalived passes. Does no I/O.
  */
 
-import type { RunAs } from '../../../model/config/run-as.ts';
+import { pickRunAs, type RunAs } from '../../../model/config/run-as.ts';
+import { appendArguments } from '../../../model/config/shell-command.ts';
 import type { Argv, NotifyConfig } from '../../../model/config/vrrp-instance.ts';
 import { toSingleLine } from '../../../model/single-line-text.ts';
 import type { Program } from '../../runtime/script-runner.ts';
@@ -48,13 +49,13 @@ export function buildNotifyCommands(
   origin: NotificationOrigin,
 ): NotifyCommand[] {
   const { subject } = change;
-  const [named, user] = isServiceSubject(subject)
-    ? [getServiceCommands(subject, change.to, from), subject.user]
-    : [getVrrpCommands(subject, change), subject.notify.user];
+  const [named, runAs] = isServiceSubject(subject)
+    ? [getServiceCommands(subject, change.to, from), pickRunAs(subject)]
+    : [getVrrpCommands(subject, change), pickRunAs(subject.notify)];
   const environment = buildEnvironment(change, from, origin);
   return named.map(({ name, run }) => ({
     name,
-    program: { run, user, timeoutMs: COMMAND_TIMEOUT_MS, environment, keepsOutput: true },
+    program: { run, ...runAs, timeoutMs: COMMAND_TIMEOUT_MS, environment, keepsOutput: true },
   }));
 }
 
@@ -74,7 +75,7 @@ function getVrrpCommands(
   if (to === 'UP' || to === 'DOWN') return [];
   const name = COMMAND_BY_STATE[to];
   const stateCommand = notify[name];
-  const any = notify.any === null ? null : [...notify.any, type, subject, to, String(priority)];
+  const any = notify.any === null ? null : appendArguments(notify.any, [type, subject, to, String(priority)]);
   return [
     ...(stateCommand === null ? [] : [{ name, run: stateCommand }]),
     ...(any === null ? [] : [{ name: 'any' as const, run: any }]),

@@ -4,11 +4,12 @@
  */
 
 import type { Config } from '../../../model/config/config.ts';
+import { pickRunAs, type RunAs } from '../../../model/config/run-as.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { Argv } from '../../../model/config/vrrp-instance.ts';
 import { getDestinationLabel } from '../../../model/destination-label.ts';
 
-export interface ServiceSubject {
+export interface ServiceSubject extends RunAs {
   readonly type: 'QUORUM' | 'REALSERVER';
   /** The subject's name, for example `http` or `web1 of http`. */
   readonly name: string;
@@ -23,12 +24,11 @@ export interface ServiceSubject {
      */
     readonly stop: Argv | null;
   };
-  readonly user: string;
 }
 
 /**
- * Returns the service quorums and realservers that have notify commands. Quorum commands run as the user set in the
- * service's `notify.user`.
+ * Returns the service quorums and realservers that have notify commands. Quorum commands run with the account and
+ * the privileges that the service's `notify` section sets.
  */
 export function listServiceSubjects({ services }: Pick<Config, 'services'>): ServiceSubject[] {
   return services.flatMap((service) => {
@@ -50,21 +50,23 @@ function buildQuorumSubject(service: ServiceConfig): ServiceSubject {
     name: service.name,
     realserver: null,
     ...getCommonFields(service),
+    ...pickRunAs(service.notify),
     commands: { up, down, stop: onStop === 'down' ? down : null },
   };
 }
 
 function buildRealserverSubject(service: ServiceConfig, destination: DestinationConfig): ServiceSubject {
-  const { up, down } = service.notify;
+  const notify = destination.notify ?? service.notify;
   return {
     type: 'REALSERVER',
     name: formatRealserverName(service.name, getDestinationLabel(service, destination)),
     realserver: destination.name,
     ...getCommonFields(service),
-    commands: { up, down, stop: null },
+    ...pickRunAs(notify),
+    commands: { up: notify.up, down: notify.down, stop: null },
   };
 }
 
-function getCommonFields({ name, listen, notify: { user } }: ServiceConfig) {
-  return { service: name, vips: [...new Set(listen.map(({ address }) => address))], user };
+function getCommonFields({ name, listen }: ServiceConfig) {
+  return { service: name, vips: [...new Set(listen.map(({ address }) => address))] };
 }

@@ -1,15 +1,20 @@
 /**
- * The two systemd units of a director. lvs-agent is the supervisor (health checks, IPVS, scripts, control socket).
+ * The systemd units of a director. lvs-agent is the supervisor (health checks, IPVS, scripts, control socket).
  * lvs-vrrp runs VRRP at real-time priority and starts no child programs. Each unit can crash and restart independently.
+ * lvs-unconfined starts the commands that must run outside the agent's sandbox.
  *
  * Stopping lvs-agent also stops lvs-vrrp, through ExecStop. PartOf is not used, because it would restart the VRRP
  * process whenever systemd restarts a crashed agent. PropagatesStopTo is not used, because it requires systemd 249.
  */
+import { UNCONFINED_SOCKET } from '../../../model/config/run-as.ts';
 import { MANAGED_PATHS, toUnitCommand } from './managed-file.ts';
 
 export const AGENT_UNIT = 'lvs-agent.service';
 export const VRRP_UNIT = 'lvs-vrrp.service';
+export const UNCONFINED_UNIT = 'lvs-unconfined.service';
 export const SCRIPT_USER = 'lvs-script';
+/** The capabilities of a sandboxed command that runs as root. lvs-run enforces them (see run-as.h). */
+export const SANDBOXED_ROOT_CAPABILITIES = 'CAP_KILL CAP_NET_RAW CAP_NET_ADMIN';
 
 export const AGENT_PATHS = {
   root: '/opt/lvs-agent',
@@ -33,7 +38,7 @@ export const AGENT_PATHS = {
 } as const;
 
 /**
- * Settings common to both units. MemoryDenyWriteExecute is omitted, because the JIT compiler needs memory that is both
+ * Settings common to lvs-agent and lvs-vrrp. MemoryDenyWriteExecute is omitted, because the JIT compiler needs memory that is both
  * writable and executable. The runtime directory is kept when a unit stops, because both units have their sockets in
  * it. A crashed unit is restarted without limit.
  */
@@ -83,11 +88,30 @@ function renderNodeCommand(isJitless: boolean): string {
   return `${AGENT_PATHS.current}/node${isJitless ? ' --jitless' : ''}`;
 }
 
+const AGENT_SANDBOX = `RestrictRealtime=yes
+ProtectSystem=full
+ProtectHome=read-only
+# The agent changes sloppy_tcp and other settings during a handover. The path exists only if ip_vs is loaded.
+ReadWritePaths=-/proc/sys/net/ipv4/vs
+# The agent sets accept_local and rp_filter while it verifies the paths to the realservers.
+ReadWritePaths=-/proc/sys/net/ipv4/conf
+# The agent raises this limit briefly while it starts the kernel's sync daemon.
+ReadWritePaths=-/proc/sys/net/core/rmem_max`;
+
+/** Returns the settings of lvs-agent that restrict its commands, apart from the capabilities. */
+export function listSandboxSettings(): string[] {
+  const lines = `${AGENT_SANDBOX}\n${SHARED_UNIT_SETTINGS}`.split('\n');
+  return lines.filter((line) => !/^(#|Restart|RuntimeDirectory|StateDirectory|MemorySwapMax)/.test(line));
+}
+
 export function renderAgentUnit(isJitless: boolean): string {
   return `[Unit]
 Description=LVS agent: health checks, IPVS and the control socket
 After=network.target systemd-modules-load.service systemd-sysctl.service
 Wants=${VRRP_UNIT}
+# This unit is installed only if a command is unconfined.
+Wants=${UNCONFINED_UNIT}
+After=${UNCONFINED_UNIT}
 StartLimitIntervalSec=0
 
 [Service]
@@ -101,21 +125,41 @@ KillMode=mixed
 ExecStartPre=-+${toUnitCommand(MANAGED_PATHS.directorScript)}
 ExecStart=${renderNodeCommand(isJitless)} ${AGENT_PATHS.current}/agent.mjs --config ${AGENT_PATHS.config} --socket ${AGENT_PATHS.controlSocket} --vrrp-socket ${AGENT_PATHS.vrrpSocket}
 ExecStop=${toUnsandboxedCommand(buildStopScript(AGENT_UNIT, `; systemctl stop --no-block ${VRRP_UNIT}`))}
-RestrictRealtime=yes
-ProtectSystem=full
-ProtectHome=read-only
+${AGENT_SANDBOX}
 # Needed for IPVS, raw sockets and low ports, and to start and kill scripts as ${SCRIPT_USER} (without capabilities).
 CapabilityBoundingSet=CAP_NET_ADMIN CAP_NET_RAW CAP_NET_BIND_SERVICE CAP_SETUID CAP_SETGID CAP_SETPCAP CAP_KILL
-# The agent changes sloppy_tcp and other settings during a handover. The path exists only if ip_vs is loaded.
-ReadWritePaths=-/proc/sys/net/ipv4/vs
-# The agent sets accept_local and rp_filter while it verifies the paths to the realservers.
-ReadWritePaths=-/proc/sys/net/ipv4/conf
-# The agent raises this limit briefly while it starts the kernel's sync daemon.
-ReadWritePaths=-/proc/sys/net/core/rmem_max
 ${SHARED_UNIT_SETTINGS}
 
 [Install]
 WantedBy=multi-user.target
+`;
+}
+
+/**
+ * Renders the unit that starts unconfined commands for the agent. It is one long-running service, because a transient
+ * unit for each command would add lines to the journal at every run of a tracker. The shell gives the service the
+ * SELinux domain of ordinary services.
+ */
+export function renderUnconfinedUnit(): string {
+  const helper = `${AGENT_PATHS.current}/lvs-run`;
+  return `[Unit]
+Description=LVS agent: unconfined commands
+StartLimitIntervalSec=0
+StopWhenUnneeded=yes
+
+[Service]
+ExecStart=/bin/sh -c 'exec ${helper} --listen ${UNCONFINED_SOCKET} ${helper} --unconfined'
+SyslogIdentifier=lvs-unconfined
+Restart=always
+RestartSec=100ms
+# The service waits for a running notify command, which may take 30 s.
+TimeoutStopSec=32
+# Daemons that a command has started keep running when this service stops.
+KillMode=process
+OOMPolicy=continue
+RuntimeDirectory=lvs-agent
+RuntimeDirectoryMode=0700
+RuntimeDirectoryPreserve=yes
 `;
 }
 

@@ -1,6 +1,6 @@
 /** Builds the complete set of files that lvsctl manages on a host. */
 
-import { renderAgentUnit, renderVrrpUnit } from './agent-units.ts';
+import { renderAgentUnit, renderUnconfinedUnit, renderVrrpUnit } from './agent-units.ts';
 import { renderSharesFile } from './cluster-shares-file.ts';
 import {
   type DesiredHost,
@@ -9,6 +9,7 @@ import {
   type RealserverNetwork,
 } from './desired-host.ts';
 import { renderDirectorScript } from './director-boot-script.ts';
+import { hasUnconfinedCommand } from './director-commands.ts';
 import { isFirewalldRule, renderFirewallScript } from './firewall-script.ts';
 import { renderFirewallUnit } from './firewall-unit.ts';
 import { renderModulesFile } from './kernel-modules-file.ts';
@@ -70,6 +71,9 @@ export function buildManagedFiles(
       ? [file(MANAGED_PATHS.routeWatcherUnit, 0o644, renderRouteWatcherUnit())]
       : []),
     ...(desired.director ? buildDirectorFiles(traits, digest) : []),
+    ...(hasUnconfinedCommand(desired.director)
+      ? [file(MANAGED_PATHS.unconfinedUnit, 0o644, renderUnconfinedUnit())]
+      : []),
   ];
 }
 

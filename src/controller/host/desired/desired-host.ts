@@ -5,6 +5,7 @@
 
 import type { Address, Family } from '../../../model/address.ts';
 import type { VrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
+import type { DirectorCommand } from './director-commands.ts';
 import type { KernelRequirement } from './kernel-requirements.ts';
 
 export interface DesiredHost {
@@ -235,8 +236,8 @@ export interface DesiredDirector {
   readonly virtualSysctls: Readonly<Record<string, string>>;
   /** The VIPs that may be assigned to this director, each with its interface. */
   readonly vips: readonly { readonly address: Address; readonly interface: string }[];
-  /** Tracked scripts, script checks and notify commands that run as root, each with the files that it executes. */
-  readonly rootScripts: readonly { readonly name: string; readonly files: readonly string[] }[];
+  /** The tracked scripts, script checks and notify commands that the director runs. */
+  readonly commands: readonly DirectorCommand[];
   /** The text of the agent's configuration, without the fields `generation` and `hash` (see agent-config.ts). */
   readonly configText: string;
 }

@@ -1,56 +1,72 @@
-/** Lists the commands from the topology that a director runs. */
+/** Lists the commands from the topology that a director runs, and what they need on the host. */
 
-import { listExecutedFiles } from '../../../model/config/command-executable-paths.ts';
+import { type ExecutedFile, listExecutedFiles } from '../../../model/config/command-executable-paths.ts';
 import type { Config } from '../../../model/config/config.ts';
+import { pickRunAs, type RunAs } from '../../../model/config/run-as.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { Argv } from '../../../model/config/vrrp-instance.ts';
 import { listTrackedObjects } from '../../../model/config/vrrp-tracked-objects.ts';
-import type { DesiredDirector } from './desired-host.ts';
 
-export function listRootScripts(config: Config, director: string): DesiredDirector['rootScripts'] {
-  const scripts = listTrackedObjects(config, director).scripts.map(({ name, run, user }) => ({
-    name: `script ${name}`,
-    user,
-    commands: [run],
-  }));
+/** A tracked script, a script check, or the commands of one `notify` section. */
+export interface DirectorCommand extends RunAs {
+  /** The words that name the command in a message. */
+  readonly name: string;
+  readonly files: readonly ExecutedFile[];
+}
+
+export const PING_GROUP_RANGE = 'net.ipv4.ping_group_range';
+
+export function listDirectorCommands(config: Config, director: string): DirectorCommand[] {
   const instances = config.instances.filter(({ speakers }) =>
     speakers.some((speaker) => speaker.director === director),
   );
   const groups = config.syncGroups.filter(({ members }) => instances.some(({ name }) => members.includes(name)));
-  const notified = [...instances, ...groups].map(({ name, notify }) => ({
-    name: `a notify command of ${name}`,
-    user: notify.user,
-    commands: [notify.master, notify.backup, notify.fault, notify.stop, notify.any].filter(
-      (command) => command !== null,
+  // The configuration has a copy of each check for every realserver.
+  return removeDuplicates([
+    ...listTrackedObjects(config, director).scripts.flatMap((script) =>
+      describeCommands(`script ${script.name}`, script, [script.run]),
     ),
-  }));
-  const checked = config.services.flatMap(listCheckScripts);
-  const services = config.services.map(({ name, quorum, notify }) => ({
-    name: `a quorum or notify command of service ${name}`,
-    user: notify.user,
-    commands: [quorum.up, quorum.down, notify.up, notify.down].filter((command) => command !== null),
-  }));
-  return [...scripts, ...notified, ...checked, ...services].flatMap(({ name, user, commands }) => {
-    const files = [...new Set(commands.flatMap(listExecutedFiles))];
-    return user === 'root' && files.length > 0 ? [{ name, files }] : [];
-  });
+    ...[...instances, ...groups].flatMap(({ name, notify }) => {
+      const { master, backup, fault, stop, any } = notify;
+      return describeCommands(`a notify command of ${name}`, notify, [master, backup, fault, stop, any]);
+    }),
+    ...config.services.flatMap(listServiceCommands),
+  ]);
 }
 
 /**
- * Returns the script checks of a service. Duplicates are removed, because the configuration has a copy of each check
- * for every realserver.
+ * Returns the sysctls that commands need. In the sandbox, ping does not get its file capability. It then uses an ICMP
+ * echo socket, which Debian 12 allows to no group. The value is the default of systemd and of most other distributions.
  */
-function listCheckScripts({
-  name,
-  realservers,
-  sorry,
-}: ServiceConfig): { name: string; user: string; commands: Argv[] }[] {
-  const all = [...realservers.flatMap(({ checks }) => checks), ...(sorry?.kind === 'host' ? sorry.checks : [])];
-  const scripts = all.flatMap((checkConfig) => (checkConfig.kind === 'script' ? [checkConfig] : []));
-  const commands = new Map(scripts.map((script) => [JSON.stringify([script.user, script.run]), script]));
-  return [...commands.values()].map(({ user, run }) => ({
-    name: `a script check of service ${name}`,
-    user,
-    commands: [run],
-  }));
+export function buildCommandSysctls(commands: readonly DirectorCommand[]): Record<string, string> {
+  const isNeeded = commands.some(({ user, unconfined }) => user !== 'root' && !unconfined);
+  return isNeeded ? { [PING_GROUP_RANGE]: '0 2147483647' } : {};
+}
+
+export function hasUnconfinedCommand(director: { readonly commands: readonly DirectorCommand[] } | null): boolean {
+  return director?.commands.some(({ unconfined }) => unconfined) ?? false;
+}
+
+/** @returns an empty list if no command is set */
+export function describeCommands(name: string, runAs: RunAs, commands: readonly (Argv | null)[]): DirectorCommand[] {
+  const present = commands.filter((command) => command !== null);
+  const files = removeDuplicates(present.flatMap((command) => listExecutedFiles(command)));
+  return present.length === 0 ? [] : [{ name, ...pickRunAs(runAs), files }];
+}
+
+function listServiceCommands({ name, realservers, sorry, quorum, notify }: ServiceConfig): DirectorCommand[] {
+  const checks = [...realservers.flatMap(({ checks }) => checks), ...(sorry?.kind === 'host' ? sorry.checks : [])];
+  const scripts = removeDuplicates(checks.filter((check) => check.kind === 'script'));
+  const shared = realservers.some((realserver) => realserver.notify === undefined) ? [notify.up, notify.down] : [];
+  return [
+    ...scripts.flatMap((check) => describeCommands(`a script check of service ${name}`, check, [check.run])),
+    ...describeCommands(`a quorum or notify command of service ${name}`, notify, [quorum.up, quorum.down, ...shared]),
+    ...realservers.flatMap(({ name: realserver, notify: own }) =>
+      own ? describeCommands(`a notify command of ${realserver} in service ${name}`, own, [own.up, own.down]) : [],
+    ),
+  ];
+}
+
+function removeDuplicates<Item>(items: readonly Item[]): Item[] {
+  return [...new Map(items.map((item) => [JSON.stringify(item), item])).values()];
 }

@@ -14,7 +14,7 @@ import { getVrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
 import type { InstanceConfig, VipConfig } from '../../../model/config/vrrp-instance.ts';
 import { serializeAgentConfig } from './agent-config.ts';
 import type { DesiredDirector, DesiredModule, InboundTraffic } from './desired-host.ts';
-import { listRootScripts } from './director-commands.ts';
+import { buildCommandSysctls, listDirectorCommands } from './director-commands.ts';
 import { listDirectorInboundTraffic } from './director-inbound-traffic.ts';
 import { listKernelRequirements } from './kernel-requirements.ts';
 import { buildInPathSysctls } from './vip-health-check-settings.ts';
@@ -34,6 +34,7 @@ export function buildDirectorRequirements(shared: Config, director: DirectorConf
     const speaker = instance.speakers.find((candidate) => candidate.director === director.name);
     return speaker === undefined ? [] : [{ instance, speaker }];
   });
+  const commands = listDirectorCommands(config, director.name);
   const virtual = listVirtualInterfaces(instances);
   const localListeners = listPeerForwardedServices(config, director.name).flatMap(({ listen }) => listen);
   return {
@@ -45,6 +46,7 @@ export function buildDirectorRequirements(shared: Config, director: DirectorConf
       ...buildDirectorSysctls(config, director),
       ...buildInPathSysctls(config, director),
       ...buildBaseInterfaceSysctls(instances),
+      ...buildCommandSysctls(commands),
       ...director.sysctl,
     },
     inbound: listDirectorInboundTraffic(config, instances, director),
@@ -80,7 +82,7 @@ export function buildDirectorRequirements(shared: Config, director: DirectorConf
       ],
       virtualInterfaces: virtual,
       virtualSysctls: buildVirtualInterfaceSysctls(instances),
-      rootScripts: listRootScripts(config, director.name),
+      commands,
       configText: serializeAgentConfig(shared, director.name),
     },
   };

@@ -40,6 +40,7 @@ export const MANAGED_PATHS = {
   realserverUnit: '/etc/systemd/system/lvs-realserver.service',
   agentUnit: '/etc/systemd/system/lvs-agent.service',
   vrrpUnit: '/etc/systemd/system/lvs-vrrp.service',
+  unconfinedUnit: '/etc/systemd/system/lvs-unconfined.service',
   /** The file that stores keepalived's state from before the migration, so that the migration can be rolled back. */
   keepalived: '/usr/local/lib/lvsctl/keepalived',
   networkd: '/etc/systemd/networkd.conf.d/lvsctl.conf',

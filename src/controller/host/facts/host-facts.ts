@@ -5,6 +5,7 @@ import type { Step, StepResult } from '../../transport/shell/script-step-types.t
 import { type AgentFacts, agentFact } from './agent-status.ts';
 import { type ClockFact, clockFact } from './clock.ts';
 import { parseShareRecords, type RecordedShare, recordedSysctlsFact } from './cluster-shares.ts';
+import { type CommandRequirements, missingRequirementsFact } from './command-requirements.ts';
 import { type ConflictFacts, conflictsFact } from './conflicting-services.ts';
 import { directorOwnerFact } from './director-owner.ts';
 import { type FileContents, fileContentsFact } from './file-contents.ts';
@@ -70,6 +71,8 @@ export interface HostFacts {
   readonly rivals: ConflictFacts | null;
   /** For each program that runs as root, a file or folder in its path that non-root users can modify. */
   readonly changeable: UnsafePathComponents;
+  /** What the commands of the topology need but the host lacks. Absent if the host runs no commands. */
+  readonly missingForCommands?: CommandRequirements;
   /** The agent's state and installed releases. null if the host is not a director. */
   readonly agent: AgentFacts | null;
   /** The host's current time. It is read only on directors. */
@@ -96,8 +99,9 @@ export interface HostQuery {
   readonly tunnelled: boolean;
   readonly tunnelDevices: readonly string[];
   readonly scriptUser: string;
-  /** Files that will be executed as root. */
+  /** Files that will be executed as root, each as an absolute path or as a name in the PATH. */
   readonly rootPrograms: readonly string[];
+  readonly commandRequirements: CommandRequirements | null;
   readonly agent: {
     readonly root: string;
     readonly socket: string;
@@ -133,6 +137,7 @@ export function buildFactSteps(query: HostQuery): Step[] {
     step(unitsFact, query.units),
     step(firewallFact, null),
     ...(query.rootPrograms.length > 0 ? [step(rootProgramsFact, query.rootPrograms)] : []),
+    ...(query.commandRequirements ? [step(missingRequirementsFact, query.commandRequirements)] : []),
     ...(agent
       ? [
           step(conflictsFact, { interfaces: query.interfaces, socket: agent.socket }),
@@ -178,6 +183,7 @@ export function parseFacts(results: readonly StepResult[], { paths, marks, scrip
     firewall: read(firewallFact),
     opened: parseFirewallRecords(records),
     changeable: read(rootProgramsFact),
+    ...(printed.has(missingRequirementsFact.name) && { missingForCommands: read(missingRequirementsFact) }),
     rivals: printed.has(conflictsFact.name) ? read(conflictsFact) : null,
     agent: printed.has(agentFact.name) ? read(agentFact) : null,
     clock: read(clockFact),

@@ -1,20 +1,21 @@
 /** Checks whether non-root users can modify a program that will run as root, or any folder or link in its path. */
+import { listCandidatePaths } from '../../../model/config/command-executable-paths.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
 /**
- * Maps each unsafe program to the first component of its resolved path that non-root users can modify. Safe programs
+ * Maps the path of each unsafe program to the first component of its resolved path that non-root users can modify. Safe programs
  * are omitted.
  */
 export type UnsafePathComponents = Readonly<Record<string, string>>;
 
 /**
  * Checks the path permissions of all programs with a single namei(1) call. namei, from util-linux, follows links in the
- * same way as the kernel.
+ * same way as the kernel. For a program that is found by name, each path that the search tries is checked.
  */
 export const rootProgramsFact: Fact<readonly string[], UnsafePathComponents> = {
   name: 'root programs',
-  script: (programs) => `namei -l ${programs.map(quote).join(' ')} 2>/dev/null
+  script: (programs) => `namei -l ${programs.map(renderTriedPaths).join(' ')} 2>/dev/null
 :`,
   parse(printed) {
     const found: Record<string, string> = {};
@@ -26,6 +27,13 @@ export const rootProgramsFact: Fact<readonly string[], UnsafePathComponents> = {
     return found;
   },
 };
+
+/** Returns shell words for the paths at which a program is looked up. A name that needs quotes gets all paths. */
+function renderTriedPaths(program: string): string {
+  const paths = listCandidatePaths(program).map(quote).join(' ');
+  if (!/^[\w.+-]+$/.test(program)) return paths;
+  return `$(for f in ${paths}; do echo "$f"; [ ! -f "$f" ] || [ ! -x "$f" ] || break; done)`;
+}
 
 /**
  * Matches the mode, owner, group and name in a line of namei output. The line for a missing path component does not

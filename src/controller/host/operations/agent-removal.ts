@@ -61,8 +61,9 @@ export function removeAgent({ agent, system }: HostFacts): OperationResult {
   );
   const commands: Command[] = [
     ...(isInstalled ? [runCommand('rm', '-rf', ...folders, AGENT_PATHS.command)] : []),
+    // Without --force, userdel fails while a daemon that an unconfined command started still runs as this user.
     ...(system.scriptUser
-      ? [{ kind: 'run', argv: ['userdel', SCRIPT_USER], ok: [0, NO_SUCH_USER] } satisfies Command]
+      ? [{ kind: 'run', argv: ['userdel', '--force', SCRIPT_USER], ok: [0, NO_SUCH_USER] } satisfies Command]
       : []),
   ];
   return toOperationResult(changes, commands, 'the agent is not installed');

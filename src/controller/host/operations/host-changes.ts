@@ -26,6 +26,7 @@ import { addVips, removeVips } from './realserver-vips.ts';
 import { restoreSysctls, setSysctls } from './sysctls.ts';
 import { tunnelMssOperation } from './tunnel-mss.ts';
 import { addTunnels, removeTunnels } from './tunnels.ts';
+import { removeUnconfinedService, startUnconfinedService } from './unconfined-service.ts';
 import { staleHoldsOperation } from './vrrp-holds.ts';
 
 const OPERATIONS: readonly Operation[] = [
@@ -49,7 +50,9 @@ const OPERATIONS: readonly Operation[] = [
   scriptUserOperation,
   agentReleaseOperation,
   peerSyncKeyOperation,
+  startUnconfinedService,
   agentOperation,
+  removeUnconfinedService,
   staleHoldsOperation,
 ];
 

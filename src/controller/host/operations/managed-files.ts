@@ -27,7 +27,9 @@ export interface FileChange {
 export const managedFilesOperation: Operation = {
   name: 'managed files',
   decide(desired, facts, context) {
-    const { differing, gone: obsolete } = diffFiles(desired, facts, context);
+    const { differing, gone } = diffFiles(desired, facts, context);
+    // The agent needs this unit until it has its new configuration (see unconfined-service.ts).
+    const obsolete = gone.filter((path) => path !== MANAGED_PATHS.unconfinedUnit);
     const commands: Command[] = [
       ...differing.map(({ path, mode, content }): Command => ({ kind: 'write', path, mode, content })),
       ...obsolete.flatMap(buildRemoveCommands),
@@ -47,6 +49,7 @@ export const managedFilesOperation: Operation = {
 const DIRECTOR_PATHS = [
   MANAGED_PATHS.agentUnit,
   MANAGED_PATHS.vrrpUnit,
+  MANAGED_PATHS.unconfinedUnit,
   MANAGED_PATHS.directorScript,
   MANAGED_PATHS.moduleOptions,
   MANAGED_PATHS.networkd,

@@ -5,6 +5,7 @@ import type { DesiredDirector, DesiredHost } from '../desired/desired-host.ts';
 import type { KernelRequirement } from '../desired/kernel-requirements.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import type { HostAddress } from '../facts/network.ts';
+import { findCommandProblems } from './command-preconditions.ts';
 import { listAcceptRules } from './firewall/accept-rules.ts';
 import { listFirewallProblems } from './firewall/messages.ts';
 import { findIpv6Problems } from './ipv6-preconditions.ts';
@@ -23,6 +24,7 @@ export function checkPreconditions(
 ): string[] {
   return [
     ...(desired.director ? checkDirector(desired, facts) : []),
+    ...(desired.director?.commands ?? []).flatMap((command) => findCommandProblems(command, facts)),
     ...(desired.director ? checkKernelVersion(desired.director.kernelRequirements, facts.system) : []),
     ...(desired.director ? checkLinkLocalAddresses(desired.director, facts.network) : []),
     ...(desired.placed.vips.length > 0 || desired.placed.returnRoute || listAcceptRules(desired, facts).length > 0
@@ -38,7 +40,7 @@ export function checkPreconditions(
   ];
 }
 
-function checkDirector(desired: DesiredHost, { system, units, network, agent, changeable }: HostFacts): string[] {
+function checkDirector(desired: DesiredHost, { system, units, network, agent }: HostFacts): string[] {
   const glibc = system.glibc?.split('.').map(Number) ?? null;
   const tooOld = glibc !== null && ((glibc[0] ?? 0) < 2 || ((glibc[0] ?? 0) === 2 && (glibc[1] ?? 0) < 28));
   return [
@@ -59,16 +61,6 @@ function checkDirector(desired: DesiredHost, { system, units, network, agent, ch
         : [
             `the topology expects ${address} on ${name}, but the interface does not have that address. Correct \`dip\` in the topology, or configure the interface.`,
           ],
-    ),
-    ...(desired.director?.rootScripts ?? []).flatMap(({ name, files }) =>
-      files.flatMap((file) => {
-        const part = changeable[file];
-        return part === undefined
-          ? []
-          : [
-              `${name} would run ${file} as root, but non-root users can modify '${part}' in its path. Make it owned and writable only by root, or set a different \`user\`.`,
-            ];
-      }),
     ),
   ];
 }

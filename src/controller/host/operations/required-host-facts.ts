@@ -1,7 +1,7 @@
 /** Specifies which information must be read from a host before its changes can be planned. */
 
 import { getFamily } from '../../../model/address.ts';
-import { AGENT_PATHS, AGENT_UNIT, SCRIPT_USER, VRRP_UNIT } from '../desired/agent-units.ts';
+import { AGENT_PATHS, AGENT_UNIT, SCRIPT_USER, UNCONFINED_UNIT, VRRP_UNIT } from '../desired/agent-units.ts';
 import { type DesiredHost, RETURN_TABLE } from '../desired/desired-host.ts';
 import { FORWARDING_SYSCTLS } from '../desired/director-state.ts';
 import { FIREWALL_UNIT } from '../desired/firewall-unit.ts';
@@ -11,6 +11,7 @@ import { REALSERVER_UNIT } from '../desired/realserver-unit.ts';
 import { ROUTE_WATCHER_UNIT } from '../desired/route-watcher.ts';
 import { GRE_DEVICE, getTunnelOverhead, IPV6_DEVICE } from '../desired/tunnels.ts';
 import type { HostQuery } from '../facts/host-facts.ts';
+import { buildCommandQuery } from './command-preconditions.ts';
 import { CLOUD_AGENT_UNITS } from './conflict-warnings.ts';
 import { listIpv6Destinations, listIpv6SysctlKeys } from './ipv6-preconditions.ts';
 
@@ -80,7 +81,8 @@ export function buildHostQuery(desired: DesiredHost, release: string | null): Ho
       })),
       { name: AGENT_UNIT, socket: AGENT_PATHS.controlSocket },
       { name: VRRP_UNIT, socket: AGENT_PATHS.vrrpSocket },
-    ].slice(0, hasAgent ? undefined : -2),
+      { name: UNCONFINED_UNIT, socket: null },
+    ].slice(0, hasAgent ? undefined : -3),
     table: RETURN_TABLE,
     destinations: [...desired.onLink, ...listIpv6Destinations(desired)],
     answers: listAnswerQueries(desired),
@@ -90,7 +92,7 @@ export function buildHostQuery(desired: DesiredHost, release: string | null): Ho
     tunnelled: getTunnelOverhead(desired.placed) > 0,
     tunnelDevices: ['tunl0', GRE_DEVICE],
     scriptUser: SCRIPT_USER,
-    rootPrograms: [...new Set(desired.director?.rootScripts.flatMap(({ files }) => files))],
+    ...buildCommandQuery(desired.director?.commands ?? []),
     agent: hasAgent ? { ...AGENT_QUERY, release: release ?? '' } : null,
   };
 }

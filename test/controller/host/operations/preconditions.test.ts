@@ -36,6 +36,11 @@ vrrp: { public: { vrid: 51, vips: [10.77.1.100], prefer: [lb1], track: { scripts
   return buildDesiredHosts(loaded.config)[0]!;
 };
 
+const listRootFiles = ({ director }: typeof lb1) =>
+  director?.commands
+    .filter(({ user }) => user === 'root')
+    .map(({ name, files }) => ({ name, files: files.map(({ file }) => file) }));
+
 describe('preconditions', () => {
   it('check path permissions only for scripts that run as root', () => {
     const desired = withRootScript();
@@ -56,7 +61,7 @@ describe('preconditions', () => {
       ],
     });
     const desired = buildDesiredHosts(config)[0]!;
-    expect(desired.director?.rootScripts).toEqual([
+    expect(listRootFiles(desired)).toEqual([
       { name: 'a notify command of public', files: ['/opt/up.sh', '/bin/sh', '/opt/any.sh'] },
       { name: 'a notify command of g', files: ['/bin/sh', '/opt/any.sh'] },
     ]);
@@ -73,7 +78,7 @@ services:
       't',
     );
     if ('problems' in loaded) throw new Error(JSON.stringify(loaded.problems));
-    expect(buildDesiredHosts(loaded.config)[0]?.director?.rootScripts).toEqual([
+    expect(listRootFiles(buildDesiredHosts(loaded.config)[0]!)).toEqual([
       { name: 'a script check of service web', files: ['/opt/check.sh'] },
     ]);
   });

@@ -1,0 +1,66 @@
+/** Checks that a director can run the commands of the topology, and that it is safe to run them as root. */
+import { type ExecutedFile, listCandidatePaths } from '../../../model/config/command-executable-paths.ts';
+import { COMMAND_ENVIRONMENT } from '../../../model/config/run-as.ts';
+import { SCRIPT_USER } from '../desired/agent-units.ts';
+import type { DirectorCommand } from '../desired/director-commands.ts';
+import type { HostFacts, HostQuery } from '../facts/host-facts.ts';
+
+/** Returns what must be read from a director for {@link findCommandProblems}. */
+export function buildCommandQuery(
+  commands: readonly DirectorCommand[],
+): Pick<HostQuery, 'rootPrograms' | 'commandRequirements'> {
+  // `lvsctl apply` creates the default user together with a group of the same name.
+  const listAccounts = (names: readonly (string | undefined)[]): string[] => [
+    ...new Set(names.flatMap((name) => (name === undefined || name === 'root' || name === SCRIPT_USER ? [] : [name]))),
+  ];
+  const listNames = (files: readonly ExecutedFile[]): string[] => [...new Set(files.map(({ file }) => file))];
+  const required = commands.flatMap(({ files }) => files).filter(({ isRequired }) => isRequired);
+  return {
+    rootPrograms: listNames(commands.flatMap(({ user, files }) => (user === 'root' ? files : []))),
+    commandRequirements:
+      commands.length === 0
+        ? null
+        : {
+            users: listAccounts(commands.map(({ user }) => user)),
+            groups: listAccounts(commands.map(({ group }) => group)),
+            programs: listNames(required.filter(({ isProgram }) => isProgram)),
+            scripts: listNames(required.filter(({ isProgram }) => !isProgram)),
+          },
+  };
+}
+
+export function findCommandProblems({ name, user, group, files }: DirectorCommand, facts: HostFacts): string[] {
+  const missing = facts.missingForCommands;
+  const problems = [
+    ...(missing?.users.includes(user)
+      ? [`${name} runs as the user ${user}, which does not exist on this host. Create the user, or change \`user\`.`]
+      : []),
+    ...(group !== undefined && missing?.groups.includes(group)
+      ? [
+          `${name} runs with the group ${group}, which does not exist on this host. Create the group, or change \`group\`.`,
+        ]
+      : []),
+    ...files.flatMap((file) => describeMissingFile(name, file, facts) ?? []),
+    ...(user === 'root' ? files.flatMap(({ file }) => describeUnsafeFile(name, file, facts) ?? []) : []),
+  ];
+  return [...new Set(problems)];
+}
+
+function describeMissingFile(
+  name: string,
+  { file, isProgram, isRequired }: ExecutedFile,
+  { missingForCommands: missing }: HostFacts,
+): string | undefined {
+  if (!isRequired || !(isProgram ? missing?.programs : missing?.scripts)?.includes(file)) return undefined;
+  if (!file.startsWith('/'))
+    return `${name} runs ${file}, which is not in ${COMMAND_ENVIRONMENT.PATH} on this host. Install it, or give its absolute path.`;
+  const cause = isProgram ? 'is missing or not executable' : 'is missing';
+  return `${name} runs ${file}, which ${cause} on this host. Install it, or correct the path.`;
+}
+
+function describeUnsafeFile(name: string, file: string, { changeable }: HostFacts): string | undefined {
+  const path = listCandidatePaths(file).find((candidate) => changeable[candidate] !== undefined);
+  if (path === undefined) return undefined;
+  const where = path === file ? 'its path' : `${path}, where the program is looked up`;
+  return `${name} would run ${file} as root, but non-root users can modify '${changeable[path]}' in ${where}. Make it owned and writable only by root, or set a different \`user\`.`;
+}
