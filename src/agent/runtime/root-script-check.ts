@@ -5,11 +5,8 @@
  */
 import { lstatSync, readlinkSync, type Stats, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import {
-  type ExecutedFile,
-  listCandidatePaths,
-  listExecutedFiles,
-} from '../../model/config/command-executable-paths.ts';
+import { listCandidatePaths } from '../../model/command-environment.ts';
+import { type ExecutedFile, listExecutedFiles } from '../../model/config/command-executable-paths.ts';
 
 /** The maximum number of symlinks that the kernel follows in one path lookup (path_resolution(7)). */
 const MAX_SYMLINKS = 40;

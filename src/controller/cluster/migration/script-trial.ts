@@ -1,40 +1,45 @@
 /**
- * Runs tracked scripts once on a director, with the user, environment, time limit and sandbox that the agent would use.
+ * Runs a command once on a director, with the user, environment, time limit and sandbox that the agent would use.
  * The trial needs nothing from lvsctl on the host, and leaves nothing behind apart from what the script itself does.
  */
-import type { Config } from '../../../model/config/config.ts';
-import { COMMAND_ENVIRONMENT } from '../../../model/config/run-as.ts';
+import { COMMAND_ENVIRONMENT } from '../../../model/command-environment.ts';
+import type { RunAs } from '../../../model/config/run-as.ts';
 import { findSandboxHint } from '../../../model/config/sandbox-hint.ts';
-import type { TrackScriptConfig } from '../../../model/config/vrrp-instance.ts';
-import { listTrackedObjects } from '../../../model/config/vrrp-tracked-objects.ts';
+import type { Argv } from '../../../model/config/vrrp-instance.ts';
+import { listSandboxSettings, SANDBOXED_ROOT_CAPABILITIES, SCRIPT_USER } from '../../host/desired/agent-units.ts';
+import { describeCommands, PING_GROUP_RANGE } from '../../host/desired/director-commands.ts';
+import type { HostFacts } from '../../host/facts/host-facts.ts';
+import { findCommandProblems } from '../../host/operations/command-preconditions.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import type { Step, StepResult } from '../../transport/shell/script-step-types.ts';
-import { listSandboxSettings, SANDBOXED_ROOT_CAPABILITIES, SCRIPT_USER } from '../desired/agent-units.ts';
-import { describeCommands, PING_GROUP_RANGE } from '../desired/director-commands.ts';
-import type { HostFacts } from '../facts/host-facts.ts';
-import { findCommandProblems } from './command-preconditions.ts';
 
-export interface TrackerTrial {
-  readonly script: TrackScriptConfig;
-  /** The step always succeeds. It takes up to two seconds longer than the script's timeout. */
-  readonly step: Step;
+export interface TrialCommand extends RunAs {
+  readonly name: string;
+  readonly run: Argv;
+  readonly timeoutMs: number;
+  /** Environment variables in addition to those that every command gets. */
+  readonly environment?: Readonly<Record<string, string>>;
 }
 
 export type TrialResult =
   | { readonly outcome: 'passed' }
-  /** `failed` is about the exit code, before `reverse` is applied. `unknown` means that the trial itself did not work. */
-  | { readonly outcome: 'failed' | 'unknown'; readonly problem: string };
+  /** `exitCode` is null after a timeout. */
+  | { readonly outcome: 'failed'; readonly problem: string; readonly exitCode: number | null }
+  /** The trial itself did not work. */
+  | { readonly outcome: 'unknown'; readonly problem: string };
 
 /**
- * Returns a trial for each script that the director tracks. A script that fails the preconditions of a plan has no
- * trial, because it is missing or must not run as root.
+ * Returns false for a command of the director that fails the preconditions of a plan, because something that it needs
+ * is missing or because it must not run as root.
  */
-export function planTrackerTrials(config: Config, director: string, facts: HostFacts): TrackerTrial[] {
-  const isRunnable = (script: TrackScriptConfig): boolean =>
-    describeCommands(script.name, script, [script.run]).every((own) => findCommandProblems(own, facts).length === 0);
-  return listTrackedObjects(config, director)
-    .scripts.filter(isRunnable)
-    .map((script) => ({ script, step: { name: `trial of script ${script.name}`, text: renderTrial(script, facts) } }));
+export function canRunTrial(command: TrialCommand, facts: HostFacts): boolean {
+  const described = describeCommands(command.name, command, [command.run]);
+  return described.every((own) => findCommandProblems(own, facts).length === 0);
+}
+
+/** The step always succeeds. It takes up to two seconds longer than the command's timeout. */
+export function buildTrialStep(command: TrialCommand, facts: HostFacts): Step {
+  return { name: `trial of ${command.name}`, text: renderTrial(command, facts) };
 }
 
 const RESULT_MARK = 'lvs-trial';
@@ -50,7 +55,7 @@ timeout -k 1 "$0" env -i HOME="$HOME" USER="$USER" LOGNAME="$USER" "$@" </dev/nu
 echo "${RESULT_MARK} $?"
 tail -c 400 <&4`;
 
-function renderTrial(script: TrackScriptConfig, facts: HostFacts): string {
+function renderTrial(script: TrialCommand, facts: HostFacts): string {
   // `nobody` stands in for the default user until `lvsctl apply` has created it. Both own no files.
   const exists = (name: string): boolean => name !== SCRIPT_USER || facts.system.scriptUser;
   const settings = [
@@ -59,18 +64,18 @@ function renderTrial(script: TrackScriptConfig, facts: HostFacts): string {
     'IgnoreSIGPIPE=no',
     ...(script.unconfined ? ['KillMode=process'] : listTrialSandbox(script, facts)),
   ];
-  const variables = Object.entries(COMMAND_ENVIRONMENT).map((pair) => pair.join('='));
+  const variables = Object.entries({ ...COMMAND_ENVIRONMENT, ...script.environment }).map((pair) => pair.join('='));
   const command = ['/bin/sh', '-c', RUN_SCRIPT, String(script.timeoutMs / 1000), ...variables, ...script.run];
   const words = [
-    ...['systemd-run', '--quiet', '--wait', '--pipe', '--collect', `--description=lvsctl trial of ${script.name}`],
+    `--description=lvsctl trial of ${script.name}`,
     ...settings.map((setting) => `--property=${setting}`),
     // systemd expands variables in a command line.
     ...command.map((word) => word.replaceAll('$', () => '$$')),
   ];
-  return `${words.map(quote).join(' ')} 2>&1 | cat\n:`;
+  return `systemd-run --quiet --wait --pipe --collect ${words.map(quote).join(' ')} 2>&1 | cat\n:`;
 }
 
-function listTrialSandbox({ user }: TrackScriptConfig, { sysctls }: HostFacts): string[] {
+function listTrialSandbox({ user }: TrialCommand, { sysctls }: HostFacts): string[] {
   const settings = [...listSandboxSettings(), 'KillSignal=SIGKILL'];
   if (user === 'root') return [...settings, `CapabilityBoundingSet=${SANDBOXED_ROOT_CAPABILITIES}`];
   const own = [...settings, 'CapabilityBoundingSet=CAP_NET_RAW'];
@@ -79,15 +84,15 @@ function listTrialSandbox({ user }: TrackScriptConfig, { sysctls }: HostFacts): 
   return [...own.map((setting) => setting.replace(' AF_PACKET', '')), 'AmbientCapabilities=CAP_NET_RAW'];
 }
 
-export function parseTrialResult(script: TrackScriptConfig, { stdout }: Pick<StepResult, 'stdout'>): TrialResult {
+export function parseTrialResult(script: TrialCommand, { stdout }: Pick<StepResult, 'stdout'>): TrialResult {
   const [, status, rest = ''] = new RegExp(`^${RESULT_MARK} (\\d+)$(.*)`, 'ms').exec(stdout) ?? [];
   if (status === undefined)
     return { outcome: 'unknown', problem: `systemd-run could not start it: ${stdout.trim() || 'no error message'}` };
   if (status === '0') return { outcome: 'passed' };
   if (TIMEOUT_CODES.includes(Number(status)))
-    return { outcome: 'failed', problem: `it timed out after ${script.timeoutMs} ms` };
+    return { outcome: 'failed', problem: `it timed out after ${script.timeoutMs} ms`, exitCode: null };
   const output = rest.trim();
   const hint = findSandboxHint(script, output, false);
   const details = `${output === '' ? '' : `: ${output}`}${hint === undefined ? '' : ` (${hint})`}`;
-  return { outcome: 'failed', problem: `it exited with code ${status}${details}` };
+  return { outcome: 'failed', problem: `it exited with code ${status}${details}`, exitCode: Number(status) };
 }

@@ -3,6 +3,7 @@
 import { renderAgentUnit, renderUnconfinedUnit, renderVrrpUnit } from './agent-units.ts';
 import { renderSharesFile } from './cluster-shares-file.ts';
 import {
+  type DesiredDirector,
   type DesiredHost,
   EMPTY_REALSERVER_NETWORK,
   type FirewallAcceptRule,
@@ -70,18 +71,22 @@ export function buildManagedFiles(
     ...(needsRouteWatcher(desired.placed)
       ? [file(MANAGED_PATHS.routeWatcherUnit, 0o644, renderRouteWatcherUnit())]
       : []),
-    ...(desired.director ? buildDirectorFiles(traits, digest) : []),
-    ...(hasUnconfinedCommand(desired.director)
-      ? [file(MANAGED_PATHS.unconfinedUnit, 0o644, renderUnconfinedUnit())]
-      : []),
+    ...(desired.director ? buildDirectorFiles(desired.director, traits, digest) : []),
   ];
 }
 
-function buildDirectorFiles({ deniesExecmem = false }: HostTraits, digest: Digest): ManagedFile[] {
+function buildDirectorFiles(
+  director: DesiredDirector,
+  { deniesExecmem = false }: HostTraits,
+  digest: Digest,
+): ManagedFile[] {
   return [
     createManagedFile(MANAGED_PATHS.directorScript, 0o755, renderDirectorScript(), digest),
     createManagedFile(MANAGED_PATHS.agentUnit, 0o644, renderAgentUnit(deniesExecmem), digest),
     createManagedFile(MANAGED_PATHS.vrrpUnit, 0o644, renderVrrpUnit(deniesExecmem), digest),
+    ...(hasUnconfinedCommand(director)
+      ? [createManagedFile(MANAGED_PATHS.unconfinedUnit, 0o644, renderUnconfinedUnit(), digest)]
+      : []),
   ];
 }
 

@@ -1,5 +1,5 @@
 /** Finds the users, groups and files that the commands of the topology need but a director lacks. */
-import { listCandidatePaths } from '../../../model/config/command-executable-paths.ts';
+import { listCandidatePaths } from '../../../model/command-environment.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 

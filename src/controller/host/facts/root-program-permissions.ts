@@ -1,5 +1,5 @@
 /** Checks whether non-root users can modify a program that will run as root, or any folder or link in its path. */
-import { listCandidatePaths } from '../../../model/config/command-executable-paths.ts';
+import { listCandidatePaths } from '../../../model/command-environment.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 

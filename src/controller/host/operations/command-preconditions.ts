@@ -1,9 +1,10 @@
 /** Checks that a director can run the commands of the topology, and that it is safe to run them as root. */
-import { type ExecutedFile, listCandidatePaths } from '../../../model/config/command-executable-paths.ts';
-import { COMMAND_ENVIRONMENT } from '../../../model/config/run-as.ts';
+import { COMMAND_ENVIRONMENT, listCandidatePaths } from '../../../model/command-environment.ts';
 import { SCRIPT_USER } from '../desired/agent-units.ts';
 import type { DirectorCommand } from '../desired/director-commands.ts';
 import type { HostFacts, HostQuery } from '../facts/host-facts.ts';
+
+type ExecutedFile = DirectorCommand['files'][number];
 
 /** Returns what must be read from a director for {@link findCommandProblems}. */
 export function buildCommandQuery(
