@@ -32,6 +32,11 @@ it('runs the command of a secret once for all realservers and the sorry server',
   expect(secrets[0]).toMatch(/^\d+$/);
 });
 
+it('resolves a secret in the checks of one director', async () => {
+  const own = 'per_director: { lb1: { checks: [{ tcp: true, send: "${cmd:echo own}", expect: OK }] } }, mode: dr';
+  expect(findSecrets(await resolveSecrets(load(buildTopology('tcp').replace('mode: dr', own))))).toContain('own');
+});
+
 it('keeps the secret out of the history', async () => {
   const text = withSend('${cmd:echo s3cr}');
   const config = await resolveSecrets(load(text));

@@ -6,6 +6,7 @@
 import type { Bytes, CheckKind, HttpExpectation, TlsOptions } from './health-check.ts';
 import { resolveRunAs } from './resolve/run-as.ts';
 import type { RawCheck } from './schema/health-check.ts';
+import { formatCommand } from './shell-command.ts';
 
 type KindName = CheckKind['kind'];
 type Check<Kind extends KindName> = Extract<CheckKind, { kind: Kind }>;
@@ -81,7 +82,7 @@ export const CHECK_KINDS: { readonly [Kind in KindName]: CheckKindProperties<Kin
     protocol: null,
     isExpensive: true,
     resolve: (raw) => ({ kind: 'script', run: raw.script, setsWeight: raw.sets_weight, ...resolveRunAs(raw) }),
-    describe: ({ run }, endpoint) => `script ${run.join(' ')} for ${endpoint}`,
+    describe: ({ run }, endpoint) => `script ${formatCommand(run)} for ${endpoint}`,
   },
   file: {
     protocol: null,

@@ -1,12 +1,23 @@
 /** Finds the secrets in health checks. */
 import type { CheckConfig, TlsOptions } from './health-check.ts';
+import type { WithVariants } from './per-director.ts';
 import type { SecretSource } from './secret-source.ts';
 import type { ServiceConfig } from './virtual-service.ts';
 
 type ReplaceSecret = (secret: SecretSource) => SecretSource;
 
 /** Returns a copy of the service in which `replace` has been applied to every secret of every check. */
-export function replaceCheckSecrets(service: ServiceConfig, replace: ReplaceSecret): ServiceConfig {
+export function replaceCheckSecrets(
+  service: WithVariants<ServiceConfig>,
+  replace: ReplaceSecret,
+): WithVariants<ServiceConfig> {
+  const shared = replaceInService(service, replace);
+  if (service.perDirector === undefined) return shared;
+  const variants = Object.entries(service.perDirector).map(([name, own]) => [name, replaceInService(own, replace)]);
+  return { ...shared, perDirector: Object.fromEntries(variants) };
+}
+
+function replaceInService(service: ServiceConfig, replace: ReplaceSecret): ServiceConfig {
   const inChecks = <Owner extends { readonly checks: readonly CheckConfig[] }>(owner: Owner): Owner => ({
     ...owner,
     checks: owner.checks.map((check) => replaceInCheck(check, replace)),
