@@ -1,5 +1,5 @@
 /** Finds the health checks that test the application behind a listener, as opposed to the host or another port. */
-import { CHECK_KINDS } from './check-kinds.ts';
+import { acceptsSilence, CHECK_KINDS } from './check-kinds.ts';
 import type { CheckConfig } from './health-check.ts';
 import type { Listener } from './listen-address-schema.ts';
 import { acceptsPort, hasSeveralPorts } from './listeners.ts';
@@ -27,7 +27,7 @@ export function findListenerCheck(
     return CHECK_KINDS[kind].protocol === listener.protocol && isPlain && testsPort;
   });
   const examinesAnswer = (check: CheckConfig): boolean =>
-    check.kind === 'udp' ? check.expectHex !== null : check.kind !== 'tcp';
+    check.kind === 'tcp' ? (check.expect ?? check.tls) !== undefined : !acceptsSilence(check);
   return usable.find(examinesAnswer) ?? usable[0];
 }
 

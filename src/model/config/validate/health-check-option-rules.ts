@@ -73,7 +73,7 @@ function findReplyLengthProblem(check: CheckConfig): CheckProblem | undefined {
 }
 
 /** Returns a problem if a DNS check expects a value (`expect`) that an A or AAAA record can never contain. */
-export function findDnsExpectProblem(check: CheckConfig): CheckProblem | undefined {
+function findDnsExpectProblem(check: CheckConfig): CheckProblem | undefined {
   if (check.kind !== 'dns' || check.expect === null || (check.type !== 'A' && check.type !== 'AAAA')) return undefined;
   const family = check.type === 'A' ? 4 : 6;
   const found = parseAddress(check.expect);

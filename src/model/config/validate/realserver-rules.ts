@@ -6,7 +6,7 @@ import type { CheckConfig } from '../health-check.ts';
 import { formatPorts, getServiceFamily } from '../listeners.ts';
 import type { PathStep } from '../parser/yaml-node-tree.ts';
 import type { DestinationConfig, ServiceConfig } from '../virtual-service.ts';
-import { findDnsExpectProblem, findTargetProblem } from './health-check-option-rules.ts';
+import { findExpectationProblem, findTargetProblem } from './health-check-option-rules.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
 /**
@@ -170,12 +170,7 @@ function findCheckProblem(
     const reason = listen.length === 0 ? 'has no `listen`' : 'listens on several ports or on port 0 (any port)';
     return [`the ${check.kind} check needs a port, because the service ${reason}`, '`port: NUMBER` in the check'];
   }
-  if ((check.kind === 'http' || check.kind === 'https') && check.method === 'HEAD') {
-    const compared = (['md5', 'sha256', 'body'] as const).find((key) => check[key] !== null);
-    if (compared !== undefined)
-      return [`\`${compared}\` cannot be checked, because the response to a HEAD request has no body`, 'method: GET'];
-  }
-  return findTargetProblem(check, address) ?? findDnsExpectProblem(check);
+  return findTargetProblem(check, address) ?? findExpectationProblem(check);
 }
 
 export const REALSERVER_RULES: readonly Rule[] = [

@@ -88,3 +88,21 @@ it.each([
 it('imports sni_name', () => {
   expect(importText(buildConf('SSL_GET {\nsni_name a.example\nurl {\npath /\n}\n}')).check.sni).toBe('a.example');
 });
+
+describe('the SSL block', () => {
+  const withSsl = (lines: string): string => `SSL {\n${lines}\n}\n${buildConf('SSL_GET {\nurl {\npath /\n}\n}')}`;
+
+  it('applies to every HTTPS check', () => {
+    expect(importAndExport(withSsl('ca /ca.pem\ncertificate /a.pem\nkey /a.key'))).toMatchObject({
+      verify: false,
+      ca: '/ca.pem',
+      clientCertificate: { cert: '/a.pem', key: '/a.key' },
+    });
+  });
+
+  it('has its password replaced by a reference', () => {
+    const { text, check } = importText(withSsl('certificate /a.pem\nkey /a.key\npassword s3cr'));
+    expect(text).not.toContain('s3cr');
+    expect(check.clientCertificate.password).toEqual({ source: 'env', value: 'CHECK_KEY_PASSWORD' });
+  });
+});

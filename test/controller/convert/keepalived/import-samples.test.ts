@@ -33,6 +33,8 @@ const check = (settings) => ({ services: [{ realservers: [{ checks: [settings] }
 
 describe('a setting that keeps its meaning', () => {
   it.each([
+    ['regex-no-match', check({ body: null, notBody: 'FAILED' })],
+    ['udp-require-reply', check({ requireReply: true })],
     ['control', front({ authentication: { pass: { value: 'example' } } })],
     ['strict-password', front({ authentication: null })],
     ['pass-without-type', front({ authentication: null })],
@@ -109,12 +111,6 @@ describe('a setting that keeps its meaning', () => {
     const { config, lost, required } = importSample(name);
     expect({ lost, required }).toEqual({ lost: [], required: [] });
     expect(config).toMatchObject(expected);
-  });
-
-  it('regex-no-match', () => {
-    const { body } = importSample('regex-no-match').config.services[0].realservers[0].checks[0];
-    const results = ['ok', 'db ok\ncache FAILED\n', ''].map((text) => new RegExp(body, 'u').test(text));
-    expect(results).toEqual([true, false, true]);
   });
 
   it.each([
@@ -210,7 +206,6 @@ describe('a setting that the topology cannot express as it is', () => {
     ['auth-ah', 'auth_type AH'],
     ['include-absolute', 'include /etc/keepalived/example.d/*.conf'],
     ['sorry-local-port', 'sorry_server'],
-    ['udp-require-reply', 'require_reply'],
     ['vip-no-track', '198.51.100.1/24 dev eth1 no_track'],
     ['vmac-name', 'use_vmac front0'],
   ])('%s is reported as lost', (name, what) => {

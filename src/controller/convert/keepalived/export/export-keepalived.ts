@@ -8,6 +8,7 @@ import { listIpvsSysctls } from '../../../../model/config/connection-sync.ts';
 import { omitUnusedDestinations, selectDirectorConfig } from '../../../../model/config/per-director.ts';
 import { toSingleLine } from '../../../../model/single-line-text.ts';
 import { type ConfNode, formatConf, formatSeconds, includeIf } from './conf-syntax.ts';
+import { buildSslBlock } from './ssl-block.ts';
 import { type UnsupportedSetting, UnsupportedSettings } from './unsupported-settings.ts';
 import { buildServiceBlocks } from './virtual-server-blocks.ts';
 import { buildInstanceBlock, buildScriptBlock, buildSyncGroupBlock } from './vrrp-blocks.ts';
@@ -56,6 +57,7 @@ function buildDirectorBlocks(
   );
   return [
     ['global_defs', buildGlobalLines(config, director)],
+    ...buildSslBlock(services, includeSecrets, unsupported),
     ...exported.values(),
     ...syncGroups
       .filter(({ members }) => members.some((member) => names.has(member)))

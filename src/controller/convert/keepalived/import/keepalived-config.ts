@@ -7,6 +7,7 @@ import { parseGlobalDefs } from './global-defs-block.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { parseServerGroup } from './listen-addresses.ts';
 import { SKIPPED_AT_TOP_LEVEL } from './skipped-global-keywords.ts';
+import { applySslBlock } from './ssl-block.ts';
 import type { Statement } from './statement-parser.ts';
 import { buildSyncSection } from './sync-daemon.ts';
 import { type KeepalivedSyncGroup, parseSyncGroup } from './sync-group-block.ts';
@@ -41,6 +42,7 @@ const CONVERTED_BLOCKS: readonly string[] = [
   'vrrp_sync_group',
   'vrrp_script',
   'virtual_server',
+  'SSL',
 ];
 
 /** Converts the blocks in the order in which they depend on each other, not in the order of the file. */
@@ -61,15 +63,16 @@ export function parseKeepalivedConfig(
   const context = { globals, scripts, groups, addresses: host.addresses };
   const instances = findBlocks('vrrp_instance').flatMap((block) => parseInstance(block, context, notes) ?? []);
   const serverGroups = mapByName('virtual_server_group', (block) => parseServerGroup(block, notes));
+  const services = findBlocks('virtual_server').flatMap((block) =>
+    parseVirtualServer(block, { groups: serverGroups, scriptUser, table: host.table }, notes),
+  );
   return {
     routerId,
     instances,
     groups,
     scripts: selectTrackedScripts(scripts, instances, notes),
     sections: [...buildSyncSection(globals.syncDaemon, instances, notes), ...globals.sections],
-    services: findBlocks('virtual_server').flatMap((block) =>
-      parseVirtualServer(block, { groups: serverGroups, scriptUser, table: host.table }, notes),
-    ),
+    services: applySslBlock(statements, services, notes),
   };
 }
 

@@ -57,5 +57,4 @@ export const SKIPPED_AT_TOP_LEVEL: SkippedKeywords = {
   net_namespace: ['lost', "the agent always runs in the host's network namespace"],
   net_namespace_ipvs: ['lost', "the agent always runs in the host's network namespace"],
   interface_up_down_delays: ['lost', 'use `start_after.link_up` to set how long a link must be up'],
-  SSL: ['lost', "HTTPS checks use the system's CA certificates"],
 };

@@ -80,14 +80,10 @@ export const SKIPPED_IN_CHECKER: SkippedKeywords = {
   fast_recovery: ['harmless', 'each url becomes a separate check'],
   http_protocol: ['harmless', 'lvsctl always uses HTTP/1.1'],
   bind_if: ['lost', 'lvsctl selects the network interface from the IP address'],
-  min_reply_length: ['lost', 'lvsctl does not check the length of the reply'],
-  max_reply_length: ['lost', 'lvsctl does not check the length of the reply'],
   host: ['lost', 'write a separate check for each host'],
-  sni_name: ['lost', 'set `sni` in the check instead'],
 };
 
 export const SKIPPED_IN_URL: SkippedKeywords = {
-  regex_options: ['lost', REGEX],
   regex_stack: ['harmless', REGEX],
   regex_min_offset: ['lost', REGEX],
   regex_max_offset: ['lost', REGEX],
