@@ -7,6 +7,7 @@ import { getSetAsideAlarms } from '../runtime/set-aside-files.ts';
 import { WallClockOffset } from '../runtime/wall-clock-offset.ts';
 import type { Components, ComponentsOptions } from '../supervisor-components.ts';
 import { CheckReport } from './check-report.ts';
+import { reportExternalVips } from './external-vip-report.ts';
 import { listDrainingEntries, TableReport } from './ipvs-table-report.ts';
 import { buildAgentState } from './state-report.ts';
 import { getVrrpAlarms } from './vrrp-requests.ts';
@@ -37,7 +38,7 @@ export class StateCollector {
     const { peerSync } = holdManager;
     const config = activeConfig.stored?.config ?? null;
     const getState = (key: string) => prober.getState(key);
-    return buildAgentState({
+    const state = buildAgentState({
       config,
       self: activeConfig.stored?.self ?? '',
       table: {
@@ -67,6 +68,7 @@ export class StateCollector {
       ],
       metadata: this.#collectMetadata(),
     });
+    return { ...state, ...reportExternalVips(config) };
   }
 
   #collectAlarms(): string[] {

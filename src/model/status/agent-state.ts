@@ -118,6 +118,11 @@ export const agentState = z.object({
    * (`before`) and current (`now`) values. Sysctls that the agent has just restored are also listed.
    */
   lent: z.record(z.string(), z.object({ before: z.string(), now: z.string() })).optional(),
+  /**
+   * The external VIPs of the configuration, each with its interface on this director, or null if the director does not
+   * have it. Absent if there are none, or if the agent cannot read the addresses.
+   */
+  externalVips: z.array(z.object({ address: z.string(), interface: z.string().nullable() })).optional(),
   /** The services that have never had a healthy realserver on this director. Absent in release 0.1.0. */
   neverServed: z.array(z.string()).optional(),
   /**

@@ -1,7 +1,9 @@
 /** Finds the configuration that serves the clients before an apply, and verifies the cluster with it. */
+
 import type { Config } from '../../../model/config/config.ts';
 import { getSyncInterface } from '../../../model/config/connection-sync.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
+import { countServingRoles } from '../../../model/status/external-vips.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import type { ClusterContext } from '../plan/plan.ts';
@@ -85,23 +87,20 @@ interface RunningDirector {
 }
 
 /**
- * Chooses the director whose configuration counts as the previous one: the director with the most MASTER roles. In a
- * tie, the oldest generation wins, because a newer one comes from an apply that did not finish.
+ * Chooses the director whose configuration counts as the previous one: the one with the most MASTER roles and external
+ * VIPs. In a tie, the oldest generation wins, because a newer one comes from an apply that did not finish.
  */
 function chooseReference(running: readonly RunningDirector[], configHash: string): RunningDirector | undefined {
   const outdated = running.filter(({ state }) => state.config.hash !== configHash);
   const [reference] = (outdated.length > 0 ? outdated : running).toSorted(
-    (a, b) => countMasterRoles(b) - countMasterRoles(a) || a.state.config.generation - b.state.config.generation,
+    (a, b) =>
+      countServingRoles(b.state) - countServingRoles(a.state) || a.state.config.generation - b.state.config.generation,
   );
   const isOnlyCatchingUp =
     reference !== undefined &&
-    countMasterRoles(reference) === 0 &&
-    running.some((other) => countMasterRoles(other) > 0 && other.state.config.hash === configHash);
+    countServingRoles(reference.state) === 0 &&
+    running.some((other) => countServingRoles(other.state) > 0 && other.state.config.hash === configHash);
   return isOnlyCatchingUp ? undefined : reference;
-}
-
-function countMasterRoles({ state }: RunningDirector): number {
-  return state.vrrp.instances.filter((instance) => instance.state === 'MASTER').length;
 }
 
 async function readConfig(

@@ -4,6 +4,7 @@
  */
 
 import { setTimeout as pause } from 'node:timers/promises';
+import { countServingRoles } from '../../../model/status/external-vips.ts';
 import { AGENT_UNIT, VRRP_UNIT } from '../../host/desired/agent-units.ts';
 import { agentFact, getAgentCore } from '../../host/facts/agent-status.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
@@ -24,17 +25,18 @@ const POLL_MS = 300;
 const JOURNAL_HINT = 'for details, run on the director: journalctl -u lvs-agent -u lvs-vrrp';
 
 /**
- * Sorts the directors into the order in which they are updated. BACKUPs come first, so that the MASTER is updated last.
- * On a new cluster, the preferred director comes first.
+ * Sorts the directors into the order in which they are updated. BACKUPs come first, so that the MASTER, or the holder
+ * of an external VIP, is updated last. On a new cluster, the preferred director comes first.
  */
 export function sortDirectorsForApply(hosts: readonly HostRun[]): HostRun[] {
   // A director whose VRRP process runs without a responding agent may be MASTER, so it follows the known BACKUPs.
   const masters = ({ facts }: HostRun) =>
     getAgentCore(facts.agent)?.vrrp.instances.filter(({ state }) => state === 'MASTER').length ??
     (facts.units[VRRP_UNIT]?.active ? 0.5 : 0);
+  const roles = (host: HostRun) => Math.max(masters(host), countServingRoles(host.facts.agent?.state));
   const priority = (host: HostRun) =>
     (host.target.wanted.director?.instances ?? []).reduce((sum, instance) => sum + instance.priority, 0);
-  return [...hosts].sort((a, b) => masters(a) - masters(b) || priority(b) - priority(a));
+  return [...hosts].sort((a, b) => roles(a) - roles(b) || priority(b) - priority(a));
 }
 
 export async function applyDirector(run: Run, host: HostRun): Promise<boolean> {

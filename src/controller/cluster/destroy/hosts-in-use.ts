@@ -1,8 +1,10 @@
 /** Checks whether hosts selected by `destroy --limit` are still in use by the rest of the cluster. Does no I/O. */
+
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { countConnections } from '../../../model/status/drain.ts';
 import { formatRemaining, isDrainedAt } from '../drain/progress.ts';
+import { findExternalVipRisks } from '../maintenance/external-vip-holders.ts';
 
 export interface InUseReason {
   readonly why: string;
@@ -26,7 +28,14 @@ export function findInUseReasons(
   return hosts.flatMap((host) => [
     ...states.flatMap((state) => checkRealserverInUse(config, state, host)),
     ...states.filter(({ director }) => director === host).flatMap(checkDirectorInUse),
+    ...checkExternalVips(config, states, host),
   ]);
+}
+
+function checkExternalVips(config: Config, states: readonly AgentState[], host: string): InUseReason[] {
+  if (!states.some(({ director }) => director === host)) return [];
+  const hint = 'lvsctl status shows which directors have the external VIPs';
+  return findExternalVipRisks(config, states, host).objections.map((why) => ({ why, hint }));
 }
 
 function checkRealserverInUse({ services: all }: Config, state: AgentState, realserver: string): InUseReason[] {

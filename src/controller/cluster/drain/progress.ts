@@ -3,6 +3,7 @@
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { type ConnectionCounts, countConnections, findActiveDrain } from '../../../model/status/drain.ts';
+import { findExternalVipHolders, findExternalVipInterface } from '../../../model/status/external-vips.ts';
 import { type DrainTarget, findPersistentServices } from './drain-plan.ts';
 
 export interface RemainingConnections extends ConnectionCounts {
@@ -58,6 +59,7 @@ function hasOnlyStaleConnections({ services }: Config, target: DrainTarget, stat
 
 /** Whether another director serves the VIP, and this director does not serve old connections after a hand-over. */
 function isStandbyFor(vip: string, own: AgentState, states: readonly AgentState[]): boolean {
+  if (findExternalVipInterface(own, vip) === null) return findExternalVipHolders(states, vip).length > 0;
   const master = states
     .flatMap(({ vrrp }) => (vrrp.alive ? vrrp.instances : []))
     .find(({ state, vips }) => state === 'MASTER' && vips.includes(vip));

@@ -1,6 +1,8 @@
 /** Selects the hosts for a maintenance run, orders them and splits them into batches. Does no I/O. */
+
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
+import { countServingRoles } from '../../../model/status/external-vips.ts';
 import {
   EMPTY_PATTERN_MESSAGE,
   indexHostsByGroup,
@@ -11,6 +13,7 @@ import {
 import { type BatchSize, getBatchSize } from '../batch-size.ts';
 import { type DrainTarget, findDrainObjections, resolveDrainTargets, UnknownNamesError } from '../drain/drain-plan.ts';
 import { findMaintenanceDrains } from '../drain/maintenance-drains.ts';
+import { findExternalVipRisks } from './external-vip-holders.ts';
 
 export interface MaintainedHost {
   readonly name: string;
@@ -104,6 +107,9 @@ export function previewBatches(
   for (let waiting = hosts; waiting.length > 0; ) {
     const next = chooseNextBatch(config, states, waiting, getBatchSize(sizes, batches.length, hosts.length));
     if (next.hosts.length === 0) return { batches, objections: next.objections };
+    const directors = next.hosts.filter(({ isDirector }) => isDirector);
+    const objections = directors.flatMap(({ name }) => findExternalVipRisks(config, states, name).objections);
+    if (objections.length > 0) return { batches, objections };
     batches.push(next.hosts.map(({ name }) => name));
     waiting = waiting.slice(next.hosts.length);
   }
@@ -122,8 +128,7 @@ export function sortForMaintenance(hosts: readonly MaintainedHost[], states: rea
   const alreadyDrained = new Set(findMaintenanceDrains(states).map(({ realserver }) => realserver));
   const rank = ({ name, isDirector }: MaintainedHost): number => {
     if (!isDirector) return alreadyDrained.has(name) ? 0 : 1;
-    const instances = states.find(({ director }) => director === name)?.vrrp.instances ?? [];
-    return 2 + instances.filter(({ state }) => state === 'MASTER').length;
+    return 2 + countServingRoles(states.find(({ director }) => director === name));
   };
   return hosts.toSorted((a, b) => rank(a) - rank(b));
 }

@@ -13,7 +13,8 @@ import {
   planFailover,
 } from '../failover/failover-plan.ts';
 import type { PollClock } from '../poll-clock.ts';
-import { type DirectorConnections, fetchAllViews } from './director-connections.ts';
+import { type DirectorConnections, fetchAllStates, fetchAllViews } from './director-connections.ts';
+import { findExternalVipRisks } from './external-vip-holders.ts';
 import { type HostProblem, type MaintenanceVerifier, summarizeFailures } from './maintenance-verifier.ts';
 
 /** How long to wait for connections to be synced to the successor. */
@@ -25,6 +26,7 @@ export interface EvacuationOptions {
   readonly verifier: MaintenanceVerifier;
   readonly director: string;
   readonly doing: (host: string, what: string) => void;
+  readonly warn: (message: string) => void;
   readonly stopping: () => boolean;
   readonly time: PollClock;
 }
@@ -38,6 +40,8 @@ export async function evacuateDirector(options: EvacuationOptions): Promise<Host
   const { config, connections, director, time } = options;
   if (config.directors.length === 1)
     return { why: `${director} is the only director, so maintenance would cause an outage`, hints: [] };
+  const blocker = await checkExternalVips(options);
+  if (blocker !== null) return blocker;
   for (;;) {
     const views = await fetchAllViews(connections, time);
     const role = listMasterInstances(views, director)[0];
@@ -53,6 +57,16 @@ export async function evacuateDirector(options: EvacuationOptions): Promise<Host
       return { why: error.message, hints: error.hints };
     }
   }
+}
+
+async function checkExternalVips(options: EvacuationOptions): Promise<HostProblem | null> {
+  const { config, connections, director, time } = options;
+  if (config.externalVips === undefined) return null;
+  const { objections, warnings } = findExternalVipRisks(config, await fetchAllStates(connections, time), director);
+  if (objections.length > 0)
+    return { why: objections.join('; '), hints: ['then run the same lvsctl maintain again to continue'] };
+  for (const warning of warnings) options.warn(warning);
+  return null;
 }
 
 async function moveRole(options: EvacuationOptions, move: FailoverMove, role: string): Promise<HostProblem | null> {

@@ -213,9 +213,10 @@ async function waitForNextBatch(run: MaintenanceOptions, waiting: readonly Maint
  */
 async function takeOutOfService(run: MaintenanceOptions, hosts: readonly MaintainedHost[]): Promise<StopReason | null> {
   const { config, connections, owner, timeoutMs, reporter, stopping, time } = run;
-  const context = { config, connections, doing: reporter.doing, stopping, time };
+  const warn = (message: string): void => reporter.line(`warning: ${message}`);
+  const context = { config, connections, doing: reporter.doing, warn, stopping, time };
   const drainProblem = await drainForMaintenance(
-    { ...context, owner, timeoutMs, what: run.work.what, warn: (message) => reporter.line(`warning: ${message}`) },
+    { ...context, owner, timeoutMs, what: run.work.what },
     listDrainTargets(hosts),
   );
   if (stopping()) return { kind: 'interrupted', why: drainProblem ?? 'interrupted', hints: [] };

@@ -37,7 +37,7 @@ export function mergeSingleService(running: Config, topology: Config, name: stri
     ...running.instances.flatMap((instance) => [...instance.vips, ...instance.extraVips]),
     ...running.directors.flatMap((director) => director.vips),
   ];
-  const held = vips.map(({ address }) => address);
+  const held = [...vips.map(({ address }) => address), ...(running.externalVips ?? [])];
   const unassigned = wanted?.listen.find(({ address }) => !held.includes(address));
   if (unassigned)
     return { problem: `it listens on ${unassigned.address}, which is not a VIP of the running cluster yet` };

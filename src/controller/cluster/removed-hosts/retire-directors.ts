@@ -3,12 +3,15 @@
  * the remaining directors are updated. After their update, they send no advertisements to a removed director, so it
  * would become a second MASTER.
  */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import type { AgentState } from '../../../model/status/agent-state.ts';
+import { listHeldExternalVips } from '../../../model/status/external-vips.ts';
 import { failHost, type HostRun, type Run } from '../apply/execute-host-commands.ts';
 import { refreshAgent } from '../apply/update-directors.ts';
 import { destroyDirector, uninstallAgent } from '../destroy/destroy-host.ts';
 import { createHostFailure, type HostFailure } from '../host-failure.ts';
+import { findExternalVipRisks } from '../maintenance/external-vip-holders.ts';
 import { handOverRoles, listMasterInstances } from './hand-over-roles.ts';
 import { type ClusterMember, findSameMachine, isStillMember } from './removed-host-records.ts';
 import {
@@ -61,9 +64,23 @@ async function retireDirector(
   const machine = describeMachine(session);
   if (isStillMember(members, machine)) return true;
   const isOurs = [removed.cluster, host.target.wanted.cluster].includes(host.facts.directorOf ?? '');
+  const [objection] = isOurs ? findExternalVipObjections(directors, host) : [];
+  if (objection !== undefined)
+    return failHost(run, host, createHostFailure(removed.name, `cannot remove this director: ${objection}`));
   if (isOurs && !(await handOverRoles(run, directors, host))) return false;
   // A director that stays as a realserver keeps its other settings. The following stages update them.
   return findSameMachine(members, machine).length > 0 ? uninstallAgent(run, host) : destroyDirector(run, host);
+}
+
+/** Lists the external VIPs that the remaining directors need and that are still only on the removed one. */
+function findExternalVipObjections(directors: readonly HostRun[], { facts }: HostRun): readonly string[] {
+  const own = facts.agent?.state;
+  if (own == null) return [];
+  const endpoints = directors.flatMap(({ target }) => target.wanted.director?.endpoints ?? []);
+  const used = new Set(endpoints.map(({ address }) => address));
+  const externalVips = [...used].filter((address) => listHeldExternalVips(own).includes(address));
+  const states = [own, ...directors.flatMap((director) => director.facts.agent?.state ?? [])];
+  return findExternalVipRisks({ externalVips }, states, own.director).objections;
 }
 
 /** Fails if a removed director that SSH cannot reach still runs, because nothing would keep it from being MASTER. */

@@ -80,6 +80,8 @@ function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding:
   const service = update.config.services.find(({ name }) => name === finding.service);
   if (service === undefined) return false;
   const previous = findPreviousService(baseline.config, service);
+  if (hasCode(finding, 'state.external_vip_missing', 'state.external_gateway_elsewhere'))
+    return previous !== undefined && losesAddress(baseline, previous, service);
   if (previous === undefined) return isFaultOfNewService(service, finding);
   const references = findReferenceDirectors(baseline, update.director, previous.name);
   const before = baseline.findings.filter(({ director }) => references.includes(director ?? ''));
@@ -100,6 +102,19 @@ function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding:
     before.some(({ code }) => code === 'path.probe_unsupported' || code === 'path.not_tested') ||
     ofRealserver.some(({ code }) => code === 'path.probe_skipped');
   return !wasUntested || describePath(previous, realserver) !== describePath(service, finding.realserver);
+}
+
+/**
+ * Whether a service that had its addresses before the change has lost one. An address that the change introduces does
+ * not count, because its owner normally adds it only after the directors are ready for its traffic.
+ */
+function losesAddress({ findings }: Baseline, previous: ServiceConfig, { listen }: ServiceConfig): boolean {
+  const wasMissing = findings.some(
+    (before) =>
+      before.service === previous.name &&
+      hasCode(before, 'state.external_vip_missing', 'state.external_vip_unknown', 'state.external_gateway_elsewhere'),
+  );
+  return !wasMissing && listen.every(({ address }) => previous.listen.some((old) => old.address === address));
 }
 
 /**

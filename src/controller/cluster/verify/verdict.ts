@@ -2,12 +2,14 @@
  * Decides whether a command may report success after a verification. It may not if clients fail, or if the directors do
  * not hear each other. A fault of a director that serves no clients is a warning. Does no I/O.
  */
+
 import type { Config } from '../../../model/config/config.ts';
 import { checksEveryListener } from '../../../model/config/listener-checks.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
+import { listServedAddresses } from './external-vip-state.ts';
 import { hasCode } from './state-finding.ts';
 import type { Verification } from './state-verification.ts';
 
@@ -64,12 +66,13 @@ function failsCommand(
   );
 }
 
-/** Whether clients of the service reach this director, because it holds one of the service's VIPs. */
-function servesClients({ directors }: Config, state: AgentState, { listen }: ServiceConfig): boolean {
-  const held = [
-    ...state.vrrp.instances.flatMap((instance) => (instance.state === 'MASTER' ? instance.vips : [])),
-    ...(directors.find(({ name }) => name === state.director)?.vips ?? []).map(({ address }) => address),
-  ];
+/**
+ * Whether clients of the service reach this director, because it holds one of the service's VIPs. The addresses of a
+ * service on an external mark are unknown, so its clients may reach any director that is not a pure BACKUP.
+ */
+function servesClients(config: Config, state: AgentState, { listen }: ServiceConfig): boolean {
+  const held = listServedAddresses(config, state);
+  if (listen.length === 0) return held.length > 0 || state.vrrp.instances.length === 0;
   return listen.some(({ address }) => held.includes(address));
 }
 

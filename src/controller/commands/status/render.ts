@@ -2,6 +2,7 @@
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { buildDrainRows } from '../../../model/status/drain.ts';
+import { buildExternalVipRows } from '../../../model/status/external-vips.ts';
 import { buildFailingCheckRows } from '../../../model/status/failing-checks.ts';
 import {
   findIneffectiveOverrides,
@@ -62,7 +63,7 @@ export function formatStatus(
   verification: VerificationReport,
   { style }: Output,
 ): string {
-  const rows = buildVrrpRows(views);
+  const owners = [buildVrrpRows(views), buildExternalVipRows(views)].filter((rows) => rows.length > 1);
   const [drains, failing] = [buildDrainRows(views), buildFailingCheckRows(views)];
   const ineffective = findIneffectiveOverrides(views.flatMap(({ state }) => state ?? [])).map(
     formatIneffectiveOverride,
@@ -80,7 +81,7 @@ export function formatStatus(
     view.foreign === undefined ? [] : [`${style.bold(view.director)}: ${view.foreign.program} (not managed yet)`],
   );
   return [
-    ...(rows.length > 1 ? [formatTable(rows)] : []),
+    ...owners.map((rows) => formatTable(rows)),
     ...tables,
     ...foreign,
     ...(drains.length > 1 ? [[formatTable(drains), ...ineffective.map(sanitize)].join('\n')] : []),
@@ -92,7 +93,8 @@ export function formatStatus(
 /** Leaves out the findings that the tables and the other alarms already show, and the results that are pending. */
 function listFindingAlarms({ findings }: VerificationReport): string[] {
   return findings
-    .filter((finding) => finding.severity !== 'not-verified' && !hasCode(finding, 'state.realserver_down'))
+    .filter((finding) => finding.severity !== 'not-verified' || hasCode(finding, 'state.external_vip_unknown'))
+    .filter((finding) => !hasCode(finding, 'state.realserver_down'))
     .map(({ message }) => message);
 }
 

@@ -73,9 +73,14 @@ function buildProbeSysctls(
 
 /**
  * Returns the interface of a VIP according to the topology. Returns undefined if the VIP's instance uses a virtual MAC,
- * because the VIP is then on a separate interface.
+ * because the VIP is then on a separate interface. The interface of an external VIP is unknown too.
  */
-export function findVipInterface(vip: Address, { instances }: Config, director: DirectorConfig): string | undefined {
+export function findVipInterface(
+  vip: Address,
+  { instances, externalVips }: Config,
+  director: DirectorConfig,
+): string | undefined {
+  if (externalVips?.includes(vip)) return undefined;
   const instance = instances.find((config) =>
     [...config.vips, ...config.extraVips].some(({ address }) => address === vip),
   );

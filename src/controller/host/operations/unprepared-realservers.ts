@@ -29,7 +29,10 @@ function isAlreadyForwarded(
 ): boolean {
   const state = agent?.state;
   if (!state) return false;
-  const vips = state.vrrp.instances.flatMap((instance) => instance.vips);
+  const vips = [
+    ...state.vrrp.instances.flatMap((instance) => instance.vips),
+    ...(state.externalVips ?? []).map((vip) => vip.address),
+  ];
   const checked = state.checks.some((check) => check.service === service && check.realserver === name);
   return state.ipvs.services.some(
     (candidate) =>

@@ -2,7 +2,9 @@
  * Renders the header above every view: cluster name, director connectivity, VRRP roles, connection sync and alarms.
  * Does no I/O.
  */
+
 import type { AgentState } from '../../../model/status/agent-state.ts';
+import { findExternalVipHolders, listExternalVips } from '../../../model/status/external-vips.ts';
 import { getStaleAge, type LiveDirector, listClusterAlarms } from '../data/live-cluster-state.ts';
 import { getTextWidth, toSafeLine, truncate } from '../layout/text-width.ts';
 import type { Tone } from '../layout/theme.ts';
@@ -24,6 +26,9 @@ export function renderHeader(model: Model, width: number, rows: number): string[
   const lines = [
     buildTitleLine(model, context),
     ...truncateLines(instances, maxLines, (left) => [{ text: `${left} more instances (press 4)`, tone: 'dim' }]),
+    ...truncateLines(buildExternalVipLines(context), maxLines, (left) => [
+      { text: `${left} more external VIPs`, tone: 'dim' },
+    ]),
     ...buildSyncLine(context),
     ...truncateLines(
       alarms.map((alarm) => [{ text: `${context.symbols.alarm} ${alarm}`, tone: 'bad' } as Segment]),
@@ -86,6 +91,19 @@ function buildInstanceLines(
     const addresses = vips.length > 2 ? `${vips[0]} and ${vips.length - 1} more` : vips.join(' ');
     const room = width - getTextWidth([name, '', ...roles.map(({ text }) => text)].join('  '));
     return [{ text: name, tone: 'plain' }, { text: truncate(addresses, room, symbols.more), tone: 'plain' }, ...roles];
+  });
+}
+
+/** Builds one header line per external VIP, such as `external  10.77.1.120  lb1 ● eth1`. */
+function buildExternalVipLines({ cluster: { directors }, nowMs, everyMs, symbols }: ViewContext): Segment[][] {
+  const current = directors.filter((director) => getStaleAge(director, nowMs, everyMs) === null);
+  return listExternalVips(directors.map(({ state }) => state)).map((vip) => {
+    const holders = findExternalVipHolders(
+      current.map(({ state }) => state),
+      vip,
+    ).map((holder): Segment => ({ text: `${holder.director} ${symbols.master} ${holder.interface}`, tone: 'good' }));
+    const missing: Segment = { text: `${symbols.fault} on no reachable director`, tone: 'bad' };
+    return [{ text: `external  ${vip}`, tone: 'plain' }, ...(holders.length > 0 ? holders : [missing])];
   });
 }
 

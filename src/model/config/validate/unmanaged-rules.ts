@@ -1,9 +1,11 @@
 /** Validation rules for the parts of a cluster that something else manages: external VIPs and unmanaged realservers. */
+
 import type { Address } from '../../address.ts';
 import type { Config } from '../config.ts';
 import { findClosestNode } from '../parser/yaml-node-tree.ts';
 import { formatKeyPath } from '../problem-reporter.ts';
 import { listVipAssignments } from './address-rules.ts';
+import { findRealserverEntryPath } from './realserver-rules.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
 function checkDuplicateExternalVips({ config, report }: RuleContext): void {
@@ -66,6 +68,26 @@ function checkGatewaysOfExternalVips({ config, report }: RuleContext): void {
   }
 }
 
+/** Rejects the settings that depend on the VRRP role of a director, or on a VIP that lvsctl adds to a director. */
+function checkServicesOnExternalVips(context: RuleContext): void {
+  const { externalVips = [], directors, services } = context.config;
+  for (const { name, listen, onlyWhenMaster, realservers } of services) {
+    const vip = listen.find(({ address }) => externalVips.includes(address))?.address;
+    if (vip === undefined) continue;
+    if (onlyWhenMaster) {
+      const message = `the service would never be active, because the external VIP ${vip} has no MASTER`;
+      context.report(['services', name, 'only_when_master'], message, { expected: 'no `only_when_master`' });
+    }
+    const local = directors.find((director) => realservers.some((realserver) => realserver.name === director.name));
+    if (local === undefined || directors.length === 1) continue;
+    context.report(
+      findRealserverEntryPath(context, name, local.name),
+      `director ${local.name} cannot be a realserver for the external VIP ${vip}: it would need that address at all times, but lvsctl never adds an external VIP to a director`,
+      { expected: 'a VIP of a VRRP instance, or realservers that are not directors' },
+    );
+  }
+}
+
 function checkUnmanagedRealservers({ config, rawTopology, root, report }: RuleContext): void {
   for (const [name, { managed, ssh }] of rawTopology.realservers) {
     if (managed && ssh !== false) continue;
@@ -96,6 +118,7 @@ export const UNMANAGED_RULES: readonly Rule[] = [
   { requires: [], check: checkDuplicateExternalVips },
   { requires: ['directors'], check: checkExternalVipIsNotHostAddress },
   { requires: ['directors', 'realservers', 'groups', 'external_vips'], check: checkGatewaysOfExternalVips },
+  { requires: ['directors', 'realservers', 'groups', 'external_vips'], check: checkServicesOnExternalVips },
   { requires: [], check: checkUnmanagedRealservers },
   { requires: [], check: checkKeysThatNeedLogin },
 ];

@@ -47,3 +47,17 @@ realservers:
 #! 5:31: realservers.web2.ssh: `ssh: false` means `managed: false`, which contradicts `managed: true` (expected only one of the two keys)
 #! 6:31: realservers.web3.ssh: true is not valid here (expected SSH settings, or false)
 #! 7:34: realservers.lb1.managed: lb1 cannot be unmanaged, because it is also a director (expected a managed realserver)
+--- # settings that need VRRP on an external VIP
+cluster: a
+directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
+external_vips: [10.0.0.9]
+realservers: { lb2: { rip: 10.0.0.2 } }
+services: { x: { listen: 10.0.0.9:80, mode: dr, only_when_master: true } }
+#! 5:16: services.x: director lb2 cannot be a realserver for the external VIP 10.0.0.9: it would need that address at all times, but lvsctl never adds an external VIP to a director (expected a VIP of a VRRP instance, or realservers that are not directors)
+#! 5:67: services.x.only_when_master: the service would never be active, because the external VIP 10.0.0.9 has no MASTER (expected no `only_when_master`)
+--- # the only director as a realserver for an external VIP
+cluster: a
+directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
+external_vips: [10.0.0.9]
+realservers: { lb1: { rip: 10.0.0.1 } }
+services: { x: { listen: 10.0.0.9:80, mode: dr } }
