@@ -1,6 +1,7 @@
 /** `lvsctl destroy`: removes everything that `lvsctl apply` installed, and nothing else. */
 
 import { Command } from 'commander';
+import { formatExportCommand, listUnmanagedRealservers } from '../../model/config/unmanaged-realservers.ts';
 import { destroyHosts, listRemainingModules } from '../cluster/destroy/destroy.ts';
 import { planDestroy } from '../cluster/destroy/destroy-host.ts';
 import { findInUseReasons, type InUseReason } from '../cluster/destroy/hosts-in-use.ts';
@@ -11,7 +12,13 @@ import { closeHostConnections, type HostSnapshot } from '../cluster/read-hosts.t
 import { describeLeftOver } from '../cluster/removed-hosts/removed-hosts-plan.ts';
 import { getRunOutcome, type Outcome, toExitCode } from '../output/exit-code.ts';
 import { createOutput, type Output } from '../output/output.ts';
-import { openCluster, type RefreshableSnapshot, readCluster } from './context/load-cluster.ts';
+import {
+  type LoadedCluster,
+  openCluster,
+  type RefreshableSnapshot,
+  readCluster,
+  refuseUnmanagedSelection,
+} from './context/load-cluster.ts';
 import { requireConfirmation } from './context/operator-identity-and-prompt.ts';
 import { requireHostsUnused } from './context/removal-guards.ts';
 import { runUnderLock } from './context/run-under-lock.ts';
@@ -75,10 +82,25 @@ async function destroy(options: DestroyOptions): Promise<number> {
   try {
     const selection = await selectHosts(cluster, snapshot, options.limit, outsideNames);
     outside = selection.outside;
+    reportUnmanagedRealservers(cluster, selection, output);
     return await destroySelection(snapshot, selection, { ...options, lockWaitMs }, output);
   } finally {
     await closeHostConnections([...snapshot.hostSnapshots, ...outside]);
   }
+}
+
+function reportUnmanagedRealservers(
+  { config, targets }: LoadedCluster,
+  { isSelected, outside }: DestroySelection,
+  output: Output,
+): void {
+  const names = listUnmanagedRealservers(config).filter((name) => isSelected?.(name) ?? true);
+  if (isSelected !== null && outside.length === 0 && !targets.some(({ wanted }) => isSelected(wanted.host)))
+    refuseUnmanagedSelection(names);
+  for (const name of names)
+    output.warn(
+      `${name} is unmanaged, so destroy does not clean it up; its owner can use the script from: ${formatExportCommand(name)}`,
+    );
 }
 
 async function destroySelection(

@@ -1,4 +1,5 @@
 /** `lvsctl export`: converts a topology to the formats of other programs. Does not connect to any host. */
+
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Command } from 'commander';
@@ -12,6 +13,7 @@ import { Failure } from '../output/expected-error.ts';
 import { createOutput } from '../output/output.ts';
 import { describeFileError, readTopology, type TopologyOptions } from './context/load-topology.ts';
 import { resolveSecrets } from './context/resolve-secrets.ts';
+import { exportRealserverCommand } from './export-realserver.ts';
 
 interface ExportOptions extends TopologyOptions {
   readonly director?: string;
@@ -25,7 +27,8 @@ Examples:
   lvsctl export keepalived topology.yaml --director lb1 > keepalived.conf
   lvsctl export ipvsadm topology.yaml | ssh lb1 ipvsadm -R
   lvsctl export dns topology.yaml >> example.com.zone
-  lvsctl export ansible topology.yaml > inventory.yaml`;
+  lvsctl export ansible topology.yaml > inventory.yaml
+  lvsctl export realserver web2 topology.yaml > web2.sh`;
 
 export function exportCommand(): Command {
   return new Command('export')
@@ -42,6 +45,7 @@ export function exportCommand(): Command {
     .addCommand(
       createTextExportCommand('ansible', 'Prints the hosts as an Ansible YAML inventory.', formatAnsibleInventory),
     )
+    .addCommand(exportRealserverCommand())
     .addHelpText('after', EXAMPLES);
 }
 

@@ -1,5 +1,7 @@
 /** `lvsctl rollback`: applies a topology from the history, in the same way as `lvsctl apply` applies a file. */
+
 import { Command } from 'commander';
+import { listUnmanagedRealservers } from '../../model/config/unmanaged-realservers.ts';
 import { getEntryLabel } from '../cluster/history/cluster-history.ts';
 import type { HistoryEntry } from '../cluster/history/history-entry.ts';
 import type { RestoredTopology } from '../cluster/history/restore-topology.ts';
@@ -66,7 +68,7 @@ function requireSecrets({ missingSecrets }: RestoredTopology, label: string, fil
 
 function describeTarget(
   { appliedBy, appliedAt, reconstructed }: HistoryEntry,
-  { unknownHosts }: RestoredTopology,
+  { config, unknownHosts }: RestoredTopology,
   label: string,
   file: string,
 ): string[] {
@@ -81,5 +83,8 @@ function describeTarget(
     notes.push(
       `${file} does not have ${unknownHosts.join(', ')}: SSH uses the inventory, the top-level ssh settings and ssh_config`,
     );
+  const unmanaged = listUnmanagedRealservers(config);
+  if (unmanaged.length > 0)
+    notes.push(`the rollback does not log in to ${unmanaged.join(', ')}: unmanaged in ${file} or in that generation`);
   return notes;
 }

@@ -1,15 +1,17 @@
 /**
  * Exports the hosts of a topology as an Ansible YAML inventory, with the groups `directors`, `realservers` and those of
- * the topology.
+ * the topology. Unmanaged realservers are left out, so that a play for all hosts does not log in to them.
  */
 
 import type { Address } from '../../model/address.ts';
 import type { Config, SshConfig } from '../../model/config/config.ts';
+import { listUnmanagedRealservers } from '../../model/config/unmanaged-realservers.ts';
 import { type Entry, entry, map } from './editable-yaml-tree.ts';
 import { formatYaml } from './format-yaml.ts';
 
 export function formatAnsibleInventory(config: Config): string {
-  const { directors, realservers, ssh } = config;
+  const { directors, ssh } = config;
+  const realservers = config.realservers.filter(({ unmanaged }) => !unmanaged);
   const directorNames = new Set(directors.map(({ name }) => name));
   const groups = [...new Set(realservers.flatMap((realserver) => realserver.groups))];
   const children = [
@@ -35,7 +37,8 @@ export function formatAnsibleInventory(config: Config): string {
   ];
   const vars = buildSshVariables(ssh);
   const all = map(vars.length === 0 ? null : entry('vars', map(...vars)), entry('children', map(...children)));
-  return formatYaml(map(entry('all', all)));
+  const omitted = listUnmanagedRealservers(config).map((name) => `# ${name} is left out, because it is unmanaged.\n`);
+  return `${omitted.join('')}${formatYaml(map(entry('all', all)))}`;
 }
 
 function buildGroup(name: string, hosts: readonly Entry[]): Entry | null {

@@ -2,6 +2,7 @@
  * Collects the data that `lvsctl doctor` needs for a diagnosis. The hosts are queried over the open SSH connections.
  * The controller itself resolves the DNS names and connects to the VIP and port of each service.
  */
+
 import { resolve4, resolve6 } from 'node:dns/promises';
 import { connect as dial } from 'node:net';
 import { posix } from 'node:path';
@@ -10,6 +11,7 @@ import type { Config } from '../../../model/config/config.ts';
 import { type AgentEvent, agentEvent } from '../../../model/status/event.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
+import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import { diagnosticsFact } from '../../host/facts/diagnostics.ts';
 import { listOperationDiffs } from '../../host/operations/host-changes.ts';
 import { createAgentClient, createDialer } from '../../transport/agent-client/client.ts';
@@ -87,14 +89,21 @@ type ReachableSnapshot = Extract<HostSnapshot, { readonly facts: unknown }>;
 async function collectHostEvidence(
   snapshot: HostSnapshot,
   plan: HostPlan,
-  { shared, hostSnapshots }: ClusterSnapshot,
+  { config, shared, hostSnapshots }: ClusterSnapshot,
 ): Promise<HostEvidence> {
   const { wanted } = snapshot.target;
   const base = { host: wanted.host, wanted, plan };
   if (!('facts' in snapshot)) return { ...base, read: null };
   const { facts, connection } = snapshot;
   const own = facts.network.addresses.map(({ address }) => address);
-  const vips = (wanted.director?.vips ?? []).map(({ address }) => address).filter((vip) => !own.includes(vip));
+  const managedVips = wanted.director?.vips.map(({ address }) => address);
+  // The MAC address of an unmanaged realserver shows whether it is the host that answers for a VIP.
+  const neighbours = managedVips && [
+    ...managedVips,
+    ...(config.externalVips ?? []),
+    ...listUnmanagedRips(config, wanted),
+  ];
+  const vips = (neighbours ?? []).filter((vip) => !own.includes(vip));
   const folders = wanted.director === null ? [] : AGENT_FOLDERS;
   const steps = [{ name: diagnosticsFact.name, text: diagnosticsFact.script({ vips, folders }) }];
   const [output, events] = await Promise.all([
@@ -116,6 +125,10 @@ async function collectHostEvidence(
     plan: { ...plan, warnings },
     read: { facts, vitals: diagnosticsFact.parse(output), differences, events },
   };
+}
+
+function listUnmanagedRips({ realservers }: Config, { onLink }: DesiredHost): Address[] {
+  return realservers.flatMap(({ unmanaged, rips }) => (unmanaged ? rips.filter((rip) => onLink.includes(rip)) : []));
 }
 
 async function fetchRecentEvents({ target, connection }: ReachableSnapshot): Promise<AgentEvent[]> {

@@ -4,6 +4,7 @@
  */
 
 import type { Address } from '../../../model/address.ts';
+import { formatExportCommand } from '../../../model/config/unmanaged-realservers.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
 import { findHeldVip } from '../verify/path-finding.ts';
 import type { ClusterEvidence, HostEvidence } from './diagnostic-data.ts';
@@ -65,11 +66,12 @@ function listConfiguredVips({ config }: ClusterEvidence, instance: string): Addr
 
 /** Reports a realserver that uses a VIP as an address of its own. No ARP setting can repair that. */
 export function diagnoseAddressConflicts({ config, hosts }: ClusterEvidence): Finding[] {
-  const vips = config.instances.flatMap((instance) => [...instance.vips, ...instance.extraVips]);
+  const managed = config.instances.flatMap((instance) => [...instance.vips, ...instance.extraVips]);
+  const vips = [...managed.map(({ address }) => address), ...(config.externalVips ?? [])];
   return hosts
     .filter(({ wanted }) => wanted.director === null)
     .flatMap(({ host, read }) =>
-      vips.flatMap(({ address }): Finding[] => {
+      vips.flatMap((address): Finding[] => {
         const own = findHeldVip(read?.facts.network.addresses ?? [], address);
         if (own === undefined) return [];
         return [
@@ -101,19 +103,36 @@ export function diagnoseArp(evidence: ClusterEvidence): Finding[] {
       const responder = macs.get(mac);
       if (owners.length === 0 || (responder !== undefined && holdsAddress(responder, vip)) || isVirtualMac(mac))
         return [];
+      const unmanaged = findUnmanagedRealserver(evidence, read.vitals.neighbours, mac);
+      const name = responder?.host ?? unmanaged ?? null;
+      // In a cloud, the network itself may answer for an external VIP.
+      if (name === null && evidence.config.externalVips?.includes(vip as Address)) return [];
       return [
         {
           step: 'arp',
           severity: 'problem',
-          host: responder?.host ?? null,
+          host: name,
           service: null,
-          what: `${responder?.host ?? 'a host outside the topology'} answers ARP for ${vip}, which belongs to ${owners.join(', ')}`,
+          what: `${name ?? 'a host outside the topology'} answers ARP for ${vip}, which belongs to ${owners.join(', ')}`,
           seen: `${host} resolved the VIP to ${mac}`,
-          mend: [suggestArpFix(responder, vip, mac)],
+          mend: [unmanaged === undefined ? suggestArpFix(responder, vip, mac) : suggestOwnerScript(unmanaged)],
         },
       ];
     }),
   );
+}
+
+function findUnmanagedRealserver(
+  { config }: ClusterEvidence,
+  neighbours: Readonly<Record<string, string>>,
+  mac: string,
+): string | undefined {
+  return config.realservers.find(({ unmanaged, rips }) => unmanaged && rips.some((rip) => neighbours[rip] === mac))
+    ?.name;
+}
+
+function suggestOwnerScript(realserver: string): string {
+  return `${formatExportCommand(realserver)}   # prints the ARP settings that the owner of ${realserver} must apply`;
 }
 
 /** `arp_ignore` helps only if the host has the VIP on another interface than the one that receives the request. */

@@ -5,6 +5,7 @@ import type { Finding } from './finding.ts';
 
 const STEPS: Readonly<Record<string, Finding['step']>> = {
   'state.address_conflict': 'arp',
+  'state.external_gateway_elsewhere': 'answer',
   'state.not_applied': 'host',
   'state.service_disabled': 'checks',
   'state.peer_not_heard': 'host',
@@ -23,6 +24,7 @@ const BROKEN_REALSERVER = new Set([
   'path.probe_failed',
   'path.not_listening',
   'path.vip_missing',
+  'path.unmanaged_no_answer',
 ]);
 
 export function diagnoseVerification({ verification }: ClusterEvidence): Finding[] {

@@ -3,7 +3,7 @@
  * the local topology: secrets, SSH settings and the inventory. Does no I/O.
  */
 import type { Config } from '../../../model/config/config.ts';
-import { formatYaml, type YamlTree } from '../../../model/config/describe/format-yaml.ts';
+import { formatYaml, toYamlScalar, type YamlTree } from '../../../model/config/describe/format-yaml.ts';
 import { loadTopology } from '../../../model/config/load-topology.ts';
 import type { Problem } from '../../../model/config/validation-problem.ts';
 import type { HistoryEntry } from './history-entry.ts';
@@ -63,9 +63,22 @@ function copyLocalKeys(stored: YamlTree, local: YamlTree, hostKeys: readonly str
     return mapEntries(hosts, (name, host) => {
       // A host can have had another role in the stored topology.
       const own = [section, ...HOST_SECTIONS].flatMap((key) => getEntry(getEntry(local, key), name) ?? []);
-      return copyKeys(host, own[0], hostKeys);
+      return isUnmanaged(host) || isUnmanaged(own[0]) ? makeUnmanaged(host) : copyKeys(host, own[0], hostKeys);
     });
   });
+}
+
+function isUnmanaged(host: YamlTree | undefined): boolean {
+  return ['managed', 'ssh'].some((key) => {
+    const value = getEntry(host, key);
+    return value?.kind === 'scalar' && value.value === false;
+  });
+}
+
+/** A rollback must not log in to a host that either of the two topologies marks as unmanaged. */
+function makeUnmanaged(host: YamlTree): YamlTree {
+  const source: YamlTree = { kind: 'map', entries: new Map([['managed', toYamlScalar(false)]]) };
+  return copyKeys(host, source, ['managed', 'ssh', 'sysctl']);
 }
 
 function getEntry(tree: YamlTree | undefined, key: string): YamlTree | undefined {

@@ -2,6 +2,7 @@
  * Describes the difference between two configurations in the terms of the topology, such as
  * `~ service http: web2 weight 3 -> 1`. The comparison is generic, so it covers every key. Does no I/O.
  */
+
 import { toCanonicalJson } from '../../../model/config/canonical-json.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { describeConfig } from '../../../model/config/describe/describe-config.ts';
@@ -11,6 +12,7 @@ import { createRedactor } from '../redact-secrets.ts';
 import { applyRenames, findRenames } from './renames.ts';
 import { diffSettings, formatSetting, type SettingDifference } from './setting-differences.ts';
 import { listTrafficWarnings } from './traffic-warnings.ts';
+import { listOwnerWarnings } from './unmanaged-warnings.ts';
 
 export interface ClusterChange {
   /** `+` is an addition, `~` a change, `-` a removal, and `!` a warning about the effect on clients. */
@@ -50,7 +52,10 @@ export function listClusterChanges(running: Config | null, wanted: Config): Clus
   ];
   if (changes.length === 0 && toCanonicalJson(before) !== toCanonicalJson(wanted))
     changes.push({ sign: '~', path: [], what: 'the order of entries, or a setting that is not in use' });
-  const warnings = listTrafficWarnings(before, wanted).map((warning) => ({ sign: '!' as const, ...warning }));
+  const warnings = [...listTrafficWarnings(before, wanted), ...listOwnerWarnings(before, wanted)].map((warning) => ({
+    sign: '!' as const,
+    ...warning,
+  }));
   const redact = createRedactor([before, wanted], MIN_REDACTED_LENGTH);
   return [...changes, ...warnings].map((change) => ({ ...change, what: redact(change.what) }));
 }
@@ -160,7 +165,7 @@ function summarizeEntry(section: string, name: string, config: Config): string |
     const uses = config.services.flatMap((service) =>
       service.realservers.filter(isNamed).map(({ weight }) => `weight ${weight} in ${service.name}`),
     );
-    return `${realserver.rips.join(', ')}; ${formatList(uses) || 'in no service'}`;
+    return `${realserver.rips.join(', ')}; ${realserver.unmanaged ? 'unmanaged; ' : ''}${formatList(uses) || 'in no service'}`;
   }
   const instance = section === 'vrrp' ? config.instances.find(isNamed) : undefined;
   if (instance) {

@@ -2,12 +2,15 @@
  * The cluster's part of a plan: what the directors run now, who applied it, and how the topology differs from it.
  * Does no I/O.
  */
+
 import type { Config } from '../../../model/config/config.ts';
+import { formatExportCommand, listUnmanagedRealservers } from '../../../model/config/unmanaged-realservers.ts';
 import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
 import { findRunningEntry, mergeEntries } from '../history/cluster-history.ts';
 import type { DirectorRecords, RunningConfig } from '../history/director-records.ts';
 import type { HistoryHeader } from '../history/history-entry.ts';
 import type { HostSnapshot } from '../read-hosts.ts';
+import { formatNames } from '../verify/path-finding.ts';
 import { type ClusterChange, listClusterChanges } from './cluster-changes.ts';
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { hasKnownGeneration } from './plan.ts';
@@ -54,6 +57,7 @@ export function planCluster(
         .map(({ director }) => `the configuration of ${director} cannot be read, so its changes are not listed`),
       ...(hasChanges ? explainNewDefaults(hostSnapshots, version) : []),
       ...(records.length > 0 ? explainGenerationJump(snapshot) : []),
+      ...explainUnmanagedRealservers(config),
     ],
   };
 }
@@ -97,6 +101,15 @@ function findAuthor(
     appliedBy: entry?.appliedBy ?? running.logged?.who ?? null,
     appliedAt: entry?.appliedAt ?? running.logged?.at ?? null,
   };
+}
+
+function explainUnmanagedRealservers(config: Config): string[] {
+  const names = listUnmanagedRealservers(config);
+  if (names.length === 0) return [];
+  const command = formatExportCommand(names.length === 1 ? names.join() : 'NAME');
+  return [
+    `lvsctl does not read or change ${formatNames(names)} (unmanaged); \`${command}\` prints the owner's commands`,
+  ];
 }
 
 function explainNewDefaults(snapshots: readonly HostSnapshot[], version: string): string[] {

@@ -3,8 +3,10 @@
  * configuration forgets a host as soon as the directors are updated, but the file keeps it until it is cleaned up.
  * Does no I/O.
  */
+
 import { type Address, parseAddress } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
+import { listUnmanagedRealservers } from '../../../model/config/unmanaged-realservers.ts';
 import { MANAGED_PATHS } from '../../host/desired/managed-file.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 
@@ -49,7 +51,7 @@ export function isStillMember(members: readonly ClusterMember[], host: ClusterMe
 }
 
 /**
- * Lists the hosts that the directors know but the topology does not.
+ * Lists the hosts that the directors know but the topology does not. An unmanaged realserver needs no clean-up.
  * @param running - the configurations that the directors have
  */
 export function findRemovedHosts(
@@ -66,7 +68,8 @@ export function findRemovedHosts(
   ];
   // The names become SSH targets and shell words, so only valid records are used.
   const valid = known.flatMap((host) => parseRecord(formatRecord(host)));
-  return keepFirstOfEachName(valid.filter((host) => !isStillMember(members, host)));
+  const unmanaged = running.flatMap(listUnmanagedRealservers);
+  return keepFirstOfEachName(valid.filter((host) => !isStillMember(members, host) && !unmanaged.includes(host.name)));
 }
 
 /** Returns the hosts that any of the directors lists as removed. */

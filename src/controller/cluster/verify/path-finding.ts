@@ -17,6 +17,8 @@ export type PathCode =
   | 'path.probe_failed'
   | 'path.realserver_unhealthy'
   | 'path.vip_missing'
+  | 'path.unmanaged'
+  | 'path.unmanaged_no_answer'
   | 'path.not_listening'
   | 'path.routes_not_verified'
   | 'path.no_off_segment_route'

@@ -1,9 +1,11 @@
 /** Runs all rules of the path verification for one director. */
+
 import { judgeDirectorRoutes } from './path-director-routes.ts';
 import { describeError, type PathContext, type PathProblem } from './path-finding.ts';
 import { judgeProbes, type ProbeOutcome } from './path-probe-rules.ts';
 import { judgeRealserverRoutes } from './path-realserver-routes.ts';
 import { findCapturedTraffic, findStalledHandshakes } from './path-traffic-rules.ts';
+import { describeUnverifiedSettings, explainUnmanagedFailure, omitUnmanagedRealservers } from './path-unmanaged.ts';
 
 export async function judgePaths(context: PathContext, probes: ProbeOutcome): Promise<PathProblem[]> {
   if (context.services.length === 0) return [];
@@ -20,12 +22,14 @@ export async function judgePaths(context: PathContext, probes: ProbeOutcome): Pr
       guard('the NAT rules', findCapturedTraffic(context)),
       guard('the routes', judgeDirectorRoutes(context)),
       guard('the probes', judgeProbes(context, probes)),
-      guard('the realservers', judgeRealserverRoutes(context)),
+      guard('the realservers', judgeRealserverRoutes(omitUnmanagedRealservers(context))),
       guard('the live connections', findStalledHandshakes(context)),
     ])
   ).flat();
   const distinct = new Map(problems.map((problem) => [`${problem.service} ${problem.message}`, problem]));
-  return [...distinct.values()].map((problem) => confirmByTraffic(problem, problems));
+  return [...describeUnverifiedSettings(context), ...distinct.values()].map((problem) =>
+    confirmByTraffic(explainUnmanagedFailure(context, probes, problem), problems),
+  );
 }
 
 /**

@@ -1,4 +1,8 @@
-/** Verifies the cluster after an apply that has nothing to change. Checks the state, but not the packet paths. */
+/**
+ * Verifies the cluster after an apply that has nothing to change. The packet paths are tested only for services with an
+ * unmanaged realserver or an external VIP, because the plan cannot see what their owners have changed.
+ */
+import { listUnmanagedRealservers } from '../../../model/config/unmanaged-realservers.ts';
 import type { ApplyVerification } from '../../cluster/apply/apply-verifier.ts';
 import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
 import { listConnections } from '../../cluster/read-hosts.ts';
@@ -10,8 +14,16 @@ export function verifyUnchangedCluster(
   { excludedDirectors, connect }: LoadedCluster,
   { config, hostSnapshots }: ClusterSnapshot,
 ): Promise<ApplyVerification> {
+  const unmanaged = listUnmanagedRealservers(config);
+  const services = config.services
+    .filter(
+      ({ realservers, listen }) =>
+        realservers.some(({ name }) => unmanaged.includes(name)) ||
+        listen.some(({ address }) => config.externalVips?.includes(address)),
+    )
+    .map(({ name }) => name);
   return withMoreConnections(listConnections(hostSnapshots), excludedDirectors, connect, async (connections) => ({
-    ...(await verifyOutcome({ config, connections }, { paths: false })),
+    ...(await verifyOutcome({ config, connections }, { paths: services.length > 0 && { services } })),
     restored: [],
   }));
 }

@@ -2,7 +2,9 @@
  * Resolves host names to SSH connection settings. The topology and inventory take precedence over ssh_config and
  * OpenSSH's defaults.
  */
+
 import type { Config } from '../../../model/config/config.ts';
+import { listUnmanagedRealservers } from '../../../model/config/unmanaged-realservers.ts';
 import type { Host, Inventory } from '../../inventory/host.ts';
 import type { GlobalOptions } from '../../output/output.ts';
 import type { HostConnection } from '../../transport/ssh/connection.ts';
@@ -35,10 +37,15 @@ export function createConnectionResolver(config: Config | null): (host: Host) =>
     ...realservers.flatMap(({ name, rips }) => rips.slice(0, 1).map((rip) => [name, rip] as const)),
     ...directors.flatMap(({ name, dips }) => dips.slice(0, 1).map(({ address }) => [name, address] as const)),
   ]);
+  const unmanaged = listUnmanagedRealservers({ realservers });
   return (host) => {
     // An address equal to the host name may be an ssh_config alias. If ssh_config has no such alias, the address from
     // the topology is used.
     const address = host.address === host.name ? null : host.address;
-    return resolveHost({ ...host, address, fallbackAddress: topologyAddresses.get(host.name) }, sshEnvironment);
+    const connection = resolveHost(
+      { ...host, address, fallbackAddress: topologyAddresses.get(host.name) },
+      sshEnvironment,
+    );
+    return unmanaged.includes(host.name) ? { ...connection, isUnmanaged: true } : connection;
   };
 }

@@ -5,6 +5,7 @@
 
 import { createHash } from 'node:crypto';
 import type { Config } from '../../../model/config/config.ts';
+import { formatExportCommand, listUnmanagedRealservers } from '../../../model/config/unmanaged-realservers.ts';
 import {
   type ExpectedOwner,
   getExpectedOwner,
@@ -50,7 +51,7 @@ export interface LoadedCluster {
   readonly config: Config;
   /** The text of the topology. */
   readonly topologyText: string;
-  /** The hosts selected by --limit. */
+  /** The hosts selected by --limit, without the unmanaged realservers. */
   readonly targets: readonly Target[];
   /** The directors excluded by --limit. */
   readonly excludedDirectors: readonly HostConnection[];
@@ -103,6 +104,7 @@ export async function openCluster(
   const connections = new Map(hosts.map((host) => [host.name, connectionTo(host)] as const));
   const { createConnect } = await import('../../transport/ssh/connect.ts');
   const wanted = buildDesiredHosts(config).filter(({ host }) => ignoresLimit || isSelected(host));
+  if (wanted.length === 0) refuseUnmanagedSelection(listUnmanagedRealservers(config).filter(isSelected));
   const targets = wanted.flatMap((desired) => {
     const connection = connections.get(desired.host);
     return connection === undefined ? [] : [{ wanted: desired, connection }];
@@ -129,6 +131,17 @@ export async function openCluster(
     inventoryNames: inventory?.hosts.map(({ name }) => name) ?? [],
     locate: createHostLocator(config, inventory, options),
   };
+}
+
+/** @throws Failure (bad input) if there are any names, because the command would seem to have worked on these hosts */
+export function refuseUnmanagedSelection(names: readonly string[]): void {
+  const [first] = names;
+  if (first === undefined) return;
+  throw new Failure(
+    EXIT.badInput,
+    `--limit selects only unmanaged realservers (${names.join(', ')}), and lvsctl never logs in to them`,
+    [`the owner configures and cleans up such a host with the script from: ${formatExportCommand(first)}`],
+  );
 }
 
 export interface ReadClusterOptions {

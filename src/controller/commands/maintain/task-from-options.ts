@@ -1,5 +1,6 @@
 /** Builds the work that `maintain` runs on each drained host, from `--run COMMAND` or `--playbook FILE`. */
 
+import { listUnmanagedRealservers } from '../../../model/config/unmanaged-realservers.ts';
 import { HostSessions } from '../../cluster/maintenance/host-sessions.ts';
 import type { MaintenanceWork } from '../../cluster/maintenance/maintenance-task.ts';
 import { createCommandWork } from '../../cluster/maintenance/run-shell-command.ts';
@@ -16,6 +17,7 @@ import { createPromptHandler } from '../play/command.ts';
 import { parseExtraVars } from '../play/extra-vars.ts';
 import { loadPlaybookHosts, usesCluster } from '../play/load-hosts.ts';
 import { checkHosts, matchPlayHosts } from '../play/validate-hosts.ts';
+import { refuseUnmanagedLogins } from '../play/validate-unmanaged.ts';
 
 export interface WorkOptions extends ClusterOptions {
   readonly run?: string;
@@ -30,7 +32,7 @@ export interface WorkOptions extends ClusterOptions {
 export async function createWork(
   options: WorkOptions,
   names: readonly string[],
-  { targets, connect }: LoadedCluster,
+  { config, targets, connect }: LoadedCluster,
   output: Output,
 ): Promise<MaintenanceWork> {
   const connections = new HostSessions(
@@ -42,7 +44,10 @@ export async function createWork(
     throw new Failure(EXIT.badInput, 'specify exactly one of --run and --playbook', [
       "example: --run 'apt-get -y upgrade'",
     ]);
-  if (file === undefined) return createCommandWork(run, connections);
+  if (file === undefined) {
+    refuseUnmanagedHosts(listUnmanagedRealservers(config).filter((name) => names.includes(name)));
+    return createCommandWork(run, connections);
+  }
   const read = parsePlaybook(file, DISK_FILES);
   if ('problems' in read) throw reportInvalidFile(file, read.problems, output);
   const { playbook } = read;
@@ -50,6 +55,7 @@ export async function createWork(
   const vars = parseExtraVars(options.extraVars ?? []);
   const playHosts = await loadPlaybookHosts(playbook, { ...options, topology: getTopologyPath(options) });
   checkHosts(playbook, playHosts, vars, output);
+  refuseUnmanagedLogins(playbook, { ...playHosts, limit: names }, vars);
   const covered = new Set(playbook.plays.flatMap((play) => matchPlayHosts(play, playHosts, vars)));
   const uncovered = names.filter((name) => !covered.has(name));
   if (uncovered.length > 0)
@@ -71,6 +77,20 @@ export async function createWork(
       options: { ...baseOptions, verbosity: output.verbosity },
     },
     connections,
+  );
+}
+
+function refuseUnmanagedHosts(names: readonly string[]): void {
+  if (names.length === 0) return;
+  const hosts = names.join(' ');
+  throw new Failure(
+    EXIT.badInput,
+    `cannot run a command on ${names.join(', ')}: lvsctl never logs in to an unmanaged realserver`,
+    [
+      `run lvsctl drain ${hosts} --wait, let the owner do the work, and then run lvsctl undrain ${hosts}`,
+      'or use --playbook with tasks that need no login there, such as `pause` or tasks with `delegate_to`',
+      `to maintain only the other hosts, add ${names.map((name) => `'!${name}'`).join(' ')} to the host names`,
+    ],
   );
 }
 

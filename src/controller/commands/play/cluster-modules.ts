@@ -3,6 +3,7 @@
  * matching lvsctl command.
  */
 
+import { formatExportCommand, listUnmanagedRealservers } from '../../../model/config/unmanaged-realservers.ts';
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
 import { ApplyVerifier } from '../../cluster/apply/apply-verifier.ts';
 import type { HostRun, Run } from '../../cluster/apply/execute-host-commands.ts';
@@ -225,6 +226,8 @@ function buildChangeResult(
   getChanges: (reading: ReachableReading) => readonly Change[],
 ): ModuleResult {
   const reading = snapshot.hostSnapshots.find(({ target }) => target.wanted.host === host);
+  if (listUnmanagedRealservers(snapshot.config).includes(host))
+    return { changed: false, skipped: true, msg: `${host} is unmanaged; see ${formatExportCommand(host)}` };
   if (reading === undefined) return createFailedResult(`${host} is not in the topology`);
   if ('failure' in reading) return createFailedResult(reading.failure.message);
   const changes = getChanges(reading);

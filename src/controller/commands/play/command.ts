@@ -12,6 +12,7 @@ import { createLocalFileFinder, DISK_FILES } from '../../playbook/local-files.ts
 import { parsePlaybook } from '../../playbook/parse/parse-playbook.ts';
 import type { PlayOptions } from '../../playbook/run/playbook-run-state.ts';
 import { type PlaybookOutcome, runPlaybook } from '../../playbook/run/run-playbook.ts';
+import { isSelectedByTags } from '../../playbook/run/tag-filter.ts';
 import { handleInterrupts } from '../context/interrupt-handler.ts';
 import type { ClusterOptions } from '../context/load-cluster.ts';
 import { reportInvalidFile } from '../context/load-topology.ts';
@@ -25,6 +26,7 @@ import { openPlayHistory } from './run-history.ts';
 import { checkHosts, matchPlayHosts } from './validate-hosts.ts';
 import { checkDirectorOwners } from './validate-owner.ts';
 import { checkTags } from './validate-tags.ts';
+import { refuseUnmanagedLogins } from './validate-unmanaged.ts';
 
 interface PlayCommandOptions extends ClusterOptions {
   readonly extraVars: readonly string[];
@@ -106,6 +108,9 @@ async function run(file: string, options: PlayCommandOptions): Promise<number> {
     output.text(formatPlayList(file, plays, { hosts: listHosts, tasks: listTasks, tags: listTags }));
     return EXIT.success;
   }
+  refuseUnmanagedLogins(read.playbook, playHosts, vars, ({ settings }) =>
+    isSelectedByTags(settings.tags, tagSelection),
+  );
   return executePlaybook(
     read.playbook,
     playHosts,

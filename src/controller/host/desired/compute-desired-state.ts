@@ -9,9 +9,13 @@ import { type ClusterIdentity, type DesiredHost, EMPTY_REALSERVER_NETWORK } from
 import { buildDirectorRequirements } from './director-state.ts';
 import { buildRealserverRequirements } from './realserver-state.ts';
 
-/** Returns the desired state of every host: first the directors, then the realservers, each in topology order. */
+/**
+ * Returns the desired state of every host that lvsctl logs in to: first the directors, then the managed realservers,
+ * each in topology order.
+ */
 export function buildDesiredHosts(config: Config): DesiredHost[] {
-  const names = new Set([...config.directors, ...config.realservers].map(({ name }) => name));
+  const managed = config.realservers.filter(({ unmanaged }) => !unmanaged);
+  const names = new Set([...config.directors, ...managed].map(({ name }) => name));
   const identity = { formerName: null, addresses: listClusterAddresses(config) };
   return [...names].map((name) => buildDesiredHost(config, identity, name));
 }

@@ -39,7 +39,9 @@ ip -o addr show 2>/dev/null
 
 export async function gatherFacts(playBatch: PlayBatch, hosts: readonly HostState[]): Promise<void> {
   const { options } = playBatch.run;
-  const missing = hosts.filter(({ facts, status }) => facts === null && status === 'ok');
+  const missing = hosts.filter(
+    ({ host, facts, status }) => facts === null && status === 'ok' && !host.connection.isUnmanaged,
+  );
   if (missing.length === 0) return;
   options.emit({
     type: 'task',

@@ -64,7 +64,10 @@ export function createConnect(options: TransportOptions = {}): Connect {
     handshakes: createSemaphore(options.handshakes ?? 25),
     bastions: new Map(),
   };
-  return async (host, connectOptions = {}) => createConnection(await acquireSession(transport, host, connectOptions));
+  return async (host, connectOptions = {}) => {
+    if (host.isUnmanaged) throw new Error(`${host.name}: lvsctl never logs in to this host, because it is unmanaged`);
+    return createConnection(await acquireSession(transport, host, connectOptions));
+  };
 }
 
 interface SessionLease {

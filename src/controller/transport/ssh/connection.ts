@@ -37,6 +37,8 @@ export interface HostConnection {
   readonly hostKeyPolicy: HostKeyPolicy;
   /** True if the host is the local machine, where programs are started directly without SSH. */
   readonly isLocal?: boolean;
+  /** True for an unmanaged realserver. Every attempt to connect to it fails without any network traffic. */
+  readonly isUnmanaged?: boolean;
   /** The arguments for the system's ssh(1). If this field is set, ssh(1) is used instead of the ssh2 library. */
   readonly openssh?: readonly string[];
   readonly become: 'none' | 'sudo' | 'doas';
