@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { findRootScriptProblem } from '../../../src/agent/runtime/root-script-check.ts';
+import { toShellCommand } from '../../../src/model/config/shell-command.ts';
 
 const NOBODY = 65_534;
 let folder: string;
@@ -106,6 +107,13 @@ describe.runIf(process.getuid?.() === 0)('as root', () => {
     expect(findRootScriptProblem(command)).toBe(expectedError(script, script));
     expect(findRootScriptProblem(['/usr/bin/env', '-S', `/bin/sh ${script}`])).toBe(expectedError(script, script));
     expect(findRootScriptProblem([...command.slice(0, 3), '/opt/$NAME/check'])).toBeUndefined();
+  });
+
+  it('checks the scripts that a shell string names, and allows those that do not exist', () => {
+    const command = toShellCommand(`test -d /run && cd ${folder} && bin/check; ${folder}/none; no-such-program`);
+    expect(findRootScriptProblem(command)).toBeUndefined();
+    chmodSync(script, 0o777);
+    expect(findRootScriptProblem(command)).toBe(expectedError(script, script));
   });
 
   it('reports a missing file and a symlink loop', () => {

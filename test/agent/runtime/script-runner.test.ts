@@ -80,6 +80,28 @@ describe.runIf(isRoot)('a script', () => {
     expect(problem?.length).toBeLessThan(500);
   });
 
+  it('has only three capabilities as root, and the group that is set', async () => {
+    const program = { run: ['cat', '/proc/self/status'], user: 'root', group: 'adm', timeoutMs: 5_000 };
+    const { output } = await createProgramRunner(helper)({ ...program, keepsOutput: true }, AbortSignal.timeout(9_000));
+    const CAP_KILL_NET_ADMIN_NET_RAW = 0x3020n;
+    const toMask = (status: string): bigint => BigInt(`0x${/^CapEff:\s+(\w+)/m.exec(status)?.[1]}`);
+    expect(toMask(output)).toBe(toMask(readFileSync('/proc/self/status', 'utf8')) & CAP_KILL_NET_ADMIN_NET_RAW);
+    expect(output).toMatch(/^Gid:\s+[1-9]/m);
+  });
+
+  it.each([
+    ['touch /etc/passwd', /Permission denied \(the command runs as nobody in the agent's sandbox.*`unconfined: true`/],
+    ['setsid -f sleep 2; exit 1', /\(the command left background processes.*`unconfined: true`\)$/],
+    ['sleep 0; exit 1', /code 1$/],
+  ])('gets a hint only if the sandbox can be the cause: %s', async (text, expected) => {
+    expect(await run(['/bin/sh', '-c', text])).toMatch(expected);
+  });
+
+  it('fails if lvs-run is missing', async () => {
+    const script = { run: ['true'], user: 'nobody', timeoutMs: 5_000 };
+    expect(await createScriptRunner('/no/lvs-run')(script, AbortSignal.timeout(9_000))).toMatch(/started: .*ENOENT/);
+  });
+
   it('does not start if already aborted', async () => {
     const gone = AbortSignal.abort();
     expect(await run(['/bin/true'], { signal: gone })).toBe('/bin/true was not started');

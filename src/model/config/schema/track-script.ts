@@ -15,7 +15,7 @@ export const trackerWeight = integer(-253, 253);
 export const script = record('a script', {
   run: required(
     argv,
-    'The command that the script runs. Exit code 0 means that the script is up. The agent refuses to run the command as root if other users can modify the program.',
+    'The command that the script runs: a list of a program and its arguments, or a string that Bash runs. Exit code 0 means that the script is up. The agent refuses to run the command as root if other users can modify the program.',
     '[/usr/bin/pgrep, nginx]',
   ),
   interval: defaulted(

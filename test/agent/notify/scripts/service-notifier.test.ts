@@ -78,6 +78,18 @@ describe('commands of a service', () => {
     expect(await evaluate(notifier, 'du', { quorum: 'down' })).toEqual(['/q down', '/rs down web1']);
   });
 
+  it("are replaced by a realserver's own commands, which no other realserver runs", async () => {
+    const own = { up: null, down: ['/fence', 'first'], user: 'root', group: 'adm', unconfined: true } as const;
+    const [first, second] = service.realservers;
+    const notifier = createNotifier();
+    const services = [{ ...service, realservers: [{ ...first!, notify: own }, second!] }];
+    notifier.configure({ cluster: 'c', director: 'lb1' }, { ...config, services });
+    expect(await evaluate(notifier, 'ud', { quorum: 'unknown' })).toEqual(['/rs down web2']);
+    notifier.onEvaluated(service, members('dd'), createServiceHealth(0, { quorum: 'unknown' }));
+    await nextTick();
+    expect(startedPrograms).toMatchObject([{ run: own.down, user: 'root', group: 'adm', unconfined: true }]);
+  });
+
   it('receive their subject in environment variables', async () => {
     createNotifier().onEvaluated(service, members('d'), createServiceHealth(0, { quorum: 'up' }));
     await nextTick();
