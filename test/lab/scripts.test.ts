@@ -2,6 +2,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { execa } from 'execa';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFailed } from 'vitest';
 import {
   buildTrialStep,
@@ -13,6 +14,7 @@ import { reboot } from '../../vm-lab/faults.ts';
 import { freshFacts } from '../controller/host/operations/host-facts-fixture.ts';
 import { findVipOwners, lvsctl, sh } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
+import { buildNextVersion } from './next-version.ts';
 
 const lab = labForTests({ machines: ['lb1'], fresh: true });
 const VIP = '10.77.1.100';
@@ -110,6 +112,7 @@ const SANDBOXED = {
 
 describe('in the sandbox', () => {
   it('ordinary trackers pass, and the director has no service for unconfined commands', async () => {
+    expect(await onDirector('getcap /usr/bin/ping')).toContain('cap_net_raw=ep');
     await expectSuccess('apply', SANDBOXED, {
       master: 'systemctl restart systemd-sysctl && grep CapEff /proc/self/status; touch /srv/private/a /etc/a',
       any: 'setsid sleep 5 >/dev/null & echo',
@@ -148,6 +151,8 @@ describe('unconfined', () => {
     ...UNCONFINED,
   };
 
+  const countFailures = async () => (await readJournal()).match(/script \w+ is down/g)?.length;
+
   async function expectDaemonToRun(): Promise<void> {
     await onDirector('rm /run/daemon');
     await waitForOutput('wc -l </run/daemon', /^[2-9]/);
@@ -177,8 +182,18 @@ describe('unconfined', () => {
     await expectDaemonToRun();
   });
 
+  it('trackers and the daemon keep running during an upgrade', async () => {
+    const before = { failures: await countFailures(), release: await onDirector('readlink /opt/lvs-agent/current') };
+    const program = join(await buildNextVersion(['agent.mjs']), 'bin/lvsctl');
+    const args = ['apply', join(folder, 'topology.yaml'), '--yes', '-i', lab().paths.inventory];
+    await execa(program, args, { stdin: 'ignore' });
+    expect(await onDirector('readlink /opt/lvs-agent/current; : >/etc/runs')).not.toBe(before.release);
+    await waitForOutput('wc -l </etc/runs', /^[2-9]/);
+    expect(await countFailures()).toBe(before.failures);
+    await expectDaemonToRun();
+  });
+
   it('removing the key removes the service without a failover, and the daemon keeps running', async () => {
-    const countFailures = async () => (await readJournal()).match(/script \w+ is down/g)?.length;
     const before = await countFailures();
     await expectSuccess('apply', { ping: SANDBOXED.ping });
     expect(await onDirector('ls /etc/systemd/system /run/lvs-agent')).not.toContain('unconfined');

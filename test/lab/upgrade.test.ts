@@ -2,39 +2,23 @@
  * Tests agent upgrades under load: no request fails, no director changes its role, and the VRRP process restarts only
  * if its code changed.
  */
-import { appendFile, cp, mkdtemp, rm, symlink } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { agentState } from '../../src/model/status/agent-state.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 import { apply, findVrrpPid, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
+import { buildNextVersion } from './next-version.ts';
 
 const lab = labForTests();
 const ROOT = resolve(import.meta.dirname, '../..');
 const DIRECTORS = ['lb1', 'lb2'] as const;
-const folders: string[] = [];
-
-afterAll(() => Promise.all(folders.map((folder) => rm(folder, { recursive: true }))));
 
 beforeAll(async () => {
   await apply(lab(), 'dr');
 });
-
-/** Copies this package and modifies the given bundles, so that the copy counts as a new release. */
-async function buildNextVersion(changed: readonly string[]): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'lvsctl-next-'));
-  folders.push(folder);
-  for (const part of ['bin', 'dist', 'package.json']) {
-    await cp(join(ROOT, part), join(folder, part), { recursive: true });
-  }
-  await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  for (const bundle of changed) await appendFile(join(folder, 'dist', bundle), `// ${folder}\n`);
-  return folder;
-}
 
 async function readAgentSummary(machine: Machine) {
   const answer = await sh(lab(), machine, "printf 'GET /v1/state HTTP/1.0\\r\\n\\r\\n' | lvs-agent stdio");

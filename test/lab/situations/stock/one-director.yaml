@@ -10,7 +10,7 @@ vrrp:
 sync_groups: { both: [outside, inside] }
 check_defaults: { interval: 10s, timeout: 8s }
 services:
-  dr: { listen: 10.77.1.100:80, mode: dr, checks: [{ http: / }, { script: [/bin/true] }] }
+  dr: { listen: 10.77.1.100:80, mode: dr, checks: [{ http: / }, { script: [/bin/true] }, { script: test -w /etc, user: root, unconfined: true }] }
   nat: { listen: 10.77.1.101:8080, mode: nat, realservers: [{ name: web1, port: 80 }], checks: [{ http: / }] }
   tun: { listen: 10.77.1.102:80, mode: tun, checks: [{ http: / }] }
   marked: { listen: [10.77.1.105:80, 10.77.1.105:443], fwmark: 6, mode: dr, checks: [{ http: /, port: 80 }] }
