@@ -20,6 +20,7 @@ const STATUS = 'model/status';
 
 /** Small definitions that every layer of a program may use. */
 const SHARED_FILES = [
+  'model/command-environment.ts',
   'model/destination-label.ts',
   ADDRESS,
   'model/semaphore.ts',
@@ -54,6 +55,7 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   'vrrp-process.ts': { imports: WHOLE_AGENT, io: true },
 
   [ADDRESS]: { imports: [], packages: ['ipaddr.js'] },
+  'model/command-environment.ts': { imports: [] },
   'model/destination-label.ts': { imports: [] },
   'model/semaphore.ts': { imports: [] },
   'model/single-line-text.ts': { imports: [] },

@@ -59,6 +59,8 @@ function findWritableComponent(program: string): string | undefined {
       continue;
     }
     const path = join(current, part);
+    // A sticky folder protects only the entries that exist.
+    if (lstatSync(path, { throwIfNoEntry: false }) === undefined && !isSafe(current, true)) return current;
     if (!isSafe(path, remaining.length === 0)) return path;
     if (!lstatSync(path).isSymbolicLink()) {
       current = path;

@@ -116,6 +116,12 @@ describe.runIf(process.getuid?.() === 0)('as root', () => {
     expect(findRootScriptProblem(command)).toBe(expectedError(script, script));
   });
 
+  it('rejects a script that does not exist if another user can create it', () => {
+    chmodSync(folder, 0o1777);
+    const path = join(folder, 'later');
+    expect(findRootScriptProblem(toShellCommand(`[ ! -x ${path} ] || ${path}`))).toBe(expectedError(path, folder));
+  });
+
   it('reports a missing file and a symlink loop', () => {
     expect(findRootScriptProblem([join(folder, 'none')])).toMatch(/none could not be started: ENOENT/);
     const circle = link('circle', 'circle');

@@ -20,9 +20,10 @@ export const rootProgramsFact: Fact<readonly string[], UnsafePathComponents> = {
   parse(printed) {
     const found: Record<string, string> = {};
     let program = '';
-    for (const line of splitNonEmptyLines(printed)) {
+    const lines = splitNonEmptyLines(printed);
+    for (const [index, line] of lines.entries()) {
       if (line.startsWith('f: ')) program = line.slice(3);
-      else if (found[program] === undefined && isWritableByOthers(line)) found[program] = parseComponentName(line);
+      else if (isWritableByOthers(line, lines[index + 1])) found[program] ??= parseComponentName(line);
     }
     return found;
   },
@@ -42,14 +43,14 @@ function renderTriedPaths(program: string): string {
 const NAMEI_LINE = /^ *([a-zA-Z-])[r-][w-][xsS-][r-]([w-])[xsS-][r-]([w-])([xtT-]) +(\S+) +\S+ +(.+)$/;
 
 /**
- * Whether non-root users can modify this path component. A folder with the sticky bit is safe, because other users
- * cannot replace root's entries in it. The mode of a symbolic link is irrelevant.
+ * Whether non-root users can modify this path component. A folder with the sticky bit is safe if the next component
+ * exists, because other users cannot replace root's entries in it. The mode of a symbolic link is irrelevant.
  */
-function isWritableByOthers(line: string): boolean {
+function isWritableByOthers(line: string, nextLine = ''): boolean {
   const [, type, group, others, last, owner] = NAMEI_LINE.exec(line) ?? [];
   if (type === undefined) return false;
   const isForeign = owner !== 'root';
-  const isSticky = type === 'd' && (last === 't' || last === 'T');
+  const isSticky = type === 'd' && (last === 't' || last === 'T') && NAMEI_LINE.test(nextLine);
   return isForeign || (type !== 'l' && !isSticky && (group === 'w' || others === 'w'));
 }
 

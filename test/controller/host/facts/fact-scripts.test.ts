@@ -131,14 +131,20 @@ describe.each(SHELLS)('%s', (shell, options) => {
     chmodSync(folder, 0o755);
     symlinkSync(join(own, 'safe'), join(own, 'link'));
     symlinkSync(join(open, 'x'), join(own, 'away'));
+    const sticky = join(own, 'sticky');
+    mkdirSync(sticky);
+    chmodSync(sticky, 0o1777);
     const paths = [
       join(open, 'x'),
       ...['safe', 'loose', 'link', 'away', 'none'].map((name) => join(own, name)),
       '/bin/sh',
+      'sh',
+      join(sticky, 'later'),
     ];
     expect(rootProgramsFact.parse(run(rootProgramsFact.script(paths)))).toEqual({
       [join(open, 'x')]: `open-${shell}`,
       [join(own, 'loose')]: 'loose',
+      [join(sticky, 'later')]: 'sticky',
       [join(own, 'away')]: `open-${shell}`,
     });
   });
