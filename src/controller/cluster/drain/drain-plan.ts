@@ -1,11 +1,13 @@
 /**
  * Plans a drain: resolves names to realservers and services, checks drain policy, and builds the agent requests. Does no I/O.
  */
+
 import type { Config } from '../../../model/config/config.ts';
 import {
   findDrainObjections as findServiceObjections,
   waitsForPersistentClients,
 } from '../../../model/config/drain-policy.ts';
+import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
@@ -125,7 +127,7 @@ export function findDrainObjections(
 ): string[] {
   const at = new Map<string, string[]>();
   for (const state of states) {
-    for (const service of config.services) {
+    for (const service of selectDirectorConfig(config, state.director).services) {
       // Skip realservers that are already drained on this director: draining them again changes nothing.
       const leaving = new Set(
         targets

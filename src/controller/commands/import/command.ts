@@ -136,7 +136,9 @@ function printImportResult({ topology, notes }: ImportResult, output: Output): n
     output.document({ schema: 1, topology: null, notes, warnings: [] });
     // A skipped instance or service may be the reason why nothing is left, but a foreign file has a note on every line.
     const errors = notes.filter(({ kind }) => kind === 'wrong');
-    const skipped = notes.filter(({ kind }) => kind === 'lost').slice(0, MAX_SKIPPED_WITH_ERROR);
+    const skipped = notes
+      .filter(({ kind, code }) => kind === 'lost' || code === 'unknown-keyword')
+      .slice(0, MAX_SKIPPED_WITH_ERROR);
     for (const note of [...errors, ...skipped])
       output.messages.write(`${escapeControlChars(formatImportNote(note))}\n`);
     throw new Failure(EXIT.badInput, 'nothing was imported', [

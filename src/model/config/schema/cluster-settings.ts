@@ -41,9 +41,9 @@ export const sync = record('connection sync settings', {
     'eth1',
   ),
   id: optional(
-    integer(1, 255),
+    integer(0, 255),
     'the VRID of the first VRRP instance, or 1 if the topology has no instance',
-    'The ID in connection sync messages. A director ignores messages whose ID differs from its own.',
+    'The ID in connection sync messages. A director ignores messages whose ID differs from its own. With ID 0, a director accepts all messages.',
     '51',
   ),
   threshold: optional(

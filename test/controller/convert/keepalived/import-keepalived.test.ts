@@ -136,7 +136,6 @@ describe('syntax errors', () => {
     ['priority {{ priority }}', 'the file is a template; import the generated file'],
     ['include missing.conf', 'there is no such file'],
     ['notify "unended', 'missing closing quote'],
-    ['{', 'the opening brace has no keyword before it'],
   ])('%s is rejected with its line number', (line, why) => {
     const { topology, notes } = importText(`# a comment\n${line}\n`);
     expect(topology).toBeNull();
@@ -166,7 +165,7 @@ describe('syntax errors', () => {
 describe('import options', () => {
   it('supply director addresses and realserver names', () => {
     const { topology, notes } = importText(
-      'vrrp_instance A {\n interface eth0\n virtual_router_id 1\n virtual_ipaddress { 10.0.0.9 }\n}\nvirtual_server 10.0.0.9 80 {\n lb_kind DR\n protocol TCP\n real_server 10.0.0.21 80\n}\n',
+      'vrrp_instance A {\n interface eth0\n virtual_router_id 1\n virtual_ipaddress { 10.0.0.9 }\n}\nvirtual_server 10.0.0.9 80 {\n lb_kind DR\n protocol TCP\n real_server 10.0.0.21 80 { }\n}\n',
       {
         addresses: [{ director: 'lb1', interface: 'eth0', address: parseAddress('10.0.0.1')! }],
         names: new Map([[parseAddress('10.0.0.21')!, 'web1']]),

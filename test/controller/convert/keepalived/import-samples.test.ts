@@ -220,6 +220,33 @@ describe('an edited sample', () => {
   it.each([
     ['the sync ID of the instance', 'control', prepend('lvs_sync_daemon eth0 front'), { sync: { id: 61 } }],
     ['a sync ID without a keyword', 'control', prepend('lvs_sync_daemon eth0 front 7'), { sync: { id: 7 } }],
+    ['no sync ID', 'control', prepend('lvs_sync_daemon eth0'), { sync: { id: 0 } }],
+    ['a misspelled keyword', 'fail-open', replace('lb_algo rr', 'lb-algo rr'), { services: [{ scheduler: 'wlc' }] }],
+    [
+      'an invalid priority',
+      'control',
+      replace('priority 100', 'priority 90,'),
+      front({ speakers: [{ priority: 100 }] }),
+    ],
+    ['a quorum of 0', 'fail-open', replace('lb_algo rr', 'quorum 0'), { services: [{ quorum: { weight: 1 } }] }],
+    [
+      'no opening brace',
+      'fail-open',
+      replace('100 80 {', '100 80'),
+      { services: [{ scheduler: 'rr', realservers: [{}, {}] }] },
+    ],
+    [
+      'an unknown block, whose closing brace ends the instance',
+      'control',
+      replace(/\}\s*$/, 'track_scripts {\n}\nadvert_int 5\n}\n'),
+      front({ advertIntervalMs: 1000 }),
+    ],
+    [
+      'an instance without its closing brace, which does not affect the services',
+      'fail-open',
+      replace(/\}\s*virtual_server/, 'virtual_server'),
+      { instances: [{}], services: [{ realservers: [{}, {}] }] },
+    ],
     ['no mail sender', 'mail', replace(/notification_email_from.*/, ''), { alerts: { smtp: { tls: 'none' } } }],
     ['unquoted arguments', 'script-fall', replace(/script ".*"/, 'script /bin/a b c'), script({ run: ['/bin/a'] })],
     ['ops with TCP', 'fail-open', replace('lb_algo rr', 'ops'), { services: [{ onePacket: false }] }],
@@ -242,12 +269,12 @@ describe('an edited sample', () => {
   });
 
   it.each([
-    ['lvs_sync_daemon', 'control', prepend('lvs_sync_daemon eth0')],
     [
       'sync of global_defs',
       'pair-peer-only',
       (text) => (text.includes('110') ? prepend('lvs_sync_daemon eth0 front')(text) : text),
     ],
+    ['real_server 192.0.2.22 80', 'fail-open', replace(/TCP_CHECK \{[^}]*\}/, 'TCP_CHECK')],
     [
       'omega',
       'fail-open',
@@ -261,8 +288,8 @@ describe('an edited sample', () => {
     ['auth_pass example', 'auth_pass=example'],
     ['priority 100', 'auth_pas example'],
   ])('does not print the password if %j becomes %j', (from, to) => {
-    const { notes, lost } = importSample('control', replace(from, to));
-    expect(lost).toHaveLength(1);
+    const { notes } = importSample('control', replace(from, to));
+    expect(notes.filter(({ code }) => code === 'unknown-keyword')).toHaveLength(1);
     expect(JSON.stringify(notes)).not.toContain('example');
   });
 });

@@ -31,7 +31,7 @@ export function readBlock(
   }
 }
 
-const UNSUPPORTED_REASON = 'lvsctl does not know this keyword here; check its spelling and the braces before it';
+const UNSUPPORTED_REASON = 'lvsctl does not support this setting';
 
 /** Returns the same note for each of several keywords, which are separated by white space. */
 export function skipAll(kind: ImportNote['kind'], why: string, keywords: string): SkippedKeywords {
@@ -68,7 +68,10 @@ export function parseInteger(statement: Statement, notes: ImportNotes, index = 1
 function parseNumber(statement: Statement, notes: ImportNotes, index: number, pattern: RegExp): number | undefined {
   const word = statement.words[index] ?? '';
   if (pattern.test(word)) return Number(word);
-  notes.add('lost', statement.at, formatStatement(statement), 'expected a number');
+  // keepalived uses the default in place of an invalid value. An invalid port makes it skip the whole server.
+  if (index === 1)
+    notes.add('decide', statement.at, formatStatement(statement), 'keepalived also ignores this invalid number');
+  else notes.add('lost', statement.at, formatStatement(statement), 'expected a number');
   return undefined;
 }
 

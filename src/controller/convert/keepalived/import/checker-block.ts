@@ -180,7 +180,7 @@ function buildKindEntries(
   }
   if (keyword === 'UDP_CHECK') return [[...buildUdpEntries(state.udp, at, notes), ...more]];
   if (argument === null) {
-    notes.add('lost', at, formatStatement(statement), 'the check has no usable misc_path');
+    notes.add('harmless', at, formatStatement(statement), 'the check has no misc_path, so keepalived ignores it too');
     return [];
   }
   const script = entry('script', argument, at);

@@ -20,8 +20,8 @@ export interface ImportNote {
   readonly why: string;
   /** Set on a `decide` note if the topology is invalid until the user has decided. `what` is then a topology key. */
   readonly required?: true;
-  /** Identifies a note that `lvsctl migrate` treats specially. */
-  readonly code?: 'controls-keepalived';
+  /** Identifies a note that a command treats specially. */
+  readonly code?: 'controls-keepalived' | 'unknown-keyword';
 }
 
 /** Collects notes during an import. */

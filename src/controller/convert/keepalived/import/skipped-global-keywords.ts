@@ -1,5 +1,7 @@
 /** Lists the keywords of `global_defs` and of the top level that the importer skips, like skipped-keywords.ts. */
+
 import { type SkippedKeywords, skipAll } from './block-reader.ts';
+import { FORK_REASON } from './skipped-keywords.ts';
 
 const PROCESS_KEYWORDS = `vrrp_priority vrrp_rt_priority vrrp_no_swap vrrp_cpu_affinity vrrp_rlimit_rttime
   checker_priority checker_rt_priority checker_no_swap checker_cpu_affinity checker_rlimit_rttime max_auto_priority
@@ -8,10 +10,14 @@ const PROCESS_KEYWORDS = `vrrp_priority vrrp_rt_priority vrrp_no_swap vrrp_cpu_a
   vrrp_netlink_monitor_rcv_bufs_force lvs_netlink_cmd_rcv_bufs lvs_netlink_cmd_rcv_bufs_force
   lvs_netlink_monitor_rcv_bufs lvs_netlink_monitor_rcv_bufs_force vrrp_rx_bufs_policy vrrp_rx_bufs_multiplier
   log_unknown_vrids checker_log_all_failures reload_check_config reload_file config_save_dir tmp_config_directory
-  include_check data_use_instance json_version random_seed`;
+  include_check data_use_instance json_version random_seed umask vrrp_rlimit_rtime checker_rlimit_rtime
+  bfd_process_name bfd_priority bfd_no_swap bfd_rt_priority bfd_cpu_affinity bfd_rlimit_rttime bfd_rlimit_rtime
+  process_monitor_rcv_bufs process_monitor_rcv_bufs_force state_dump_file stats_dump_file json_dump_file
+  startup_script_timeout shutdown_script_timeout`;
 
 const API_KEYWORDS = `snmp_socket enable_traps enable_snmp_vrrp enable_snmp_keepalived enable_snmp_checker
-  enable_snmp_rfc enable_snmp_rfcv2 enable_snmp_rfcv3 enable_dbus dbus_service_name`;
+  enable_snmp_rfc enable_snmp_rfcv2 enable_snmp_rfcv3 enable_dbus dbus_service_name dbus_no_interface_name
+  snmp_vs_stats_update_interval snmp_rs_stats_update_interval`;
 
 const ALERT_KEYWORDS = `smtp_alert smtp_alert_vrrp smtp_alert_checker smtp_connect_timeout no_email_faults
   no_checker_emails`;
@@ -23,7 +29,9 @@ const FIFO_KEYWORDS = `notify_fifo notify_fifo_script vrrp_notify_fifo vrrp_noti
 
 export const SKIPPED_IN_GLOBAL_DEFS: SkippedKeywords = {
   ...skipAll('harmless', "applies only to keepalived's own processes", PROCESS_KEYWORDS),
-  ...skipAll('harmless', 'lvsctl has no SNMP or D-Bus; the agent has Prometheus metrics and a socket', API_KEYWORDS),
+  ...skipAll('lost', 'run the script from a systemd unit instead', 'startup_script shutdown_script'),
+  ...skipAll('lost', 'set `start_after.link_up` in the instances instead', 'vrrp_startup_delay vrrp_delay_after_boot'),
+  ...skipAll('decide', 'lvsctl has no SNMP or D-Bus; the agent has Prometheus metrics and a socket', API_KEYWORDS),
   ...skipAll('harmless', 'lvsctl sends an alert for every change if `alerts` is set', ALERT_KEYWORDS),
   ...skipAll('harmless', 'lvsctl always accepts packets addressed to a VIP', FIREWALL_KEYWORDS),
   ...skipAll('lost', 'use `notify.any` or the event stream (GET /v1/events?follow) instead', FIFO_KEYWORDS),
@@ -43,6 +51,7 @@ export const SKIPPED_IN_GLOBAL_DEFS: SkippedKeywords = {
 export const SKIPPED_AT_TOP_LEVEL: SkippedKeywords = {
   ...skipAll('harmless', "applies only to keepalived's own processes", 'instance use_pid_dir child_wait_time'),
   ...skipAll('harmless', 'lvs-agent receives link changes from the kernel', 'linkbeat_use_polling linkbeat_interfaces'),
+  local_address_group: ['lost', FORK_REASON],
   static_ipaddress: ['lost', 'list static addresses under `vips` of the director instead'],
   static_routes: ['lost', 'lvsctl does not manage routes on directors'],
   static_rules: ['lost', 'lvsctl does not manage routing rules on directors'],

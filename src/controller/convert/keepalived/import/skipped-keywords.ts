@@ -2,7 +2,9 @@
  * Lists the keepalived keywords that the importer knows but skips. Each has a reason, and is marked `lost` if skipping
  * it changes the behaviour, or `harmless` if not.
  */
+
 import { type SkippedKeywords, skipAll } from './block-reader.ts';
+import { FORK_KEYWORDS } from './grammar.ts';
 
 const ALWAYS_ENABLED = 'this setting is not needed, because lvsctl always behaves this way';
 
@@ -49,7 +51,11 @@ export const SKIPPED_IN_INSTANCE: SkippedKeywords = {
   track_src_ip: ['harmless', 'lvsctl checks the source address before it applies changes'],
 };
 
+export const FORK_REASON =
+  'this keyword belongs to a fork of keepalived; for FULLNAT, use `mode: nat` with `source_nat`';
+
 export const SKIPPED_IN_VIRTUAL_SERVER: SkippedKeywords = {
+  ...skipAll('lost', FORK_REASON, FORK_KEYWORDS),
   ...skipAll('harmless', IGNORED_HERE, 'nat_mask nb_get_retry'),
   hashed: ['harmless', 'the kernel always sets this flag'],
   persistence_engine: ['lost', 'lvsctl does not support persistence engines'],

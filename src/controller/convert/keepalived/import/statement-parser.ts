@@ -1,5 +1,13 @@
-/** Parses keepalived.conf into a tree of statements. Each is a line of words, with an optional block in braces. */
+/**
+ * Parses keepalived.conf into a tree of statements. Each is a line of words, with an optional block. As in keepalived's
+ * lib/parser.c, the keyword decides whether a block follows, and not the opening brace. A file with a misspelled keyword
+ * or a missing brace therefore has the same meaning as in keepalived.
+ */
+
+import { suggestName } from '../../../../model/config/suggest-name.ts';
 import type { Origin } from '../../editable-yaml-tree.ts';
+import { formatStatement } from './block-reader.ts';
+import { CHECKER_GRAMMAR, type Grammar, VRRP_GRAMMAR } from './grammar.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { type ConfEnvironment, preprocess, type SourceFile } from './preprocessor.ts';
 import { splitAtBraces, splitWords } from './tokenizer.ts';
@@ -10,46 +18,122 @@ export interface Statement {
   /** The statement with its quotes and escapes. Commands and regular expressions are split by other rules. */
   readonly text: string;
   readonly at: Origin;
-  /** The statements between the braces that follow this statement, or null if no braces follow. */
+  /** The statements of the block, or null if the keyword has no block. */
   readonly block: readonly Statement[] | null;
-}
-
-const MAX_BLOCK_DEPTH = 16;
-
-interface OpenBlock {
-  readonly statements: Statement[];
-  /** The statement that opened the block. It is null for the top level and for an invalid block. */
-  readonly owner: Statement | null;
 }
 
 /** Never throws: a syntax error becomes a note of kind `wrong`. */
 export function parseStatements(file: SourceFile, environment: ConfEnvironment, notes: ImportNotes): Statement[] {
-  const top: OpenBlock = { statements: [], owner: null };
-  const open = [top];
-  const lines = preprocess(file, environment, notes);
-  for (const { text, at } of lines.flatMap((line) => splitAtBraces(line.text).map((text) => ({ ...line, text })))) {
-    const { statements } = open.at(-1) ?? top;
-    if (text === '{') open.push(openBlock(statements, open.length, at, notes));
-    else if (text !== '}') statements.push({ words: splitWords(text), text, at, block: null });
-    else if (open.length > 1) open.pop();
-    else notes.add('harmless', at, '}', 'the closing brace has no opening brace; keepalived ignores it too');
+  const lines = preprocess(file, environment, notes).flatMap(({ text, at }) =>
+    splitAtBraces(text).map((part): Statement => ({ words: splitWords(part), text: part, at, block: null })),
+  );
+  // Each process of keepalived reads the file by itself, so a wrong brace in an instance does not affect the services.
+  const readers = [
+    new BlockParser(lines, VRRP_GRAMMAR, CHECKER_GRAMMAR),
+    new BlockParser(lines, CHECKER_GRAMMAR, VRRP_GRAMMAR),
+  ];
+  const statements = new Map(readers.flatMap((reader) => [...reader.parseFile()]));
+  for (const [index, line] of lines.entries()) {
+    if (readers.some(({ used }) => used.has(line))) continue;
+    const block = readers
+      .map(({ ignored }) => ignored.get(line))
+      .reduce((kept, found) => (found?.owner ? found : (kept ?? found)));
+    reportIgnoredLine(line, block, lines[index + 1]?.text === '{', notes);
   }
-  for (const { owner } of open)
-    if (owner !== null) notes.add('harmless', owner.at, `${owner.words[0]} {`, UNCLOSED_REASON);
-  return top.statements;
+  for (const { at, words } of readers.flatMap(({ unclosed }) => unclosed))
+    notes.add(
+      'harmless',
+      at,
+      `${words[0]} {`,
+      'the block has no closing brace, so it ends with the file, as in keepalived',
+    );
+  return lines.flatMap((line) => statements.get(line) ?? []);
 }
 
-const UNCLOSED_REASON = 'the block has no closing brace, so it ends with the file, as in keepalived';
+interface Block {
+  /** The statement that opened the block, or null for the top level. */
+  readonly owner: Statement | null;
+  readonly grammar: Grammar;
+}
 
-/** Opens the block of the last statement, which may be on the previous line. */
-function openBlock(siblings: Statement[], depth: number, at: Origin, notes: ImportNotes): OpenBlock {
-  const owner = siblings.at(-1);
-  const statements: Statement[] = [];
-  if (depth > MAX_BLOCK_DEPTH) notes.add('wrong', at, '{', 'blocks are nested too deeply');
-  else if (owner?.block !== null) notes.add('wrong', at, '{', 'the opening brace has no keyword before it');
-  else {
-    siblings[siblings.length - 1] = { ...owner, block: statements };
-    return { statements, owner };
+/** Reads the lines as one process of keepalived does. */
+class BlockParser {
+  /** The lines that have an effect in this process. */
+  readonly used = new Set<Statement>();
+  /** The lines that this process does not understand, each with the block in which it stands. */
+  readonly ignored = new Map<Statement, Block>();
+  readonly unclosed: Statement[] = [];
+  readonly #lines: readonly Statement[];
+  readonly #own: Grammar;
+  readonly #foreign: Grammar;
+  #next = 0;
+
+  /** @param foreign - the top-level keywords of the other process, whose blocks are skipped */
+  constructor(lines: readonly Statement[], own: Grammar, foreign: Grammar) {
+    this.#lines = lines;
+    this.#own = own;
+    this.#foreign = foreign;
   }
-  return { statements, owner: null };
+
+  /** Maps the first line of each top-level statement to the statement. */
+  parseFile(): Map<Statement, Statement> {
+    const statements = new Map<Statement, Statement>();
+    const top = { owner: null, grammar: new Map([...this.#own, ...this.#foreign]) };
+    for (let line = this.#take(); line !== undefined; line = this.#take()) {
+      const keyword = line.words[0] ?? '';
+      if (this.#foreign.has(keyword)) this.#skipBraces();
+      else if (this.#own.has(keyword)) statements.set(line, this.#parseStatement(line, this.#own));
+      else this.ignored.set(line, top);
+    }
+    return statements;
+  }
+
+  #take(): Statement | undefined {
+    return this.#lines[this.#next++];
+  }
+
+  #skipBraces(): void {
+    if (this.#lines[this.#next]?.text !== '{') return;
+    for (let depth = 0, line = this.#take(); line !== undefined; line = this.#take()) {
+      depth += Number(line.text === '{') - Number(line.text === '}');
+      if (depth === 0) return;
+    }
+  }
+
+  #parseStatement(line: Statement, grammar: Grammar): Statement {
+    this.used.add(line);
+    const inner = grammar.get(line.words[0] ?? '') ?? null;
+    return inner === null ? line : { ...line, block: this.#parseBlock(line, inner) };
+  }
+
+  #parseBlock(owner: Statement, grammar: Grammar | 'list'): Statement[] {
+    const statements: Statement[] = [];
+    for (let line = this.#take(); line !== undefined; line = this.#take()) {
+      const isBrace = line.text === '{' || line.text === '}';
+      if (isBrace || grammar === 'list') this.used.add(line);
+      if (line.text === '}') return statements;
+      if (isBrace) continue;
+      if (grammar === 'list') statements.push(line);
+      else if (grammar.has(line.words[0] ?? '')) statements.push(this.#parseStatement(line, grammar));
+      else this.ignored.set(line, { owner, grammar });
+    }
+    this.unclosed.push(owner);
+    return statements;
+  }
+}
+
+function reportIgnoredLine(line: Statement, block: Block | undefined, opensBrace: boolean, notes: ImportNotes): void {
+  const { text, at, words } = line;
+  if (text === '}') notes.add('harmless', at, '}', 'the closing brace ends no block; keepalived ignores it too');
+  if (text === '{' || text === '}') return;
+  const keyword = block?.owner?.words[0];
+  const isMisplaced = /^(vrrp_instance|virtual_server|real_server)$/.test(words[0] ?? '');
+  const suggestion = isMisplaced ? null : suggestName(words[0] ?? '', block?.grammar.keys() ?? []);
+  const reason = [
+    `keepalived also ignores this line, because it has no such keyword ${keyword ? `in ${keyword}` : 'at the top level'}`,
+    ...(keyword && opensBrace && !isMisplaced ? [`the closing brace after it ends the ${keyword} block`] : []),
+    suggestion === null ? 'check the braces before it' : `did you mean ${suggestion}?`,
+  ];
+  // The operator is unlikely to know that a whole instance or server has no effect, so the import must not just pass.
+  notes.add(isMisplaced ? 'lost' : 'decide', at, formatStatement(line), reason.join('; '), 'unknown-keyword');
 }

@@ -8,7 +8,7 @@ const NUMERIC_OPTIONS: readonly string[] = ['id', 'maxlen', 'port', 'ttl'];
 
 /**
  * Converts `lvs_sync_daemon INTERFACE [[inst] INSTANCE] [id N] …`, or the older `lvs_sync_daemon_interface` of an
- * instance. Without `id`, keepalived uses the VRID of the instance as the sync ID.
+ * instance. Without `id`, keepalived uses the VRID of the instance as the sync ID, or 0 if there is no instance.
  */
 export function buildSyncSection(
   syncDaemon: Statement | null,
@@ -27,12 +27,9 @@ export function buildSyncSection(
   if (/^\d{1,3}$/.test(words[3] ?? '') && instance?.name === words[2])
     parts.set('id', entry('id', Number(words[3]), at));
   for (const option of parseOptions(statement, notes)) parts.set(option.key, option);
-  if (!parts.has('id')) notes.add('lost', at, 'lvs_sync_daemon', NO_ID_REASON);
+  if (!parts.has('id')) parts.set('id', entry('id', 0, at));
   return [entry('sync', map(...parts.values()), at)];
 }
-
-const NO_ID_REASON =
-  'keepalived uses sync ID 0, which lvsctl does not accept; add `id NUMBER` here and in `sync` before you migrate';
 
 function parseOptions({ words, at }: Statement, notes: ImportNotes): Entry[] {
   return words.flatMap((option, index) => {

@@ -1,19 +1,14 @@
 /** Assembles the sections of the imported topology from the configurations of all directors. */
 
 import type { Address } from '../../../../model/address.ts';
-import { type Draft, type Entry, entry, map, type Origin, values } from '../../editable-yaml-tree.ts';
+import { areDraftsEqual, type Draft, type Entry, entry, map, type Origin, values } from '../../editable-yaml-tree.ts';
 import { extractCheckDefaults } from './check-defaults.ts';
 import { buildDirectorsSection, type DirectorAddress, type Login } from './directors-section.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { listListenAddresses } from './listen-addresses.ts';
-import {
-  assignRealserverNames,
-  type ImportedDirector,
-  mergeVirtualRouters,
-  type RealserverNames,
-} from './merge-directors.ts';
-import { mergeEntries } from './merge-entries.ts';
-import { chooseNatGateways, type NatGateways } from './nat-gateways.ts';
+import { type ImportedDirector, mergeVirtualRouters, type RealserverNames } from './merge-directors.ts';
+import { type DirectorEntries, mergeEntries } from './merge-entries.ts';
+import { buildRealserversSection, inferOwnServiceAddress } from './realservers-section.ts';
 import { mergeServices } from './services-section.ts';
 import { buildSyncGroupsSection, buildVrrpSection } from './vrrp-section.ts';
 
@@ -44,11 +39,21 @@ const NO_SYNC = entry(
 );
 
 export function buildDraft(directors: readonly ImportedDirector[], options: DraftOptions, notes: ImportNotes): Draft {
-  const { addresses, cluster, secrets = 'reference', logins = new Map() } = options;
+  const addresses = [...options.addresses, ...inferOwnServiceAddress(directors, options.addresses)];
+  const { cluster, secrets = 'reference', logins = new Map() } = options;
+  for (const { director, address } of addresses.slice(options.addresses.length))
+    notes.add(
+      'decide',
+      { file: 'command line', line: 1 },
+      address,
+      `assumed to be on eth0 of ${director}; pass --dip ${director}:INTERFACE=${address}`,
+    );
   const routers = mergeVirtualRouters(directors);
-  const known = new Map([...findDirectorNames(directors, addresses), ...options.names]);
-  const names = assignRealserverNames(directors, known);
-  const realservers = buildRealserversSection(names, known, chooseNatGateways(directors, notes));
+  const { names, section: realservers } = buildRealserversSection(
+    directors,
+    { addresses, names: options.names },
+    notes,
+  );
   const merged = mergeServices(directors, names, notes);
   const { defaults, services } = extractCheckDefaults(map(...merged));
   const scripts = mergeScripts(directors, notes);
@@ -62,39 +67,23 @@ export function buildDraft(directors: readonly ImportedDirector[], options: Draf
     routers.length === 0 ? null : entry('vrrp', buildVrrpSection(routers, secrets, notes)),
     ...buildSyncGroupsSection(directors, routers, notes),
     buildExternalVipsEntry(directors, notes),
-    ...mergeEntries(sections, { section: null, name: 'global_defs' }, notes),
+    ...mergeEntries(shareAlerts(sections, notes), { section: null, name: 'global_defs' }, notes),
     directors.length > 1 && merged.length > 0 && !isSynced ? NO_SYNC : null,
     defaults,
     merged.length === 0 ? null : entry('services', services),
   );
 }
 
-/** Maps the known addresses of the directors to their names. A realserver at such an address is that director. */
-function findDirectorNames(directors: readonly ImportedDirector[], given: readonly DirectorAddress[]): RealserverNames {
-  const sources = directors.flatMap(({ name, keepalived }) =>
-    keepalived.instances.flatMap(({ source }) => (source === null ? [] : [[source, name] as const])),
-  );
-  return new Map([...sources, ...given.map(({ address, director }) => [address, director] as const)]);
-}
-
-function buildRealserversSection(names: RealserverNames, given: RealserverNames, gateways: NatGateways): Draft {
-  return map(
-    ...[...names].map(([address, name]) => {
-      const gateway = gateways.get(address);
-      const decide = [
-        ...(given.has(address) ? [] : [`DECIDE: choose a name for ${address}.`]),
-        ...(gateway === undefined ? [] : [formatGatewayQuestion(name, gateway)]),
-      ];
-      const parts = map(entry('rip', address), gateway === undefined ? null : entry('gateway', gateway));
-      return entry(name, parts, null, decide.length === 0 ? null : decide.join('\n'));
-    }),
-  );
-}
-
-function formatGatewayQuestion(name: string, gateway: Address | 'external'): string {
-  return gateway === 'external'
-    ? `DECIDE: ${name} must send its NAT replies through the MASTER. To let lvsctl set that route, enter a VIP as \`gateway\`.`
-    : `DECIDE: check that ${gateway} is the gateway of ${name}.`;
+/** Gives every director the mail settings, if only some of them send mail. */
+function shareAlerts(sides: readonly DirectorEntries[], notes: ImportNotes): DirectorEntries[] {
+  const isAlerts = ({ key }: Entry): boolean => key === 'alerts';
+  const alerts = sides.flatMap(({ entries }) => entries).find(isAlerts);
+  return sides.map((side) => {
+    const own = side.entries.find(isAlerts);
+    if (alerts?.at == null || (own !== undefined && areDraftsEqual(own.draft, alerts.draft))) return side;
+    notes.add('decide', alerts.at, 'mail settings', `these settings now also apply to ${side.director}`);
+    return { ...side, entries: [...side.entries.filter((found) => found !== own), alerts] };
+  });
 }
 
 /** Merges the scripts that have the same name. A director runs only the scripts that it tracks. */

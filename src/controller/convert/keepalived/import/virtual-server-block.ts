@@ -232,8 +232,9 @@ function createHandlers(state: ServiceState, notes: ImportNotes): KeywordHandler
   const putQuorum = (part: Entry | null): void => {
     if (part !== null) state.quorum.set(part.key, part);
   };
+  // keepalived replaces a quorum of 0 with the default.
   const quorumNumber = (key: string) => (statement: Statement) =>
-    putQuorum(optionalEntry(key, parseInteger(statement, notes), statement.at));
+    putQuorum(optionalEntry(key, parseInteger(statement, notes) || undefined, statement.at));
   const scheduler = (statement: Statement): void =>
     put('scheduler', (statement.words[1] ?? '').toLowerCase(), statement.at);
   const flag = (name: string) => () => void state.flags.add(name);

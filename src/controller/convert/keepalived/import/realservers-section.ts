@@ -1,0 +1,89 @@
+/** Builds the `realservers` section. A realserver at an address of a director is that director. */
+import type { Address } from '../../../../model/address.ts';
+import { type Draft, type Entry, entry, map } from '../../editable-yaml-tree.ts';
+import type { DirectorAddress } from './directors-section.ts';
+import type { ImportNotes } from './import-notes.ts';
+import { listListenAddresses } from './listen-addresses.ts';
+import { assignRealserverNames, type ImportedDirector, type RealserverNames } from './merge-directors.ts';
+import { chooseNatGateways } from './nat-gateways.ts';
+
+interface KnownHosts {
+  readonly addresses: readonly DirectorAddress[];
+  /** Realserver names chosen by the user. */
+  readonly names: RealserverNames;
+}
+
+export function buildRealserversSection(
+  directors: readonly ImportedDirector[],
+  given: KnownHosts,
+  notes: ImportNotes,
+): { readonly names: RealserverNames; readonly section: Draft } {
+  const owners = mapDirectorAddresses(directors, given.addresses);
+  // A realserver has one address, so only one address of a director can have the director's name.
+  const primaries = new Map(
+    listRealserverAddresses(directors)
+      .toReversed()
+      .flatMap((address) => {
+        const director = owners.get(address);
+        return director === undefined ? [] : [[director, address] as const];
+      }),
+  );
+  const known = new Map([...[...primaries].map(([director, address]) => [address, director] as const), ...given.names]);
+  const names = assignRealserverNames(directors, known);
+  const gateways = chooseNatGateways(directors, notes);
+  const buildEntry = ([address, name]: readonly [Address, string]): Entry => {
+    const gateway = gateways.get(address);
+    const director = known.has(address) ? undefined : owners.get(address);
+    const questions = [
+      ...(known.has(address) ? [] : [`DECIDE: choose a name for ${address}.`]),
+      ...(director === undefined
+        ? []
+        : [`This is a second address of ${director}, so lvsctl must not configure it again.`]),
+      ...(gateway === undefined ? [] : [formatGatewayQuestion(name, gateway)]),
+    ];
+    const settings = map(
+      entry('rip', address),
+      gateway === undefined ? null : entry('gateway', gateway),
+      director === undefined ? null : entry('managed', false),
+    );
+    return entry(name, settings, null, questions.length === 0 ? null : questions.join('\n'));
+  };
+  return { names, section: map(...[...names].map(buildEntry)) };
+}
+
+function listRealserverAddresses(directors: readonly ImportedDirector[]): Address[] {
+  const services = directors.flatMap(({ keepalived }) => keepalived.services);
+  return [...new Set(services.flatMap(({ destinations }) => destinations.map(({ address }) => address)))];
+}
+
+function mapDirectorAddresses(
+  directors: readonly ImportedDirector[],
+  given: readonly DirectorAddress[],
+): RealserverNames {
+  const sources = directors.flatMap(({ name, keepalived }) =>
+    keepalived.instances.flatMap(({ source }) => (source === null ? [] : [[source, name] as const])),
+  );
+  return new Map([...sources, ...given.map(({ address, director }) => [address, director] as const)]);
+}
+
+function formatGatewayQuestion(name: string, gateway: Address | 'external'): string {
+  return gateway === 'external'
+    ? `DECIDE: ${name} must send its NAT replies through the MASTER. To let lvsctl set that route, enter a VIP as \`gateway\`.`
+    : `DECIDE: check that ${gateway} is the gateway of ${name}.`;
+}
+
+/**
+ * Finds the address of a single director without VRRP. If a service and one of its realservers have the same address,
+ * it can only be the director's own. The file does not name the interface.
+ */
+export function inferOwnServiceAddress(
+  directors: readonly ImportedDirector[],
+  given: readonly DirectorAddress[],
+): DirectorAddress[] {
+  const [only, ...others] = directors;
+  if (only === undefined || others.length > 0 || given.length > 0 || only.keepalived.instances.length > 0) return [];
+  const served = new Set(only.keepalived.services.flatMap(({ listen }) => listListenAddresses(listen)));
+  return listRealserverAddresses(directors)
+    .filter((address) => served.has(address))
+    .map((address) => ({ director: only.name, interface: 'eth0', address }));
+}
