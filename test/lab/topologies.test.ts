@@ -2,8 +2,8 @@
  * Applies every example topology for the lab in sequence on the same hosts, so each must also remove what the previous
  * one left. Each must serve real traffic, give an empty second plan, and survive a reboot of every machine.
  */
-import { readdirSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';
 import { run, tryRun } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
@@ -103,9 +103,14 @@ function matchesDistribution(
 
 describe('topologies in the lab', () => {
   it('has a case for every example except full.yaml and those that have their own test file', () => {
-    const elsewhere = ['full.yaml', 'ipv6.yaml', 'two-nodes.yaml'];
-    const examples = readdirSync(dirname(topologyPath('dr'))).filter((file) => !elsewhere.includes(file));
-    expect(new Set(['dr', ...CASES.map(({ name }) => name)].map((name) => `${name}.yaml`))).toEqual(new Set(examples));
+    const elsewhere = readdirSync(import.meta.dirname)
+      .filter((file) => file.endsWith('.test.ts') && file !== 'topologies.test.ts')
+      .map((file) => readFileSync(join(import.meta.dirname, file), 'utf8'))
+      .join();
+    const untested = readdirSync(dirname(topologyPath('dr')))
+      .map((file) => basename(file, '.yaml'))
+      .filter((name) => !CASES.some((known) => known.name === name) && !elsewhere.includes(`'${name}'`));
+    expect(untested).toEqual(['full']);
   });
 
   describe.each(CASES)('$name', ({ name, traffic, owners }) => {

@@ -4,6 +4,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import type { Config } from '../../model/config/config.ts';
+import { selectDirectorConfig } from '../../model/config/per-director.ts';
 import { formatAnsibleInventory } from '../convert/ansible-inventory.ts';
 import { formatDnsZone } from '../convert/dns-zone.ts';
 import { formatIpvsadmRules } from '../convert/ipvsadm/format-rules.ts';
@@ -34,13 +35,7 @@ export function exportCommand(): Command {
   return new Command('export')
     .description('Converts a topology to the format of another program. Does not connect to any host.')
     .addCommand(keepalivedCommand())
-    .addCommand(
-      createTextExportCommand(
-        'ipvsadm',
-        'Prints the IPVS table as input for `ipvsadm -R`, assuming that every realserver is healthy.',
-        formatIpvsadmRules,
-      ),
-    )
+    .addCommand(ipvsadmCommand())
     .addCommand(dnsCommand())
     .addCommand(
       createTextExportCommand('ansible', 'Prints the hosts as an Ansible YAML inventory.', formatAnsibleInventory),
@@ -51,15 +46,38 @@ export function exportCommand(): Command {
 
 const TOPOLOGY_ARGUMENT = ['[topology]', 'topology file (same as -t)'] as const;
 
-function createTextExportCommand(name: string, description: string, render: (config: Config) => string): Command {
+function createTextExportCommand(
+  name: string,
+  description: string,
+  render: (config: Config, options: ExportOptions) => string,
+): Command {
   return new Command(name)
     .description(description)
     .argument(...TOPOLOGY_ARGUMENT)
     .addHelpText('after', `\nExample:\n${findExamples(name)}`)
     .action(async (topology: string | undefined, _options, command: Command) => {
       const options = getExportOptions(topology, command);
-      print(render(await readTopology(options)), options);
+      print(render(await readTopology(options), options), options);
     });
+}
+
+function ipvsadmCommand(): Command {
+  const description = 'Prints the IPVS table as input for `ipvsadm -R`, assuming that every realserver is healthy.';
+  return createTextExportCommand('ipvsadm', description, (config, { director }) =>
+    formatIpvsadmRules(selectServicesOf(config, director)),
+  ).option('--director <name>', 'export the table of this director (required if a service has `per_director`)');
+}
+
+function selectServicesOf(config: Config, director: string | undefined): Config {
+  const names = config.directors.map(({ name }) => name);
+  const differing = config.services.find(({ perDirector }) => perDirector !== undefined);
+  if (director === undefined ? differing === undefined : names.includes(director))
+    return director === undefined ? config : selectDirectorConfig(config, director);
+  const problem =
+    director === undefined
+      ? `service ${differing?.name} differs between the directors`
+      : `unknown director '${director}'`;
+  throw new Failure(EXIT.badInput, problem, [`select one of ${names.join(', ')} with --director`]);
 }
 
 function findExamples(name: string): string {

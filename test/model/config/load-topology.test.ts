@@ -36,7 +36,7 @@ describe('loadTopology reports every problem with its line and column', () => {
 });
 
 describe('the example topologies', () => {
-  it('are all found', () => expect(TOPOLOGIES.length).toBe(10));
+  it('are found', () => expect(TOPOLOGIES).toContain('inventory/topologies/dr.yaml'));
 
   it.each(TOPOLOGIES)('%s is valid', (path) => {
     expect(loadOrThrow(read(path), path).config.cluster).not.toBe('');

@@ -241,12 +241,7 @@ describe('an edited sample', () => {
       replace(/\}\s*$/, 'track_scripts {\n}\nadvert_int 5\n}\n'),
       front({ advertIntervalMs: 1000 }),
     ],
-    [
-      'an instance without its closing brace, which does not affect the services',
-      'fail-open',
-      replace(/\}\s*virtual_server/, 'virtual_server'),
-      { instances: [{}], services: [{ realservers: [{}, {}] }] },
-    ],
+    ['a no-break space', 'fail-open', replace('lb_algo', '\u00a0lb_algo'), { services: [{ scheduler: 'wlc' }] }],
     ['no mail sender', 'mail', replace(/notification_email_from.*/, ''), { alerts: { smtp: { tls: 'none' } } }],
     ['unquoted arguments', 'script-fall', replace(/script ".*"/, 'script /bin/a b c'), script({ run: ['/bin/a'] })],
     ['ops with TCP', 'fail-open', replace('lb_algo rr', 'ops'), { services: [{ onePacket: false }] }],

@@ -154,13 +154,13 @@ directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
 realservers: { web1: { rip: 10.0.0.2 } }
 services:
   d: { listen: 10.0.0.9:53/udp, mode: dr, checks: [{ dns: a..de }, { dns: .a.de }, { dns: "bücher.de" }, { dns: a.de, type: AAA }, { dns: . }] }
-  e: { listen: 10.0.0.9:54/udp, mode: dr, checks: [{ udp: { hex: 303 } }, { udp: { hex: "3031" }, expect: xx }] }
+  e: { listen: 10.0.0.9:54/udp, mode: dr, checks: [{ udp: { hex: 303 } }, { udp: { hex: "3031" }, expect: zz }] }
 #! 5:59: services.d.checks[0].dns: 'a..de' is not valid here (expected a domain name of at most 253 characters (1 to 63 in each label), or . for the root)
 #! 5:75: services.d.checks[1].dns: '.a.de' is not valid here (expected a domain name of at most 253 characters (1 to 63 in each label), or . for the root)
 #! 5:91: services.d.checks[2].dns: 'bücher.de' is not valid here (expected a domain name of at most 253 characters (1 to 63 in each label), or . for the root)
 #! 5:125: services.d.checks[3].type: 'AAA' is not valid here (expected one of A, AAAA, CNAME, MX, NS, PTR, SOA, SRV, TXT; did you mean 'AAAA'?)
 #! 6:66: services.e.checks[0].udp.hex: 303 is not a string; put it in quotes: "303" (expected up to 1000 bytes as pairs of hexadecimal digits)
-#! 6:107: services.e.checks[1].expect: 'xx' is not valid here (expected up to 1000 bytes as pairs of hexadecimal digits)
+#! 6:107: services.e.checks[1].expect: 'zz' is not valid here (expected up to 1000 bytes as pairs of hexadecimal digits, with x for any digit)
 --- # NAT without a return path
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1, eth2: 10.1.0.1 } }, lb2: { dip: { eth1: 10.0.0.2, eth2: 10.1.0.2 } } }
@@ -177,7 +177,7 @@ services: { http: { listen: 10.0.0.9:80, mode: nat } }
 #! 5:36: realservers.web2.gateway: NAT replies of service http use the gateway 10.1.0.254, which is not a VIP of any VRRP instance or director (expected a gateway that stays with the VIP of the service: both in one VRRP instance, or both static VIPs of one director)
 #! 6:36: realservers.web3.gateway: NAT replies of service http use the gateway 10.1.0.9, which does not fail over together with 10.0.0.9 (expected a sync group that contains the instances outside and inside)
 #! 7:36: realservers.web4.gateway: NAT replies of service http use the gateway 10.1.0.1, which is not a VIP of any VRRP instance or director (expected a gateway that stays with the VIP of the service: both in one VRRP instance, or both static VIPs of one director)
-#! 12:19: services.http: realserver web1 has no `gateway`, but NAT replies must return through the director (expected gateway: ADDRESS under realservers.web1, where ADDRESS is a VIP that the directors have on the realserver's network)
+#! 12:19: services.http: realserver web1 has no `gateway`, but NAT replies must return through the director (expected gateway: ADDRESS under realservers.web1, where ADDRESS is a VIP that the directors have on the realserver's network; or `gateway: external` if something else routes the replies; or `source_nat: true` in the service)
 --- # NAT on a single director, with its own address as the gateway
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1, eth2: 10.1.0.1 }, vips: [10.0.0.9] } }
@@ -197,7 +197,7 @@ services:
   x: { listen: 10.0.0.9:80, mode: drr, persistance: 5m }
   y: { listen: 10.0.0.99:80, mode: dr }
 #! 5:35: services.x.mode: 'drr' is not valid here (expected one of dr, nat, tun; did you mean 'dr'?)
-#! 5:40: services.x.persistance: unknown key 'persistance' (expected one of listen, fwmark, mode, tunnel, scheduler, one_packet, persistence, realservers, checks, start, on_fail, slow_start, drain, quorum, fail_open, sorry, notify, only_when_master, per_director; did you mean 'persistence'?)
+#! 5:40: services.x.persistance: unknown key 'persistance' (expected one of listen, fwmark, mode, source_nat, ftp, tunnel, scheduler, one_packet, persistence, realservers, checks, start, on_fail, slow_start, drain, quorum, fail_open, sorry, notify, only_when_master, per_director; did you mean 'persistence'?)
 #! 6:16: services.y.listen: 10.0.0.99 is not a VIP of any VRRP instance or director (expected an address listed under `vips` of an instance or a director, or in `external_vips` if something else holds it; did you mean '10.0.0.9'?)
 --- # unreachable sorry servers and an unreachable quorum
 cluster: a

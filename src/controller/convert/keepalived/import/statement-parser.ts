@@ -27,7 +27,7 @@ export function parseStatements(file: SourceFile, environment: ConfEnvironment, 
   const lines = preprocess(file, environment, notes).flatMap(({ text, at }) =>
     splitAtBraces(text).map((part): Statement => ({ words: splitWords(part), text: part, at, block: null })),
   );
-  // Each process of keepalived reads the file by itself, so a wrong brace in an instance does not affect the services.
+  // Each process of keepalived reads the file by itself, and skips the blocks of the other process by counting braces.
   const readers = [
     new BlockParser(lines, VRRP_GRAMMAR, CHECKER_GRAMMAR),
     new BlockParser(lines, CHECKER_GRAMMAR, VRRP_GRAMMAR),
@@ -132,7 +132,11 @@ function reportIgnoredLine(line: Statement, block: Block | undefined, opensBrace
   const reason = [
     `keepalived also ignores this line, because it has no such keyword ${keyword ? `in ${keyword}` : 'at the top level'}`,
     ...(keyword && opensBrace && !isMisplaced ? [`the closing brace after it ends the ${keyword} block`] : []),
-    suggestion === null ? 'check the braces before it' : `did you mean ${suggestion}?`,
+    /^\s/.test(text)
+      ? 'it starts with a no-break space'
+      : suggestion === null
+        ? 'check the braces before it'
+        : `did you mean ${suggestion}?`,
   ];
   // The operator is unlikely to know that a whole instance or server has no effect, so the import must not just pass.
   notes.add(isMisplaced ? 'lost' : 'decide', at, formatStatement(line), reason.join('; '), 'unknown-keyword');

@@ -14,18 +14,23 @@ export function removeComment(line: string): string | undefined {
     if (/^[#!]/.test(token)) return '';
     return /^\\[#!]$/.test(token) ? token.slice(1) : token;
   });
-  return hasOpenQuote ? undefined : text.trim();
+  return hasOpenQuote ? undefined : trimSpace(text);
+}
+
+/** For keepalived, a no-break space from a web page is part of a word. Only ASCII spaces separate words. */
+function trimSpace(text: string): string {
+  return text.replace(/^[ \t-\r\ufeff]+|(?<![ \t-\r])[ \t-\r]+$/g, '');
 }
 
 /** Splits a line into braces and the statements between them. Braces in double quotes are text. */
 export function splitAtBraces(line: string): string[] {
   const parts = line.match(/[{}]|(?:"[^"]*"?|[^"{}])+/g) ?? [];
-  return parts.map((part) => part.trim()).filter((part) => part !== '');
+  return parts.map(trimSpace).filter((part) => part !== '');
 }
 
 /** Splits a statement into words. Only double quotes join words, and a backslash has no special meaning. */
 export function splitWords(text: string): string[] {
-  return [...text.matchAll(/"([^"]*)"?|[^\s"]+/g)].map(([word, quoted]) => quoted ?? word);
+  return [...text.matchAll(/"([^"]*)"?|[^ \t-\r"]+/g)].map(([word, quoted]) => quoted ?? word);
 }
 
 /** Matches a word with escapes and quoted parts, or a quote or backslash that is incomplete. */

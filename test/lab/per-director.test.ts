@@ -1,0 +1,61 @@
+/** Tests a cluster whose directors have different scripts and realservers. */
+import { describe, expect, it } from 'vitest';
+import { apply, findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
+import { eventually, labForTests } from './lab-for-tests.ts';
+
+const lab = labForTests({ fresh: true, machines: ['lb1', 'lb2', 'web1', 'web2'] });
+const TOPOLOGY = topologyPath('per-director');
+const VIP = '10.77.1.100';
+
+async function run(...args: string[]) {
+  const { exitCode, stdout, stderr } = await lvsctl(lab(), [...args, '-t', TOPOLOGY]);
+  return { exitCode, output: stdout + stderr };
+}
+
+async function expectExitCode(code: number, ...args: string[]): Promise<string> {
+  const { exitCode, output } = await run(...args);
+  expect(exitCode, output).toBe(code);
+  return output;
+}
+
+const listDestinations = async (director: 'lb1' | 'lb2') =>
+  (await sh(lab(), director, 'ipvsadm -Sn')).match(/(?<=-r )\S+/g);
+
+describe('values per director', () => {
+  it('gives each director its own IPVS table', async () => {
+    await apply(lab(), 'per-director');
+    expect([await listDestinations('lb1'), await listDestinations('lb2')]).toEqual([
+      ['10.77.1.21:80'],
+      ['10.77.1.22:80'],
+    ]);
+    expect(await sendRequests(lab(), `http://${VIP}/`, 10)).toEqual({ web1: 10 });
+  });
+
+  it('is reported as healthy and unchanged', async () => {
+    expect(await expectExitCode(0, 'plan')).toContain('Nothing to change');
+    console.log(await expectExitCode(0, 'status'));
+    console.log(await expectExitCode(0, 'doctor'));
+  });
+
+  it("refuses to drain a director's last realserver", async () => {
+    const { exitCode, output } = await run('drain', 'web2');
+    expect(exitCode, output).not.toBe(0);
+    expect(output).toContain('on lb2');
+  });
+
+  it('serves through the other realserver after a planned failover', async () => {
+    await expectExitCode(0, 'failover', 'public', '--yes');
+    expect(await sendRequests(lab(), `http://${VIP}/`, 10)).toEqual({ web2: 10 });
+  });
+
+  it("fails over when the MASTER's own script fails", async () => {
+    await sh(lab(), 'web2', 'systemctl stop nginx');
+    await eventually(
+      () => findVipOwners(lab(), VIP),
+      (owners) => owners.join() === 'lb1',
+      20_000,
+    );
+    expect(await sendRequests(lab(), `http://${VIP}/`, 10)).toEqual({ web1: 10 });
+    await sh(lab(), 'web2', 'systemctl start nginx');
+  });
+});
