@@ -63,6 +63,8 @@ it("the Ansible export keeps the SSH settings, and uses a host's own address if 
     ['web1', '192.0.2.21'],
     ['web2', '192.0.2.22'],
     ['web3', '2001:db8::23'],
+    // An unmanaged realserver is not exported, so it has no address here.
+    ['web4', 'web4'],
   ]);
   expect(hosts[0]).toMatchObject({ user: 'admin', port: 2222, jump: 'bastion.example.com', become: 'sudo' });
   expect([...loaded.inventory.groups.keys()]).toEqual(expect.arrayContaining(['directors', 'realservers', 'v4', 'v6']));

@@ -5,7 +5,9 @@
 import { type Address, parseAddress } from '../../../../model/address.ts';
 import { type Draft, type Entry, entry, type Origin } from '../../editable-yaml-tree.ts';
 import type { ImportNote, ImportNotes } from './import-notes.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
+
+export { formatStatement };
 
 /** Maps a keyword to the function that converts its statement. */
 export type KeywordHandlers = Readonly<Record<string, (statement: Statement) => void>>;
@@ -36,15 +38,6 @@ const UNSUPPORTED_REASON = 'lvsctl does not support this setting';
 /** Returns the same note for each of several keywords, which are separated by white space. */
 export function skipAll(kind: ImportNote['kind'], why: string, keywords: string): SkippedKeywords {
   return Object.fromEntries(keywords.split(/\s+/).map((keyword) => [keyword, [kind, why]]));
-}
-
-const SECRET_KEYWORD = /^(?:auth_p[a-z]*|key\b|password)/;
-
-/** Formats a statement for a note. A secret is masked, also if its keyword is misspelled or misplaced. */
-export function formatStatement({ words, block }: Statement): string {
-  const secretKeyword = SECRET_KEYWORD.exec(words[0] ?? '')?.[0];
-  const shown = secretKeyword === undefined ? words : [secretKeyword, '***'];
-  return `${shown.join(' ')}${block === null ? '' : ' { … }'}`;
 }
 
 /** Returns the statements inside the block, or an empty list if there is no block. */

@@ -6,7 +6,6 @@
 
 import { suggestName } from '../../../../model/config/suggest-name.ts';
 import type { Origin } from '../../editable-yaml-tree.ts';
-import { formatStatement } from './block-reader.ts';
 import { CHECKER_GRAMMAR, type Grammar, VRRP_GRAMMAR } from './grammar.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { type ConfEnvironment, preprocess, type SourceFile } from './preprocessor.ts';
@@ -20,6 +19,15 @@ export interface Statement {
   readonly at: Origin;
   /** The statements of the block, or null if the keyword has no block. */
   readonly block: readonly Statement[] | null;
+}
+
+const SECRET_KEYWORD = /^(?:auth_p[a-z]*|key\b|password)/;
+
+/** Formats a statement for a note. A secret is masked, also if its keyword is misspelled or misplaced. */
+export function formatStatement({ words, block }: Statement): string {
+  const secretKeyword = SECRET_KEYWORD.exec(words[0] ?? '')?.[0];
+  const shown = secretKeyword === undefined ? words : [secretKeyword, '***'];
+  return `${shown.join(' ')}${block === null ? '' : ' { … }'}`;
 }
 
 /** Never throws: a syntax error becomes a note of kind `wrong`. */
