@@ -20,6 +20,7 @@ import { openVrrpNetwork } from './agent/kernel/raw-vrrp-socket.ts';
 import { loadRawio } from './agent/kernel/rawio.ts';
 import { openAddresses } from './agent/kernel/rtnetlink-addresses.ts';
 import { openMacvlans } from './agent/kernel/rtnetlink-macvlans.ts';
+import { openRoutes } from './agent/kernel/rtnetlink-routes.ts';
 import { openServiceManager } from './agent/kernel/systemd-notify.ts';
 import { readRunningRelease } from './agent/runtime/running-release.ts';
 import { openClockOffsetStore } from './agent/vrrp/process/hmac-clock-offset-store.ts';
@@ -67,6 +68,7 @@ const stop = startVrrpProcess(
     clock,
     addresses,
     macvlans: openMacvlans(rawio),
+    routes: openRoutes(rawio),
     network: openVrrpNetwork({ rawio, addresses, clock }),
     frames: openFrameSender(rawio),
     claims: openClaimListener(rawio),

@@ -15,6 +15,7 @@ import { formatFlappingAlarm } from '../../model/status/flapping-check-alarm.ts'
 import { formatPolicyAlarms } from '../../model/status/quorum-and-fallback-alarms.ts';
 import { formatConflictAlarms } from '../../model/status/vrrp-conflicts.ts';
 import { formatHmacAlarms } from '../../model/status/vrrp-hmac-status.ts';
+import { formatRouteAlarms } from '../../model/status/vrrp-route-status.ts';
 import { formatTrackerAlarm } from '../../model/status/vrrp-tracker-status.ts';
 import { SORRY_SERVER_NAME } from '../checks/health/probes-from-config.ts';
 import type { Report } from '../failover/vrrp-client.ts';
@@ -106,7 +107,11 @@ export function buildAgentState(inputs: StateInputs): AgentState {
 }
 
 function getInstanceAlarms(instance: InstanceState): string[] {
-  return [...instance.trackers.flatMap(formatTrackerAlarm), ...formatConflictAlarms(instance)];
+  return [
+    ...instance.trackers.flatMap(formatTrackerAlarm),
+    ...formatConflictAlarms(instance),
+    ...formatRouteAlarms(instance),
+  ];
 }
 
 function buildInstanceState(report: InstanceReport, { getTrackerProblem, config }: StateInputs): InstanceState {

@@ -1,7 +1,7 @@
 /**
- * Runs the trackers that the VRRP process cannot evaluate itself: scripts, files and service health. The states of all
- * trackers are sent to the VRRP process in one message, because a thousand health statuses can change in one event loop
- * iteration. The message is sent only when a state has changed.
+ * Runs the trackers that the VRRP process cannot evaluate itself: scripts, files, processes and service health. The
+ * states of all trackers are sent to the VRRP process in one message, because a thousand health statuses can change in
+ * one event loop iteration. The message is sent only when a state has changed.
  */
 
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
@@ -14,6 +14,7 @@ import type { Clock } from '../kernel/clock.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { ToVrrp, TrackerKind } from '../vrrp/protocol/supervisor-messages.ts';
 import { TrackedFiles } from './tracked-files.ts';
+import { TrackedProcesses } from './tracked-processes.ts';
 import { type RunScript, TrackedScripts } from './tracked-scripts.ts';
 
 export interface TrackersOptions {
@@ -28,12 +29,13 @@ export interface TrackersOptions {
   readonly send: (message: ToVrrp) => boolean;
 }
 
-const NOTHING_TRACKED: TrackedObjects = { scripts: [], services: [], files: [] };
+const NOTHING_TRACKED: TrackedObjects = { scripts: [], services: [], files: [], processes: [] };
 
 export class Trackers {
   readonly #options: TrackersOptions;
   readonly #scripts: TrackedScripts;
   readonly #files: TrackedFiles;
+  readonly #processes: TrackedProcesses;
   #tracked = NOTHING_TRACKED;
   #isScheduled = false;
   /** The message last sent to the VRRP process, as JSON. */
@@ -45,12 +47,14 @@ export class Trackers {
     this.#options = options;
     this.#scripts = new TrackedScripts({ clock, journal, run: runScript, onChange });
     this.#files = new TrackedFiles({ clock, journal, onChange });
+    this.#processes = new TrackedProcesses({ clock, journal, onChange });
   }
 
   configure(stored: StoredConfig | null): void {
     this.#tracked = stored === null ? NOTHING_TRACKED : listTrackedObjects(stored.config, stored.self);
     this.#scripts.configure(this.#tracked.scripts);
     this.#files.configure(this.#tracked.files);
+    this.#processes.configure(this.#tracked.processes);
   }
 
   /** Returns the message with all tracker states. It is sent each time the supervisor connects to the VRRP process. */
@@ -73,22 +77,30 @@ export class Trackers {
   }
 
   /**
-   * Returns why a tracked script last failed, or why a tracked file cannot be checked. Returns null if there is no
-   * problem.
+   * Returns why a tracked script last failed, why a tracked file cannot be checked, or why a process tracker is down.
+   * Returns null if there is no problem.
    */
   getProblem(kind: TrackerKind, name: string): string | null {
     if (kind === 'script') return this.#scripts.problems()[name] ?? null;
+    if (kind === 'process') return this.#processes.getProblem(name);
     return kind === 'file' ? (this.#files.problems()[name] ?? null) : null;
   }
 
   stop(): void {
     this.#scripts.stop();
     this.#files.stop();
+    this.#processes.stop();
   }
 
   #buildMessage(): ToVrrp {
     const scripts = this.#scripts.states();
-    return { type: 'tracking', scripts, services: this.#getServiceHealth(), files: this.#files.states() };
+    return {
+      type: 'tracking',
+      scripts,
+      services: this.#getServiceHealth(),
+      files: this.#files.states(),
+      ...(this.#tracked.processes.length > 0 && { processes: this.#processes.states() }),
+    };
   }
 
   #getServiceHealth(): Record<string, HealthStatus> {

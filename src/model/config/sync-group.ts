@@ -6,6 +6,7 @@
  */
 import type { Config } from './config.ts';
 import type { InstanceConfig } from './vrrp-instance.ts';
+import { formatProcessTracker } from './vrrp-tracked-process.ts';
 
 type SyncGroupsConfig = Pick<Config, 'instances' | 'syncGroups'>;
 
@@ -25,6 +26,11 @@ export function applySyncGroupSettings(config: SyncGroupsConfig, instance: Insta
   const preempting = [instance, ...otherMembers].filter(({ preempt }) => preempt);
   const { interfaces, scripts, services, files } = instance.track;
   const otherTracks = otherMembers.map(({ track }) => track);
+  const processes = mergeTrackers(
+    instance.track.processes ?? [],
+    otherTracks.flatMap((track) => track.processes ?? []),
+    formatProcessTracker,
+  );
   return {
     ...instance,
     preempt: preempting.length > 0,
@@ -54,6 +60,7 @@ export function applySyncGroupSettings(config: SyncGroupsConfig, instance: Insta
         otherTracks.flatMap((track) => track.files),
         ({ path }) => path,
       ),
+      ...(processes.length > 0 && { processes }),
     },
   };
 }

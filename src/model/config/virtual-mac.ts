@@ -1,5 +1,6 @@
 /** The virtual router MAC address (RFC 9568 section 7.3), and the name and sysctls of the interface that carries it. */
 import type { Family } from '../address.ts';
+import type { InstanceConfig } from './vrrp-instance.ts';
 
 /**
  * The first five bytes of the virtual router MAC address, by address family. They are assigned to VRRP (RFC 9568
@@ -12,11 +13,15 @@ export function getVirtualMac(family: Family, vrid: number): string {
 }
 
 /**
- * Returns the name of the virtual MAC interface, such as `vrrp.51` for VRID 51, or `vrrp6.51` for IPv6. The name
+ * Returns the default name of the virtual MAC interface, such as `vrrp.51` for VRID 51, or `vrrp6.51` for IPv6. The name
  * depends only on the address family and the VRID, so other configuration changes never rename the interface.
  */
-export function getVirtualInterfaceName(family: Family, vrid: number): string {
+export function getDefaultVirtualInterfaceName(family: Family, vrid: number): string {
   return `${family === 4 ? 'vrrp' : 'vrrp6'}.${vrid}`;
+}
+
+export function getVirtualInterfaceName({ virtualMac, family, vrid }: InstanceConfig): string {
+  return virtualMac.name ?? getDefaultVirtualInterfaceName(family, vrid);
 }
 
 /**

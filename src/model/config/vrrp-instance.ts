@@ -19,6 +19,7 @@ import {
 import { hmacSchema } from './hmac-schema.ts';
 import { runAsSchema } from './run-as.ts';
 import type { SecretSource } from './secret-source.ts';
+import { routeSchema } from './vrrp-route.ts';
 
 /** A program and its arguments. A command that the topology gives as a string starts with a shell. */
 export type Argv = Infer<typeof argvSchema>;
@@ -40,6 +41,8 @@ export const vipSchema = z.object({
   label: z.nullable(nameSchema),
   scope: z.literal(['global', 'link', 'host']),
   broadcast: z.nullable(addressSchema),
+  /** Set if the state of the VIP's interface does not affect the instance. */
+  noTrack: z.optional(z.literal(true)),
 });
 export type VipConfig = Infer<typeof vipSchema>;
 
@@ -93,6 +96,25 @@ const notifySchema = z.object({
 });
 export type NotifyConfig = Infer<typeof notifySchema>;
 
+const trackedProcessSchema = z.object({
+  /** The name of the process or, with `fullCommand`, the first word of its command line. */
+  name: z.string(),
+  fullCommand: z.optional(z.literal(true)),
+  /** Absent if any arguments match. */
+  args: z.optional(z.array(z.string())),
+  /** Absent if the arguments must be exactly `args`. */
+  argsMatch: z.optional(z.literal(['leading', 'prefix'])),
+  quorum: integer(0, 65_535),
+  quorumMax: z.optional(integer(0, 65_535)),
+  /** How long a change of the state must last if processes have exited. */
+  delayMs: durationSchema,
+  /** How long a change of the state must last if processes have started. */
+  forkDelayMs: durationSchema,
+  weight: trackerWeight,
+  reverse: z.boolean(),
+});
+export type TrackedProcessConfig = Infer<typeof trackedProcessSchema>;
+
 export const instanceSchema = z.object({
   name: nameSchema,
   vrid: integer(1, 255),
@@ -102,6 +124,9 @@ export const instanceSchema = z.object({
   vips: z.array(vipSchema),
   /** Addresses that move with the instance but are not listed in advertisements. */
   extraVips: z.array(vipSchema),
+  routes: z.optional(z.array(routeSchema)),
+  /** Set if the instance keeps running while the link of its own interface is down. */
+  dontTrackPrimary: z.optional(z.literal(true)),
   /** The directors that run this instance as VRRP routers, highest priority first. */
   speakers: z.array(routerSchema),
   /** VRRP routers that lvsctl does not manage, such as keepalived during a migration. */
@@ -121,13 +146,20 @@ export const instanceSchema = z.object({
   hmac: hmacSchema,
   preempt: z.boolean(),
   preemptDelayMs: durationSchema,
-  virtualMac: z.object({ enabled: z.boolean(), transmitFrom: z.literal(['virtual', 'base']) }),
+  virtualMac: z.object({
+    enabled: z.boolean(),
+    transmitFrom: z.literal(['virtual', 'base']),
+    /** The name of the interface. Absent if it is the default name. */
+    name: z.optional(nameSchema),
+  }),
   garp: garpSchema,
+  /** The instance's own trackers, followed by those that the topology lists in its sync group. */
   track: z.object({
     interfaces: z.array(tracked),
     scripts: z.array(tracked),
     services: z.array(tracked),
     files: z.array(z.object({ path: absolutePath, weight: trackerWeight })),
+    processes: z.optional(z.array(trackedProcessSchema)),
   }),
   startAfter: z.object({ linkUpMs: durationSchema, verdicts: z.boolean() }),
   notify: notifySchema,

@@ -1,13 +1,14 @@
-/** Lists the scripts, services and files that the VRRP instances of one director track. */
+/** Lists the scripts, services, files and processes that the VRRP instances of one director track. */
 import type { Config } from './config.ts';
 import type { ServiceConfig } from './virtual-service.ts';
-import type { TrackScriptConfig } from './vrrp-instance.ts';
+import type { TrackedProcessConfig, TrackScriptConfig } from './vrrp-instance.ts';
 
 export interface TrackedObjects {
   readonly scripts: readonly TrackScriptConfig[];
   readonly services: readonly ServiceConfig[];
   /** The absolute paths of the tracked files. */
   readonly files: readonly string[];
+  readonly processes: readonly TrackedProcessConfig[];
 }
 
 export function listTrackedObjects(config: Config, director: string): TrackedObjects {
@@ -20,5 +21,6 @@ export function listTrackedObjects(config: Config, director: string): TrackedObj
     scripts: config.scripts.filter(({ name }) => scripts.has(name)),
     services: config.services.filter(({ name }) => services.has(name)),
     files: [...new Set(tracks.flatMap((track) => track.files.map(({ path }) => path)))],
+    processes: tracks.flatMap((track) => track.processes ?? []),
   };
 }

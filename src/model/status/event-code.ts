@@ -96,6 +96,8 @@ export const EVENT_CODES = {
   'tracker.file_down': 'A tracked file exists, so its tracker is down.',
   'tracker.file_up': 'A tracked file was removed, so its tracker is up.',
   'tracker.file_watch_failed': 'The folder of a tracked file cannot be watched, so the agent polls the file.',
+  'tracker.process_down': 'Too few or too many of the tracked processes run, so their tracker is down.',
+  'tracker.process_up': 'A process tracker is up again.',
   'tracker.script_down': 'A tracked script is down.',
   'tracker.script_restricted': 'A tracked script succeeded, but the sandbox probably prevented a part of its work.',
   'tracker.script_up': 'A tracked script is up.',

@@ -4,7 +4,7 @@ import { openEnum } from './open-enum.ts';
 import { VRRP_STATES } from './vrrp-state.ts';
 
 export const trackerState = z.object({
-  kind: openEnum(['interface', 'script', 'service', 'file']),
+  kind: openEnum(['interface', 'script', 'service', 'file', 'process']),
   /** The name of the tracked object, or the path for a file tracker. */
   name: z.string(),
   /** The tracker's weight. With weight 0, the instance goes to FAULT when the tracker is down. */
@@ -13,7 +13,7 @@ export const trackerState = z.object({
   state: openEnum(['up', 'down', 'unknown']),
   /** Whether the tracker counts as down. A script with `reverse` counts as down while it succeeds. */
   isDown: z.boolean(),
-  /** The last error of a tracked script, or the reason why a tracked file cannot be checked. */
+  /** The last error of a tracked script, why a tracked file cannot be checked, or why a process tracker is down. */
   error: z.string().nullable(),
 });
 
@@ -93,6 +93,11 @@ export const instanceState = z.object({
   transitions: z.number().int().default(0),
   /** The states of the instance's trackers. The interface that the instance runs on is not included. */
   trackers: z.array(trackerState).default([]),
+  /**
+   * The routes of the instance, keyed by their text in the syntax of ip-route(8). Only the MASTER has them. `error`
+   * says why it cannot add one. Absent if the instance has no routes.
+   */
+  routes: z.record(z.string(), z.object({ isPresent: z.boolean(), error: z.string().nullable() })).optional(),
   /** The interface that carries the VIPs with the virtual router MAC address. Absent if no virtual MAC is used. */
   virtualMac: z.object({ interface: z.string(), mac: z.string() }).optional(),
   /**

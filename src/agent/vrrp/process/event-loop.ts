@@ -10,6 +10,7 @@ import type { AddressClaim, ClaimListener } from '../../kernel/arp-ndp-listener.
 import type { Clock } from '../../kernel/clock.ts';
 import type { FrameSender } from '../../kernel/frame-sender.ts';
 import type { Macvlans } from '../../kernel/macvlans.ts';
+import type { Routes } from '../../kernel/rtnetlink-routes.ts';
 import type { VrrpNetwork, VrrpPacket } from '../../kernel/vrrp-socket.ts';
 import { listProbedLinks } from '../protocol/duplicate-address-detection.ts';
 import type { InstanceSetup } from '../protocol/instance-setup.ts';
@@ -22,7 +23,7 @@ import type { FromVrrp, ToVrrp } from '../protocol/supervisor-messages.ts';
 import { findInheritedAddresses } from '../protocol/vips-found-at-startup.ts';
 import { DeadlineTimer } from './deadline-timer.ts';
 import { AddressProber } from './duplicate-address-prober.ts';
-import { EffectExecutor, type SupervisorNotification } from './execute-state-machine-actions.ts';
+import { EffectExecutor, isNotification, type SupervisorNotification } from './execute-state-machine-actions.ts';
 import { Announcer } from './garp-announcer.ts';
 import { HmacAuthenticator } from './hmac-authenticator.ts';
 import type { ClockOffsetStore } from './hmac-clock-offset-store.ts';
@@ -43,11 +44,13 @@ import { type OnPacket, VrrpSockets } from './raw-sockets.ts';
 import { StaticAddresses } from './static-addresses.ts';
 import { VirtualAddresses } from './virtual-addresses.ts';
 import { VirtualInterfaces } from './virtual-mac-interfaces.ts';
+import { VirtualRoutes } from './virtual-routes.ts';
 
 export interface LoopDependencies {
   readonly clock: Clock;
   readonly addresses: Addresses;
   readonly macvlans: Macvlans;
+  readonly routes: Routes;
   readonly network: VrrpNetwork;
   readonly frames: FrameSender;
   readonly claims: ClaimListener;
@@ -86,6 +89,7 @@ export class VrrpLoop {
   readonly #executor: EffectExecutor;
   readonly #watcher: InterfaceWatcher;
   readonly #interfaces: VirtualInterfaces;
+  readonly #routes: VirtualRoutes;
   readonly #deadline: DeadlineTimer;
   #router: Router;
   #config: { readonly config: Config; readonly self: string } | undefined;
@@ -94,6 +98,8 @@ export class VrrpLoop {
   #queue: RouterEvent[] = [];
   #observer: StepObserver | undefined;
   #isDispatching = false;
+  /** Whether the instances of the first configuration have started. */
+  #hasInstances = false;
   #stopped = false;
   /** The callback to run when all instances have stopped. It is undefined until `stop` is called. */
   #onStopped: (() => void) | undefined;
@@ -135,6 +141,7 @@ export class VrrpLoop {
       dispatch,
     });
     this.#interfaces = new VirtualInterfaces(macvlans, log);
+    this.#routes = new VirtualRoutes(dependencies.routes, clock, log);
     this.#staticAddresses = new StaticAddresses(this.#virtual, clock);
     this.#router = newRouter(clock.now());
     this.#watcher = new InterfaceWatcher({
@@ -200,7 +207,14 @@ export class VrrpLoop {
 
   report(): Extract<FromVrrp, { type: 'report' }> {
     const { clock, release, lacksRealtime } = this.#dependencies;
-    const instances = buildInstanceReports(this.#router, this.#receiver, this.#authenticator, this.#sockets, clock);
+    const instances = buildInstanceReports(
+      this.#router,
+      this.#receiver,
+      this.#authenticator,
+      this.#sockets,
+      this.#routes,
+      clock,
+    );
     const { latenessMs } = this.#deadline;
     return { type: 'report', release, latenessMs, instances, ...(lacksRealtime ? { lacksRealtime } : {}) };
   }
@@ -243,6 +257,7 @@ export class VrrpLoop {
     this.#watcher.stop();
     this.#deadline.stop();
     this.#announcer.stop();
+    this.#routes.stop();
     this.#prober.retainListeners([]);
     this.#sockets.close();
     this.#multicastMonitor.close();
@@ -291,7 +306,11 @@ export class VrrpLoop {
     const { router, effects } = stepRouter(before, event, nowMs);
     this.#router = router;
     this.#interfaces.bringUpActive(router);
-    for (const effect of effects) this.#executor.execute(effect, before, router);
+    // A route may need a VIP, and a notify command may need the routes.
+    for (const effect of effects) if (!isNotification(effect)) this.#executor.execute(effect, before, router);
+    this.#hasInstances ||= event.type === 'config';
+    if (this.#hasInstances) this.#routes.update(router);
+    for (const effect of effects) if (isNotification(effect)) this.#executor.execute(effect, before, router);
     this.#interfaces.bringDownInactive(router);
     if (before.probing !== router.probing || before.addedVips !== router.addedVips)
       this.#prober.retainListeners(listProbedLinks(router));

@@ -15,6 +15,11 @@ import type { VirtualAddresses } from './virtual-addresses.ts';
 /** Messages that the VRRP process sends to the supervisor when an event occurs. */
 export type SupervisorNotification = Extract<FromVrrp, { type: 'transition' | 'hand-over' | 'relay' }>;
 
+/** Whether the action only sends a message to the supervisor. */
+export function isNotification({ type }: Effect): boolean {
+  return type === 'transition' || type === 'hand-over' || type === 'prepare-relay';
+}
+
 export interface EffectExecutorOptions {
   readonly clock: Clock;
   readonly log: Log;

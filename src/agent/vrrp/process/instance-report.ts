@@ -9,6 +9,7 @@ import type { InstanceLastPackets } from './last-packets.ts';
 import type { PacketReceiver } from './packet-receiver.ts';
 import type { VrrpSockets } from './raw-sockets.ts';
 import type { UnknownRouterEntry } from './unexpected-vrrp-senders.ts';
+import type { VirtualRoutes } from './virtual-routes.ts';
 
 /**
  * Returns a status report for each VRRP instance.
@@ -19,6 +20,7 @@ export function buildInstanceReports(
   { lastPackets, unknownRouters }: Pick<PacketReceiver, 'lastPackets' | 'unknownRouters'>,
   authenticator: Pick<HmacAuthenticator, 'report'>,
   sockets: Pick<VrrpSockets, 'countSent'>,
+  routes: Pick<VirtualRoutes, 'report'>,
   clock: Pick<Clock, 'now' | 'wall'>,
 ): InstanceReport[] {
   const offsetMs = clock.wall() - clock.now();
@@ -33,6 +35,7 @@ export function buildInstanceReports(
       advertsSent: sockets.countSent(name),
       ...buildLastPacketsReport(lastPackets.get(name), offsetMs),
       trackers,
+      ...routes.report(instance),
       hmac: authenticator.report(name, offsetMs),
       owners: [router.probing?.[name], added?.probing].flatMap((probing) => probing?.owners ?? []),
       ...(added === undefined ? {} : { probingVips: added.probing.addresses }),

@@ -66,8 +66,11 @@ export function startVrrpProcess(
     reply: (message: FromVrrp) => void,
     reloadConfig: () => string | null,
   ): void => {
-    if (message.type === 'config') reply({ type: 'configured', error: reloadConfig() });
-    else if (message.type === 'protections') loadKeyRotations(loop, paths, dependencies);
+    if (message.type === 'config') {
+      const error = reloadConfig();
+      reply(loop.report()); // Report first, so that the verification of a change sees its routes.
+      reply({ type: 'configured', error });
+    } else if (message.type === 'protections') loadKeyRotations(loop, paths, dependencies);
     else if (message.type === 'holds') {
       loop.handleMessage(message);
       reply(loop.report()); // Report now, so that the agent's state stops listing a released hold at once.

@@ -20,7 +20,7 @@ export class VirtualInterfaces {
    * this class has made since.
    */
   #up = new Map<string, boolean>();
-  #indexes: readonly number[] = [];
+  #links: readonly Link[] = [];
   #problems: Readonly<Record<string, string>> = {};
 
   constructor(macvlans: Macvlans, log: Log) {
@@ -52,13 +52,14 @@ export class VirtualInterfaces {
     const now = obsolete.length > 0 || hasCreated ? read() : host;
     const managed = now.links.filter(isVirtualMacLink);
     this.#up = new Map(managed.map(({ name, up }) => [name, up]));
-    this.#indexes = managed.map(({ index }) => index);
+    this.#links = managed;
     return now;
   }
 
   /** Brings up the interfaces of instances that have their VIPs. */
   bringUpActive({ instances }: Router): void {
-    for (const { setup, holdsAddresses } of Object.values(instances)) if (holdsAddresses) this.#set(setup, true);
+    for (const { setup, holdsAddresses } of Object.values(instances))
+      if (holdsAddresses) this.#bringUp(setup.virtualMac?.interface);
   }
 
   /**
@@ -66,7 +67,8 @@ export class VirtualInterfaces {
    * is, because a starting instance may be about to take it over.
    */
   bringDownInactive({ instances }: Router): void {
-    for (const { setup, holdsAddresses } of Object.values(instances)) if (!holdsAddresses) this.#set(setup, false);
+    for (const { setup, holdsAddresses } of Object.values(instances))
+      if (!holdsAddresses) this.#set(setup.virtualMac?.interface, false);
   }
 
   /**
@@ -74,12 +76,18 @@ export class VirtualInterfaces {
    * @param release - true removes the interfaces; false leaves them for the next process
    */
   stop(release: boolean): void {
-    if (release) for (const index of this.#indexes) this.#macvlans.remove(index);
+    if (release) for (const { index } of this.#links) this.#macvlans.remove(index);
     this.#macvlans.close();
   }
 
-  #set({ virtualMac }: InstanceSetup, up: boolean): void {
-    const name = virtualMac?.interface;
+  /** While an interface gets a new name, the old one has the same alias and MAC. Only one of them can be up. */
+  #bringUp(name: string | undefined): void {
+    const alias = this.#links.find((link) => link.name === name)?.alias;
+    for (const link of this.#links) if (link.alias === alias && link.name !== name) this.#set(link.name, false);
+    this.#set(name, true);
+  }
+
+  #set(name: string | undefined, up: boolean): void {
     const was = name === undefined ? undefined : this.#up.get(name);
     if (name === undefined || was === undefined || was === up) return;
     const error = this.#macvlans.setUp(name, up);
@@ -149,7 +157,9 @@ function findConflict(desired: Macvlan, host: NetworkSnapshot): string | undefin
     return `interface ${name} already exists and was not created by lvs-agent`;
   if (present?.up) return undefined;
   const baseIndex = findBaseIndex(desired, host);
-  const other = host.links.find((link) => link.mac === mac && link.up && link.macvlan?.baseIndex === baseIndex);
+  const other = host.links.find(
+    (link) => link.mac === mac && link.up && link.macvlan?.baseIndex === baseIndex && link.alias !== desired.alias,
+  );
   return other && `interface ${other.name} already uses the virtual MAC ${mac}`;
 }
 

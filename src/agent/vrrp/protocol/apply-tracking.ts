@@ -51,5 +51,6 @@ function canServe(setup: InstanceSetup, { around, holds, nowMs }: RouterDraft): 
   if (Object.hasOwn(socketProblems, setup.name) || listHoldFaults(holds, setup.name, nowMs).length > 0) return false;
   const isUp = (name: string): boolean => (interfaces[name]?.upSinceMs ?? null) !== null;
   const hasSource = setup.source !== null && interfaces[setup.interface]?.addresses.includes(setup.source);
-  return hasSource === true && [setup.interface, ...setup.addresses.map((address) => address.interface)].every(isUp);
+  const tracked = setup.addresses.filter(({ noTrack }) => !noTrack);
+  return hasSource === true && [setup.interface, ...tracked.map((address) => address.interface)].every(isUp);
 }

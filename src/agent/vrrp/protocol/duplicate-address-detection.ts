@@ -197,7 +197,7 @@ export function scheduleNextRound(
  */
 function getRoundStartMs({ againAtMs }: Probing, { setup }: Instance, { interfaces }: TrackedState): number | null {
   const { upSinceMs = null } = interfaces[setup.interface] ?? {};
-  if (upSinceMs === null) return null;
+  if (upSinceMs === null) return setup.dontTrackPrimary ? againAtMs : null;
   return Math.max(upSinceMs + Math.max(0, setup.startAfter.linkUpMs - PROBE_ROUND_MS), againAtMs);
 }
 

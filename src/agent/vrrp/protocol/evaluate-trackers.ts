@@ -68,7 +68,7 @@ function listInterfaceFaults(setup: InstanceSetup, tracked: TrackedState, nowMs:
   const { interface: name, source } = setup;
   const facts = tracked.interfaces[name];
   if (facts === undefined) return [`interface ${name} does not exist`];
-  if (facts.upSinceMs === null) return [`interface ${name} is down`];
+  if (facts.upSinceMs === null && !setup.dontTrackPrimary) return [`interface ${name} is down`];
   if (source === null) return [`interface ${name} has no link-local IPv6 address`];
   if (facts.addresses.includes(source) || getAddressLossDeadlineMs(setup, tracked, nowMs) !== null)
     return listVipInterfaceFaults(setup, tracked);
@@ -84,14 +84,23 @@ function listSocketFaults({ name }: InstanceSetup, { socketProblems = {} }: Trac
 }
 
 /**
- * Returns a fault for each VIP interface that is down. Extension, as in keepalived: this is a fault even if
+ * Returns a fault for each interface of a VIP or a route that is down. Extension, as in keepalived: this is a fault even if
  * advertisements use another interface. If the interface is tracked explicitly, its tracker weight applies instead.
  */
 function listVipInterfaceFaults(setup: InstanceSetup, { interfaces }: TrackedState): string[] {
-  const { interface: own, addresses, track, virtualMac } = setup;
+  const { interface: own, addresses, routes = [], track, virtualMac } = setup;
   const covered = new Set([own, 'lo', virtualMac?.interface, ...track.interfaces.map(({ name }) => name)]);
-  const names = new Set(addresses.map((address) => address.interface).filter((name) => !covered.has(name)));
-  return [...names].flatMap((name) => (interfaces[name]?.upSinceMs == null ? [`VIP interface ${name} is down`] : []));
+  const listDown = (
+    users: readonly { readonly interface?: string | undefined; readonly noTrack?: true | undefined }[],
+  ): string[] => {
+    const names = new Set(users.flatMap((user) => (user.noTrack ? [] : (user.interface ?? []))));
+    return [...names].filter((name) => !covered.has(name) && interfaces[name]?.upSinceMs == null);
+  };
+  const ofVips = listDown(addresses);
+  return [
+    ...ofVips.map((name) => `VIP interface ${name} is down`),
+    ...listDown(routes).flatMap((name) => (ofVips.includes(name) ? [] : `route interface ${name} is down`)),
+  ];
 }
 
 /** Returns all trackers of the instance with their current state. */
@@ -107,6 +116,7 @@ export function listTrackerStatuses({ track }: InstanceSetup, tracked: TrackedSt
     ...track.scripts.map((script) => getTrackerStatus('script', script, tracked.scripts)),
     ...track.services.map((service) => getTrackerStatus('service', service, tracked.services)),
     ...track.files.map((file) => getTrackerStatus('file', file, tracked.files)),
+    ...(track.processes ?? []).map((process) => getTrackerStatus('process', process, tracked.processes ?? {})),
   ];
 }
 
@@ -129,8 +139,8 @@ function getTrackerStatus(
  * for the spanning tree protocol to enable the switch port. The instance also waits for the first health check and
  * tracker results, but only for a limited time after the process starts.
  *
- * The instance waits for all script and file trackers, whatever their weight. Without their results, its priority could
- * be too high. It would then preempt the MASTER, only to lose the role again.
+ * The instance waits for all script, file and process trackers, whatever their weight. Without their results, its
+ * priority could be too high. It would then preempt the MASTER, only to lose the role again.
  */
 function evaluateStartGate(
   setup: InstanceSetup,
@@ -144,7 +154,7 @@ function evaluateStartGate(
     return { waitingFor: `interface ${setup.interface} to be up for ${linkUpMs} ms`, opensAtMs: upSinceMs + linkUpMs };
   const timeoutAtMs = tracked.startedAtMs + FIRST_RESULTS_TIMEOUT_MS;
   if (nowMs >= timeoutAtMs) return { waitingFor: null, opensAtMs: null };
-  const pending = trackers.find(({ kind, state }) => (kind === 'script' || kind === 'file') && state === 'unknown');
+  const pending = trackers.find(({ kind, state }) => kind !== 'service' && state === 'unknown');
   if (pending !== undefined)
     return { waitingFor: `the first result of ${pending.kind} ${pending.name}`, opensAtMs: timeoutAtMs };
   if (verdicts && !tracked.ready) return { waitingFor: 'the first health check results', opensAtMs: timeoutAtMs };

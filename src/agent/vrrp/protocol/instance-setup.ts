@@ -5,6 +5,7 @@
 
 import type { Address, Family } from '../../../model/address.ts';
 import type { GarpConfig } from '../../../model/config/vrrp-instance.ts';
+import type { RouteConfig } from '../../../model/config/vrrp-route.ts';
 
 /** A VIP of the instance, with its resolved interface. */
 export interface VirtualAddress {
@@ -14,6 +15,8 @@ export interface VirtualAddress {
   readonly label: string | null;
   readonly scope: 'global' | 'link' | 'host';
   readonly broadcast: Address | null;
+  /** Set if the state of the interface does not affect the instance. */
+  readonly noTrack?: true;
 }
 
 /** An interface with the virtual router MAC address (RFC 9568 section 7.3), on top of the instance's interface. */
@@ -46,6 +49,10 @@ export interface InstanceSetup {
   readonly advertised: readonly Address[];
   /** All VIPs of the instance: the advertised ones and the extra ones. */
   readonly addresses: readonly VirtualAddress[];
+  /** The routes of the MASTER. They follow the state without actions of their own (process/virtual-routes.ts). */
+  readonly routes?: readonly RouteConfig[];
+  /** Set if the instance keeps running while the link of `interface` is down. */
+  readonly dontTrackPrimary?: true;
   readonly transport: 'unicast' | 'multicast';
   readonly group: Address;
   /**
@@ -73,6 +80,7 @@ export interface InstanceSetup {
     readonly scripts: readonly Tracker[];
     readonly services: readonly Tracker[];
     readonly files: readonly Tracker[];
+    readonly processes?: readonly Tracker[];
   };
   readonly startAfter: { readonly linkUpMs: number; readonly verdicts: boolean };
   /** Set if the director has services. It then needs its IPVS table to serve clients. */

@@ -7,6 +7,7 @@ import { type Address, getFamily, getHostPrefix, isInNetwork, isLinkLocal } from
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import { applySyncGroupSettings } from '../../../model/config/sync-group.ts';
 import type { InstanceConfig, VipConfig, VrrpRouterConfig } from '../../../model/config/vrrp-instance.ts';
+import { formatProcessTracker } from '../../../model/config/vrrp-tracked-process.ts';
 import type { InstanceSetup, Tracker, VirtualAddress } from './instance-setup.ts';
 import { moveToVirtualMac, resolveVirtualMac } from './virtual-mac.ts';
 
@@ -70,6 +71,8 @@ function resolveInstanceSetup(
     basePriority: speaker.priority,
     advertised: instance.vips.map(({ address }) => address),
     addresses: moveToVirtualMac(addresses, speaker.interface, virtualMac).map((vip) => limitPrefix(vip, own, config)),
+    ...(instance.routes && { routes: instance.routes }),
+    ...(instance.dontTrackPrimary && { dontTrackPrimary: true }),
     transport,
     group: instance.multicastGroup,
     peers: [...managed, ...instance.foreignPeers],
@@ -127,6 +130,13 @@ function resolveTrackers(config: Config, { track }: InstanceConfig): InstanceSet
     }),
     services: track.services.map(toTracker),
     files: track.files.map(({ path, weight }) => toTracker({ name: path, weight })),
+    ...(track.processes && {
+      processes: track.processes.map((process) => ({
+        name: formatProcessTracker(process),
+        weight: process.weight,
+        reverse: process.reverse,
+      })),
+    }),
   };
 }
 
@@ -157,6 +167,7 @@ function resolveVip(vip: VipConfig, own: readonly HostAddress[], fallback: strin
     scope,
     broadcast,
     interface: vip.interface ?? containing[0]?.interface ?? fallback,
+    ...(vip.noTrack && { noTrack: true }),
   };
 }
 

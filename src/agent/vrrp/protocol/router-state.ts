@@ -57,6 +57,7 @@ export type RouterEvent =
       readonly scripts: Readonly<Record<string, TrackerState>>;
       readonly services: Readonly<Record<string, TrackerState>>;
       readonly files?: Readonly<Record<string, TrackerState>>;
+      readonly processes?: Readonly<Record<string, TrackerState>>;
     }
   | { readonly type: 'ready' }
   /** Replaces all holds. A hold keeps an instance from becoming MASTER. */

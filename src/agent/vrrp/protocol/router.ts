@@ -69,12 +69,7 @@ function handleEvent(draft: RouterDraft, event: RouterEvent): void {
       };
       break;
     case 'tracking':
-      draft.around = {
-        ...draft.around,
-        scripts: mergeTrackerStates(draft.around.scripts, event.scripts),
-        services: mergeTrackerStates(draft.around.services, event.services),
-        files: mergeTrackerStates(draft.around.files, event.files ?? {}),
-      };
+      onTracking(draft, event);
       break;
     case 'sockets':
       draft.around = { ...draft.around, socketProblems: event.problems };
@@ -125,6 +120,17 @@ function reconcile(draft: RouterDraft): void {
   applyTracking(draft);
   alignSyncGroups(draft);
   applyTracking(draft); // Again, because holds now apply to an instance that has just left MASTER.
+}
+
+function onTracking(draft: RouterDraft, event: Extract<RouterEvent, { type: 'tracking' }>): void {
+  const { scripts, services, files, processes = {}, ...rest } = draft.around;
+  draft.around = {
+    ...rest,
+    scripts: mergeTrackerStates(scripts, event.scripts),
+    services: mergeTrackerStates(services, event.services),
+    files: mergeTrackerStates(files, event.files ?? {}),
+    ...(event.processes && { processes: mergeTrackerStates(processes, event.processes) }),
+  };
 }
 
 function onClaim(draft: RouterDraft, { type: _type, ...claim }: Extract<RouterEvent, { type: 'claim' }>): void {

@@ -19,13 +19,15 @@ export type ToVrrp =
   | { readonly type: 'config'; readonly config: Config }
   /**
    * The state of all trackers, by name. A service tracker is up while enough realservers are healthy. A file tracker is
-   * keyed by its path and is down while the file exists. Older supervisors omit `files`.
+   * keyed by its path and is down while the file exists. Older supervisors omit `files`. `processes` is absent
+   * if no process is tracked.
    */
   | {
       readonly type: 'tracking';
       readonly scripts: Readonly<Record<string, TrackerState>>;
       readonly services: Readonly<Record<string, TrackerState>>;
       readonly files?: Readonly<Record<string, TrackerState>>;
+      readonly processes?: Readonly<Record<string, TrackerState>>;
     }
   /**
    * Allows instances to become MASTER: IPVS is programmed, and the first health check results are available or overdue.

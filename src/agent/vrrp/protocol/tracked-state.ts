@@ -30,6 +30,8 @@ export interface TrackedState {
   readonly scripts: Readonly<Record<string, TrackerState>>;
   readonly services: Readonly<Record<string, TrackerState>>;
   readonly files: Readonly<Record<string, TrackerState>>;
+  /** Absent if no process is tracked. */
+  readonly processes?: Readonly<Record<string, TrackerState>>;
   /**
    * Whether IPVS is programmed and the first health check results are available. Also true if there is nothing to wait
    * for.

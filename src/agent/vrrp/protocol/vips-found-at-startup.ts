@@ -41,7 +41,7 @@ export function findInheritedAddresses(
 
 /**
  * Classifies the VIPs of an instance that are found in the kernel:
- * - `fresh`: all advertised VIPs are present, have a lifetime that this process could have set, and were renewed less
+ * - `fresh`: all VIPs of {@link listProvingVips} are present, have a lifetime that this process could have set, and were renewed less
  * than three advertisement intervals ago. No BACKUP can have taken over in that time.
  * - `stale`: some VIPs are present, but are not fresh.
  * - `absent`: no VIP is present.
@@ -56,7 +56,7 @@ export function classifyFoundAddresses(
   );
   if (present.length === 0) return 'absent';
   const maxLifetimeSeconds = addressLifetimeSeconds(masterDownMs(setup.version, 1, setup.advertIntervalMs));
-  const fresh = setup.advertised.every((address) =>
+  const fresh = listProvingVips(setup, present).every((address) =>
     present.some(
       (foundAddress) =>
         foundAddress.address === address &&
@@ -66,6 +66,15 @@ export function classifyFoundAddresses(
     ),
   );
   return fresh ? 'fresh' : 'stale';
+}
+
+/**
+ * Returns the VIPs that a MASTER certainly has: the advertised ones, except those whose interface may be missing. If
+ * there is no such VIP, any VIP that was found counts.
+ */
+function listProvingVips({ advertised, addresses }: InstanceSetup, present: readonly FoundAddress[]): Address[] {
+  const certain = advertised.filter((address) => !addresses.some((vip) => vip.address === address && vip.noTrack));
+  return certain.length > 0 ? certain : present.slice(0, 1).map(({ address }) => address);
 }
 
 /**

@@ -9,10 +9,11 @@ import type { InstanceSetup, VirtualAddress, VirtualMac } from './instance-setup
 import type { TrackedState } from './tracked-state.ts';
 
 /** Returns the virtual MAC settings of an instance, or null if the instance does not use a virtual MAC. */
-export function resolveVirtualMac({ virtualMac, family, vrid }: InstanceConfig): VirtualMac | null {
+export function resolveVirtualMac(instance: InstanceConfig): VirtualMac | null {
+  const { virtualMac, family, vrid } = instance;
   if (!virtualMac.enabled) return null;
   const { transmitFrom } = virtualMac;
-  return { interface: getVirtualInterfaceName(family, vrid), mac: getVirtualMac(family, vrid), transmitFrom };
+  return { interface: getVirtualInterfaceName(instance), mac: getVirtualMac(family, vrid), transmitFrom };
 }
 
 /**

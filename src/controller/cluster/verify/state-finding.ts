@@ -7,6 +7,7 @@ const SEVERITIES = {
   'state.vrrp_not_running': 'failure',
   'state.fault': 'failure',
   'state.address_conflict': 'failure',
+  'state.route_missing': 'failure',
   'state.tracker_pending': 'not-verified',
   'state.vip_pending': 'not-verified',
   'state.no_master': 'failure',

@@ -56,7 +56,10 @@ function failsCommand(
 ): boolean {
   if (finding.severity !== 'failure') return false;
   if (finding.director === null) return true;
-  if (hasCode(finding, 'state.master_not_heard', 'state.peer_not_heard', 'state.address_conflict')) return true;
+  if (
+    hasCode(finding, 'state.master_not_heard', 'state.peer_not_heard', 'state.address_conflict', 'state.route_missing')
+  )
+    return true;
   const state = views.find(({ director }) => director === finding.director)?.state;
   // If a fault in an instance leaves its VIPs without a director, a finding about the whole cluster says so.
   if (state == null || (finding.service === null && finding.instance !== null)) return false;

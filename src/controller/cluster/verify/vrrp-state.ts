@@ -4,6 +4,7 @@ import type { InstanceState } from '../../../model/status/agent-state.ts';
 import { formatSplitBrainAlarm, type Master } from '../../../model/status/split-brain.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { listRouteErrors } from '../../../model/status/vrrp-route-status.ts';
 import { createStateFinding } from './state-finding.ts';
 import { findUnknownMasters } from './unknown-masters.ts';
 
@@ -123,17 +124,35 @@ function verifyMember(name: string, member: Member, masters: readonly Member[]):
     return [
       createStateFinding('state.vrrp_not_running', subject, `${name} is in state ${state} on ${director}: ${cause}`),
     ];
-  return listPendingResults(name, member);
+  return [...listMissingRoutes(name, member), ...listPendingResults(name, member)];
+}
+
+function listMissingRoutes(name: string, { director, instance }: Member): VerificationFinding[] {
+  const hint = `correct vrrp.${name}.routes; the gateway and the source address must be valid on the MASTER`;
+  return listRouteErrors(instance).map((error) =>
+    createStateFinding(
+      'state.route_missing',
+      { director, instance: name },
+      `${director}, the MASTER of ${name}, ${error}`,
+      [hint],
+    ),
+  );
 }
 
 /** Reports the tests whose result may still put the instance into FAULT or keep it from using a VIP. */
 function listPendingResults(name: string, { director, instance }: Member): VerificationFinding[] {
   const { trackers, probingVips = [] } = instance;
   const subject = { director, instance: name };
-  const scripts = trackers.filter(({ kind, state }) => kind === 'script' && state === 'unknown');
+  const pending = trackers.filter(
+    ({ kind, state }) => (kind === 'script' || kind === 'process') && state === 'unknown',
+  );
   return [
-    ...scripts.map((script) =>
-      createStateFinding('state.tracker_pending', subject, `script ${script.name} has no result yet on ${director}`),
+    ...pending.map((tracker) =>
+      createStateFinding(
+        'state.tracker_pending',
+        subject,
+        `${tracker.kind} ${tracker.name} has no result yet on ${director}`,
+      ),
     ),
     ...probingVips.map((vip) =>
       createStateFinding('state.vip_pending', subject, `${director} is still testing whether another host uses ${vip}`),

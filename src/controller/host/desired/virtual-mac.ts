@@ -62,8 +62,8 @@ export function buildVirtualInterfaceSysctls(memberships: readonly InstanceMembe
 }
 
 export function listVirtualInterfaces(memberships: readonly InstanceMembership[]): string[] {
-  return memberships.flatMap(({ instance: { virtualMac, family, vrid } }) =>
-    virtualMac.enabled ? [getVirtualInterfaceName(family, vrid)] : [],
+  return memberships.flatMap(({ instance }) =>
+    instance.virtualMac.enabled ? [getVirtualInterfaceName(instance)] : [],
   );
 }
 
@@ -79,7 +79,7 @@ export function findVirtualInterfaceForVip(
     const vip = [...vips, ...extraVips].find((vipConfig) => vipConfig.address === address);
     return virtualMac.enabled && vip !== undefined && (vip.interface ?? speaker.interface) === speaker.interface;
   });
-  return holder === undefined ? null : getVirtualInterfaceName(holder.instance.family, holder.instance.vrid);
+  return holder === undefined ? null : getVirtualInterfaceName(holder.instance);
 }
 
 /** Converts an interface name to its form in a sysctl key, where a dot is written as a slash (sysctl(8)). */

@@ -2,15 +2,17 @@
 import { type Address, getFamily, getHostPrefix } from '../../address.ts';
 import type { DirectorConfig } from '../config.ts';
 import type { InstanceConfig, VipConfig } from '../vrrp-instance.ts';
+import { formatRouteDestination } from '../vrrp-route-text.ts';
 import { type Settings, toNamedSettings } from './setting.ts';
 
 export function describeInstance(instance: InstanceConfig, directors: readonly DirectorConfig[]): object {
-  const { vrid, vips, extraVips, speakers, foreignPeers, multicastGroup, virtualMac, ...rest } = instance;
+  const { vrid, vips, extraVips, routes, speakers, foreignPeers, multicastGroup, virtualMac, ...rest } = instance;
   const [first, ...others] = new Set(speakers.map((speaker) => speaker.interface));
   return {
     vrid,
     vips: vips.map(describeVip),
     extraVips: extraVips.map(describeVip),
+    routes: routes?.map((route) => ({ ...route, destination: formatRouteDestination(route), prefixLength: null })),
     priority: toNamedSettings(speakers.map(({ director, priority }) => [director, priority])),
     interface: others.length === 0 ? first : null,
     source: findChosenSource(instance, directors),

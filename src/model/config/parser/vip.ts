@@ -3,7 +3,7 @@ import { type Address, getHostPrefix, parseAddress } from '../../address.ts';
 import type { VipConfig } from '../vrrp-instance.ts';
 import { alternatives, defaulted, mapped, optional, record, required, type ValueParser } from './combinators.ts';
 import { address, interfaceName } from './network-values.ts';
-import { oneOf, scalar, text } from './scalars.ts';
+import { flag, oneOf, scalar, text } from './scalars.ts';
 
 interface AddressWithPrefix {
   readonly address: Address;
@@ -59,6 +59,13 @@ const fullVip = mapped(
       '192.0.2.255',
       'No broadcast address is set by default, because a VIP normally has the prefix length /32, which has no broadcast address.',
     ),
+    no_track: defaulted(
+      flag,
+      'false',
+      "Whether the VRRP instance ignores the state of the VIP's interface.",
+      'By default the instance goes to FAULT while the interface is down, because clients cannot reach the VIP then.',
+      'true',
+    ),
   }),
   (raw): VipConfig => ({
     ...raw.address,
@@ -66,6 +73,7 @@ const fullVip = mapped(
     label: raw.label ?? null,
     scope: raw.scope,
     broadcast: raw.broadcast ?? null,
+    ...(raw.no_track && { noTrack: true }),
   }),
 );
 

@@ -6,6 +6,7 @@ import { type Address, type Family, getFamily, parseAddress } from '../../addres
 import { describeNode, type PathStep } from '../parser/yaml-node-tree.ts';
 import type { RawTopology } from '../schema/topology.ts';
 import { suggestName } from '../suggest-name.ts';
+import { getDefaultVirtualInterfaceName } from '../virtual-mac.ts';
 import type { GarpConfig, InstanceConfig, NotifyConfig, SyncGroupConfig, VrrpRouterConfig } from '../vrrp-instance.ts';
 import type { ResolveContext } from './resolve-context.ts';
 import { resolveRunAs } from './run-as.ts';
@@ -36,6 +37,8 @@ function resolveInstance(name: string, raw: RawInstance, context: ResolveContext
     family,
     vips: raw.vips,
     extraVips: raw.extra_vips,
+    ...(raw.routes.length > 0 && { routes: raw.routes }),
+    ...(raw.dont_track_primary && { dontTrackPrimary: true }),
     speakers: resolveRouters(name, raw, context),
     foreignPeers: raw.peers,
     transport: raw.transport,
@@ -47,12 +50,9 @@ function resolveInstance(name: string, raw: RawInstance, context: ResolveContext
     hmac: raw.hmac === undefined ? null : { key: resolveSecretPath(raw.hmac.key, context.base), mode: raw.hmac.mode },
     preempt: raw.preempt,
     preemptDelayMs: raw.preempt_delay,
-    virtualMac: {
-      enabled: raw.virtual_mac.enabled,
-      transmitFrom: raw.virtual_mac.transmit_from ?? (raw.transport === 'multicast' ? 'virtual' : 'base'),
-    },
+    virtualMac: resolveVirtualMac(raw, family),
     garp: resolveGarp(raw),
-    track: resolveTrack(raw, context.rawTopology),
+    track: resolveTrack(name, raw, context.rawTopology),
     startAfter: { linkUpMs: raw.start_after.link_up, verdicts: raw.start_after.verdicts },
     notify: resolveNotify(raw.notify),
     alert: raw.alert,
@@ -61,6 +61,15 @@ function resolveInstance(name: string, raw: RawInstance, context: ResolveContext
 
 function getInstanceFamily({ vips: [first] }: RawInstance): Family {
   return first === undefined ? 4 : getFamily(first.address);
+}
+
+function resolveVirtualMac(raw: RawInstance, family: Family): InstanceConfig['virtualMac'] {
+  const { enabled, name, transmit_from: transmitFrom } = raw.virtual_mac;
+  return {
+    enabled,
+    transmitFrom: transmitFrom ?? (raw.transport === 'multicast' ? 'virtual' : 'base'),
+    ...(name !== undefined && name !== getDefaultVirtualInterfaceName(family, raw.vrid) && { name }),
+  };
 }
 
 function resolveGarp({ garp }: RawInstance): GarpConfig {
@@ -183,17 +192,21 @@ function checkSource(
   });
 }
 
-function resolveTrack(raw: RawInstance, rawTopology: RawTopology): InstanceConfig['track'] {
-  const scriptWeight = (script: string): number =>
+/** Gives the instance its own trackers, followed by those of its sync group. */
+function resolveTrack(instance: string, raw: RawInstance, rawTopology: RawTopology): InstanceConfig['track'] {
+  const groupTrack = rawTopology.sync_groups.find(([, { members }]) => members.includes(instance))?.[1].track;
+  const tracks = groupTrack === undefined ? [raw.track] : [raw.track, groupTrack];
+  const getScriptWeight = (script: string): number =>
     rawTopology.scripts.find(([other]) => other === script)?.[1].weight ?? 0;
+  const processes = tracks.flatMap((track) => track.processes);
   return {
-    interfaces: raw.track.interfaces.map((recordOf) => ({ name: recordOf.name, weight: recordOf.weight ?? 0 })),
-    scripts: raw.track.scripts.map((script) => ({
-      name: script.name,
-      weight: script.weight ?? scriptWeight(script.name),
-    })),
-    services: raw.track.services.map((service) => ({ name: service.name, weight: service.weight ?? 0 })),
-    files: raw.track.files,
+    interfaces: tracks.flatMap((track) => track.interfaces).map(({ name, weight = 0 }) => ({ name, weight })),
+    scripts: tracks
+      .flatMap((track) => track.scripts)
+      .map(({ name, weight = getScriptWeight(name) }) => ({ name, weight })),
+    services: tracks.flatMap((track) => track.services).map(({ name, weight = 0 }) => ({ name, weight })),
+    files: tracks.flatMap((track) => track.files),
+    ...(processes.length > 0 && { processes }),
   };
 }
 

@@ -12,12 +12,13 @@ import {
   type ValueParser,
 } from '../parser/combinators.ts';
 import { address, interfaceName } from '../parser/network-values.ts';
-import { duration, flag, integer, name, oneOf, scalar } from '../parser/scalars.ts';
+import { duration, flag, integer, name, oneOf, scalar, text } from '../parser/scalars.ts';
 import { secret } from '../parser/secrets-and-commands.ts';
 import { vip } from '../parser/vip.ts';
 import { garp } from './gratuitous-arp.ts';
 import { alertField, notifyField } from './notify.ts';
 import { perDirectorField, type RawPerDirector } from './per-director.ts';
+import { route } from './vrrp-route.ts';
 import { track } from './vrrp-track.ts';
 
 const authentication = record('{ pass: … }', {
@@ -95,6 +96,13 @@ export const instance = record('a VRRP instance', {
     'There are no extra VIPs by default. Use this key only for VIPs that do not fit in an advertisement, or whose address family differs from that of `vips`.',
     '[192.0.2.102]',
   ),
+  routes: defaulted(
+    list(route),
+    '[]',
+    'Routes that exist only on the MASTER. The director adds them after the VIPs, and removes them when it leaves the MASTER state.',
+    "There are no routes by default. A route that every director needs all the time belongs in the host's network configuration.",
+    '[{ destination: 198.51.100.0/24, via: 192.0.2.1 }]',
+  ),
   prefer: optional(
     list(name, 1),
     'none; you must set either `prefer` or `priority`',
@@ -148,13 +156,19 @@ export const instance = record('a VRRP instance', {
     '30s',
   ),
   virtual_mac: defaulted(
-    record('{ enabled, transmit_from }', {
+    record('{ enabled, name, transmit_from }', {
       enabled: defaulted(
         flag,
         'false',
         "Puts the VIPs on a macvlan interface with the VRRP virtual MAC address, so that neighbours need no ARP update after a failover. For IPv4, the interface is named vrrp.VRID and has the MAC 00:00:5e:00:01:VRID. For IPv6, it is named vrrp6.VRID and has the MAC 00:00:5e:00:02:VRID. VIPs that are not on the instance's interface do not use the virtual MAC.",
         "The virtual MAC is off by default, because gratuitous ARP is enough for most networks and a virtual MAC can cause problems. Wireless networks drop frames from an unknown MAC address, and hypervisors and cloud networks usually drop them too. Also, client traffic would arrive on the interface vrrp.VRID, so firewall rules for the instance's interface would no longer match.",
         'true',
+      ),
+      name: optional(
+        text('an interface name of at most 15 letters, digits, . _ or -', /^(?!(?:all|default|lo)$)\w[\w.-]{0,14}$/),
+        'vrrp.VRID, or vrrp6.VRID for IPv6',
+        'The name of the interface that has the virtual MAC.',
+        'front0',
       ),
       transmit_from: optional(
         oneOf('virtual', 'base'),
@@ -172,9 +186,16 @@ export const instance = record('a VRRP instance', {
   track: defaulted(
     track,
     '{}',
-    "The interfaces, scripts, services and files that the VRRP instance monitors. Each entry is called a tracker. When a tracker is down, the director's priority is lowered or the instance goes to FAULT.",
+    "The interfaces, scripts, services, files and processes that the VRRP instance monitors. Each entry is called a tracker. When a tracker is down, the director's priority is lowered or the instance goes to FAULT.",
     'This section is optional, because the instance always tracks its own interface and the interfaces of its VIPs.',
     '{ scripts: [{ name: nginx, weight: -30 }] }',
+  ),
+  dont_track_primary: defaulted(
+    flag,
+    'false',
+    'Whether the instance keeps running while the link of its own interface is down. Set this key if the advertisements use a direct cable between two directors, whose link goes down when the other director is switched off. If the cable itself fails, both directors become MASTER.',
+    'By default the instance goes to FAULT while its link is down, because it cannot hear the other directors then.',
+    'true',
   ),
   start_after: defaulted(
     startAfter,
@@ -221,15 +242,25 @@ export const instance = record('a VRRP instance', {
   per_director: perDirectorField('vrrp', '{ lb2: { interface: ens4 } }'),
 });
 
-export const syncGroup = alternatives('a list of instance names, or { members, notify, alert }', {
+const groupTrack = defaulted(
+  track,
+  '{}',
+  'Trackers that apply to every instance of the sync group, in addition to its own.',
+  'A sync group has no trackers of its own by default. The trackers of one instance already affect the whole group.',
+  '{ processes: [nginx] }',
+);
+
+export const syncGroup = alternatives('a list of instance names, or { members, track, notify, alert }', {
   list: mapped(list(name, 1), (members) => ({
     members,
+    track: groupTrack.fallback(),
     notify: notifyField.fallback(),
     alert: true,
     per_director: [] as RawPerDirector,
   })),
-  map: record('{ members, notify, alert }', {
+  map: record('{ members, track, notify, alert }', {
     members: required(list(name, 1), 'The VRRP instances that become MASTER and BACKUP together.', '[public, plain]'),
+    track: groupTrack,
     notify: notifyField,
     alert: alertField,
     per_director: perDirectorField('sync_groups', '{ lb2: { alert: false } }'),

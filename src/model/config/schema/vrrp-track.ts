@@ -1,9 +1,10 @@
-/** Schema of the trackers of a VRRP instance (`vrrp.*.track`). */
+/** Schema of the trackers of a VRRP instance (`vrrp.*.track`) and of a sync group. */
 
 import { alternatives, defaulted, list, mapped, optional, record, required } from '../parser/combinators.ts';
 import { interfaceName } from '../parser/network-values.ts';
 import { absolutePath, name } from '../parser/scalars.ts';
 import { trackerWeight } from './track-script.ts';
+import { trackedProcess } from './vrrp-tracked-process.ts';
 
 const tracked = (what: string, item: typeof interfaceName) =>
   alternatives(`${what}, or { name, weight }`, {
@@ -69,5 +70,12 @@ export const track = record('tracking settings', {
     'The files to track. Creating a tracked file lowers the priority of the director or puts the instance into FAULT.',
     'By default the instance tracks no files, because there is no standard path for such a file.',
     '[{ path: /run/lvs-hold, weight: -60 }]',
+  ),
+  processes: defaulted(
+    list(trackedProcess),
+    '[]',
+    'The processes to track. The agent reads /proc and runs no program. By default, a tracker is down while no process of that name runs.',
+    'By default the instance tracks no processes, because IPVS forwards packets without one.',
+    '[{ name: nginx, delay: 2s }]',
   ),
 });

@@ -8,7 +8,8 @@ import { listTrackers } from './tracker-rules.ts';
  * Checks that the members of each sync group list the same directors and prefer the same director. This is required
  * because all members are always MASTER on the same director.
  */
-function checkSyncGroups({ config, report }: RuleContext): void {
+function checkSyncGroups(context: RuleContext): void {
+  const { config, report } = context;
   const groupByInstance = new Map<string, string>();
   for (const { name, members } of config.syncGroups) {
     const instances = findMembers(config, members);
@@ -21,7 +22,7 @@ function checkSyncGroups({ config, report }: RuleContext): void {
     if (first === undefined) continue;
     for (const other of others) checkMemberDirectors(name, first, other, report);
     checkMemberPreemption(name, instances, report);
-    checkMemberWeights(instances, config, report);
+    checkMemberWeights(instances, context);
   }
 }
 
@@ -65,14 +66,14 @@ function checkMemberPreemption(group: string, members: readonly InstanceConfig[]
  * Checks that all members of a sync group give a shared tracker the same weight, because the weight applies to the
  * whole group.
  */
-function checkMemberWeights(members: readonly InstanceConfig[], config: Config, report: RuleContext['report']): void {
+function checkMemberWeights(members: readonly InstanceConfig[], context: RuleContext): void {
   const seen = new Map<string, { readonly weight: number; readonly instance: string }>();
   for (const instance of members) {
-    for (const { label, weight, steps } of listTrackers(instance, config)) {
+    for (const { label, weight, steps } of listTrackers(instance, context)) {
       const before = seen.get(label);
       if (before !== undefined && before.weight !== weight && before.instance !== instance.name) {
         const message = `${label} has weight ${weight} here but ${before.weight} in instance ${before.instance} of the same sync group`;
-        report([...steps, 'weight'], message, {
+        context.report([...steps, 'weight'], message, {
           expected: 'the same weight in all instances of the sync group, because the weight applies to the whole group',
         });
       }

@@ -5,11 +5,12 @@
 import type { Config } from '../config.ts';
 import type { PathStep } from '../parser/yaml-node-tree.ts';
 import { findOtherGroupMembers } from '../sync-group.ts';
-import type { InstanceConfig } from '../vrrp-instance.ts';
+import type { InstanceConfig, TrackedProcessConfig } from '../vrrp-instance.ts';
+import { formatProcessTracker, MAX_PROCESS_NAME_BYTES } from '../vrrp-tracked-process.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
 export interface Tracker {
-  readonly kind: 'interfaces' | 'scripts' | 'services' | 'files';
+  readonly kind: 'interfaces' | 'scripts' | 'services' | 'files' | 'processes';
   readonly name: string;
   readonly weight: number;
   /** A label for messages, such as `script nginx`. */
@@ -20,9 +21,16 @@ export interface Tracker {
   readonly steps: readonly PathStep[];
 }
 
-const SINGULAR = { interfaces: 'interface', scripts: 'script', services: 'service', files: 'file' } as const;
+const SINGULAR = {
+  interfaces: 'interface',
+  scripts: 'script',
+  services: 'service',
+  files: 'file',
+  processes: 'process',
+} as const;
 
-export function listTrackers({ name: instance, track }: InstanceConfig, { scripts }: Config): Tracker[] {
+export function listTrackers({ name: instance, track }: InstanceConfig, context: RuleContext): Tracker[] {
+  const { scripts } = context.config;
   const toTrackers = (kind: Tracker['kind'], items: readonly { readonly name: string; readonly weight: number }[]) =>
     items.map(({ name, weight }, index) => ({
       kind,
@@ -30,14 +38,78 @@ export function listTrackers({ name: instance, track }: InstanceConfig, { script
       weight,
       label: `${SINGULAR[kind]} ${name}`,
       failureVerb: describeFailure(kind, scripts.find((script) => script.name === name)?.reverse ?? false),
-      steps: ['vrrp', instance, 'track', kind, index],
+      steps: locateTracker(instance, kind, index, context),
     }));
   return [
     ...toTrackers('interfaces', track.interfaces),
     ...toTrackers('scripts', track.scripts),
     ...toTrackers('services', track.services),
     ...toTrackers('files', track.files.map(({ path, weight }) => ({ name: path, weight }))), // biome-ignore format: one a line
+    ...toTrackers(
+      'processes',
+      (track.processes ?? []).map((process) => ({ ...process, name: formatProcessTracker(process) })),
+    ),
   ];
+}
+
+/** Returns the key path of a tracker. The trackers of the sync group follow the instance's own. */
+function locateTracker(
+  instance: string,
+  kind: Tracker['kind'],
+  index: number,
+  { rawTopology }: RuleContext,
+): PathStep[] {
+  const ownCount = rawTopology.vrrp.find(([name]) => name === instance)?.[1].track[kind].length ?? 0;
+  const [group] = rawTopology.sync_groups.find(([, { members }]) => members.includes(instance)) ?? [];
+  return index < ownCount || group === undefined
+    ? ['vrrp', instance, 'track', kind, index]
+    : ['sync_groups', group, 'track', kind, index - ownCount];
+}
+
+/** Every member has the trackers of its sync group. Their problems are reported only for the first member. */
+function reportOnce(check: Rule['check']): Rule['check'] {
+  return (context) => {
+    const reported = new Set<string>();
+    const report: RuleContext['report'] = (steps, message, hint) => {
+      const key = [...steps, message.split(';')[0]].join();
+      if (!reported.has(key)) context.report(steps, message, hint);
+      reported.add(key);
+    };
+    check({ ...context, report });
+  };
+}
+
+function checkProcesses(context: RuleContext): void {
+  for (const { name, track } of context.config.instances) {
+    for (const [index, process] of (track.processes ?? []).entries()) {
+      const steps = locateTracker(name, 'processes', index, context);
+      for (const [message, expected] of listProcessProblems(process)) context.report(steps, message, { expected });
+    }
+  }
+}
+
+function listProcessProblems(process: TrackedProcessConfig): (readonly [message: string, expected: string])[] {
+  const { name, fullCommand, args = [], argsMatch, quorum, quorumMax } = process;
+  const isName = !name.startsWith('/') && new TextEncoder().encode(name).length <= MAX_PROCESS_NAME_BYTES;
+  const problems = [
+    [
+      !fullCommand && !isName,
+      `no process can have the name ${name}`,
+      `at most the first ${MAX_PROCESS_NAME_BYTES} bytes of the program's file name, or \`full_command: true\``,
+    ],
+    [argsMatch !== undefined && args.length === 0, '`args_match` has no effect without arguments', 'a list of `args`'],
+    [
+      quorum > (quorumMax ?? quorum),
+      `process ${name} is always down, because \`quorum\` is above \`quorum_max\``,
+      `a \`quorum_max\` of at least ${quorum}`,
+    ],
+    [
+      quorum === 0 && quorumMax === undefined,
+      `process ${name} can never be down, because its \`quorum\` is 0`,
+      'a `quorum` of at least 1, or a `quorum_max`',
+    ],
+  ] as const;
+  return problems.flatMap(([applies, message, expected]) => (applies ? [[message, expected] as const] : []));
 }
 
 function describeFailure(kind: Tracker['kind'], isReversed: boolean): string {
@@ -59,10 +131,11 @@ export function explainAlwaysDown(tracker: Tracker, { scripts, services }: Confi
   return `its realservers have a total weight of ${weight}, but its quorum is ${service.quorum.weight}`;
 }
 
-function checkTrackers({ config, report }: RuleContext): void {
+function checkTrackers(context: RuleContext): void {
+  const { config, report } = context;
   for (const instance of config.instances) {
     const seen = new Set<string>();
-    for (const tracker of listTrackers(instance, config)) {
+    for (const tracker of listTrackers(instance, context)) {
       if (seen.has(tracker.label))
         report(tracker.steps, `${tracker.label} is listed twice, so its weight would count twice`);
       seen.add(tracker.label);
@@ -125,9 +198,10 @@ function warnAboutMasterOnlyService(
  * because a failure of that interface always puts the instance into FAULT. The same applies to the interfaces of the
  * other members of a sync group.
  */
-function checkTrackedVrrpInterfaces({ config, report }: RuleContext): void {
+function checkTrackedVrrpInterfaces(context: RuleContext): void {
+  const { config, report } = context;
   for (const instance of config.instances) {
-    for (const { kind, name, weight, label, steps } of listTrackers(instance, config)) {
+    for (const { kind, name, weight, label, steps } of listTrackers(instance, context)) {
       if (kind !== 'interfaces' || weight === 0) continue;
       const fault =
         'so that interface is always tracked: if it goes down, the instance goes to FAULT and the weight has no effect';
@@ -147,18 +221,19 @@ function checkTrackedVrrpInterfaces({ config, report }: RuleContext): void {
   }
 }
 
-/** Whether every director runs the instance on this interface. */
-function runsOnInterface({ speakers }: InstanceConfig, name: string): boolean {
-  return speakers.length > 0 && speakers.every((speaker) => speaker.interface === name);
+/** Whether every director runs the instance on this interface, and tracks it for that reason. */
+function runsOnInterface({ speakers, dontTrackPrimary }: InstanceConfig, name: string): boolean {
+  return !dontTrackPrimary && speakers.length > 0 && speakers.every((speaker) => speaker.interface === name);
 }
 
 /**
  * Warns about a service tracker with weight 0. All directors check the same realservers, so a failure of the service
  * usually puts all directors into FAULT at once.
  */
-function warnAboutClusterWideFault({ config, report }: RuleContext): void {
+function warnAboutClusterWideFault(context: RuleContext): void {
+  const { config, report } = context;
   for (const instance of config.instances) {
-    for (const { kind, weight, label, steps } of listTrackers(instance, config)) {
+    for (const { kind, weight, label, steps } of listTrackers(instance, context)) {
       if (kind !== 'services' || weight !== 0) continue;
       const message = `${label} usually fails on all directors at once; with weight 0 they all go to FAULT, and no director holds ${instance.vips.map(({ address }) => address).join(', ')}`;
       const hint =
@@ -169,7 +244,12 @@ function warnAboutClusterWideFault({ config, report }: RuleContext): void {
 }
 
 export const TRACKER_RULES: readonly Rule[] = [
-  { requires: ['scripts', 'services', 'realservers', 'groups'], requiresValidNames: true, check: checkTrackers },
+  {
+    requires: ['scripts', 'services', 'realservers', 'groups'],
+    requiresValidNames: true,
+    check: reportOnce(checkTrackers),
+  },
   { requires: ['directors', 'sync_groups'], requiresValidNames: true, check: checkTrackedVrrpInterfaces },
-  { requires: [], requiresValidNames: true, check: warnAboutClusterWideFault },
+  { requires: [], requiresValidNames: true, check: reportOnce(warnAboutClusterWideFault) },
+  { requires: [], check: reportOnce(checkProcesses) },
 ];

@@ -3,7 +3,6 @@
  * in keepalived configurations. This rule simulates all tracker failures and shows the priority calculation in the
  * warning. It is not an error, because a tracked script still runs, and such scripts often repair things.
  */
-import type { Config } from '../config.ts';
 import { applySyncGroupSettings } from '../sync-group.ts';
 import type { InstanceConfig } from '../vrrp-instance.ts';
 import { OWNER_PRIORITY } from '../vrrp-priority.ts';
@@ -31,24 +30,30 @@ interface FailoverUnit {
   readonly preempt: boolean;
 }
 
-function listFailoverUnits(config: Config): FailoverUnit[] {
+function listFailoverUnits(context: RuleContext): FailoverUnit[] {
+  const { config } = context;
   const groups = config.syncGroups.map(({ name, members }) =>
     buildFailoverUnit(
       config.instances.filter((instance) => members.includes(instance.name)),
       name,
-      config,
+      context,
     ),
   );
   const ungrouped = config.instances.filter(
     (instance) => !config.syncGroups.some(({ members }) => members.includes(instance.name)),
   );
-  return [...ungrouped.map((instance) => buildFailoverUnit([instance], null, config)), ...groups];
+  return [...ungrouped.map((instance) => buildFailoverUnit([instance], null, context)), ...groups];
 }
 
-function buildFailoverUnit(members: readonly InstanceConfig[], group: string | null, config: Config): FailoverUnit {
+function buildFailoverUnit(
+  members: readonly InstanceConfig[],
+  group: string | null,
+  context: RuleContext,
+): FailoverUnit {
+  const { config } = context;
   const [first] = members;
   const trackers = new Map<string, Tracker>();
-  for (const tracker of members.flatMap((member) => listTrackers(member, config))) {
+  for (const tracker of members.flatMap((member) => listTrackers(member, context))) {
     const counts = tracker.weight !== 0 && explainAlwaysDown(tracker, config) === undefined;
     if (counts && !trackers.has(tracker.label)) trackers.set(tracker.label, tracker);
   }
@@ -66,8 +71,9 @@ function buildFailoverUnit(members: readonly InstanceConfig[], group: string | n
   };
 }
 
-function checkTrackerWeights({ config, report }: RuleContext): void {
-  for (const unit of listFailoverUnits(config)) {
+function checkTrackerWeights(context: RuleContext): void {
+  const { report } = context;
+  for (const unit of listFailoverUnits(context)) {
     const { candidates, trackers, members } = unit;
     const [preferred] = candidates;
     // Skip elections that cannot be simulated. If a director's only VRRP peers are not managed by lvsctl, such as

@@ -47,26 +47,53 @@ function checkAddressOwners({ config, report }: RuleContext): void {
 
 /**
  * Reports two instances on one director whose virtual MAC interfaces would have the same name. This can happen because
- * the name depends only on the VRID and the address family.
+ * the default name depends only on the VRID and the address family.
  */
 function checkInterfaceNameConflicts({ config, report }: RuleContext): void {
   const reported = new Set<string>();
   for (const { name: director } of config.directors) {
     const seen = new Map<string, InstanceConfig>();
     for (const instance of config.instances) {
-      const { name, family, vrid, virtualMac, speakers } = instance;
-      const router = speakers.find((speaker) => speaker.director === director);
-      if (!virtualMac.enabled || router === undefined) continue;
-      const interfaceName = getVirtualInterfaceName(family, vrid);
+      const { name, virtualMac, speakers } = instance;
+      if (!virtualMac.enabled || !speakers.some((speaker) => speaker.director === director)) continue;
+      const interfaceName = getVirtualInterfaceName(instance);
       const other = seen.get(interfaceName);
-      // Skip two instances on the same interface, because another rule reports their duplicate VRID.
-      if (other !== undefined && getRouterInterface(other, director) !== router.interface && !reported.has(name)) {
+      if (other !== undefined && !isDuplicateVrid(instance, other, director) && !reported.has(name)) {
         const message = `the virtual MAC interface ${interfaceName} on ${director} is already used by instance ${other.name}`;
-        report(['vrrp', name, 'vrid'], message, { expected: 'another VRID from 1 to 255' });
+        reportNameConflict(instance, message, report);
         reported.add(name);
       }
       seen.set(interfaceName, other ?? instance);
     }
+  }
+}
+
+function reportNameConflict(
+  { name, virtualMac }: InstanceConfig,
+  message: string,
+  report: RuleContext['report'],
+): void {
+  if (virtualMac.name !== undefined)
+    report(['vrrp', name, 'virtual_mac', 'name'], message, { expected: 'another name' });
+  else report(['vrrp', name, 'vrid'], message, { expected: 'another VRID from 1 to 255, or a `virtual_mac.name`' });
+}
+
+/** Another rule reports such a pair of instances. */
+function isDuplicateVrid(instance: InstanceConfig, other: InstanceConfig, director: string): boolean {
+  const identify = (own: InstanceConfig): string => `${getRouterInterface(own, director)} ${own.vrid} ${own.family}`;
+  return identify(instance) === identify(other);
+}
+
+function checkInterfaceNames({ config, report }: RuleContext): void {
+  for (const { name, virtualMac } of config.instances) {
+    if (virtualMac.name === undefined) continue;
+    const at = ['vrrp', name, 'virtual_mac', 'name'];
+    if (!virtualMac.enabled) report(at, '`name` has no effect without `enabled: true`', { severity: 'warning' });
+    const owner = config.directors.find(({ dips }) => dips.some((dip) => dip.interface === virtualMac.name));
+    if (owner !== undefined)
+      report(at, `${virtualMac.name} is already an interface of director ${owner.name}`, {
+        expected: 'an unused name',
+      });
   }
 }
 
@@ -76,9 +103,7 @@ function getRouterInterface({ speakers }: InstanceConfig, director: string): str
 
 function checkTrackedVirtualInterfaces({ config, report }: RuleContext): void {
   const virtualInterfaces = new Set(
-    config.instances.flatMap(({ virtualMac, family, vrid }) =>
-      virtualMac.enabled ? [getVirtualInterfaceName(family, vrid)] : [],
-    ),
+    config.instances.flatMap((instance) => (instance.virtualMac.enabled ? [getVirtualInterfaceName(instance)] : [])),
   );
   for (const { name, track } of config.instances) {
     for (const [index, tracked] of track.interfaces.entries()) {
@@ -95,5 +120,6 @@ export const VIRTUAL_MAC_RULES: readonly Rule[] = [
   { requires: [], check: checkVirtualMacSettings },
   { requires: ['directors'], requiresValidNames: true, check: checkAddressOwners },
   { requires: ['directors'], requiresValidNames: true, check: checkInterfaceNameConflicts },
+  { requires: [], check: checkInterfaceNames },
   { requires: [], check: checkTrackedVirtualInterfaces },
 ];

@@ -4,6 +4,7 @@ import { HMAC_KEY_FORMAT, parseHmacKey } from '../hmac-key.ts';
 import type { ProblemHint } from '../problem-reporter.ts';
 import type { InstanceConfig } from '../vrrp-instance.ts';
 import type { Rule, RuleContext } from './rule.ts';
+import { checkRoutes } from './vrrp-route-rules.ts';
 
 /**
  * Reports instances that use the same VRID and address family on one network. These two values identify a virtual
@@ -152,5 +153,6 @@ function warnAboutPreemption({ config, report }: RuleContext): void {
 export const INSTANCE_RULES: readonly Rule[] = [
   { requires: [], check: checkDuplicateVrids },
   { requires: [], check: checkInstances },
+  { requires: [], check: checkRoutes },
   { requires: ['sync'], check: warnAboutPreemption },
 ];

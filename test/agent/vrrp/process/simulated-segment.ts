@@ -61,6 +61,7 @@ export class Segment {
       clock: this.clock,
       addresses: kernel,
       macvlans: new FakeMacvlans(kernel),
+      routes: { add: () => 'present' as const, removeOthers: () => [] },
       network: this.lan.host(name),
       frames,
       claims,

@@ -22,7 +22,7 @@ vrrp:
   two: { vrid: 1, vips: [10.1.0.9], interface: eth2, prefer: [lb1, lb2], virtual_mac: { enabled: true } }
   three: { vrid: 3, vips: [10.2.0.9], interface: lo, prefer: [lb1, lb2], virtual_mac: { enabled: true } }
   four: { vrid: 4, vips: [10.0.0.6], prefer: [lb1, lb2], track: { interfaces: [vrrp.1, eth2] } }
-#! 5:16: vrrp.two.vrid: the virtual MAC interface vrrp.1 on lb1 is already used by instance one (expected another VRID from 1 to 255)
+#! 5:16: vrrp.two.vrid: the virtual MAC interface vrrp.1 on lb1 is already used by instance one (expected another VRID from 1 to 255, or a `virtual_mac.name`)
 #! 6:87: vrrp.three.virtual_mac: the loopback interface cannot have a virtual MAC (expected another `interface`)
 #! 7:80: vrrp.four.track.interfaces[0]: vrrp.1 cannot be tracked: it is a virtual MAC interface, which is up only on the MASTER (expected a network interface of the director that is not a virtual MAC interface)
 --- # an address owner cannot use a virtual MAC
