@@ -26,6 +26,7 @@ import { readRunningRelease } from './agent/runtime/running-release.ts';
 import { openClockOffsetStore } from './agent/vrrp/process/hmac-clock-offset-store.ts';
 import { type Fields, formatLogLine, type Level } from './agent/vrrp/process/journal-log.ts';
 import { isHandoverRequested, startVrrpProcess } from './agent/vrrp/process/main.ts';
+import { MasterRecordStore } from './agent/vrrp/process/master-record-store.ts';
 import { lacksRealtimePriority } from './agent/vrrp/process/realtime-priority.ts';
 import { waitForActivation } from './agent/vrrp/process/spare-process-activation.ts';
 
@@ -77,6 +78,7 @@ const stop = startVrrpProcess(
     release: readRunningRelease(import.meta.dirname).hash,
     lacksRealtime: lacksRealtimePriority(process.env),
     clocks: openClockOffsetStore(values.clocks),
+    masterRecords: new MasterRecordStore(`${values.socket.replace(/\.sock$/, '')}-masters.json`),
   },
   openServiceManager(rawio, process.env),
 );

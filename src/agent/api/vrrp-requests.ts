@@ -1,5 +1,6 @@
 /** Forwards operator requests to the VRRP process, and derives status information from its reports. */
 
+import { listRouterIds } from '../../model/config/vrrp-router-ids.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Recording, VrrpClient } from '../failover/vrrp-client.ts';
 import { HttpError } from '../runtime/http-error.ts';
@@ -73,7 +74,7 @@ export class VrrpRequests {
  */
 export function listMasterVips({ isAlive, instances }: VrrpClient): string[] {
   if (!isAlive) return [];
-  return instances.flatMap(({ state, vips }) => (state === 'MASTER' ? vips.slice(0, 1) : []));
+  return instances.flatMap((instance) => (instance.state === 'MASTER' ? listRouterIds(instance).slice(0, 1) : []));
 }
 
 /**

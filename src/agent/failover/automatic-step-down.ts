@@ -10,6 +10,7 @@
 
 import { findOtherGroupMembers } from '../../model/config/sync-group.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
+import { listInstanceIds } from '../../model/config/vrrp-router-ids.ts';
 import type { EventCode } from '../../model/status/event-code.ts';
 import { computeFailOpenRules } from '../checks/health/fail-open.ts';
 import type { Reachability } from '../checks/health/realserver-reachability.ts';
@@ -230,8 +231,8 @@ export class AutomaticStepDown {
   }
 }
 
-function getFirstVip({ vips }: InstanceConfig): string {
-  return vips[0]?.address ?? '';
+function getFirstVip(instance: InstanceConfig): string {
+  return listInstanceIds(instance)[0] ?? '';
 }
 
 /**

@@ -3,6 +3,7 @@
  * recreated.
  */
 import { type Address, addressFromBytes, getFamily } from '../../model/address.ts';
+import { AH_PROTOCOL } from '../wire/vrrp-ah.ts';
 import type { Addresses } from './addresses.ts';
 import type { Clock } from './clock.ts';
 import { KernelError } from './kernel-error.ts';
@@ -120,7 +121,8 @@ class RawVrrpSocket implements VrrpSocket {
         errno: -ifindex,
         ...(ifindex === -ENODEV ? { detail: 'no such interface' } : {}),
       });
-    const fd = rawio.socket(this.#options.family === 4 ? AF_INET : AF_INET6, SOCK_RAW, IPPROTO_VRRP);
+    const { family, usesAh } = this.#options;
+    const fd = rawio.socket(family === 4 ? AF_INET : AF_INET6, SOCK_RAW, usesAh ? AH_PROTOCOL : IPPROTO_VRRP);
     if (fd < 0) return new KernelError({ ...context, errno: -fd });
     for (const { level, name, value, isOptional } of listVrrpSocketOptions(this.#options, ifindex)) {
       const result = rawio.setsockopt(fd, level, name, value);
@@ -180,13 +182,14 @@ class RawVrrpSocket implements VrrpSocket {
    * Parses the packet in the receive buffer. A raw IPv4 socket delivers the IP header, but a raw IPv6 socket does not.
    */
   #parsePacket(length: number): VrrpPacket | undefined {
-    const { family } = this.#options;
+    const { family, usesAh } = this.#options;
     const header = family === 4 ? ((this.#receiveBuffer[0] ?? 0) & 0x0f) * 4 : 0;
     const destinationLength = this.#meta[META.destinationLength] ?? 0;
     if (length < header || length === RECEIVE_BYTES || destinationLength === 0) return undefined;
     const destination = new Uint8Array(this.#meta.buffer, META.destination * 4, destinationLength);
     return {
       payload: this.#receiveBuffer.slice(header, length),
+      ...(usesAh && { ipHeader: this.#receiveBuffer.slice(0, header) }),
       source: decodeSockaddr(this.#from, family),
       destination: addressFromBytes(destination),
       ttl: this.#meta[META.ttl] ?? -1,

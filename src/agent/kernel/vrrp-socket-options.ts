@@ -46,6 +46,9 @@ const VRRP_TOS = 0xc0;
  */
 const CHECKSUM_OFFSET = 6;
 
+/** The option with which the sender supplies the IP header (uapi/linux/in.h). */
+const IP_HDRINCL = 3;
+
 const ANY_V4 = '0.0.0.0' as Address;
 
 export function listVrrpSocketOptions(options: VrrpSocketOptions, ifindex: number): readonly SocketOption[] {
@@ -55,13 +58,14 @@ export function listVrrpSocketOptions(options: VrrpSocketOptions, ifindex: numbe
   return [bound, ...(options.family === 4 ? listIpv4Options(options, ifindex) : listIpv6Options(options, ifindex))];
 }
 
-function listIpv4Options({ group, transport, sendsOnly }: VrrpSocketOptions, ifindex: number): SocketOption[] {
+function listIpv4Options({ group, transport, sendsOnly, usesAh }: VrrpSocketOptions, ifindex: number): SocketOption[] {
   const set = (name: number, value: number | Uint8Array): SocketOption => ({
     level: IPPROTO_IP,
     name,
     value: typeof value === 'number' ? encodeInt(value) : value,
   });
   const common = [set(IP_TTL, VRRP_TTL), set(IP_TOS, VRRP_TOS), set(IP_PKTINFO, 1), set(IP_RECVTTL, 1)];
+  if (usesAh) common.push(set(IP_HDRINCL, 1));
   if (transport === 'unicast') return [...common, set(IP_MULTICAST_ALL, 0)];
   return [
     ...common,

@@ -1,6 +1,6 @@
 /**
- * The TypeScript interface for VRRP raw sockets (IP protocol 112). Each VRRP instance uses a socket that is bound to
- * the instance's network interface and sends with TTL 255 and TOS 0xC0.
+ * The TypeScript interface for VRRP raw sockets (IP protocol 112, or 51 with AH). Each VRRP instance uses a socket that
+ * is bound to the instance's network interface and sends with TTL 255 and TOS 0xC0.
  */
 import type { Address, Family } from '../../model/address.ts';
 import type { KernelError } from './kernel-error.ts';
@@ -8,6 +8,8 @@ import type { KernelError } from './kernel-error.ts';
 export interface VrrpPacket {
   /** The VRRP message without the IP header. It is a copy that the handler may keep. */
   readonly payload: Uint8Array;
+  /** Present on a socket with `usesAh`. `payload` then starts with the Authentication Header. */
+  readonly ipHeader?: Uint8Array;
   readonly source: Address;
   readonly destination: Address;
   /** TTL or hop limit as received. */
@@ -26,6 +28,8 @@ export interface VrrpSocketOptions {
   readonly group: Address;
   /** If true, the socket does not join the group, and may use a source address from another interface. */
   readonly sendsOnly?: true;
+  /** If true, the socket uses IP protocol 51, and `send` takes a whole IPv4 packet. */
+  readonly usesAh?: true;
 }
 
 export interface VrrpHandlers {

@@ -3,8 +3,10 @@
  * healthy. Instances are identified by their first VIP, because names and VRIDs can differ between two configurations.
  * Does no I/O.
  */
+
 import type { Config } from '../../model/config/config.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
+import { listInstanceIds } from '../../model/config/vrrp-router-ids.ts';
 import type { Peer } from './peer-state.ts';
 
 /**
@@ -28,13 +30,13 @@ export function mapInstanceServices({ instances, services }: Pick<Config, 'insta
 
 /** Returns the first VIP of each instance that has at least one unhealthy service. */
 export function listDegradedVips(
-  instances: readonly Pick<InstanceConfig, 'name' | 'vips'>[],
+  instances: readonly Pick<InstanceConfig, 'name' | 'vips' | 'extraVips'>[],
   instanceServices: InstanceServices,
   isHealthy: (service: string) => boolean,
 ): string[] {
   return instances
     .filter(({ name }) => !instanceServices.get(name)?.every(isHealthy))
-    .flatMap(({ vips }) => vips.slice(0, 1).map(({ address }) => address));
+    .flatMap((instance) => listInstanceIds(instance).slice(0, 1));
 }
 
 export interface HealthierPeerQuery {

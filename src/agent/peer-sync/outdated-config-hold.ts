@@ -12,7 +12,9 @@
  * A director that the newer configuration has removed is never a replacement for a missing MASTER. Its general hold
  * does not end, and it gives up the instances for which a peer is MASTER.
  */
+
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
+import { listInstanceIds } from '../../model/config/vrrp-router-ids.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
 import type { Peer } from './peer-state.ts';
 import { findMasterPeer } from './peer-state.ts';
@@ -28,7 +30,7 @@ export interface OutdatedHoldInputs {
   /** The name of a peer whose newer configuration no longer lists this director. */
   readonly removedBy: string | undefined;
   /** The instances that this director takes part in. */
-  readonly instances: readonly Pick<InstanceConfig, 'name' | 'vips'>[];
+  readonly instances: readonly Pick<InstanceConfig, 'name' | 'vips' | 'extraVips'>[];
   readonly peers: readonly Peer[];
   readonly sinceMs: number;
   readonly nowMs: number;
@@ -36,10 +38,9 @@ export interface OutdatedHoldInputs {
 
 export function buildOutdatedHolds(inputs: OutdatedHoldInputs): Hold[] {
   const { reason, removedBy, instances, peers, sinceMs, nowMs } = inputs;
-  const served = instances.filter(({ vips }) => {
-    const addresses = vips.map(({ address }) => address);
-    return findMasterPeer(addresses, peers, sinceMs, nowMs) !== undefined;
-  });
+  const served = instances.filter(
+    (instance) => findMasterPeer(listInstanceIds(instance), peers, sinceMs, nowMs) !== undefined,
+  );
   const servedHold = { reason, untilMs: nowMs + PEER_MASTER_HOLD_MS, endsAlone: false };
   const fault = {
     reason: `this director was removed from the configuration that ${removedBy} runs`,

@@ -44,7 +44,7 @@ export interface Advertisement {
    * address owner.
    */
   readonly priority: number;
-  /** The advertised VIPs. A valid packet has at least one address. */
+  /** The advertised VIPs. The list may be empty only in version 2. */
   readonly addresses: readonly Address[];
   /**
    * The advertisement interval. In version 2 it is a multiple of 1000, up to 255,000. In version 3 it is a multiple of
@@ -56,8 +56,8 @@ export interface Advertisement {
 }
 
 /**
- * The authentication fields of a version 2 packet. Type 0 means no authentication, and type 1 means a simple text
- * password (RFC 2338 section 5.3.6).
+ * The authentication fields of a version 2 packet. Type 0 means no authentication, type 1 a simple text password, and
+ * type 2 an IP Authentication Header (RFC 2338 section 5.3.6).
  */
 export interface Authentication {
   readonly type: number;
@@ -138,7 +138,7 @@ export function parseAdvertisement(bytes: Uint8Array, endpoints: Endpoints, trai
   const family = getFamily(endpoints.source);
   if (version === 2 && family === 6) return reject('version');
   const count = view.getUint8(3);
-  if (count === 0) return reject('no-addresses');
+  if (count === 0 && version === 3) return reject('no-addresses');
   if (bytes.length !== messageLength(version, family, count)) return reject('length');
   const checksum = findChecksumForm(bytes, trailer, version, endpoints);
   if (checksum === undefined) return reject('checksum');
@@ -236,7 +236,7 @@ function checkRanges(value: Advertisement): void {
     throw new RangeError(`advertisement interval ${interval} ms is not valid in VRRP version ${value.version}`);
   if (!isByte(vrid) || !isByte(priority))
     throw new RangeError(`VRID ${vrid} or priority ${priority} is outside the range 0 to 255`);
-  if (addresses.length === 0 || addresses.length > 255)
+  if ((addresses.length === 0 && value.version === 3) || addresses.length > 255)
     throw new RangeError(`an advertisement carries 1 to 255 addresses, not ${addresses.length}`);
   if (value.version === 3 && authentication !== null)
     throw new RangeError('version 3 has no authentication field (RFC 5798 section 9)');

@@ -3,6 +3,7 @@
  * VIPs, because the name never appears on the network. Does no I/O.
  */
 import type { Config } from './config.ts';
+import { listInstanceIds } from './vrrp-router-ids.ts';
 
 /** New names, keyed by old name. No new name is also an old name. */
 export type Renames = ReadonlyMap<string, string>;
@@ -28,7 +29,7 @@ export function findRenames(before: readonly NamedVips[], after: readonly NamedV
 
 export function findRenamedInstances(before: Config | undefined, after: Config | undefined): Renames {
   const listInstances = (config: Config | undefined): NamedVips[] =>
-    (config?.instances ?? []).map(({ name, vips }) => ({ name, vips: vips.map(({ address }) => address) }));
+    (config?.instances ?? []).map((instance) => ({ name: instance.name, vips: listInstanceIds(instance) }));
   return findRenames(listInstances(before), listInstances(after));
 }
 

@@ -17,7 +17,10 @@ export interface VrrpParameters {
    * (RFC 3768 section 7.1). Version 3 uses the MASTER's interval.
    */
   readonly advertIntervalMs: number | null;
-  /** A 16-bit hash of the version 2 password: enough to detect a change, too short to reveal the password. */
+  /**
+   * A 16-bit hash of the version 2 password: enough to detect a change, too short to reveal the password. With AH
+   * authentication, it starts with `ah `.
+   */
   readonly secret: string | null;
   /**
    * A 16-bit hash of the key and mode for HMAC signing of advertisements, an extension to VRRP. It is used to detect
@@ -95,7 +98,8 @@ function findRouterChanges(before: VrrpParameters, after: VrrpParameters): strin
 }
 
 function fingerprintPassword({ authentication }: InstanceConfig): string | null {
-  return authentication === null ? null : hash16(authentication.pass.value);
+  if (authentication === null) return null;
+  return `${authentication.type === 'ah' ? 'ah ' : ''}${hash16(authentication.pass.value)}`;
 }
 
 function fingerprintHmac({ hmac }: InstanceConfig): string | null {

@@ -121,6 +121,7 @@ export const instanceSchema = z.object({
   version: z.literal([2, 3]),
   /** Family of the advertised VIPs. */
   family: z.literal([4, 6]),
+  /** The advertised VIPs. The list may be empty in version 2. */
   vips: z.array(vipSchema),
   /** Addresses that move with the instance but are not listed in advertisements. */
   extraVips: z.array(vipSchema),
@@ -139,9 +140,12 @@ export const instanceSchema = z.object({
    */
   advertIntervalMs: decimal(10, 255_000),
   checksum: z.literal(['pseudo-header', 'plain']),
-  /** The plain-text password for VRRP version 2 authentication, at most 8 bytes long. */
+  /** VRRP version 2 authentication. The password has at most 8 bytes. Without `type`, it is sent in plain text. */
   authentication: z.nullable(
-    z.object({ pass: z.object({ source: unchecked<SecretSource['source']>(), value: z.string() }) }),
+    z.object({
+      pass: z.object({ source: unchecked<SecretSource['source']>(), value: z.string() }),
+      type: z.optional(z.literal('ah')),
+    }),
   ),
   hmac: hmacSchema,
   preempt: z.boolean(),

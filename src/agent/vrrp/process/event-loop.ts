@@ -21,6 +21,7 @@ import { hasStopped, newRouter, nextDeadlineMs, stepRouter } from '../protocol/r
 import type { Router, RouterEvent } from '../protocol/router-state.ts';
 import type { FromVrrp, ToVrrp } from '../protocol/supervisor-messages.ts';
 import { findInheritedAddresses } from '../protocol/vips-found-at-startup.ts';
+import { AhAuthenticator } from './ah-authenticator.ts';
 import { DeadlineTimer } from './deadline-timer.ts';
 import { AddressProber } from './duplicate-address-prober.ts';
 import { EffectExecutor, isNotification, type SupervisorNotification } from './execute-state-machine-actions.ts';
@@ -31,6 +32,7 @@ import { createPresenceCheck, hasLostLinkLocal, listOwnAddresses, listPresentVip
 import { buildInstanceReports } from './instance-report.ts';
 import { InterfaceWatcher } from './interface-watcher.ts';
 import type { Log } from './journal-log.ts';
+import { MasterRecordStore } from './master-record-store.ts';
 import { LameDuckAddresses } from './move-vips-to-loopback.ts';
 import { MulticastMonitor } from './multicast-monitor.ts';
 import {
@@ -66,6 +68,8 @@ export interface LoopDependencies {
    * process. If undefined, they are not saved.
    */
   readonly clocks?: ClockOffsetStore;
+  /** If undefined, the records do not survive a restart of this process. */
+  readonly masterRecords?: MasterRecordStore;
 }
 
 /**
@@ -90,6 +94,7 @@ export class VrrpLoop {
   readonly #watcher: InterfaceWatcher;
   readonly #interfaces: VirtualInterfaces;
   readonly #routes: VirtualRoutes;
+  readonly #masterRecords: MasterRecordStore;
   readonly #deadline: DeadlineTimer;
   #router: Router;
   #config: { readonly config: Config; readonly self: string } | undefined;
@@ -109,7 +114,9 @@ export class VrrpLoop {
     const { clock, addresses, macvlans, network, frames, claims, log } = dependencies;
     this.#dependencies = dependencies;
     this.#authenticator = new HmacAuthenticator(clock, log, dependencies.clocks);
-    this.#receiver = new PacketReceiver(clock, this.#authenticator, log);
+    this.#masterRecords = dependencies.masterRecords ?? new MasterRecordStore();
+    const ah = new AhAuthenticator(clock, this.#masterRecords);
+    this.#receiver = new PacketReceiver(clock, this.#authenticator, ah, log);
     this.#deadline = new DeadlineTimer({
       clock,
       log,
@@ -118,7 +125,7 @@ export class VrrpLoop {
       intervalMs: () => Math.min(...this.#setups().map(({ advertIntervalMs }) => advertIntervalMs)),
     });
     const onPacket: OnPacket = (packet, setups) => this.#onPacket(packet, setups);
-    const sockets = new VrrpSockets(network, onPacket, this.#authenticator.sign, log, () => this.#reportSockets());
+    const sockets = new VrrpSockets(network, onPacket, this.#authenticator.sign, ah, log, () => this.#reportSockets());
     this.#sockets = sockets;
     this.#multicastMonitor = new MulticastMonitor(network, onPacket, log);
     // Run the VRRP timers before sending queued gratuitous ARPs. If the process was paused so long that a peer has
@@ -181,7 +188,9 @@ export class VrrpLoop {
       setups: instances,
       // Only at start-up, look for VIPs that the previous VRRP process left in the kernel. At later configuration
       // changes, all VIPs in the kernel belong to this process.
-      ...(isFirst ? findInheritedAddresses(instances, named, nowMs) : { found: {} }),
+      ...(isFirst
+        ? findInheritedAddresses(instances, named, nowMs, (setup) => this.#masterRecords.get(setup).advertisedAtMs)
+        : { found: {} }),
       probes: true,
       present: listPresentVips(host, this.#vips),
       ...(renames.size === 0 ? {} : { renames: [...renames] }),
@@ -312,6 +321,7 @@ export class VrrpLoop {
     if (this.#hasInstances) this.#routes.update(router);
     for (const effect of effects) if (isNotification(effect)) this.#executor.execute(effect, before, router);
     this.#interfaces.bringDownInactive(router);
+    this.#masterRecords.saveRoles(before, router);
     if (before.probing !== router.probing || before.addedVips !== router.addedVips)
       this.#prober.retainListeners(listProbedLinks(router));
     this.#observer?.step(event, effects, nowMs, router);

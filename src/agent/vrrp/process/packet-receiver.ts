@@ -7,11 +7,13 @@ import type { Address } from '../../../model/address.ts';
 import type { Renames } from '../../../model/config/renamed-instances.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import type { VrrpPacket } from '../../kernel/vrrp-socket.ts';
+import { splitAuthenticationHeader } from '../../wire/vrrp-ah.ts';
 import type { InstanceSetup } from '../protocol/instance-setup.ts';
 import { type Acceptance, acceptPacket } from '../protocol/packet-validation.ts';
 import { advertisesOwnVip } from '../protocol/peers.ts';
 import type { RouterEvent } from '../protocol/router-state.ts';
 import { detectUnknownRouter } from '../protocol/unknown-router.ts';
+import type { AhAuthenticator } from './ah-authenticator.ts';
 import type { HmacAuthenticator } from './hmac-authenticator.ts';
 import { createChangeLogger, type Log } from './journal-log.ts';
 import { LastPackets } from './last-packets.ts';
@@ -25,9 +27,11 @@ export class PacketReceiver {
   readonly unknownRouters = new UnknownRouterTable();
   readonly #clock: Clock;
   readonly #authenticator: HmacAuthenticator;
+  readonly #ah: AhAuthenticator;
   readonly #logChange: ReturnType<typeof createChangeLogger>;
 
-  constructor(clock: Clock, authenticator: HmacAuthenticator, log: Log) {
+  constructor(clock: Clock, authenticator: HmacAuthenticator, ah: AhAuthenticator, log: Log) {
+    this.#ah = ah;
     this.#clock = clock;
     this.#authenticator = authenticator;
     this.#logChange = createChangeLogger(log);
@@ -49,8 +53,7 @@ export class PacketReceiver {
    * not for a local instance.
    */
   receive(packet: VrrpPacket, setups: readonly InstanceSetup[]): RouterEvent | undefined {
-    const isFormerSender = (name: string): boolean => this.lastPackets.get(name).accepted?.source === packet.source;
-    const accepted = acceptPacket(packet, setups, this.#authenticator.authenticate, isFormerSender);
+    const accepted = this.#validate(packet, setups);
     if (accepted.verdict === 'foreign') return undefined;
     this.#authenticator.recordPacket(packet.source, accepted);
     const { instance } = accepted;
@@ -75,6 +78,18 @@ export class PacketReceiver {
     const { advertisement } = accepted;
     this.lastPackets.accepted(instance, source, advertisement.priority, nowMs);
     return { type: 'advertisement', instance, advertisement, source };
+  }
+
+  #validate(packet: VrrpPacket, setups: readonly InstanceSetup[]): Acceptance {
+    const payload = packet.ipHeader === undefined ? packet.payload : splitAuthenticationHeader(packet.payload)?.message;
+    if (payload === undefined) return { verdict: 'foreign', reason: 'type' };
+    const isFormerSender = (name: string): boolean => this.lastPackets.get(name).accepted?.source === packet.source;
+    const accepted = acceptPacket({ ...packet, payload }, setups, this.#authenticator.authenticate, isFormerSender);
+    if (accepted.verdict !== 'accepted') return accepted;
+    const { instance, advertisement } = accepted;
+    const setup = setups.find(({ name }) => name === instance);
+    const reason = setup && this.#ah.verify(packet, setup);
+    return reason === undefined ? accepted : { verdict: 'dropped', instance, reason, advertisement };
   }
 
   #recordUnknownRouter(

@@ -1,13 +1,15 @@
 /**
- * Manages the raw VRRP sockets. Instances with the same interface, source address, transport and multicast group share
- * one socket. An instance that sends from a virtual MAC has an additional send-only socket.
+ * Manages the raw VRRP sockets. Instances with the same interface, source address, transport, multicast group and
+ * IP protocol share one socket. An instance that sends from a virtual MAC has an additional send-only socket.
  */
 
 import type { Address } from '../../../model/address.ts';
 import { type Renames, renameKeys } from '../../../model/config/renamed-instances.ts';
 import type { VrrpNetwork, VrrpPacket, VrrpSocket, VrrpSocketOptions } from '../../kernel/vrrp-socket.ts';
 import { type Advertisement, encodeAdvertisement } from '../../wire/vrrp.ts';
+import { encodeAhPacket } from '../../wire/vrrp-ah.ts';
 import type { InstanceSetup } from '../protocol/instance-setup.ts';
+import type { AhAuthenticator } from './ah-authenticator.ts';
 import { createChangeLogger, type Log } from './journal-log.ts';
 
 interface OpenSocket {
@@ -26,6 +28,7 @@ export class VrrpSockets {
   readonly #network: VrrpNetwork;
   readonly #onPacket: OnPacket;
   readonly #sign: Sign;
+  readonly #ah: AhAuthenticator;
   readonly #logChange: ReturnType<typeof createChangeLogger>;
   readonly #open = new Map<string, OpenSocket>();
   readonly #onProblemChange: () => void;
@@ -33,7 +36,15 @@ export class VrrpSockets {
   readonly #sentCounts = new Map<string, number>();
 
   /** @param onProblemChange - called when a socket has failed to open, or has been opened after such a failure */
-  constructor(network: VrrpNetwork, onPacket: OnPacket, sign: Sign, log: Log, onProblemChange: () => void) {
+  constructor(
+    network: VrrpNetwork,
+    onPacket: OnPacket,
+    sign: Sign,
+    ah: AhAuthenticator,
+    log: Log,
+    onProblemChange: () => void,
+  ) {
+    this.#ah = ah;
     this.#onProblemChange = onProblemChange;
     this.#network = network;
     this.#onPacket = onPacket;
@@ -91,10 +102,12 @@ export class VrrpSockets {
       : [];
     if (base === undefined) return;
     const sign = memoizeTrailer(this.#sign(setup.name, setup.source));
+    const signer = this.#ah.createSigner(setup);
     const countBefore = this.countSent(setup.name);
     for (const destination of setup.transport === 'multicast' ? [setup.group] : setup.peers) {
       const endpoints = { source: setup.source, destination };
-      const bytes = encodeAdvertisement(advertisement, setup.checksum, endpoints, sign);
+      const message = encodeAdvertisement(advertisement, setup.checksum, endpoints, sign);
+      const bytes = signer === undefined ? message : encodeAhPacket(message, endpoints, signer);
       const failed = virtual?.socket.send(bytes, destination);
       const isSent = virtual !== undefined && failed === undefined;
       const baseError = isSent ? undefined : base.socket.send(bytes, destination);
@@ -168,8 +181,9 @@ function toSocketOptions({
   source,
   transport,
   group,
+  usesAh,
 }: SetupWithSource): VrrpSocketOptions {
-  return { interface: interfaceName, family, source, transport, group };
+  return { interface: interfaceName, family, source, transport, group, ...(usesAh && { usesAh }) };
 }
 
 /**
@@ -182,6 +196,13 @@ function toVirtualMacSocketOptions(setup: SetupWithSource): VrrpSocketOptions[] 
   return [{ ...toSocketOptions(setup), interface: virtualMac.interface, sendsOnly: true }];
 }
 
-function toSocketKey({ interface: interfaceName, family, source, transport, group }: VrrpSocketOptions): string {
-  return [interfaceName, family, source, transport, transport === 'multicast' ? group : ''].join(' ');
+function toSocketKey({
+  interface: interfaceName,
+  family,
+  source,
+  transport,
+  group,
+  usesAh,
+}: VrrpSocketOptions): string {
+  return [interfaceName, family, source, transport, transport === 'multicast' ? group : '', usesAh].join(' ');
 }

@@ -70,8 +70,10 @@ export interface InstanceSetup {
   readonly unnamed: number;
   readonly advertIntervalMs: number;
   readonly checksum: 'pseudo-header' | 'plain';
-  /** Version 2 simple password, or null. */
+  /** Version 2 password, or null. */
   readonly password: string | null;
+  /** Set if the password signs an IP Authentication Header, and is not sent itself. */
+  readonly usesAh?: true;
   readonly preempt: boolean;
   readonly preemptDelayMs: number;
   readonly garp: GarpConfig;

@@ -12,6 +12,7 @@ import type { Authenticity, HmacDropReason, SignedMessage } from './hmac-verific
 import type { InstanceSetup } from './instance-setup.ts';
 import { advertisesOwnVip, isConfiguredPeer } from './peers.ts';
 import type { SenderState } from './replay-protection.ts';
+import { getAuthentication } from './state-transitions.ts';
 
 export type DropReason =
   | ParseProblem
@@ -23,6 +24,7 @@ export type DropReason =
   | 'unrelated-router'
   | 'authentication-type'
   | 'password'
+  | 'ah-replayed'
   | 'version-mismatch'
   | 'interval-mismatch';
 
@@ -154,9 +156,9 @@ function checkIpHeader(packet: ReceivedPacket, setup: InstanceSetup): DropReason
 function checkContent(advertisement: Advertisement, setup: InstanceSetup): DropReason | undefined {
   if (advertisement.version !== setup.version) return 'version-mismatch';
   if (setup.version === 3) return undefined;
-  const type = setup.password === null ? 0 : 1;
+  const { type, data } = getAuthentication(setup);
   if (advertisement.authentication?.type !== type) return 'authentication-type';
-  if (setup.password !== null && advertisement.authentication.data !== setup.password) return 'password';
+  if (data !== '' && advertisement.authentication.data !== data) return 'password';
   return advertisement.advertIntervalMs === setup.advertIntervalMs ? undefined : 'interval-mismatch';
 }
 

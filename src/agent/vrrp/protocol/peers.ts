@@ -25,8 +25,9 @@ export function isConfiguredPeer({ peers, neighbours }: InstanceSetup, source: A
   return peers.includes(source) || neighbours.includes(source);
 }
 
-/** Whether an advertisement lists at least one VIP of the instance. */
+/** Whether an advertisement lists at least one VIP of the instance, or lists none like the instance itself. */
 export function advertisesOwnVip({ advertised, addresses }: InstanceSetup, advertisement: Advertisement): boolean {
+  if (advertised.length === 0 && advertisement.addresses.length === 0) return true;
   const own = new Set([...advertised, ...addresses.map(({ address }) => address)]);
   return advertisement.addresses.some((address) => own.has(address));
 }

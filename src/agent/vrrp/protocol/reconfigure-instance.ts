@@ -113,6 +113,7 @@ function getMasterIfStillAccepted(
     before.transport === after.transport &&
     (after.transport === 'unicast' ? master !== null && after.peers.includes(master) : before.group === after.group) &&
     before.password === after.password &&
+    before.usesAh === after.usesAh &&
     (after.version === 3 || before.advertIntervalMs === after.advertIntervalMs);
   return isAccepted ? master : null;
 }

@@ -82,6 +82,7 @@ function resolveInstanceSetup(
     advertIntervalMs,
     checksum,
     password: instance.authentication?.pass.value ?? null,
+    ...(instance.authentication?.type === 'ah' && { usesAh: true }),
     preempt,
     preemptDelayMs,
     garp,

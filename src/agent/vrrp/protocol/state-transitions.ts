@@ -3,7 +3,8 @@
  * decides when a transition happens.
  */
 import type { Address } from '../../../model/address.ts';
-import type { Advertisement } from '../../wire/vrrp.ts';
+import type { Advertisement, Authentication } from '../../wire/vrrp.ts';
+import type { InstanceSetup } from './instance-setup.ts';
 import type { Effect, Instance, InstanceStateName, Step } from './instance-state.ts';
 import { addressLifetimeSeconds, addressRefreshMs, masterDownMs } from './timer-intervals.ts';
 
@@ -27,9 +28,15 @@ const POST_HAND_OVER_ANNOUNCE_MS = 250;
 
 export function buildAdvertisement(instance: Instance, priority = instance.priority): Advertisement {
   const { setup } = instance;
-  const { version, vrid, advertised: addresses, advertIntervalMs, password } = setup;
-  const simple = password === null ? { type: 0, data: '' } : { type: 1, data: password };
-  return { version, vrid, priority, addresses, advertIntervalMs, authentication: version === 2 ? simple : null };
+  const { version, vrid, advertised: addresses, advertIntervalMs } = setup;
+  const authentication = version === 2 ? getAuthentication(setup) : null;
+  return { version, vrid, priority, addresses, advertIntervalMs, authentication };
+}
+
+/** Returns the authentication fields of a version 2 advertisement (RFC 2338 section 5.3.6). */
+export function getAuthentication({ password, usesAh }: InstanceSetup): Authentication {
+  if (password === null) return { type: 0, data: '' };
+  return usesAh ? { type: 2, data: '' } : { type: 1, data: password };
 }
 
 /**

@@ -24,17 +24,24 @@ export interface InheritedAddresses {
   readonly silentMs: Readonly<Record<string, number>>;
 }
 
+/** @param getAdvertisedAtMs - returns when the previous process last advertised an instance without VIPs as MASTER */
 export function findInheritedAddresses(
   setups: readonly InstanceSetup[],
   kernel: readonly FoundAddress[],
   nowMs: number,
+  getAdvertisedAtMs: (setup: InstanceSetup) => number | null | undefined = () => null,
 ): InheritedAddresses {
+  const classify = (setup: InstanceSetup): FoundAddressState => {
+    if (setup.addresses.length > 0) return classifyFoundAddresses(setup, kernel, nowMs);
+    const ageMs = nowMs - (getAdvertisedAtMs(setup) ?? Number.POSITIVE_INFINITY);
+    return ageMs >= 0 && ageMs < 3 * setup.advertIntervalMs ? 'fresh' : 'absent';
+  };
   const silent = setups.flatMap((setup) => {
     const silentMs = getLameDuckRemainingMs(setup, kernel);
     return silentMs === undefined ? [] : [[setup.name, silentMs] as const];
   });
   return {
-    found: Object.fromEntries(setups.map((setup) => [setup.name, classifyFoundAddresses(setup, kernel, nowMs)])),
+    found: Object.fromEntries(setups.map((setup) => [setup.name, classify(setup)])),
     silentMs: Object.fromEntries(silent),
   };
 }

@@ -9,6 +9,7 @@
  */
 
 import { setTimeout as pause } from 'node:timers/promises';
+import { listRouterIds } from '../../../model/config/vrrp-router-ids.ts';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import { AGENT_STEP } from '../../host/operations/agent-service.ts';
@@ -98,7 +99,7 @@ function listInstancesToHold({ target, facts }: HostRun, { instance, why }: Pin)
   if (wanted === undefined) return [];
   const running = findInstancesSharingVips(facts, wanted);
   if (running.some(({ state }) => state === 'MASTER')) return [];
-  const vips = [...new Set([...wanted.vips, ...running.flatMap((item) => item.vips)])];
+  const vips = [...new Set([wanted, ...running].flatMap(listRouterIds))];
   return [...new Set([instance, ...running.map(({ name }) => name)])].map((name) => ({ instance: name, why, vips }));
 }
 

@@ -2,6 +2,7 @@
  * Keeps a director that starts a VRRP instance from becoming a second MASTER. If another director is MASTER already, the
  * newcomer is held as BACKUP until it has heard that MASTER (see agent/failover/join-holds.ts).
  */
+import { sharesRouterId } from '../../../model/config/vrrp-router-ids.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { AgentStateCore } from '../../../model/status/agent-state-core.ts';
 import { JOIN_HOLD_OWNER } from '../../../model/status/master-role-blocked-alarm.ts';
@@ -70,9 +71,8 @@ async function readOtherDirectors(
  * Whether the director is MASTER for any VIP of the instance. Compares VIPs instead of names, because an instance whose
  * VIPs are all new may have a VRID that the MASTER does not advertise yet.
  */
-function isMasterOfAnyVip(core: AgentStateCore | null, { vips }: DesiredInstance): boolean {
-  const mastered = (core?.vrrp.instances ?? []).flatMap((running) => (running.state === 'MASTER' ? running.vips : []));
-  return vips.some((vip) => mastered.includes(vip));
+function isMasterOfAnyVip(core: AgentStateCore | null, wanted: DesiredInstance): boolean {
+  return (core?.vrrp.instances ?? []).some((running) => running.state === 'MASTER' && sharesRouterId(running, wanted));
 }
 
 /** Finds the running instance by its name or, if it was renamed, by its VIPs. */

@@ -3,7 +3,9 @@
  * a rolling update, old and new directors would ignore each other's advertisements and both become MASTER.
  * apply/force-backup-state.ts prevents that. Does no I/O.
  */
+
 import { findVrrpIncompatibilities, type VrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
+import { sharesRouterId } from '../../../model/config/vrrp-router-ids.ts';
 import type { RunningInstance } from '../../../model/status/running-instances.ts';
 import type { DesiredInstance } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
@@ -130,7 +132,7 @@ function getRunningParameters(facts: HostFacts, wanted: DesiredInstance): VrrpPa
 }
 
 /** Returns the running instances that share a VIP with the wanted one, regardless of name. */
-export function findInstancesSharingVips({ agent }: HostFacts, { vips }: DesiredInstance): RunningInstance[] {
+export function findInstancesSharingVips({ agent }: HostFacts, wanted: DesiredInstance): RunningInstance[] {
   const instances = agent?.state?.vrrp.instances ?? agent?.unreadable?.instances ?? [];
-  return instances.filter((instance) => instance.vips.some((vip) => vips.some((own) => own === vip)));
+  return instances.filter((instance) => sharesRouterId(instance, wanted));
 }

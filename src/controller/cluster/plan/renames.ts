@@ -2,8 +2,10 @@
  * Recognizes renamed hosts, services and VRRP instances by their addresses. Without this step, a plan would show a
  * rename as a removal and an addition. Does no I/O.
  */
+
 import type { Config } from '../../../model/config/config.ts';
 import { describeListener } from '../../../model/config/describe/describe-service.ts';
+import { listInstanceIds } from '../../../model/config/vrrp-router-ids.ts';
 
 export interface Rename {
   readonly section: 'directors' | 'realservers' | 'vrrp' | 'services';
@@ -15,7 +17,7 @@ export function findRenames(before: Config, after: Config): Rename[] {
   return [
     ...matchByAddress('directors', before.directors, after.directors, ({ dips }) => dips.map((dip) => dip.address)),
     ...matchByAddress('realservers', before.realservers, after.realservers, ({ rips }) => rips),
-    ...matchByAddress('vrrp', before.instances, after.instances, ({ vips }) => vips.map((vip) => vip.address)),
+    ...matchByAddress('vrrp', before.instances, after.instances, listInstanceIds),
     ...matchByAddress('services', before.services, after.services, ({ listen }) => listen.map(describeListener)),
   ];
 }

@@ -1,5 +1,7 @@
 /** Verifies that a VRRP instance has exactly one MASTER, and that its BACKUPs hear that MASTER. Does no I/O. */
+
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
+import { listInstanceIds, listRouterIds } from '../../../model/config/vrrp-router-ids.ts';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
 import { formatSplitBrainAlarm, type Master } from '../../../model/status/split-brain.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
@@ -9,7 +11,7 @@ import { createStateFinding } from './state-finding.ts';
 import { findUnknownMasters } from './unknown-masters.ts';
 
 export const ALLOW_VRRP_HINT =
-  'allow VRRP (IP protocol 112) between the directors, in their firewalls and in the network';
+  'allow VRRP (IP protocol 112, or 51 with AH) between the directors, in their firewalls and in the network';
 
 /** One director's report of the instance, in any role. */
 type Member = Master;
@@ -33,10 +35,12 @@ export function verifyInstance(config: InstanceConfig, views: readonly DirectorV
  * Finds the running instance by its name or, if it was renamed, by its VIPs. An instance that shares only the name is
  * another virtual router, which an apply is about to replace.
  */
-function findMember({ name, vrid, vips }: InstanceConfig, { director, state }: DirectorView): Member[] {
+function findMember(config: InstanceConfig, { director, state }: DirectorView): Member[] {
   if (state === null || !state.vrrp.alive) return [];
   const { instances } = state.vrrp;
-  const sharesVip = (running: InstanceState): boolean => vips.some(({ address }) => running.vips.includes(address));
+  const { name, vrid, vips } = config;
+  const sharesVip = (running: InstanceState): boolean =>
+    listInstanceIds(config).some((id) => listRouterIds(running).includes(id));
   const sharesElection = (running: InstanceState): boolean =>
     running.vrid === vrid && running.vips.some(isIpv6) === vips.some(({ address }) => isIpv6(address));
   const instance =

@@ -155,7 +155,7 @@ export interface InboundTraffic {
    * The protocol of the traffic: tcp, udp, sctp, or one of the IP protocols vrrp (112), ipip (4), ipv6 (41), gre (47)
    * and icmpv6 (58).
    */
-  readonly protocol: 'tcp' | 'udp' | 'sctp' | 'ipv6' | 'vrrp' | 'ipip' | 'gre' | 'icmpv6';
+  readonly protocol: 'tcp' | 'udp' | 'sctp' | 'ipv6' | 'vrrp' | 'ah' | 'ipip' | 'gre' | 'icmpv6';
   /** The port, or the message type for ICMPv6. null means all ports, or that the protocol has no ports. */
   readonly port: number | null;
   /** The end of a port range that starts at `port`. */

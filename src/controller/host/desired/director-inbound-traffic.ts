@@ -72,13 +72,13 @@ function listClientTraffic(
 }
 
 function listVrrpTraffic({ instance, speaker }: InstanceMembership, { name }: DirectorConfig): InboundTraffic[] {
-  const { family, speakers, foreignPeers, transport, multicastGroup, virtualMac } = instance;
+  const { family, speakers, foreignPeers, transport, multicastGroup, virtualMac, authentication } = instance;
   const destination =
     transport === 'multicast' ? multicastGroup : speakers.find(({ director }) => director === name)?.source;
   const sources = speakers.flatMap(({ director, source }) => (director === name ? [] : (source ?? LINK_LOCAL_NETWORK)));
   return [...new Set([...sources, ...foreignPeers])].map((source) => ({
     family,
-    protocol: 'vrrp',
+    protocol: authentication?.type === 'ah' ? 'ah' : 'vrrp',
     port: null,
     source,
     ...(destination ? { destination } : {}),

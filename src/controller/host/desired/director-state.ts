@@ -70,7 +70,7 @@ export function buildDirectorRequirements(shared: Config, director: DirectorConf
         family: instance.family,
         interface: speaker.interface,
         source: speaker.source,
-        vips: instance.vips.map(({ address }) => address),
+        vips: (instance.vips.length > 0 ? instance.vips : instance.extraVips).map(({ address }) => address),
         speech: getVrrpParameters(instance),
         hmacWindowMs: instance.hmac === null ? null : getHmacWindowMs(instance.advertIntervalMs),
       })),

@@ -73,6 +73,7 @@ const PROTOCOLS: Readonly<Record<string, string>> = {
   '17': 'udp',
   '47': 'gre',
   '41': 'ipv6',
+  '51': 'ah',
   '58': 'icmpv6',
   '112': 'vrrp',
   '132': 'sctp',

@@ -30,12 +30,13 @@ export function resolveInstances(context: ResolveContext): InstanceConfig[] {
 
 function resolveInstance(name: string, raw: RawInstance, context: ResolveContext): InstanceConfig {
   const family = getInstanceFamily(raw);
+  const { vips = [], authentication } = raw;
   return {
     name,
     vrid: raw.vrid,
-    version: raw.version,
+    version: raw.version ?? (vips.length === 0 ? 2 : 3),
     family,
-    vips: raw.vips,
+    vips,
     extraVips: raw.extra_vips,
     ...(raw.routes.length > 0 && { routes: raw.routes }),
     ...(raw.dont_track_primary && { dontTrackPrimary: true }),
@@ -46,7 +47,12 @@ function resolveInstance(name: string, raw: RawInstance, context: ResolveContext
     advertIntervalMs: raw.advert_interval,
     checksum: raw.checksum,
     authentication:
-      raw.authentication === undefined ? null : { pass: resolveSecretPath(raw.authentication.pass, context.base) },
+      authentication === undefined
+        ? null
+        : {
+            pass: resolveSecretPath(authentication.pass, context.base),
+            ...(authentication.type === 'ah' && { type: 'ah' }),
+          },
     hmac: raw.hmac === undefined ? null : { key: resolveSecretPath(raw.hmac.key, context.base), mode: raw.hmac.mode },
     preempt: raw.preempt,
     preemptDelayMs: raw.preempt_delay,
@@ -59,7 +65,7 @@ function resolveInstance(name: string, raw: RawInstance, context: ResolveContext
   };
 }
 
-function getInstanceFamily({ vips: [first] }: RawInstance): Family {
+function getInstanceFamily({ vips: [first] = [] }: RawInstance): Family {
   return first === undefined ? 4 : getFamily(first.address);
 }
 

@@ -21,11 +21,18 @@ import { perDirectorField, type RawPerDirector } from './per-director.ts';
 import { route } from './vrrp-route.ts';
 import { track } from './vrrp-track.ts';
 
-const authentication = record('{ pass: … }', {
+const authentication = record('{ pass, type }', {
   pass: required(
     secret,
-    'The VRRP version 2 password, at most 8 bytes. The password is sent in plain text, so use this key only for compatibility with other VRRP routers.',
+    'The VRRP version 2 password, at most 8 bytes. Use this key only for compatibility with other VRRP routers, because `hmac` protects advertisements better.',
     '"${env:VRRP_PASS}"',
+  ),
+  type: defaulted(
+    oneOf('pass', 'ah'),
+    'pass',
+    "How the password is used. `pass` sends it in plain text. `ah` signs each advertisement with it in an IP Authentication Header, as keepalived's `auth_type AH` does. The advertisements then use IP protocol 51 instead of 112.",
+    'The default is `pass`, because more VRRP routers support it.',
+    'ah',
   ),
 });
 
@@ -71,12 +78,12 @@ export const instance = record('a VRRP instance', {
     'The virtual router ID (VRID). No other VRRP instance on the same network may use this ID.',
     '51',
   ),
-  version: defaulted(
+  version: optional(
     version,
-    '3',
+    '3, or 2 for an instance without `vips`',
     'The VRRP protocol version.',
-    'The default is version 3, because it supports IPv6 and sub-second intervals. Use version 2 only for older peers.',
     '2',
+    'The default is version 3, because it supports IPv6 and sub-second intervals. Use version 2 for older peers. Only version 2 can send an advertisement without an address.',
   ),
   interface: optional(
     interfaceName,
@@ -84,9 +91,10 @@ export const instance = record('a VRRP instance', {
     'The interface on which the instance sends and receives VRRP advertisements.',
     'eth1',
   ),
-  vips: required(
-    list(vip, 1),
-    'The VIPs of the instance. The MASTER adds these addresses to its interfaces and lists them in its advertisements.',
+  vips: optional(
+    list(vip),
+    'none; write `vips: []` if the instance also has no `extra_vips`, `routes` or `notify`',
+    'The VIPs of the instance. The MASTER adds these addresses to its interfaces and lists them in its advertisements. An instance without VIPs still elects a MASTER, which has the routes and runs the notify commands.',
     '[192.0.2.100]',
   ),
   extra_vips: defaulted(

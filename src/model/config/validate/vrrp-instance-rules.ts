@@ -42,6 +42,11 @@ function checkVersionLimits(instance: InstanceConfig, reportKey: KeyReporter): v
         expected: 'at most 40950ms',
       });
     }
+    if (instance.vips.length === 0) {
+      reportKey('version', 'VRRP version 3 cannot send an advertisement without a VIP', {
+        expected: 'version: 2, or an address in `vips`',
+      });
+    }
     if (instance.authentication !== null) {
       reportKey('authentication', 'VRRP version 3 does not support password authentication', {
         expected: 'version: 2, or `hmac`',
@@ -135,6 +140,18 @@ function checkInstances({ config, report }: RuleContext): void {
   }
 }
 
+/** Reports a forgotten `vips` key. An instance that has nothing to move needs an explicit empty list. */
+function checkMissingVips({ rawTopology, config, report }: RuleContext): void {
+  for (const { name, extraVips, routes, notify } of config.instances) {
+    const isListed = rawTopology.vrrp.some(([other, { vips }]) => other === name && vips !== undefined);
+    const commands = [notify.master, notify.backup, notify.fault, notify.any];
+    if (isListed || extraVips.length > 0 || routes !== undefined || commands.some((run) => run !== null)) continue;
+    report(['vrrp', name, 'vips'], "required key 'vips' is missing", {
+      expected: 'a list of virtual addresses such as [192.0.2.100], or [] for an instance without a VIP',
+    });
+  }
+}
+
 function warnAboutPreemption({ config, report }: RuleContext): void {
   for (const { name, preempt, preemptDelayMs, speakers } of config.instances) {
     if (!preempt && preemptDelayMs > 0) {
@@ -153,6 +170,7 @@ function warnAboutPreemption({ config, report }: RuleContext): void {
 export const INSTANCE_RULES: readonly Rule[] = [
   { requires: [], check: checkDuplicateVrids },
   { requires: [], check: checkInstances },
+  { requires: [], check: checkMissingVips },
   { requires: [], check: checkRoutes },
   { requires: ['sync'], check: warnAboutPreemption },
 ];

@@ -39,7 +39,7 @@ export function listPackets(traffic: InboundTraffic, ingress: string | undefined
       sourcePort: forwarded ? ports : traffic.isReply ? ALL_PORTS : EPHEMERAL_PORTS,
       destinationPort: forwarded ? EPHEMERAL_PORTS : ports,
       icmpType: ports,
-      hopLimit: protocol === 'vrrp' || protocol === 'icmpv6' ? ([255, 255] as const) : null,
+      hopLimit: protocol === 'vrrp' || protocol === 'ah' || protocol === 'icmpv6' ? ([255, 255] as const) : null,
     },
     source: source === undefined ? ('stranger' as const) : (parseAddressRange(source) ?? null),
     destination: destination === undefined ? null : { network: destination, prefixLength: getHostPrefix(destination) },

@@ -1,7 +1,7 @@
 /** Writes the required traffic as text for an operator, and as rules for iptables, nftables and firewalld. */
 import type { InboundTraffic } from '../../desired/desired-host.ts';
 
-const PROTOCOL_NUMBERS: Readonly<Record<string, string>> = { vrrp: '112', ipip: '4', ipv6: '41', gre: '47' };
+const PROTOCOL_NUMBERS: Readonly<Record<string, string>> = { vrrp: '112', ah: '51', ipip: '4', ipv6: '41', gre: '47' };
 
 export function describeTraffic(traffic: InboundTraffic): string {
   const { protocol, port, lastPort, source, interface: ingress, forwarded, purpose } = traffic;
