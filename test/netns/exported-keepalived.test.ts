@@ -10,6 +10,7 @@ import { afterAll, expect, it } from 'vitest';
 import { exportKeepalived } from '../../src/controller/convert/keepalived/export/export-keepalived.ts';
 import { loadTopology } from '../../src/model/config/load-topology.ts';
 import { loadVariants, ODD_ARGUMENTS, VARIANTS } from '../controller/convert/keepalived/export/topology-variants.ts';
+import { VRRP_TOPOLOGY } from '../controller/convert/keepalived/vrrp-topology.ts';
 
 const TOPOLOGIES = resolve(import.meta.dirname, '../../inventory/topologies');
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-export-'));
@@ -53,6 +54,11 @@ it.each(['dr', 'nat', 'tun', 'ipv6', 'fwmark', 'dual-master', 'vrrp-only', 'one-
       expect([director, await getConfigErrors(text.replaceAll('lvs-script', 'nobody'))]).toEqual([director, '']);
   },
 );
+
+it('routes, process trackers, AH and an instance without a VIP', async () => {
+  const [{ text }] = exportKeepalived(loadTopology(VRRP_TOPOLOGY, 'topology.yaml').config, 'shown').files;
+  expect(await getConfigErrors(text)).toBe('');
+});
 
 const exportFirst = (variant) => exportKeepalived(loadVariants([variant]).config, 'shown').files[0].text;
 

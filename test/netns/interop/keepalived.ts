@@ -11,6 +11,8 @@ export const createKeepalivedRouter: RouterFactory = (lan, host, conf) => {
   return {
     source: getAdvertSource(lan, host, conf),
     start: async () => {
+      await waitUntil('the previous keepalived exits', () => child === undefined || child.exitCode !== null);
+      output.length = 0;
       writeFileSync(file('weight'), '0\n');
       writeFileSync(file('keepalived.conf'), renderConf(host, conf, file('weight')));
       const pids = ['-p', file('keepalived.pid'), '-r', file('vrrp.pid')];
@@ -48,7 +50,7 @@ function renderConf(host: string, conf: RouterConf, weightFile: string): string 
     `priority ${priority}`,
     `advert_int ${intervalMs / 1000}`,
     preempt ? '' : 'nopreempt',
-    password === null ? '' : `authentication {\n auth_type PASS\n auth_pass ${password}\n }`,
+    password === null ? '' : `authentication {\n auth_type ${conf.usesAh ? 'AH' : 'PASS'}\n auth_pass ${password}\n }`,
     transport === 'unicast' ? `unicast_src_ip ${getHostAddress(host, family)}\n unicast_peer {\n ${peer}\n }` : '',
     'track_file {\n weight weight 1\n }',
     `virtual_ipaddress {\n ${vips.map((vip) => `${vip}/${family === 4 ? 32 : 128}`).join('\n ')}\n }`,

@@ -12,6 +12,8 @@ export interface RouterConf {
   readonly vips: readonly string[];
   /** Version 2 only. */
   readonly password: string | null;
+  /** Whether the password signs an IP Authentication Header. FRR does not support this. */
+  readonly usesAh?: boolean;
   /** The checksum form for version 3 over IPv4. Only our implementation supports this setting. */
   readonly checksum?: 'pseudo-header' | 'plain';
   /** The other router's address, used for unicast. */

@@ -64,13 +64,7 @@ export function checkKeepalivedCompatibility(
     };
   const services = compareServices(config, keepalived);
   return {
-    vrrpProblems: [
-      ...compareInstances(config, director, network),
-      ...compareHmac(config, director, network),
-      ...keepalived.instances
-        .filter(({ authentication }) => authentication?.type === 'AH')
-        .map(({ name }) => `${name}: lvs-agent does not support auth_type AH; use PASS on all directors first`),
-    ],
+    vrrpProblems: [...compareInstances(config, director, network), ...compareHmac(config, director, network)],
     services: services.differences,
     losses: listLosses(config, director, imported),
     remarks: [

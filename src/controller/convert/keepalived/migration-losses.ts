@@ -62,14 +62,21 @@ function createLoss(name: string, { at }: Pick<Entry, 'at'>, description: string
 function listInstanceLosses(config: Config, director: string, instance: KeepalivedInstance): Loss[] {
   const ours = findInstance(config, director, instance);
   if (ours === undefined) return [];
-  const trackers = listEntries(instance.shared, 'track').flatMap((found) => {
-    const isScript = found.key === 'scripts';
-    const before = found.draft.kind === 'list' ? found.draft.items.length : 0;
-    const after = (isScript ? ours.track.scripts : ours.track.interfaces).length;
-    const description = `${ours.name}: the number of tracked ${found.key} is ${before} in keepalived, but ${after} in the topology`;
-    return after < before ? [createLoss(isScript ? 'track_script' : 'track_interface', found, description)] : [];
+  const { interfaces, scripts, processes = [] } = ours.track;
+  const lists = new Map<string, readonly [keyword: string, noun: string, after: number]>([
+    ['interfaces', ['track_interface', 'tracked interfaces', interfaces.length]],
+    ['scripts', ['track_script', 'tracked scripts', scripts.length]],
+    ['processes', ['track_process', 'tracked processes', processes.length]],
+    ['routes', ['virtual_routes', 'routes', ours.routes?.length ?? 0]],
+  ]);
+  const shorter = [...instance.shared, ...listEntries(instance.shared, 'track')].flatMap((found) => {
+    const counterpart = lists.get(found.key);
+    if (counterpart === undefined || found.draft.kind !== 'list') return [];
+    const [[keyword, noun, after], before] = [counterpart, found.draft.items.length];
+    const description = `${ours.name}: the number of ${noun} is ${before} in keepalived, but ${after} in the topology`;
+    return after < before ? [createLoss(keyword, found, description)] : [];
   });
-  return [...trackers, ...listNotifyLosses(instance.shared, ours.notify)];
+  return [...shorter, ...listNotifyLosses(instance.shared, ours.notify)];
 }
 
 function listNotifyLosses(entries: readonly Entry[], ours: NotifyConfig | null): Loss[] {

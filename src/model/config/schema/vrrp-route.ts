@@ -112,5 +112,5 @@ export const route: ValueParser<RouteConfig> = mapped(fields, (raw) => ({
   ...(raw.scope !== 'global' && { scope: raw.scope }),
   ...(raw.blackhole && { blackhole: true }),
   ...(raw.onlink && { onlink: true }),
-  ...(raw.no_track && { noTrack: true }),
+  ...(raw.no_track && raw.interface !== undefined && { noTrack: true }),
 }));

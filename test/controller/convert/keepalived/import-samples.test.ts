@@ -54,6 +54,9 @@ describe('a setting that keeps its meaning', () => {
     ['script-weight-single', front({ track: { scripts: [{ name: 'alive' }] } })],
     ['script-weight-small', front({ track: { scripts: [{ name: 'alive' }] } })],
     ['script-weight-nopreempt', front({ track: { scripts: [{ name: 'alive' }] } })],
+    ['auth-ah', front({ authentication: { type: 'ah' } })],
+    ['vip-no-track', front({ vips: [{}, { interface: 'eth1', noTrack: true }] })],
+    ['vmac-name', front({ virtualMac: { enabled: true, name: 'front0' } })],
     ['script-fall', script({ fall: 1 })],
     ['script-reverse', script({ reverse: true, weight: -30 })],
     ['group-track-script', { instances: Array(2).fill({ track: { scripts: [{ name: 'alive', weight: 0 }] } }) }],
@@ -203,11 +206,8 @@ describe('a setting that the topology cannot express as it is', () => {
   });
 
   it.each([
-    ['auth-ah', 'auth_type AH'],
     ['include-absolute', 'include /etc/keepalived/example.d/*.conf'],
     ['sorry-local-port', 'sorry_server'],
-    ['vip-no-track', '198.51.100.1/24 dev eth1 no_track'],
-    ['vmac-name', 'use_vmac front0'],
   ])('%s is reported as lost', (name, what) => {
     expect(importSample(name).lost).toContain(what);
   });
@@ -299,10 +299,6 @@ describe('the comparison before a migration', () => {
       expect(compare(name).vrrpProblems).toEqual([]);
     },
   );
-
-  it('refuses AH authentication', () => {
-    expect(compare('auth-ah').vrrpProblems).toEqual([expect.stringContaining('does not support auth_type AH')]);
-  });
 });
 
 describe('export', () => {

@@ -11,7 +11,7 @@ import { type ConfNode, formatConf, formatSeconds, includeIf } from './conf-synt
 import { buildSslBlock } from './ssl-block.ts';
 import { type UnsupportedSetting, UnsupportedSettings } from './unsupported-settings.ts';
 import { buildServiceBlocks } from './virtual-server-blocks.ts';
-import { buildInstanceBlock, buildScriptBlock, buildSyncGroupBlock } from './vrrp-blocks.ts';
+import { buildInstanceBlocks, buildScriptBlock, buildSyncGroupBlock, omitInstancesWithoutVips } from './vrrp-blocks.ts';
 
 export interface ExportResult {
   readonly files: readonly { readonly director: string; readonly text: string }[];
@@ -40,7 +40,7 @@ function buildDirectorBlocks(
   includeSecrets: boolean,
   unsupported: UnsupportedSettings,
 ): readonly ConfNode[] {
-  const { instances, scripts, syncGroups, services } = config;
+  const { instances, scripts, syncGroups, services } = omitInstancesWithoutVips(config, unsupported);
   const own = instances.flatMap((instance) => {
     const router = instance.speakers.find((speaker) => speaker.director === director);
     return router === undefined ? [] : [{ instance, speaker: router }];
@@ -62,9 +62,9 @@ function buildDirectorBlocks(
     ...syncGroups
       .filter(({ members }) => members.some((member) => names.has(member)))
       .map((group) => buildSyncGroupBlock(group, unsupported)),
-    ...own.map(({ instance, speaker: router }) => {
+    ...own.flatMap(({ instance, speaker: router }) => {
       const pass = includeSecrets ? (instance.authentication?.pass.value ?? null) : null;
-      return buildInstanceBlock(instance, router, pass, [...exported.keys()], unsupported);
+      return buildInstanceBlocks(instance, router, pass, [...exported.keys()], unsupported);
     }),
     ...services.flatMap((service) => buildServiceBlocks(omitUnusedDestinations(service), unsupported)),
   ];

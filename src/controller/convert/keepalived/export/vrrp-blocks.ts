@@ -1,6 +1,8 @@
 /** Exports the `vrrp_script`, `vrrp_instance` and `vrrp_sync_group` blocks of one director. */
 
 import { getHostPrefix } from '../../../../model/address.ts';
+import type { Config } from '../../../../model/config/config.ts';
+import { getVirtualInterfaceName } from '../../../../model/config/virtual-mac.ts';
 import type {
   InstanceConfig,
   NotifyConfig,
@@ -9,8 +11,10 @@ import type {
   VipConfig,
   VrrpRouterConfig,
 } from '../../../../model/config/vrrp-instance.ts';
+import { formatRoute } from '../../../../model/config/vrrp-route-text.ts';
 import { convertScriptWeight } from '../script-weight.ts';
 import { type ConfNode, formatSeconds, includeIf, quoteWord } from './conf-syntax.ts';
+import { buildProcessBlocks } from './track-process-blocks.ts';
 import type { UnsupportedSettings } from './unsupported-settings.ts';
 
 /** Returns null if the command cannot be exported. */
@@ -60,20 +64,21 @@ function buildNotifyLines(notify: NotifyConfig, path: string, unsupported: Unsup
 }
 
 /**
- * Builds the `vrrp_instance` block of one director.
+ * Builds the `vrrp_instance` block of one director, after the blocks of the processes that it tracks.
  * @param pass the password in plain text, or null to leave it out
  * @param scripts the scripts that the file defines
  */
-export function buildInstanceBlock(
+export function buildInstanceBlocks(
   instance: InstanceConfig,
   router: VrrpRouterConfig,
   pass: string | null,
   scripts: readonly TrackScriptConfig[],
   unsupported: UnsupportedSettings,
-): ConfNode {
+): readonly ConfNode[] {
   const { name, version, preempt, advertIntervalMs } = instance;
   reportInstanceSettings(instance, unsupported);
-  return [
+  const processes = buildProcessBlocks(instance, unsupported);
+  const block: ConfNode = [
     `vrrp_instance ${quoteWord(name)}`,
     [
       'state BACKUP',
@@ -87,14 +92,43 @@ export function buildInstanceBlock(
       ...buildTransportLines(instance, router),
       ...buildAuthenticationBlock(instance, pass, unsupported),
       ...includeIf(usesPlainChecksum(instance), '# v3_checksum_as_v2'),
-      ...includeIf(instance.virtualMac.enabled, `use_vmac`),
+      ...includeIf(instance.virtualMac.enabled, formatUseVmac(instance)),
       ...includeIf(instance.virtualMac.enabled && instance.virtualMac.transmitFrom === 'base', 'vmac_xmit_base'),
       ...buildGarpLines(instance, unsupported),
+      ...includeIf(instance.dontTrackPrimary === true, 'dont_track_primary'),
       ...buildTrackBlocks(instance, scripts),
+      ...includeIf(processes.size > 0, ['track_process', [...processes.keys()]]),
       ...buildAddressBlocks(instance),
       ...buildNotifyLines(instance.notify, `vrrp.${name}.notify`, unsupported),
     ],
   ];
+  return [...processes.values(), block];
+}
+
+/** keepalived's default name is vrrp.VRID for both address families. */
+function formatUseVmac(instance: InstanceConfig): string {
+  const name = getVirtualInterfaceName(instance);
+  return name === `vrrp.${instance.vrid}` ? 'use_vmac' : `use_vmac ${name}`;
+}
+
+/**
+ * Returns the configuration without the instances that have no advertised VIP, and reports them. keepalived can run such
+ * an instance, but `keepalived -t` rejects it.
+ */
+export function omitInstancesWithoutVips(config: Config, unsupported: UnsupportedSettings): Config {
+  const omitted = config.instances.filter(({ vips }) => vips.length === 0).map(({ name }) => name);
+  for (const name of omitted)
+    unsupported.add(
+      `vrrp.${name}`,
+      'not exported, because `keepalived -t` rejects an instance without virtual_ipaddress',
+    );
+  const syncGroups = config.syncGroups.flatMap((group) => {
+    const members = group.members.filter((member) => !omitted.includes(member));
+    if (members.length >= Math.min(2, group.members.length)) return [{ ...group, members }];
+    unsupported.add(`sync_groups.${group.name}`, 'not exported, because fewer than two of its instances are exported');
+    return [];
+  });
+  return { ...config, instances: config.instances.filter(({ name }) => !omitted.includes(name)), syncGroups };
 }
 
 const MAX_PREEMPT_DELAY_MS = 1_000_000;
@@ -114,7 +148,7 @@ function buildAuthenticationBlock(
 ): readonly ConfNode[] {
   if (authentication === null) return [];
   const [line = '# auth_pass PASSWORD'] = unsupported.formatWord('auth_pass', pass, `vrrp.${name}.authentication`);
-  return [['authentication', ['auth_type PASS', line]]];
+  return [['authentication', [`auth_type ${authentication.type === 'ah' ? 'AH' : 'PASS'}`, line]]];
 }
 
 function buildTransportLines(
@@ -160,20 +194,34 @@ function buildTrackBlocks({ track }: InstanceConfig, scripts: readonly TrackScri
   ];
 }
 
-function buildAddressBlocks({ vips, extraVips }: InstanceConfig): readonly ConfNode[] {
+function buildAddressBlocks({ vips, extraVips, routes = [] }: InstanceConfig): readonly ConfNode[] {
+  // `keepalived -t` rejects a tracked route without an interface.
+  const routeLines = routes.map(
+    (route) => `${formatRoute(route)}${route.noTrack || !route.interface ? ' no_track' : ''}`,
+  );
   return [
     ['virtual_ipaddress', vips.map(formatVip)],
     ...includeIf(extraVips.length > 0, ['virtual_ipaddress_excluded', extraVips.map(formatVip)]),
+    ...includeIf(routes.length > 0, ['virtual_routes', routeLines]),
   ];
 }
 
-function formatVip({ address, prefixLength, interface: interfaceName, label, scope, broadcast }: VipConfig): string {
+function formatVip({
+  address,
+  prefixLength,
+  interface: interfaceName,
+  label,
+  scope,
+  broadcast,
+  noTrack,
+}: VipConfig): string {
   return [
     prefixLength === getHostPrefix(address) ? address : `${address}/${prefixLength}`,
     ...(broadcast === null ? [] : [`brd ${broadcast}`]),
     ...(interfaceName === null ? [] : [`dev ${interfaceName}`]),
     ...(scope === 'global' ? [] : [`scope ${scope}`]),
     ...(label === null ? [] : [`label ${quoteWord(label)}`]),
+    ...(noTrack ? ['no_track'] : []),
   ].join(' ');
 }
 

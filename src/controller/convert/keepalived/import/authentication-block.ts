@@ -38,13 +38,11 @@ export function resolveAuthentication(
   notes: ImportNotes,
 ): Authentication | null {
   if (authentication === undefined) return null;
-  const { at, type } = authentication;
+  const { at } = authentication;
   if (isStrict || isSigned || version === 3) {
     const condition = isStrict ? 'in strict mode' : isSigned ? 'with auth_hmac' : 'with VRRP version 3';
     notes.add('harmless', at, 'authentication', `keepalived also ignores it ${condition}`);
     return null;
   }
-  if (type === 'AH')
-    notes.add('lost', at, 'auth_type AH', 'lvsctl supports only auth_type PASS; change it on both directors first');
   return authentication;
 }

@@ -20,6 +20,7 @@ interface GlobalState {
   routerId: string | null;
   version: 2 | 3;
   isStrict: boolean;
+  vmacPrefix: string;
   /** The `v3_checksum_as_v2` statement, if it is on. */
   plainChecksum: Statement | null;
   garp: GarpSettings;
@@ -49,6 +50,7 @@ export function parseGlobalDefs(
     routerId: null,
     version: 2,
     isStrict: false,
+    vmacPrefix: 'vrrp',
     plainChecksum: null,
     garp: {},
     scriptUser,
@@ -76,6 +78,9 @@ function createHandlers(state: GlobalState, notes: ImportNotes): KeywordHandlers
     },
     vrrp_version: (statement) => {
       state.version = parseInteger(statement, notes) === 3 ? 3 : 2;
+    },
+    vmac_prefix: ({ words }) => {
+      state.vmacPrefix = words[1] ?? state.vmacPrefix;
     },
     vrrp_strict: () => {
       state.isStrict = true;

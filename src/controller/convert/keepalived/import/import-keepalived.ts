@@ -73,7 +73,7 @@ export function importDirector(
 }
 
 const NETWORK_SECTIONS: readonly string[] = ['cluster', 'directors', 'vrrp', 'sync'];
-const LOCAL_INSTANCE_KEYS: readonly string[] = ['track', 'notify', 'garp'];
+const LOCAL_INSTANCE_KEYS: readonly string[] = ['track', 'routes', 'notify', 'garp'];
 
 function selectNetworkSettings(draft: Draft): Draft {
   const sections = draft.kind === 'map' ? draft.entries.filter(({ key }) => NETWORK_SECTIONS.includes(key)) : [];

@@ -12,6 +12,7 @@ import type { Statement } from './statement-parser.ts';
 import { buildSyncSection } from './sync-daemon.ts';
 import { type KeepalivedSyncGroup, parseSyncGroup } from './sync-group-block.ts';
 import type { ScriptsByName } from './track-blocks.ts';
+import { parseTrackProcess } from './track-process-block.ts';
 import { type KeepalivedService, parseVirtualServer } from './virtual-server-block.ts';
 import { type KeepalivedInstance, parseInstance } from './vrrp-instance-block.ts';
 import { parseVrrpScript } from './vrrp-script-block.ts';
@@ -41,6 +42,7 @@ const CONVERTED_BLOCKS: readonly string[] = [
   'vrrp_instance',
   'vrrp_sync_group',
   'vrrp_script',
+  'vrrp_track_process',
   'virtual_server',
   'SSL',
 ];
@@ -59,8 +61,18 @@ export function parseKeepalivedConfig(
   const globals = parseGlobalDefs(statements, host.scriptUser, notes);
   const { routerId, scriptUser } = globals;
   const scripts = mapByName('vrrp_script', (block) => parseVrrpScript(block, scriptUser, notes));
-  const groups = findBlocks('vrrp_sync_group').map((block) => parseSyncGroup(block, scripts, scriptUser, notes));
-  const context = { globals, scripts, groups, addresses: host.addresses };
+  const processes = mapByName('vrrp_track_process', (block) => parseTrackProcess(block, notes));
+  const groups = findBlocks('vrrp_sync_group').map((block) =>
+    parseSyncGroup(block, { scripts, processes }, scriptUser, notes),
+  );
+  const context = {
+    globals,
+    scripts,
+    processes,
+    groups,
+    virtualInterfaces: new Set<string>(),
+    addresses: host.addresses,
+  };
   const instances = findBlocks('vrrp_instance').flatMap((block) => parseInstance(block, context, notes) ?? []);
   const serverGroups = mapByName('virtual_server_group', (block) => parseServerGroup(block, notes));
   const services = findBlocks('virtual_server').flatMap((block) =>

@@ -53,14 +53,13 @@ export const SKIPPED_AT_TOP_LEVEL: SkippedKeywords = {
   ...skipAll('harmless', 'lvs-agent receives link changes from the kernel', 'linkbeat_use_polling linkbeat_interfaces'),
   local_address_group: ['lost', FORK_REASON],
   static_ipaddress: ['lost', 'list static addresses under `vips` of the director instead'],
-  static_routes: ['lost', 'lvsctl does not manage routes on directors'],
+  static_routes: [
+    'lost',
+    "lvsctl manages only the routes of the MASTER; add the others to the host's network configuration",
+  ],
   static_rules: ['lost', 'lvsctl does not manage routing rules on directors'],
   vrrp_track_file: ['lost', 'lvsctl tracks only whether a file exists, not the number in it (`track.files`)'],
   track_file: ['lost', 'lvsctl tracks only whether a file exists, not the number in it (`track.files`)'],
-  vrrp_track_process: [
-    'lost',
-    'lvsctl cannot track a process directly; add a pgrep command under `scripts` and track that script',
-  ],
   garp_group: ['lost', 'set `garp.interval` in the instances instead'],
   bfd_instance: ['lost', 'lvsctl does not support BFD; `advert_interval: 100ms` detects a failed MASTER in 0.4s'],
   net_namespace: ['lost', "the agent always runs in the host's network namespace"],

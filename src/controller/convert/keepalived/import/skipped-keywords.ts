@@ -10,18 +10,13 @@ const ALWAYS_ENABLED = 'this setting is not needed, because lvsctl always behave
 
 const IGNORED_HERE = 'keepalived 2 also ignores this keyword in this block';
 
-const ROUTES = 'lvsctl moves only VIPs at a failover; use a `notify` command to set routes and rules';
-
 export const SKIPPED_IN_INSTANCE: SkippedKeywords = {
-  virtual_routes: ['lost', ROUTES],
-  virtual_rules: ['lost', ROUTES],
+  virtual_rules: [
+    'lost',
+    'lvsctl moves VIPs and routes, but no routing rules; use a `notify` command or a permanent rule',
+  ],
   use_vmac_addr: ['lost', 'use_vmac_addr is not supported'],
   use_ipvlan: ['lost', 'lvsctl does not support ipvlan'],
-  dont_track_primary: ['lost', "lvsctl always tracks the instance's own interface"],
-  track_process: [
-    'lost',
-    'lvsctl cannot track a process directly; add a pgrep command under `scripts` and track that script',
-  ],
   track_bfd: ['lost', 'lvsctl does not support BFD'],
   track_file: ['lost', 'lvsctl tracks only whether a file exists, not the number in it (`track.files`)'],
   native_ipv6: ['harmless', 'the address family is derived from the addresses'],
@@ -97,10 +92,6 @@ export const SKIPPED_IN_URL: SkippedKeywords = {
 
 export const SKIPPED_IN_SYNC_GROUP: SkippedKeywords = {
   smtp_alert: ['harmless', 'alerts are sent if `alerts` is configured'],
-  track_process: [
-    'lost',
-    'lvsctl cannot track a process directly; add a pgrep command under `scripts` and track that script',
-  ],
   track_file: ['lost', 'lvsctl tracks only whether a file exists, not the number in it (`track.files`)'],
 };
 

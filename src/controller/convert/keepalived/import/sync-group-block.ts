@@ -5,7 +5,7 @@ import type { ImportNotes } from './import-notes.ts';
 import { createNotifyHandlers, NotifyCommands } from './notify-commands.ts';
 import { SKIPPED_IN_SYNC_GROUP } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
-import { createTrackHandlers, type KeepalivedTracker, type ScriptsByName } from './track-blocks.ts';
+import { createTrackHandlers, type KeepalivedTracker, type TrackerDefinitions } from './track-blocks.ts';
 
 export interface KeepalivedSyncGroup {
   readonly name: string;
@@ -21,7 +21,7 @@ export interface KeepalivedSyncGroup {
 
 export function parseSyncGroup(
   statement: Statement,
-  scripts: ScriptsByName,
+  definitions: TrackerDefinitions,
   defaultUser: Entry,
   notes: ImportNotes,
 ): KeepalivedSyncGroup {
@@ -39,7 +39,7 @@ export function parseSyncGroup(
     },
     sync_group_tracking_weight: allowWeights,
     global_tracking: allowWeights,
-    ...createTrackHandlers(trackers, scripts, notes),
+    ...createTrackHandlers(trackers, definitions, notes),
     ...createNotifyHandlers(commands),
   };
   readBlock(getBlockStatements(statement), handlers, SKIPPED_IN_SYNC_GROUP, notes);

@@ -1,36 +1,75 @@
-/** Converts the `track_interface` and `track_script` blocks of instances and sync groups. */
-import { type Entry, entry, type Item, map, type Origin, value } from '../../editable-yaml-tree.ts';
+/** Converts the `track_interface`, `track_script` and `track_process` blocks of instances and sync groups. */
+import { type Entry, entry, type Item, map, type Origin } from '../../editable-yaml-tree.ts';
 import { convertScriptWeight } from '../script-weight.ts';
 import { formatStatement, getBlockStatements, type KeywordHandlers, parseInteger } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
+import type { KeepalivedProcess } from './track-process-block.ts';
 import type { KeepalivedScript } from './vrrp-script-block.ts';
 
 export type ScriptsByName = ReadonlyMap<string, KeepalivedScript>;
 
+/** The top-level blocks that a tracker can name. */
+export interface TrackerDefinitions {
+  readonly scripts: ScriptsByName;
+  readonly processes: ReadonlyMap<string, KeepalivedProcess | undefined>;
+}
+
 export interface KeepalivedTracker {
-  readonly kind: 'interfaces' | 'scripts';
+  readonly kind: 'interfaces' | 'scripts' | 'processes';
   readonly name: string;
   readonly at: Origin;
   /** The effective weight, in the topology's terms. */
   readonly weight: number;
   /** Whether the topology must state the weight, because the line sets one. */
   readonly hasOwnWeight: boolean;
+  /** The settings of a process tracker, without `weight`. */
+  readonly parts?: readonly Entry[];
 }
 
 /** Returns the handlers for the tracker blocks. They append to `into`. */
 export function createTrackHandlers(
   into: KeepalivedTracker[],
-  scripts: ScriptsByName,
+  { scripts, processes }: TrackerDefinitions,
   notes: ImportNotes,
 ): KeywordHandlers {
   const collect = (kind: KeepalivedTracker['kind']) => (statement: Statement) => {
     for (const line of getBlockStatements(statement)) {
-      const tracker = parseTracker(kind, line, scripts, notes);
+      const tracker =
+        kind === 'processes' ? parseProcessTracker(line, processes, notes) : parseTracker(kind, line, scripts, notes);
       if (tracker !== undefined) into.push(tracker);
     }
   };
-  return { track_interface: collect('interfaces'), track_script: collect('scripts') };
+  return {
+    track_interface: collect('interfaces'),
+    track_script: collect('scripts'),
+    track_process: collect('processes'),
+  };
+}
+
+/** A larger weight has the same effect, because a priority is between 1 and 254. */
+const MAX_WEIGHT = 253;
+
+/** Parses `NAME [weight NUMBER [reverse|noreverse]]`. */
+function parseProcessTracker(
+  line: Statement,
+  processes: TrackerDefinitions['processes'],
+  notes: ImportNotes,
+): KeepalivedTracker | undefined {
+  const { at } = line;
+  const [name = '', option, , direction] = line.words;
+  const process = processes.get(name);
+  if (process === undefined || (option ?? 'weight') !== 'weight') {
+    const cause =
+      process === undefined ? 'no vrrp_track_process with a process has this name' : `${option} is not an option`;
+    notes.add('harmless', at, formatStatement(line), `${cause}, so keepalived ignores this line too`);
+    return undefined;
+  }
+  const given = (option === undefined ? undefined : parseInteger(line, notes, 2)) ?? process.weight;
+  const isReversed = direction === 'reverse' || (process.isReversed && direction !== 'noreverse');
+  const weight = convertScriptWeight(Math.max(-MAX_WEIGHT, Math.min(MAX_WEIGHT, given)), isReversed);
+  const parts = [...process.parts, ...(isReversed ? [entry('reverse', true, at)] : [])];
+  return { kind: 'processes', name, at, weight, hasOwnWeight: weight !== 0, parts };
 }
 
 /** Parses `NAME [weight NUMBER [reverse|noreverse]]`. */
@@ -59,11 +98,11 @@ function parseTracker(
 
 /**
  * Applies keepalived's rule for a member of a sync group without `sync_group_tracking_weight` (vrrp.c): a tracked
- * interface loses its weight, and a script with a weight is not tracked.
+ * interface loses its weight, and a script with a weight is not tracked. A process keeps its weight.
  */
 export function removeWeights(trackers: readonly KeepalivedTracker[], notes: ImportNotes): KeepalivedTracker[] {
   return trackers.flatMap((tracker) => {
-    if (tracker.weight === 0) return [tracker];
+    if (tracker.weight === 0 || tracker.kind === 'processes') return [tracker];
     const ignored = tracker.kind === 'scripts' ? 'a script with a weight' : 'the weight of an interface';
     notes.add('harmless', tracker.at, tracker.name, `keepalived also ignores ${ignored} in a member of a sync group`);
     return tracker.kind === 'scripts' ? [] : [{ ...tracker, weight: 0, hasOwnWeight: false }];
@@ -79,6 +118,7 @@ export function buildTrackEntry(trackers: readonly KeepalivedTracker[]): Entry[]
   return kinds.length === 0 ? [] : [entry('track', map(...kinds), kinds[0]?.at ?? null)];
 }
 
-function toItem({ name, weight, hasOwnWeight, at }: KeepalivedTracker): Item {
-  return { at, draft: hasOwnWeight ? map(entry('name', name, at), entry('weight', weight, at)) : value(name) };
+function toItem({ name, weight, hasOwnWeight, at, parts = [entry('name', name, at)] }: KeepalivedTracker): Item {
+  const [first, ...others] = [...parts, ...(hasOwnWeight ? [entry('weight', weight, at)] : [])];
+  return { at, draft: first !== undefined && others.length === 0 ? first.draft : map(first ?? null, ...others) };
 }

@@ -13,7 +13,7 @@ export interface VipContext {
   readonly addresses: readonly HostAddress[];
 }
 
-/** Parses `ADDRESS[/BITS] [brd …] [dev …] [scope …] [label …]`. */
+/** Parses `ADDRESS[/BITS] [brd …] [dev …] [scope …] [label …] [no_track]`. */
 export function parseVip(
   line: Statement,
   context: VipContext,
@@ -27,17 +27,23 @@ export function parseVip(
     return undefined;
   }
   const text = bits === undefined || Number(bits) === getHostPrefix(address) ? address : `${address}/${Number(bits)}`;
-  const settings: Entry[] = [];
-  for (let index = 0; index < rest.length; index++) {
-    const word = rest[index] ?? '';
-    const key = Object.hasOwn(VIP_KEYS, word) ? VIP_KEYS[word] : undefined;
-    if (key !== undefined) settings.push(entry(key, escapeSecretSyntax(rest[++index] ?? ''), line.at));
-    else notes.add('lost', line.at, formatStatement(line), `the option ${word} is not supported by lvsctl`);
-  }
+  const settings = parseOptions(line, notes);
   if (context.interface !== undefined && !rest.includes('dev') && isInOtherSubnet(address, context))
     settings.push(entry('interface', context.interface, line.at));
   if (settings.length === 0) return { address, draft: { kind: 'value', value: text } };
   return { address, draft: map(entry('address', text, line.at), ...settings) };
+}
+
+function parseOptions(line: Statement, notes: ImportNotes): Entry[] {
+  const settings: Entry[] = [];
+  const rest = line.words.slice(1);
+  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    const key = Object.hasOwn(VIP_KEYS, word) ? VIP_KEYS[word] : undefined;
+    if (key !== undefined) settings.push(entry(key, escapeSecretSyntax(rest.shift() ?? ''), line.at));
+    else if (word === 'no_track') settings.push(entry(word, true, line.at));
+    else notes.add('lost', line.at, formatStatement(line), `the option ${word} is not supported by lvsctl`);
+  }
+  return settings;
 }
 
 /** By default, lvsctl adds a VIP to the interface whose subnet contains it. */

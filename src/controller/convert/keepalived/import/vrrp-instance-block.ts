@@ -19,8 +19,10 @@ import { createNotifyHandlers, NotifyCommands } from './notify-commands.ts';
 import { SKIPPED_IN_INSTANCE } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
 import type { KeepalivedSyncGroup } from './sync-group-block.ts';
-import { createTrackHandlers, type KeepalivedTracker, removeWeights, type ScriptsByName } from './track-blocks.ts';
+import { createTrackHandlers, type KeepalivedTracker, removeWeights, type TrackerDefinitions } from './track-blocks.ts';
+import { chooseVirtualInterfaceName, parseVirtualInterfaceName } from './use-vmac.ts';
 import { parseVip, type VipContext } from './virtual-ipaddress.ts';
+import { parseRoute } from './virtual-routes.ts';
 import { buildInstanceEntries, type InstanceState, OWNER_PRIORITY, resolvePriority } from './vrrp-instance-entries.ts';
 
 export interface KeepalivedInstance {
@@ -46,14 +48,15 @@ export interface KeepalivedInstance {
 }
 
 /** The other blocks of the file that affect an instance. */
-export interface InstanceContext {
+export interface InstanceContext extends TrackerDefinitions {
   readonly globals: GlobalSettings;
-  readonly scripts: ScriptsByName;
+  /** The names of the virtual MAC interfaces of the earlier instances. `parseInstance` adds to them. */
+  readonly virtualInterfaces: Set<string>;
   readonly groups: readonly KeepalivedSyncGroup[];
   readonly addresses: VipContext['addresses'];
 }
 
-/** Parses a `vrrp_instance` block. If the instance has no VRID or no VIP, adds an import note and returns undefined. */
+/** Parses a `vrrp_instance` block. If the instance has no VRID, adds an import note and returns undefined. */
 export function parseInstance(
   statement: Statement,
   context: InstanceContext,
@@ -65,12 +68,11 @@ export function parseInstance(
   const state = readInstanceBlock(statement, context, notes);
   const { vrid, isStrict } = state;
   const [first] = state.vips;
-  if (vrid === undefined || first === undefined) {
-    const lacking = vrid === undefined ? 'virtual_router_id' : 'virtual_ipaddress';
-    notes.add('lost', at, `vrrp_instance ${name}`, `the instance has no ${lacking}`);
+  if (vrid === undefined) {
+    notes.add('lost', at, `vrrp_instance ${name}`, 'the instance has no virtual_router_id');
     return undefined;
   }
-  const family = getFamily(first.address);
+  const family = first === undefined ? 4 : getFamily(first.address);
   const version = family === 6 ? 3 : (state.version?.number ?? globals.version);
   const trackers = addGroupTrackers(
     state.trackers,
@@ -99,10 +101,29 @@ export function parseInstance(
     peers: state.peers,
     shared: buildInstanceEntries(
       state,
-      { at, vrid, family, version, multicastGroup: globals.multicastGroup[family] },
+      {
+        at,
+        vrid,
+        family,
+        version,
+        multicastGroup: globals.multicastGroup[family],
+        virtualInterface: claimVirtualInterface(state, vrid, family, context),
+      },
       trackers,
     ),
   };
+}
+
+function claimVirtualInterface(
+  { vmac }: InstanceState,
+  vrid: number,
+  family: Family,
+  { globals, virtualInterfaces }: InstanceContext,
+): string | null {
+  if (vmac === undefined) return null;
+  const name = vmac.name ?? chooseVirtualInterfaceName(globals.vmacPrefix, vrid, family, virtualInterfaces);
+  virtualInterfaces.add(name);
+  return name;
 }
 
 function addGroupTrackers(
@@ -124,7 +145,7 @@ const STRICT_MODE_REASON =
 
 function readInstanceBlock(
   statement: Statement,
-  { globals, scripts, addresses }: InstanceContext,
+  { globals, scripts, processes, addresses }: InstanceContext,
   notes: ImportNotes,
 ): InstanceState {
   const { garp, isStrict, plainChecksum, scriptUser } = globals;
@@ -134,6 +155,7 @@ function readInstanceBlock(
   const state: InstanceState = {
     vips: [],
     excluded: [],
+    routes: [],
     peers: [],
     trackers: [],
     commands,
@@ -143,7 +165,7 @@ function readInstanceBlock(
   };
   const handlers = {
     ...createHandlers(state, { interface: interfaceName, addresses }, notes),
-    ...createTrackHandlers(state.trackers, scripts, notes),
+    ...createTrackHandlers(state.trackers, { scripts, processes }, notes),
     ...createNotifyHandlers(commands),
   };
   readBlock(getBlockStatements(statement), handlers, SKIPPED_IN_INSTANCE, notes);
@@ -194,6 +216,10 @@ function createHandlers(state: InstanceState, vipContext: VipContext, notes: Imp
     },
     virtual_ipaddress: forEachVip((draft, address, at) => state.vips.push({ draft, address, at })),
     virtual_ipaddress_excluded: forEachVip((draft, address, at) => state.excluded.push({ draft, address, at })),
+    virtual_routes: (statement: Statement) => {
+      state.routes.push(...getBlockStatements(statement).flatMap((line) => parseRoute(line, notes) ?? []));
+    },
+    dont_track_primary: ({ at }: Statement) => set('dontTrackPrimary', at),
     nopreempt: ({ at }: Statement) => set('nopreempt', at),
     preempt: () => {
       delete state.nopreempt;
@@ -203,11 +229,8 @@ function createHandlers(state: InstanceState, vipContext: VipContext, notes: Imp
       if (ms !== undefined) state.delay = { at: statement.at, ms };
     },
     v3_checksum_as_v2: (statement: Statement) => set('plainChecksum', isOn(statement) ? statement : null),
-    use_vmac: (statement: Statement) => {
-      state.vmac = statement.at;
-      if (statement.words.length > 1)
-        notes.add('lost', statement.at, formatStatement(statement), 'lvsctl chooses the name and MAC of the interface');
-    },
+    use_vmac: (statement: Statement) =>
+      set('vmac', { at: statement.at, name: parseVirtualInterfaceName(statement, notes) }),
     vmac_xmit_base: ({ at }: Statement) => set('isSentFromBase', at),
     ...createGarpHandlers(
       'garp_',

@@ -1,9 +1,10 @@
 /** Builds the topology entries of a VRRP instance from the settings that keepalived really uses. */
 import type { Address, Family } from '../../../../model/address.ts';
+import { getDefaultVirtualInterfaceName } from '../../../../model/config/virtual-mac.ts';
 import { type Draft, type Entry, entry, type Item, map, type Origin } from '../../editable-yaml-tree.ts';
 import type { HmacSettings } from './auth-hmac-block.ts';
 import type { Authentication } from './authentication-block.ts';
-import { formatDuration } from './block-reader.ts';
+import { escapeSecretSyntax, formatDuration } from './block-reader.ts';
 import { buildGarpEntry, type GarpSettings } from './gratuitous-arp.ts';
 import type { NotifyCommands } from './notify-commands.ts';
 import type { Statement } from './statement-parser.ts';
@@ -13,6 +14,7 @@ import { buildTrackEntry, type KeepalivedTracker } from './track-blocks.ts';
 export interface InstanceState {
   readonly vips: { readonly at: Origin; readonly draft: Draft; readonly address: Address }[];
   readonly excluded: { readonly at: Origin; readonly draft: Draft; readonly address: Address }[];
+  readonly routes: Item[];
   readonly peers: Address[];
   readonly trackers: KeepalivedTracker[];
   readonly commands: NotifyCommands;
@@ -32,7 +34,8 @@ export interface InstanceState {
   nopreempt?: Origin;
   delay?: { readonly at: Origin; readonly ms: number };
   plainChecksum: Statement | null;
-  vmac?: Origin;
+  dontTrackPrimary?: Origin;
+  vmac?: { readonly at: Origin; readonly name: string | undefined };
   isSentFromBase?: Origin;
   signing?: HmacSettings;
 }
@@ -44,6 +47,8 @@ interface InstanceIdentity {
   readonly version: 2 | 3;
   /** The multicast group that `global_defs` sets. */
   readonly multicastGroup: Entry | null;
+  /** The name that keepalived gives the virtual MAC interface, or null. */
+  readonly virtualInterface: string | null;
 }
 
 export const OWNER_PRIORITY = 255;
@@ -51,18 +56,23 @@ export const OWNER_PRIORITY = 255;
 /** Returns the entries that must be the same on all directors. */
 export function buildInstanceEntries(
   state: InstanceState,
-  { at, vrid, family, version, multicastGroup }: InstanceIdentity,
+  { at, vrid, family, version, multicastGroup, virtualInterface }: InstanceIdentity,
   trackers: readonly KeepalivedTracker[],
 ): Entry[] {
   return [
     entry('vrid', vrid, at),
-    ...includeIf(version === 2, entry('version', 2, state.version?.at ?? at)),
-    ...buildVipEntries(state),
+    ...includeIf(version === 2 || state.vips.length === 0, entry('version', version, state.version?.at ?? at)),
+    ...buildVipEntries(state, at),
+    ...includeIf(state.routes.length > 0, entry('routes', list(state.routes), state.routes[0]?.at)),
     ...buildIntervalEntry(state, version),
     ...(state.peers.length === 0 ? buildMulticastEntries(state, multicastGroup, at) : []),
     ...(version === 3 && family === 4 ? buildChecksumEntry(state) : []),
     ...buildPreemptEntries(state, at),
-    ...buildVirtualMacEntry(state),
+    ...buildVirtualMacEntry(
+      state,
+      virtualInterface === getDefaultVirtualInterfaceName(family, vrid) ? null : virtualInterface,
+    ),
+    ...includeIf(state.dontTrackPrimary !== undefined, entry('dont_track_primary', true, state.dontTrackPrimary)),
     ...buildGarpEntry(state.garp),
     ...buildTrackEntry(trackers),
     ...state.commands.buildEntry(),
@@ -73,9 +83,9 @@ function includeIf(condition: boolean, part: Entry): Entry[] {
   return condition ? [part] : [];
 }
 
-function buildVipEntries({ vips, excluded }: InstanceState): Entry[] {
+function buildVipEntries({ vips, excluded }: InstanceState, at: Origin): Entry[] {
   return [
-    entry('vips', list(vips), vips[0]?.at),
+    entry('vips', list(vips), vips[0]?.at ?? at),
     ...includeIf(excluded.length > 0, entry('extra_vips', list(excluded), excluded[0]?.at)),
   ];
 }
@@ -90,10 +100,11 @@ function buildIntervalEntry({ interval }: InstanceState, version: 2 | 3): Entry[
   return [entry('advert_interval', formatDuration(ms), interval.at)];
 }
 
-function buildVirtualMacEntry({ vmac, isSentFromBase }: InstanceState): Entry[] {
+function buildVirtualMacEntry({ vmac, isSentFromBase }: InstanceState, name: string | null): Entry[] {
   if (vmac === undefined) return [];
   const base = isSentFromBase === undefined ? null : entry('transmit_from', 'base', isSentFromBase);
-  return [entry('virtual_mac', map(entry('enabled', true, vmac), base), vmac)];
+  const named = name === null ? null : entry('name', escapeSecretSyntax(name), vmac.at);
+  return [entry('virtual_mac', map(entry('enabled', true, vmac.at), named, base), vmac.at)];
 }
 
 function buildChecksumEntry({ plainChecksum }: InstanceState): Entry[] {
@@ -119,11 +130,12 @@ function list(items: readonly Item[]): Draft {
 
 /**
  * Builds the preemption settings. In keepalived, `state MASTER` overrides nopreempt and preempt_delay. Strict mode
- * ignores `state MASTER` and preempt_delay (vrrp.c). The address owner always preempts, so it needs no setting.
+ * ignores `state MASTER` and preempt_delay, and AH authentication ignores `state MASTER` (vrrp.c). The
+ * address owner always preempts, so it needs no setting.
  */
 function buildPreemptEntries(state: InstanceState, at: Origin): Entry[] {
   const { nopreempt, isStrict, delay } = state;
-  const isMaster = state.isMaster && !isStrict;
+  const isMaster = state.isMaster && !isStrict && state.authentication?.type !== 'AH';
   if (resolvePriority(state) === OWNER_PRIORITY || (nopreempt !== undefined && !isMaster)) return [];
   const waits = delay !== undefined && !isMaster && !isStrict && delay.ms > 0;
   return [

@@ -90,10 +90,11 @@ function buildAuthenticationEntry(
   secrets: 'reference' | 'text',
   notes: ImportNotes,
 ): Entry[] {
-  const found = sides.flatMap(({ instance }) => instance.authentication ?? []).filter(({ type }) => type === 'PASS');
+  const found = sides.flatMap(({ instance }) => instance.authentication ?? []);
   const [first] = found;
   if (first === undefined) return [];
-  reportSecretMismatch('authentication', sides.length, found, notes);
+  const withTypes = found.map(({ at, type, text }) => ({ at, text: `${type} ${text}` }));
+  reportSecretMismatch('authentication', sides.length, withTypes, notes);
   const pass = formatSecret(
     first,
     { secrets, what: 'auth_pass', variable: buildVariableName('VRRP_PASS', name) },
@@ -101,7 +102,8 @@ function buildAuthenticationEntry(
   );
   const comment =
     secrets === 'text' ? null : `The auth_pass from ${formatOrigin(first.at)}. keepalived uses only its first 8 bytes.`;
-  return [entry('authentication', map(entry('pass', pass, first.at)), first.at, comment)];
+  const type = first.type === 'AH' ? entry('type', 'ah', first.at) : null;
+  return [entry('authentication', map(entry('pass', pass, first.at), type), first.at, comment)];
 }
 
 function buildHmacEntry({ name, sides }: VirtualRouter, secrets: 'reference' | 'text', notes: ImportNotes): Entry[] {

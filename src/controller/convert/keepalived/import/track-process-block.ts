@@ -1,0 +1,99 @@
+/** Converts a `vrrp_track_process NAME { … }` block (vrrp_parser.c and track_process.c in keepalived). */
+import { type Entry, entry, values } from '../../editable-yaml-tree.ts';
+import {
+  escapeSecretSyntax,
+  formatDuration,
+  formatStatement,
+  getBlockStatements,
+  type KeywordHandlers,
+  parseInteger,
+  parseSecondsAsMs,
+  readBlock,
+} from './block-reader.ts';
+import type { ImportNotes } from './import-notes.ts';
+import type { Statement } from './statement-parser.ts';
+
+export interface KeepalivedProcess {
+  /** The weight as keepalived.conf gives it. */
+  readonly weight: number;
+  readonly isReversed: boolean;
+  /** The settings of the tracker, without `weight` and `reverse`. The first is `name`. */
+  readonly parts: readonly Entry[];
+}
+
+interface ProcessState {
+  command?: readonly string[];
+  match?: 'exact' | 'leading' | 'prefix';
+  isFullCommand?: true;
+  weight: number;
+  isReversed: boolean;
+  quorum?: number | undefined;
+  quorumMax?: number | undefined;
+  terminateDelayMs: number;
+  forkDelayMs: number;
+}
+
+const MATCHES = new Map([
+  [undefined, 'exact'],
+  ['partial', 'leading'],
+  ['initial', 'prefix'],
+] as const);
+
+/** Returns undefined if the block names no process. keepalived ignores such a block. */
+export function parseTrackProcess(statement: Statement, notes: ImportNotes): KeepalivedProcess | undefined {
+  const state: ProcessState = { weight: 0, isReversed: false, terminateDelayMs: 0, forkDelayMs: 0 };
+  readBlock(getBlockStatements(statement), createHandlers(state, notes), {}, notes);
+  const { command: [name, ...args] = [], match, quorum, quorumMax, terminateDelayMs, forkDelayMs } = state;
+  if (name === undefined) return undefined;
+  const hasArgs = args.length > 0 || match === 'exact';
+  const settings = {
+    name,
+    full_command: !hasArgs && (state.isFullCommand || match !== undefined) ? true : undefined,
+    args: hasArgs ? values(args, statement.at) : undefined,
+    args_match: hasArgs && match !== 'exact' ? match : undefined,
+    // In keepalived, `quorum_max 0` also sets the quorum to 0.
+    quorum: quorumMax === 0 ? undefined : quorum,
+    quorum_max: quorumMax,
+    delay: terminateDelayMs > 0 ? formatDuration(terminateDelayMs) : undefined,
+    fork_delay: forkDelayMs === terminateDelayMs ? undefined : formatDuration(forkDelayMs),
+  };
+  const parts = Object.entries(settings).flatMap(([key, found]) =>
+    found === undefined ? [] : entry(key, found, statement.at),
+  );
+  return { weight: state.weight, isReversed: state.isReversed, parts };
+}
+
+function createHandlers(state: ProcessState, notes: ImportNotes): KeywordHandlers {
+  const setDelays =
+    (...keys: readonly ('terminateDelayMs' | 'forkDelayMs')[]) =>
+    (line: Statement) => {
+      const ms = parseSecondsAsMs(line, notes);
+      for (const key of keys) state[key] = ms ?? state[key];
+    };
+  return {
+    process: ({ words }) => {
+      state.command ??= words.slice(1).map(escapeSecretSyntax);
+    },
+    param_match: (line) => {
+      const match = [...MATCHES].find(([word]) => word === line.words[1])?.[1];
+      if (match !== undefined) state.match = match;
+      else notes.add('harmless', line.at, formatStatement(line), 'keepalived also ignores this value');
+    },
+    full_command: () => {
+      state.isFullCommand = true;
+    },
+    weight: (line) => {
+      state.weight = parseInteger(line, notes) ?? 0;
+      state.isReversed = line.words[2] === 'reverse';
+    },
+    quorum: (line) => {
+      state.quorum = parseInteger(line, notes);
+    },
+    quorum_max: (line) => {
+      state.quorumMax = parseInteger(line, notes);
+    },
+    delay: setDelays('terminateDelayMs', 'forkDelayMs'),
+    terminate_delay: setDelays('terminateDelayMs'),
+    fork_delay: setDelays('forkDelayMs'),
+  };
+}

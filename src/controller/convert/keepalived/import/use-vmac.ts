@@ -1,0 +1,35 @@
+/** Converts the `use_vmac` statement of a `vrrp_instance`. */
+import type { Family } from '../../../../model/address.ts';
+import { formatStatement } from './block-reader.ts';
+import type { ImportNotes } from './import-notes.ts';
+import type { Statement } from './statement-parser.ts';
+
+/** Returns the interface name in `use_vmac [[name] NAME] [MAC] [netlink_notify_msg] [group GROUP]`, if there is one. */
+export function parseVirtualInterfaceName(statement: Statement, notes: ImportNotes): string | undefined {
+  const addLoss = (why: string): void => notes.add('lost', statement.at, formatStatement(statement), why);
+  const rest = statement.words.slice(1);
+  let name: string | undefined;
+  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    if (word.includes(':')) addLoss('lvsctl always uses the standard virtual MAC address');
+    else if (word === 'group') addLoss(`lvsctl does not put the interface into the group ${rest.shift()}`);
+    else if (word !== 'netlink_notify_msg') name ??= word === 'name' ? rest.shift() : word;
+  }
+  return name;
+}
+
+const MAX_NAME_LENGTH = 15;
+
+/** Chooses an interface name as keepalived does (create_vmac_name in vrrp.c): PREFIX.VRID, PREFIX1.VRID and so on. */
+export function chooseVirtualInterfaceName(
+  prefix: string,
+  vrid: number,
+  family: Family,
+  taken: ReadonlySet<string>,
+): string {
+  const numbers = ['', ...(family === 6 ? [6] : []), ...Array.from({ length: taken.size }, (_, index) => index + 1)];
+  const names = numbers.map((number) => {
+    const suffix = `${number}.${vrid}`;
+    return `${prefix.slice(0, MAX_NAME_LENGTH - suffix.length)}${suffix}`;
+  });
+  return names.find((name) => !taken.has(name)) ?? '';
+}

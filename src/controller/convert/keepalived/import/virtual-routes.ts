@@ -1,0 +1,107 @@
+/** Converts one line of a `virtual_routes` block (alloc_route in keepalived's vrrp_iproute.c). */
+import { parseAddress } from '../../../../model/address.ts';
+import { entry, type Item, map } from '../../editable-yaml-tree.ts';
+import { escapeSecretSyntax, formatStatement } from './block-reader.ts';
+import type { ImportNotes } from './import-notes.ts';
+import type { Statement } from './statement-parser.ts';
+
+const KEY_ORDER = [
+  'destination',
+  'via',
+  'interface',
+  'source',
+  'metric',
+  'table',
+  'scope',
+  'blackhole',
+  'onlink',
+  'no_track',
+];
+
+/** Maps each keyword that has a value to its topology key. */
+const VALUE_KEYS = new Map(
+  Object.entries({
+    via: 'via',
+    gw: 'via',
+    dev: 'interface',
+    oif: 'interface',
+    src: 'source',
+    metric: 'metric',
+    priority: 'metric',
+    preference: 'metric',
+    table: 'table',
+    scope: 'scope',
+  }),
+);
+const FLAGS = ['blackhole', 'onlink', 'no_track'];
+/** Words that change nothing: lvsctl takes the family from the addresses, and also puts a new route first. */
+const FILLERS = ['to', 'unicast', 'inet', 'inet6', 'add', 'prepend'];
+const DEFAULT_NAMES = ['default', 'default6', 'any', 'all'];
+/** Without one of these, the route would apply to other packets or send them elsewhere. */
+const ESSENTIAL_OPTIONS = 'from tos dsfield encap vrf nexthop throw local broadcast anycast multicast nat'.split(' ');
+
+/** The names in iproute2's rt_tables and rt_scopes that every host has. Another name becomes an open question. */
+const STANDARD_NAMES = new Map<string, string | number>(
+  Object.entries({
+    'table main': 254,
+    'table default': 253,
+    'table local': 255,
+    'scope universe': 'global',
+    'scope 0': 'global',
+    'scope 253': 'link',
+    'scope 254': 'host',
+  }),
+);
+
+type Settings = Map<string, string | number | boolean>;
+
+export function parseRoute(line: Statement, notes: ImportNotes): Item | undefined {
+  const { at, words } = line;
+  const addLoss = (why: string): void => notes.add('lost', at, `virtual_routes ${formatStatement(line)}`, why);
+  const { settings, unsupported } = readWords(words);
+  const essential = unsupported.find((word) => ESSENTIAL_OPTIONS.includes(word));
+  if (essential !== undefined || !settings.has('destination')) {
+    addLoss(essential === undefined ? 'expected a destination' : `lvsctl does not support a route with ${essential}`);
+    return undefined;
+  }
+  if (unsupported.length > 0)
+    addLoss(`the route is imported without \`${unsupported.join(' ')}\`, which lvsctl does not support`);
+  const isIpv6 = words.some(
+    (word) => word === 'inet6' || word === 'default6' || parseAddress(word.split('/')[0] ?? '')?.includes(':'),
+  );
+  if (DEFAULT_NAMES.includes(String(settings.get('destination'))))
+    settings.set('destination', isIpv6 ? '::/0' : '0.0.0.0/0');
+  // The kernel ignores the scope of an IPv6 route.
+  if (isIpv6) settings.delete('scope');
+  if (!settings.has('interface')) settings.delete('no_track');
+  const entries = KEY_ORDER.flatMap((key) => {
+    const found = settings.get(key);
+    return found === undefined ? [] : entry(key, found, at);
+  });
+  return { at, draft: map(...entries) };
+}
+
+function readWords(words: readonly string[]): { settings: Settings; unsupported: string[] } {
+  const settings: Settings = new Map();
+  const unsupported: string[] = [];
+  const rest = words.filter((word) => !FILLERS.includes(word));
+  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    const key = VALUE_KEYS.get(word);
+    if (key !== undefined) settings.set(key, convertValue(key, rest.shift() ?? ''));
+    else if (FLAGS.includes(word)) settings.set(word, true);
+    else if (isDestination(word) && !settings.has('destination')) settings.set('destination', escapeSecretSyntax(word));
+    else unsupported.push(word);
+    // These types also discard packets, but answer with an ICMP error.
+    if (word === 'unreachable' || word === 'prohibit') settings.set('blackhole', true);
+  }
+  return { settings, unsupported };
+}
+
+function isDestination(word: string): boolean {
+  return DEFAULT_NAMES.includes(word) || parseAddress(word.split('/')[0] ?? '') !== undefined;
+}
+
+function convertValue(key: string, word: string): string | number {
+  const isNumber = (key === 'metric' || key === 'table') && /^(\d+|0x[\da-f]+)$/i.test(word);
+  return STANDARD_NAMES.get(`${key} ${word}`) ?? (isNumber ? Number(word) : escapeSecretSyntax(word));
+}
