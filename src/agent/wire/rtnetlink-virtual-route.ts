@@ -1,7 +1,7 @@
 /** Converts between the routes of VRRP instances and rtnetlink messages (rtnetlink(7), uapi/linux/rtnetlink.h). */
 import { addressFromBytes, addressToBytes, type Family, getFamily } from '../../model/address.ts';
-import type { RouteConfig } from '../../model/config/vrrp-route.ts';
-import { MAIN_TABLE } from '../../model/config/vrrp-route-text.ts';
+import type { RouteConfig } from '../../model/route.ts';
+import { MAIN_TABLE } from '../../model/route.ts';
 import { align, getU16, getU32, putU32 } from './host-byte-order.ts';
 import { type Attributes, AttributeWriter, decodeAttributes } from './netlink-attributes.ts';
 

@@ -19,7 +19,6 @@ import {
 import { hmacSchema } from './hmac-schema.ts';
 import { runAsSchema } from './run-as.ts';
 import type { SecretSource } from './secret-source.ts';
-import { routeSchema } from './vrrp-route.ts';
 
 /** A program and its arguments. A command that the topology gives as a string starts with a shell. */
 export type Argv = Infer<typeof argvSchema>;
@@ -45,6 +44,21 @@ export const vipSchema = z.object({
   noTrack: z.optional(z.literal(true)),
 });
 export type VipConfig = Infer<typeof vipSchema>;
+
+/** See `RouteConfig`. */
+const routeSchema = z.object({
+  destination: addressSchema,
+  prefixLength: integer(0, 128),
+  via: z.optional(addressSchema),
+  interface: z.optional(nameSchema),
+  source: z.optional(addressSchema),
+  metric: z.optional(integer(0, 0xffff_ffff)),
+  table: z.optional(integer(1, 0xffff_ffff)),
+  scope: z.optional(z.literal(['link', 'host'])),
+  blackhole: z.optional(z.literal(true)),
+  onlink: z.optional(z.literal(true)),
+  noTrack: z.optional(z.literal(true)),
+});
 
 const routerSchema = z.object({
   director: nameSchema,

@@ -2,8 +2,8 @@
  * Keeps the routes of the instances that are MASTER in the kernel, and no others. The routes are added again every
  * second, because the kernel sends no event when it removes an IPv4 route together with its interface or address.
  */
-import type { RouteConfig } from '../../../model/config/vrrp-route.ts';
-import { formatRoute } from '../../../model/config/vrrp-route-text.ts';
+import type { RouteConfig } from '../../../model/route.ts';
+import { formatRoute } from '../../../model/route.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import type { Routes } from '../../kernel/rtnetlink-routes.ts';
 import type { Instance } from '../protocol/instance-state.ts';

@@ -5,7 +5,7 @@
 
 import type { Address, Family } from '../../../model/address.ts';
 import type { GarpConfig } from '../../../model/config/vrrp-instance.ts';
-import type { RouteConfig } from '../../../model/config/vrrp-route.ts';
+import type { RouteConfig } from '../../../model/route.ts';
 
 /** A VIP of the instance, with its resolved interface. */
 export interface VirtualAddress {

@@ -1,8 +1,8 @@
 /** Converts a VRRP instance of a Config back to the keys of the topology file. */
 import { type Address, getFamily, getHostPrefix } from '../../address.ts';
+import { formatRouteDestination } from '../../route.ts';
 import type { DirectorConfig } from '../config.ts';
 import type { InstanceConfig, VipConfig } from '../vrrp-instance.ts';
-import { formatRouteDestination } from '../vrrp-route-text.ts';
 import { type Settings, toNamedSettings } from './setting.ts';
 
 export function describeInstance(instance: InstanceConfig, directors: readonly DirectorConfig[]): object {

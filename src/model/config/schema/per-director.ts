@@ -21,6 +21,7 @@ export const PER_DIRECTOR_KEYS: Readonly<Record<PerDirectorSection, readonly str
     'vips',
     'extra_vips',
     'routes',
+    'dont_track_primary',
     'garp',
     'preempt',
     'preempt_delay',

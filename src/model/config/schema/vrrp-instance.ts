@@ -195,7 +195,7 @@ export const instance = record('a VRRP instance', {
     track,
     '{}',
     "The interfaces, scripts, services, files and processes that the VRRP instance monitors. Each entry is called a tracker. When a tracker is down, the director's priority is lowered or the instance goes to FAULT.",
-    'This section is optional, because the instance always tracks its own interface and the interfaces of its VIPs.',
+    'This section is optional, because the instance always tracks its own interface and the interfaces of its VIPs and routes.',
     '{ scripts: [{ name: nginx, weight: -30 }] }',
   ),
   dont_track_primary: defaulted(

@@ -7,11 +7,11 @@ import {
   getHostPrefix,
   parseAddress,
 } from '../../address.ts';
+import type { RouteConfig } from '../../route.ts';
+import { MAIN_TABLE } from '../../route.ts';
 import { defaulted, mapped, optional, record, required, type ValueParser } from '../parser/combinators.ts';
 import { address, interfaceName } from '../parser/network-values.ts';
 import { flag, integer, oneOf, scalar } from '../parser/scalars.ts';
-import type { RouteConfig } from '../vrrp-route.ts';
-import { MAIN_TABLE } from '../vrrp-route-text.ts';
 
 type Network = Pick<RouteConfig, 'destination' | 'prefixLength'>;
 

@@ -1,7 +1,7 @@
 /** Validation rules for the routes of VRRP instances. They find the routes that the kernel always refuses. */
 import { getFamily, isLinkLocal } from '../../address.ts';
-import type { RouteConfig } from '../vrrp-route.ts';
-import { formatRoute, formatRouteDestination } from '../vrrp-route-text.ts';
+import type { RouteConfig } from '../../route.ts';
+import { formatRoute, formatRouteDestination } from '../../route.ts';
 import type { RuleContext } from './rule.ts';
 
 /** `key` is null if the problem concerns the whole route. */

@@ -12,7 +12,6 @@ directors: { lb1: { dip: {} }, lb2: {} }
 vrrp: { one: { vrid: 1, vips: [], priority: {} } }
 #! 2:26: directors.lb1.dip: the mapping is empty (expected a mapping in which each key is an interface name such as eth1 and each value is an IP address such as 192.0.2.10, or a list of such values)
 #! 2:32: directors.lb2.dip: required key 'dip' is missing (expected a mapping in which each key is an interface name such as eth1 and each value is an IP address such as 192.0.2.10, or a list of such values)
-#! 3:31: vrrp.one.vips: the list is empty (expected a list in which each item is a virtual address such as 192.0.2.100)
 --- # sections without a value
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }

@@ -11,7 +11,7 @@ import type {
   VipConfig,
   VrrpRouterConfig,
 } from '../../../../model/config/vrrp-instance.ts';
-import { formatRoute } from '../../../../model/config/vrrp-route-text.ts';
+import { formatRoute } from '../../../../model/route.ts';
 import { convertScriptWeight } from '../script-weight.ts';
 import { type ConfNode, formatSeconds, includeIf, quoteWord } from './conf-syntax.ts';
 import { buildProcessBlocks } from './track-process-blocks.ts';

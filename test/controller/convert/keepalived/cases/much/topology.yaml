@@ -35,12 +35,23 @@ vrrp:
     priority: { lb1: 100, lb2: 90 }
     # DECIDE: these VRRP peers are not directors in this topology. To manage them, import their keepalived.conf too.
     peers: [198.51.100.13]
+    # The auth_pass from lb1.conf:30. keepalived uses only its first 8 bytes.
+    authentication: { pass: "${env:VRRP_PASS_V1}", type: ah }
     per_director:
       lb1:
+        routes: [{ destination: 10.0.0.0/8, via: 198.51.100.1 }]
         # DECIDE: true behaves like keepalived without the nopreempt option. The default, false, avoids dropping connections when a director returns.
         preempt: true
         track: { scripts: [weak] }
       lb2: { vips: [198.51.100.100, 198.51.100.101, 198.51.100.102] }
+  empty:
+    vrid: 9
+    version: 2
+    vips: []
+    transport: multicast
+    # DECIDE: true behaves like keepalived without the nopreempt option. The default, false, avoids dropping connections when a director returns.
+    preempt: true
+    priority: { lb1: 100 }
 
 # DECIDE: no VRRP instance holds these addresses. Check what adds them to a director, or move them to `vips`.
 external_vips:
