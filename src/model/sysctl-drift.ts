@@ -5,6 +5,7 @@ import { toSingleLine } from './single-line-text.ts';
 const EFFECTS: readonly (readonly [key: RegExp, wanted: string | null, effect: string])[] = [
   [/^net\.ipv4\.ip_forward$/, '1', 'NAT is down'],
   [/^net\.ipv6\.conf\.all\.forwarding$/, '1', 'IPv6 NAT is down'],
+  [/^net\.ipv4\.vs\.conntrack$/, '1', 'source NAT and stateful firewall rules miss balanced connections'],
   [/^net\.ipv4\.vs\.backup_only$/, '0', 'IPVS forwards nothing while connection sync runs'],
   [/^net\.ipv4\.vs\.expire_nodest_conn$/, '0', 'connections are reset as soon as a realserver leaves the table'],
   [/^net\.ipv4\.vs\.conn_reuse_mode$/, '3', 'drained realservers can get new connections'],

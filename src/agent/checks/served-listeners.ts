@@ -33,8 +33,8 @@ export class ServedListeners {
 
   /** The names of the services that have never had a healthy realserver. */
   get neverServed(): string[] {
-    this.#neverServed ??= this.#services.flatMap(({ name, listen }) =>
-      listen.some((listener) => this.#listeners.has(toKey(listener))) ? [] : name,
+    this.#neverServed ??= this.#services.flatMap((service) =>
+      listKeys(service).some((key) => this.#listeners.has(key)) ? [] : service.name,
     );
     return this.#neverServed;
   }
@@ -44,17 +44,17 @@ export class ServedListeners {
     this.#services = config?.services ?? [];
     this.#neverServed = null;
     if (config === null) return;
-    const configured = new Set(config.services.flatMap(({ listen }) => listen.map(toKey)));
+    const configured = new Set(config.services.flatMap(listKeys));
     const kept = new Set([...this.#listeners].filter((listener) => configured.has(listener)));
     this.#isUnsaved ||= kept.size < this.#listeners.size;
     this.#listeners = kept;
   }
 
-  record({ listen, realservers }: ServiceConfig, members: readonly ServiceMember[]): void {
+  record(service: ServiceConfig, members: readonly ServiceMember[]): void {
     // A realserver without checks is always up, even if its application has never run.
-    if (realservers.every(({ checks }) => checks.length === 0)) return;
+    if (service.realservers.every(({ checks }) => checks.length === 0)) return;
     if (!members.some(({ verdict, isPresumedUp }) => verdict === 'up' && !isPresumedUp)) return;
-    const added = listen.map(toKey).filter((listener) => !this.#listeners.has(listener));
+    const added = listKeys(service).filter((listener) => !this.#listeners.has(listener));
     if (added.length === 0) return;
     for (const listener of added) this.#listeners.add(listener);
     this.#isUnsaved = true;
@@ -67,6 +67,10 @@ export class ServedListeners {
     this.#isUnsaved = false;
     this.#file.write([...this.#listeners]);
   }
+}
+
+function listKeys({ listen, mark, externalMark }: ServiceConfig): string[] {
+  return listen.length === 0 ? [`fwm${externalMark?.family} ${mark}`] : listen.map(toKey);
 }
 
 function toKey({ protocol, address, port }: Listener): string {

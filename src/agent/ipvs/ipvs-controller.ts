@@ -153,8 +153,8 @@ export class IpvsController {
       await this.#loop.reconcileLocked('the agent has started');
       this.#loop.notifyReconciled();
       const settingsDone = this.#reconcileSettings(true);
-      if (stored?.config.services.some(({ mark }) => mark !== null)) await settingsDone;
-      // No service needs firewall marks, so finish start-up while the firewall rules, timeouts and sync daemons are set
+      if (stored?.config.services.some(({ mark, sourceNat }) => mark !== null || sourceNat)) await settingsDone;
+      // No service needs firewall rules, so finish start-up while the firewall rules, timeouts and sync daemons are set
       // up in the background. On a busy host, waiting for the firewall commands could exceed the start-up timeout.
       else settingsDone.catch((error: Error) => this.#logFailure(error));
     });

@@ -1,7 +1,7 @@
 /**
- * Reconciles the IPVS settings outside the table: firewall marks for fwmark services, kernel timeouts and the two
- * connection sync daemons. Each setting is changed only if it differs, because stopping a sync daemon loses its unsent
- * updates.
+ * Reconciles the IPVS settings outside the table: firewall marks for fwmark services, source NAT rules, kernel timeouts
+ * and the two connection sync daemons. Each setting is changed only if it differs, because stopping a sync daemon loses
+ * its unsent updates.
  */
 
 import type { Config } from '../../model/config/config.ts';
@@ -11,8 +11,10 @@ import type { AgentState } from '../../model/status/agent-state.ts';
 import type { Firewall } from '../kernel/firewall.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import type { IpvsTimeouts, SyncDaemon } from '../wire/ipvs.ts';
+import { SourceNatReconciler } from './source-nat-reconciler.ts';
 import { buildSyncDaemons, canKeepDaemon } from './sync-daemons.ts';
 import { type FwmarkRule, listFwmarkRules } from './table/fwmark-rules.ts';
+import { listSourceNatRules } from './table/source-nat-rules.ts';
 
 type SyncState = NonNullable<AgentState['sync']>;
 type Timeouts = { readonly [Key in keyof IpvsTimeouts]: number | null };
@@ -20,6 +22,7 @@ type Timeouts = { readonly [Key in keyof IpvsTimeouts]: number | null };
 export class IpvsSettings {
   readonly #ipvs: Ipvs;
   readonly #firewall: Firewall;
+  readonly #sourceNat: SourceNatReconciler;
   /** The configured timeouts at the last reconciliation. */
   #timeouts: Timeouts = { tcpMs: null, tcpFinMs: null, udpMs: null };
   #sync: SyncState | null = null;
@@ -35,6 +38,7 @@ export class IpvsSettings {
   constructor(ipvs: Ipvs, firewall: Firewall) {
     this.#ipvs = ipvs;
     this.#firewall = firewall;
+    this.#sourceNat = new SourceNatReconciler(firewall);
   }
 
   /**
@@ -51,6 +55,11 @@ export class IpvsSettings {
     return this.#markRepairs;
   }
 
+  /** The same count for the source NAT rules. */
+  get natRepairs(): number {
+    return this.#sourceNat.repairs;
+  }
+
   /** State of the sync daemons at the last reconciliation, or null if none are needed. */
   get sync(): SyncState | null {
     return this.#sync;
@@ -65,7 +74,7 @@ export class IpvsSettings {
   }
 
   /**
-   * Updates the firewall marks, kernel timeouts and sync daemons to match the configuration.
+   * Updates the firewall rules, kernel timeouts and sync daemons to match the configuration.
    * @param relayMarks - the rules that mark packets to be forwarded to the old MASTER during a hand-over, and
    * those for local delivery. They are installed after the rules for services.
    * @returns the errors, one message each
@@ -74,6 +83,7 @@ export class IpvsSettings {
     const hasServices = config.services.length > 0;
     const results = await Promise.allSettled([
       this.#reconcileAllMarks(listFwmarkRules(config), relayMarks),
+      this.#sourceNat.reconcile(listSourceNatRules(config, self)),
       hasServices ? this.#reconcileTimeouts(config) : undefined,
       hasServices || this.#sync !== null ? this.#reconcileDaemons(config, self) : undefined,
     ]);

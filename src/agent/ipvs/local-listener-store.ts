@@ -25,6 +25,7 @@ const entrySchema: z.ZodMiniType<Entry> = z.object({
     address: addressSchema,
     protocol: z.enum(['tcp', 'udp', 'sctp']),
     port: portSchema,
+    lastPort: z.optional(portSchema),
     rip: addressSchema,
     tunnelDevice: z.nullable(z.string()),
     drainTimeoutMs: durationSchema,

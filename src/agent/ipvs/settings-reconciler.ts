@@ -31,6 +31,7 @@ const RELAY_MARKS_DELAY_MS = 2_000;
 const MAX_IMMEDIATE_REPAIRS = 3;
 
 const MARKS_RESTORED_MESSAGE = 'another program removed or changed the firewall marks; the agent has restored them';
+const NAT_RESTORED_MESSAGE = 'another program removed or changed the source NAT rules; the agent has restored them';
 
 export interface SettingsReconcilerOptions {
   readonly clock: Clock;
@@ -81,7 +82,7 @@ export class SettingsReconciler {
    * MAX_IMMEDIATE_REPAIRS has been reached.
    */
   makeDue(): boolean {
-    if (this.#settings.markRepairs >= MAX_IMMEDIATE_REPAIRS) return false;
+    if (Math.max(this.#settings.markRepairs, this.#settings.natRepairs) >= MAX_IMMEDIATE_REPAIRS) return false;
     const wasRequested = this.#isCheckRequested;
     this.#isCheckRequested = true;
     return !wasRequested;
@@ -106,10 +107,12 @@ export class SettingsReconciler {
     if (areMarksStale) this.#dueMs = Math.min(this.#dueMs, clock.now() + RELAY_MARKS_DELAY_MS);
     if (!isUrgent && !this.#isCheckRequested && clock.now() < this.#dueMs) return;
     this.#isCheckRequested = false;
-    const repairsBefore = this.#settings.markRepairs;
+    const { markRepairs, natRepairs } = this.#settings;
     const errors = await this.#settings.reconcile(config, self, relayMarks);
-    if (repairsBefore === 0 && this.#settings.markRepairs > 0)
+    if (markRepairs === 0 && this.#settings.markRepairs > 0)
       journal.log('warning', 'ipvs.marks_restored', MARKS_RESTORED_MESSAGE);
+    if (natRepairs === 0 && this.#settings.natRepairs > 0)
+      journal.log('warning', 'ipvs.marks_restored', NAT_RESTORED_MESSAGE);
     for (const error of errors) if (!this.#errors.includes(error)) journal.log('error', 'ipvs.settings_failed', error);
     this.#errors = errors;
     this.#logRelayMarkError(this.#settings.relayMarkError);

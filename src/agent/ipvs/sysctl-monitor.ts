@@ -3,12 +3,14 @@
  * director. The saved file is the reference, because the agent's configuration lacks the sysctls of single hosts.
  *
  * The agent does not restore the value. Writing a forwarding sysctl resets the settings of every interface, and the
- * agent cannot tell another program from an operator or from an apply that is still running.
+ * agent cannot tell another program from an operator or from an apply that is still running. The exception is
+ * net.ipv4.vs.conntrack: writing it has no side effects, and without it source NAT fails while all checks pass.
  */
 import { readFileSync } from 'node:fs';
 import { parseSysctlConf } from '../../model/sysctl-conf.ts';
 import { describeSysctlDrift, findSysctlEffect } from '../../model/sysctl-drift.ts';
 import type { Clock } from '../kernel/clock.ts';
+import type { Sysctls } from '../kernel/sysctls.ts';
 import type { Journal } from '../runtime/journal.ts';
 
 export interface SysctlMonitorOptions {
@@ -16,9 +18,11 @@ export interface SysctlMonitorOptions {
   readonly sysctlFile: string;
   readonly journal: Journal;
   readonly clock: Pick<Clock, 'now'>;
+  readonly sysctls?: Pick<Sysctls, 'write'>;
 }
 
 const CHECK_INTERVAL_MS = 1_000;
+const CONNTRACK = 'net.ipv4.vs.conntrack';
 
 export class SysctlMonitor {
   readonly #options: SysctlMonitorOptions;
@@ -43,13 +47,14 @@ export class SysctlMonitor {
    * `lvsctl apply` writes the file shortly before it sets the values.
    */
   check(): void {
-    const { journal, clock } = this.#options;
+    const { journal, clock, sysctls } = this.#options;
     if (clock.now() < this.#dueMs) return;
     this.#dueMs = clock.now() + CHECK_INTERVAL_MS;
     const seen = this.#findDrift();
     const confirmed = seen.filter((alarm) => this.#lastSeen.includes(alarm));
     for (const alarm of confirmed)
       if (!this.#confirmed.includes(alarm)) journal.log('warning', 'agent.sysctl_drifted', alarm);
+    if (confirmed.some((alarm) => alarm.startsWith(`${CONNTRACK} `))) sysctls?.write(CONNTRACK, '1');
     this.#lastSeen = seen;
     this.#confirmed = confirmed;
   }

@@ -1,9 +1,11 @@
 /**
  * The interface for the firewall rules that mark packets. The marks are used by fwmark services, to forward
  * connections to the previous MASTER during a hand-over, and for local delivery on a director that is also a
- * realserver. The agent has its own nftables table or iptables-legacy chain and replaces it atomically.
+ * realserver. The interface also covers the rules for source NAT. The agent has its own nftables tables or
+ * iptables-legacy chains and replaces each of them atomically.
  */
-import type { Address } from '../../model/address.ts';
+import type { Address, Family } from '../../model/address.ts';
+import type { Listener } from '../../model/config/listen-address-schema.ts';
 import type { KernelError } from './kernel-error.ts';
 
 export interface MarkRule {
@@ -11,6 +13,8 @@ export interface MarkRule {
   readonly protocol: 'tcp' | 'udp' | 'sctp';
   /** The destination port. 0 matches every port. */
   readonly port: number;
+  /** If set, the rule matches the range from `port` to this port. */
+  readonly lastPort?: number | undefined;
   /** The firewall mark to set. It replaces the packet's whole mark, because ip_vs compares all 32 bits. */
   readonly mark: number;
   /**
@@ -22,6 +26,21 @@ export interface MarkRule {
   readonly sourceMac?: string;
   /** If set, the rule matches only packets that arrive on this interface. */
   readonly inputDevice?: string;
+}
+
+/** A rule for packets that leave the director. All conditions that are set must match. */
+export interface SourceNatRule {
+  readonly family: Family;
+  readonly source?: Address;
+  /** The destination address after IPVS has translated it. */
+  readonly destination?: Address;
+  /** The address and port that the client has connected to. */
+  readonly listener?: Listener;
+  readonly mark?: number;
+  /** If true, the rule matches only connections that a helper has announced, such as FTP data connections. */
+  readonly isExpected?: boolean;
+  /** The new source address. `true` selects that of the outgoing interface, and null keeps the address. */
+  readonly to: Address | true | null;
 }
 
 export interface Firewall {
@@ -37,14 +56,22 @@ export interface Firewall {
    * @throws KernelError
    */
   hasExactly(rules: readonly MarkRule[]): Promise<boolean>;
+  /** Replaces the agent's source NAT rules. An empty list removes their tables or chains. */
+  applySourceNat(rules: readonly SourceNatRule[]): Promise<KernelError | undefined>;
+  /**
+   * Returns one line for each source NAT rule that is in effect, in the notation of the firewall program.
+   * @throws KernelError
+   */
+  listSourceNat(): Promise<readonly string[]>;
 }
 
 export function areSameRules(left: readonly (MarkRule | undefined)[], right: readonly MarkRule[]): boolean {
   return (
     left.length === right.length &&
-    right.every(({ address, protocol, port, mark, midstream = false, sourceMac, inputDevice }, index) => {
+    right.every(({ address, protocol, port, lastPort, mark, midstream = false, sourceMac, inputDevice }, index) => {
       const other = left[index];
-      const isSameMatch = other?.address === address && other.protocol === protocol && other.port === port;
+      const isSamePorts = other?.port === port && other.lastPort === lastPort;
+      const isSameMatch = isSamePorts && other.address === address && other.protocol === protocol;
       const isSameOrigin = other?.sourceMac === sourceMac && other?.inputDevice === inputDevice;
       return isSameMatch && isSameOrigin && other.mark === mark && (other.midstream ?? false) === midstream;
     })

@@ -2,41 +2,71 @@
  * Formats the agent's iptables chain as input for `iptables-legacy-restore --noflush`, and parses the chain from the
  * output of `iptables-legacy-save`. Does no I/O.
  */
+
 import { getFamily, getHostPrefix, parseAddress } from '../../model/address.ts';
+import { formatPorts } from '../../model/config/listeners.ts';
 import type { MarkRule } from './firewall.ts';
 
-export const IPTABLES_CHAIN = 'LVS-AGENT';
-const JUMP = `PREROUTING -j ${IPTABLES_CHAIN}`;
+/** A chain of the agent, and the built-in chain that jumps to it. */
+export interface IptablesChain {
+  readonly table: string;
+  readonly hook: string;
+  readonly name: string;
+}
+
+const MARK_CHAIN: IptablesChain = { table: 'mangle', hook: 'PREROUTING', name: 'LVS-AGENT' };
 
 /**
- * Builds an iptables-restore script that changes the mangle table in one atomic transaction. The script rewrites the
- * agent's chain, and adds the jump to that chain if the jump is missing. With no rules, the script removes the chain
- * and the jump.
  * @param saved - the output of `iptables-legacy-save -t mangle`
  * @returns undefined if there is nothing to write or remove
  */
 export function buildIptablesScript(rules: readonly MarkRule[], saved: string): string | undefined {
+  return buildChainScript(MARK_CHAIN, rules.map(formatIptablesRule), saved);
+}
+
+/**
+ * Builds an iptables-restore script that changes a table in one atomic transaction. The script rewrites the agent's
+ * chain, and adds the jump to that chain if the jump is missing. With no rules, the script removes the chain and the
+ * jump.
+ * @param saved - the table as `iptables-legacy-save` prints it
+ * @returns undefined if there is nothing to write or remove
+ */
+export function buildChainScript(
+  { table, hook, name }: IptablesChain,
+  rules: readonly string[],
+  saved: string,
+): string | undefined {
+  const jump = `${hook} -j ${name}`;
   const lines = saved.split('\n');
-  const hasChain = lines.some((line) => line.startsWith(`:${IPTABLES_CHAIN} `));
-  const jumps = lines.filter((line) => line === `-A ${JUMP}`).length;
+  const hasChain = lines.some((line) => line.startsWith(`:${name} `));
+  const jumps = lines.filter((line) => line === `-A ${jump}`).length;
   if (rules.length === 0 && !hasChain) return undefined;
   const removals = rules.length === 0 ? jumps : Math.max(0, jumps - 1);
   return [
-    '*mangle',
+    `*${table}`,
     // With --noflush, declaring an existing chain empties it.
-    `:${IPTABLES_CHAIN} - [0:0]`,
-    ...rules.map((rule) => `-A ${IPTABLES_CHAIN} ${formatIptablesRule(rule)}`),
-    ...Array.from({ length: removals }, () => `-D ${JUMP}`),
-    ...(rules.length > 0 && jumps === 0 ? [`-A ${JUMP}`] : []),
-    ...(rules.length === 0 ? [`-X ${IPTABLES_CHAIN}`] : []),
+    `:${name} - [0:0]`,
+    ...rules.map((rule) => `-A ${name} ${rule}`),
+    ...Array.from({ length: removals }, () => `-D ${jump}`),
+    ...(rules.length > 0 && jumps === 0 ? [`-A ${jump}`] : []),
+    ...(rules.length === 0 ? [`-X ${name}`] : []),
     'COMMIT',
     '',
   ].join('\n');
 }
 
+/** Returns the rules of a chain in order. An undefined first item stands for a missing jump to the chain. */
+export function listChainRules({ hook, name }: IptablesChain, saved: string): (string | undefined)[] {
+  const lines = saved.split('\n');
+  const prefix = `-A ${name} `;
+  const rules = lines.filter((line) => line.startsWith(prefix)).map((line) => line.slice(prefix.length));
+  return rules.length > 0 && !lines.includes(`-A ${hook} -j ${name}`) ? [undefined, ...rules] : rules;
+}
+
 /** Formats a rule in the same notation as iptables-save, so that wanted and installed rules can be compared as text. */
-function formatIptablesRule({ address, protocol, port, mark, midstream, sourceMac, inputDevice }: MarkRule): string {
-  const options = [...(port === 0 ? [] : [`--dport ${port}`]), ...(midstream ? [MIDSTREAM] : [])];
+function formatIptablesRule(rule: MarkRule): string {
+  const { address, protocol, port, mark, midstream, sourceMac, inputDevice } = rule;
+  const options = [...(port === 0 ? [] : [`--dport ${formatPorts(rule, ':')}`]), ...(midstream ? [MIDSTREAM] : [])];
   const match = options.length === 0 ? '' : ` -m ${protocol} ${options.join(' ')}`;
   const device = inputDevice === undefined ? '' : ` -i ${inputDevice}`;
   const mac = sourceMac === undefined ? '' : ` -m mac --mac-source ${sourceMac}`;
@@ -48,7 +78,7 @@ const MIDSTREAM = '! --tcp-flags FIN,SYN,RST,ACK SYN';
 /** Depending on its version, iptables-save prints a MAC address in upper case, or without the space before it. */
 const SOURCE_MAC = '-m mac --mac-source ?([0-9a-fA-F:]{17})';
 const RULE = new RegExp(
-  String.raw`^-d ([0-9a-f.:]+)/(\d+)(?: -i (\S+))? -p (tcp|udp|sctp)(?: -m \4(?: --dport (\d+))?( ${MIDSTREAM})?)?(?: ${SOURCE_MAC})? -j MARK --set-xmark 0x([0-9a-f]+)/0xffffffff$`,
+  String.raw`^-d ([0-9a-f.:]+)/(\d+)(?: -i (\S+))? -p (tcp|udp|sctp)(?: -m \4(?: --dport (\d+)(?::(\d+))?)?( ${MIDSTREAM})?)?(?: ${SOURCE_MAC})? -j MARK --set-xmark 0x([0-9a-f]+)/0xffffffff$`,
 );
 
 /**
@@ -56,14 +86,11 @@ const RULE = new RegExp(
  * for a missing jump to the chain.
  */
 export function parseIptablesRules(saved: string): (MarkRule | undefined)[] {
-  const lines = saved.split('\n');
-  const prefix = `-A ${IPTABLES_CHAIN} `;
-  const rules = lines.filter((line) => line.startsWith(prefix)).map((line) => parseRule(line.slice(prefix.length)));
-  return rules.length > 0 && !lines.includes(`-A ${JUMP}`) ? [undefined, ...rules] : rules;
+  return listChainRules(MARK_CHAIN, saved).map((rule) => (rule === undefined ? undefined : parseRule(rule)));
 }
 
 function parseRule(text: string): MarkRule | undefined {
-  const [, addressText = '', prefix, inputDevice, protocolText, port = '0', flags, mac, mark = ''] =
+  const [, addressText = '', prefix, inputDevice, protocolText, port = '0', lastPort, flags, mac, mark = ''] =
     RULE.exec(text) ?? [];
   const address = parseAddress(addressText);
   const protocol = (['tcp', 'udp', 'sctp'] as const).find((candidate) => candidate === protocolText);
@@ -72,6 +99,7 @@ function parseRule(text: string): MarkRule | undefined {
     address,
     protocol,
     port: Number(port),
+    ...(lastPort === undefined ? {} : { lastPort: Number(lastPort) }),
     mark: Number.parseInt(mark, 16),
     ...(flags === undefined ? {} : { midstream: true }),
     ...(mac === undefined ? {} : { sourceMac: mac.toLowerCase() }),

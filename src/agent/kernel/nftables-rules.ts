@@ -2,7 +2,9 @@
  * Formats the agent's nftables table as input for `nft -f -`, and parses the table from the output of `nft -j list
  * table` (libnftables-json(5)). Does no I/O.
  */
+
 import { getFamily, parseAddress } from '../../model/address.ts';
+import { formatPorts, type Ports } from '../../model/config/listeners.ts';
 import type { MarkRule } from './firewall.ts';
 
 export const NFT_TABLE = ['inet', 'lvs_agent'] as const;
@@ -20,12 +22,13 @@ export function buildNftScript(rules: readonly MarkRule[]): string {
   return `${removal}${table} {\n  chain prerouting {\n    type filter hook prerouting priority mangle; policy accept;\n${lines}  }\n}\n`;
 }
 
-function formatNftRule({ address, protocol, port, mark, midstream, sourceMac, inputDevice }: MarkRule): string {
+function formatNftRule(rule: MarkRule): string {
+  const { address, protocol, port, mark, midstream, sourceMac, inputDevice } = rule;
   const destination = `${getFamily(address) === 4 ? 'ip' : 'ip6'} daddr ${address}`;
   // Leave out the protocol match if the rule matches TCP flags, because the flags already imply TCP. nft omits such a
   // redundant match when it lists the rule.
   const anyPort = midstream ? [] : [`meta l4proto ${protocol}`];
-  const ports = port === 0 ? anyPort : [`${protocol} dport ${port}`];
+  const ports = port === 0 ? anyPort : [`${protocol} dport ${formatPorts(rule)}`];
   const flags = midstream ? [`tcp flags & (${FLAGS.join(' | ')}) != syn`] : [];
   const origin = [
     ...(inputDevice === undefined ? [] : [`iifname "${inputDevice}"`]),
@@ -110,13 +113,19 @@ function toMarkRule(destination: unknown, ports: unknown, mangle: unknown): Mark
   const parsed = typeof address === 'string' ? parseAddress(address) : undefined;
   const mark = getField(mangle, 'mangle', 'value');
   const isMark = getField(mangle, 'mangle', 'key', 'meta', 'key') === 'mark';
-  const port = getMatchedValue(ports, 'dport');
+  const range = parsePorts(getMatchedValue(ports, 'dport'));
   const anyPort = getField(ports, 'match', 'left', 'meta', 'key') === 'l4proto';
   const name = anyPort ? getField(ports, 'match', 'right') : getField(ports, 'match', 'left', 'payload', 'protocol');
   const protocol = (['tcp', 'udp', 'sctp'] as const).find((candidate) => candidate === name);
   if (parsed === undefined || protocol === undefined || typeof mark !== 'number' || !isMark) return undefined;
-  if (!anyPort && typeof port !== 'number') return undefined;
-  return { address: parsed, protocol, port: typeof port === 'number' ? port : 0, mark };
+  if (!anyPort && range === undefined) return undefined;
+  return { address: parsed, protocol, port: 0, ...range, mark };
+}
+
+function parsePorts(value: unknown): Ports | undefined {
+  if (typeof value === 'number') return { port: value };
+  const [port, lastPort] = asList(getField(value, 'range'));
+  return typeof port === 'number' && typeof lastPort === 'number' ? { port, lastPort } : undefined;
 }
 
 /** If the expression tests the named header field for equality, returns the value that the field must have. */

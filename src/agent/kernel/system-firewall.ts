@@ -3,14 +3,16 @@
  * also needs nftables).
  */
 
+import { readFile } from 'node:fs/promises';
 import type { Family } from '../../model/address.ts';
-import { areSameRules, type Firewall, type MarkRule } from './firewall.ts';
-import { buildIptablesScript, filterByFamily, parseIptablesRules } from './iptables-rules.ts';
+import { areSameRules, type Firewall, type MarkRule, type SourceNatRule } from './firewall.ts';
+import { buildIptablesScript, filterByFamily, listChainRules, parseIptablesRules } from './iptables-rules.ts';
 import { KernelError } from './kernel-error.ts';
 import { buildNftScript, NFT_TABLE, parseNftRules } from './nftables-rules.ts';
 import { type ProgramResult, runProgram } from './run-program.ts';
+import { buildIptablesNatScript, buildNftNatScript, getNftNatTable, IPTABLES_NAT_CHAIN } from './source-nat-scripts.ts';
 
-interface Backend {
+interface Backend extends Pick<Firewall, 'applySourceNat' | 'listSourceNat'> {
   apply(rules: readonly MarkRule[]): Promise<KernelError | undefined>;
   /**
    * Returns the rules in order. An undefined item stands for a rule that another program added.
@@ -29,6 +31,8 @@ export function openFirewall(): Firewall {
     apply: async (rules) => (await backend()).apply(sortByFamily(rules)),
     read: async () => (await (await backend()).read()).filter((rule) => rule !== undefined),
     hasExactly: async (rules) => areSameRules(await (await backend()).read(), sortByFamily(rules)),
+    applySourceNat: async (rules) => (await backend()).applySourceNat(rules),
+    listSourceNat: async () => (await backend()).listSourceNat(),
   };
 }
 
@@ -54,7 +58,25 @@ const nftables: Backend = {
     if (error !== undefined) throw error;
     return parseNftRules(result.stdout);
   },
+  applySourceNat: async (rules) => {
+    const script = FAMILIES.map(([family]) => buildNftNatScript(family, selectFamily(rules, family))).join('');
+    return toError('nft', await runProgram('nft', ['-f', '-'], script), NAT_OPERATION);
+  },
+  listSourceNat: async () => (await Promise.all(FAMILIES.map(([family]) => listNftNatRules(family)))).flat(),
 };
+
+async function listNftNatRules(family: Family): Promise<string[]> {
+  const result = await runProgram('nft', ['-n', 'list', 'table', ...getNftNatTable(family)]);
+  if (result.status !== 0 && /No such file or directory/.test(result.stderr)) return [];
+  const error = toError('nft', result, NAT_OPERATION);
+  if (error !== undefined) throw error;
+  const lines = result.stdout.split('\n').map((line) => line.trim());
+  return lines.filter((line) => !/^(table |chain |type |\}?$)/.test(line));
+}
+
+function selectFamily(rules: readonly SourceNatRule[], family: Family): SourceNatRule[] {
+  return rules.filter((rule) => rule.family === family);
+}
 
 const FAMILIES = [
   [4, 'iptables-legacy'],
@@ -96,7 +118,31 @@ function openIptables(): Backend {
       }
       return found;
     },
+    applySourceNat: async (rules) => {
+      for (const [family, program] of FAMILIES) {
+        const saved = await readNatTable(family, program);
+        if (saved instanceof KernelError) return saved;
+        const error = await restore(program, buildIptablesNatScript(selectFamily(rules, family), saved), NAT_OPERATION);
+        if (error !== undefined) return error;
+      }
+      return undefined;
+    },
+    listSourceNat: async () => {
+      const tables = await Promise.all(FAMILIES.map(([family, program]) => readNatTable(family, program)));
+      return tables.flatMap((saved) => {
+        if (saved instanceof KernelError) throw saved;
+        return listChainRules(IPTABLES_NAT_CHAIN, saved).map((rule) => rule ?? 'no jump to the chain');
+      });
+    },
   };
+}
+
+/** Returns an empty text if the table is not in use, because reading it would create it. */
+async function readNatTable(family: Family, program: string): Promise<string | KernelError> {
+  const names = await readFile(`/proc/net/${family === 4 ? 'ip' : 'ip6'}_tables_names`, 'utf8').catch(() => '');
+  if (!names.split('\n').includes('nat')) return '';
+  const result = await runProgram(`${program}-save`, ['-t', 'nat']);
+  return toError(program, result, NAT_OPERATION) ?? result.stdout;
 }
 
 async function replaceRules(program: string, desiredRules: readonly MarkRule[]): Promise<KernelError | undefined> {
@@ -104,9 +150,16 @@ async function replaceRules(program: string, desiredRules: readonly MarkRule[]):
   // A host without IPv6 has no IPv6 table, so reading that table fails. Ignore the failure if no rules are needed for
   // this address family.
   if (saved instanceof KernelError) return desiredRules.length === 0 ? undefined : saved;
-  const script = buildIptablesScript(desiredRules, saved);
+  return restore(program, buildIptablesScript(desiredRules, saved), MARK_OPERATION);
+}
+
+async function restore(
+  program: string,
+  script: string | undefined,
+  operation: string,
+): Promise<KernelError | undefined> {
   if (script === undefined) return undefined;
-  return toError(program, await runProgram(`${program}-restore`, ['--noflush', '-w', '5'], script));
+  return toError(program, await runProgram(`${program}-restore`, ['--noflush', '-w', '5'], script), operation);
 }
 
 async function readMangleTable(program: string): Promise<string | KernelError> {
@@ -114,8 +167,15 @@ async function readMangleTable(program: string): Promise<string | KernelError> {
   return toError(program, result) ?? result.stdout;
 }
 
-function toError(program: string, { status, stderr }: ProgramResult): KernelError | undefined {
+const MARK_OPERATION = 'manage fwmark rules with';
+const NAT_OPERATION = 'manage source NAT rules with';
+
+function toError(
+  program: string,
+  { status, stderr }: ProgramResult,
+  operation = MARK_OPERATION,
+): KernelError | undefined {
   if (status === 0) return undefined;
   const detail = status === null ? `${program} timed out` : stderr.trim().split('\n')[0] || `exit code ${status}`;
-  return new KernelError({ operation: 'manage fwmark rules with', target: program, errno: 0, detail });
+  return new KernelError({ operation, target: program, errno: 0, detail });
 }

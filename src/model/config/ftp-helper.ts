@@ -26,3 +26,11 @@ export function listFtpPorts({ mode, listen, ftpPorts }: FtpSettings): readonly 
 export function listHelperPorts(services: readonly FtpSettings[]): number[] {
   return [...new Set(services.flatMap(listFtpPorts))].sort((a, b) => a - b);
 }
+
+/**
+ * Whether the agent must turn on connection tracking for the helper. The kernel does that itself only for a service on
+ * port 21 without a mark (__ip_vs_update_dest in net/netfilter/ipvs/ip_vs_ctl.c).
+ */
+export function needsConntrackRule(service: FtpSettings & Pick<ServiceConfig, 'mark'>): boolean {
+  return listFtpPorts(service).some((port) => port !== FTP_PORT || service.mark !== null);
+}

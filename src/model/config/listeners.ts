@@ -40,3 +40,11 @@ export function getServiceFamily({
 }: Pick<ServiceConfig, 'listen' | 'externalMark'>): Family {
   return first === undefined ? (externalMark?.family ?? 4) : getFamily(first.address);
 }
+
+/**
+ * Whether a new MASTER can pass the service's connections to the old MASTER after a hand-over. NAT replies would not
+ * return there, and the rules for the relay would overwrite a mark that another program sets.
+ */
+export function canRelayConnections({ mode, externalMark }: Pick<ServiceConfig, 'mode' | 'externalMark'>): boolean {
+  return mode !== 'nat' && externalMark === undefined;
+}

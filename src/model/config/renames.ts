@@ -33,8 +33,10 @@ export function buildNameTable(services: readonly ServiceConfig[]): NameTable {
   return {
     realservers: groupEndpoints(destinations.map(({ name, address, port }) => [name, `${address} ${port ?? 0}`])),
     services: groupEndpoints(
-      services.flatMap(({ name, listen }) =>
-        listen.map(({ protocol, address, port }) => [name, `${protocol}/${address}/${port}`] as const),
+      services.flatMap(({ name, listen, mark, externalMark }): (readonly [string, string])[] =>
+        listen.length === 0
+          ? [[name, `fwm/${externalMark?.family}/${mark}`] as const]
+          : listen.map(({ protocol, address, port }) => [name, `${protocol}/${address}/${port}`] as const),
       ),
     ),
   };

@@ -3,12 +3,14 @@
  * IPVS. A probe is the service's own check where that check tests the listener's port, and otherwise a plain TCP
  * connection. Does no I/O.
  */
+
 import { formatEndpoint } from '../../../model/address.ts';
 import { acceptsSilence } from '../../../model/config/check-kinds.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { CheckConfig, CheckTiming } from '../../../model/config/health-check.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { findListenerCheck, getTranslatedPort } from '../../../model/config/listener-checks.ts';
+import { formatPorts } from '../../../model/config/listeners.ts';
 import { buildProbePath } from '../../../model/config/via-vip-probes.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { buildProbePlan, type ProbeSpec } from './probes-from-config.ts';
@@ -22,7 +24,7 @@ export interface PathSelection {
 export interface PlannedPathProbe {
   readonly service: ServiceConfig;
   readonly destination: DestinationConfig;
-  /** The listener, with the port of the check if the listener accepts every port. */
+  /** The listener, with the port of the check if the listener accepts several ports. */
   readonly listener: Listener;
   readonly realserverPort: number;
   /** The probe to send, or the reason why there is none. */
@@ -64,11 +66,11 @@ function planProbe(
 ): PlannedPathProbe {
   const translatedPort = getTranslatedPort(service, destination);
   const own = findListenerCheck(destination, configured, translatedPort);
-  const listener = { ...configured, port: configured.port || (own?.target.port ?? translatedPort ?? 0) };
+  const listener = selectProbePort(configured, own, translatedPort);
   const realserverPort = translatedPort ?? listener.port;
   const mayStaySilent = own !== undefined && acceptsSilence(own);
   const planned = { service, destination, listener, realserverPort, mayStaySilent };
-  if (listener.port === 0) return { ...planned, spec: { skipReason: 'no check of the service names a port' } };
+  if (listener.port === 0) return { ...planned, spec: { skipReason: describeUntestedPorts(configured) } };
   if (own === undefined && listener.protocol !== 'tcp')
     return { ...planned, spec: { skipReason: `no check tests ${listener.protocol} port ${listener.port}` } };
 
@@ -81,6 +83,24 @@ function planProbe(
   const path = buildProbePath(service.mode, service.tunnel, destination, address);
   const key = JSON.stringify(['once', protocol, address, port, path]);
   return { ...planned, spec: { key, check, address, port, timing: { ...check.timing, timeoutMs }, path } };
+}
+
+/** Returns the listener with the one port to probe. The port is 0 if it is not known which port is open. */
+function selectProbePort(
+  { lastPort, ...listener }: Listener,
+  own: CheckConfig | undefined,
+  translatedPort: number | null,
+): Listener {
+  const checkedPort = own?.target.port;
+  if (lastPort === undefined) return { ...listener, port: listener.port || (checkedPort ?? translatedPort ?? 0) };
+  // If NAT translates the port, every port of the range leads to the same one.
+  return translatedPort === null ? { ...listener, port: checkedPort ?? 0 } : listener;
+}
+
+function describeUntestedPorts(listener: Listener): string {
+  return listener.lastPort === undefined
+    ? 'no check of the service names a port'
+    : `no check tests a port in the ${listener.protocol} range ${formatPorts(listener)}`;
 }
 
 /** Fills in the defaults of a check, so that the realserver gets the same request as from the ordinary check. */

@@ -3,10 +3,10 @@
  * Does no I/O. table-diff.ts compares the result with the kernel's table.
  */
 
-import { getFamily } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { waitsForPersistentClients } from '../../../model/config/drain-policy.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
+import { getServiceFamily } from '../../../model/config/listeners.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { getDestinationLabel } from '../../../model/destination-label.ts';
 import type { IpvsDestination, IpvsService, ServiceId, Tunnel } from '../../wire/ipvs.ts';
@@ -97,9 +97,8 @@ interface KernelService {
  * service is the exception and becomes a single IPVS service. That service uses port 0, so packets keep their port.
  */
 function listKernelServices(service: ServiceConfig): KernelService[] {
-  const [first] = service.listen;
-  if (service.mark !== null && first !== undefined) {
-    return [{ id: { kind: 'mark', mark: service.mark, family: getFamily(first.address) }, port: 0 }];
+  if (service.mark !== null) {
+    return [{ id: { kind: 'mark', mark: service.mark, family: getServiceFamily(service) }, port: 0 }];
   }
   return service.listen.map((listener) => ({ id: toServiceId(listener), port: listener.port }));
 }
@@ -134,9 +133,14 @@ function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number
     service: toIpvsService(service, id),
     destinations,
     removed,
-    ...(id.kind === 'mark' && service.listen.some(({ protocol }) => protocol === 'udp') ? { marksUdp: true } : {}),
+    ...(id.kind === 'mark' && listProtocols(service).includes('udp') ? { marksUdp: true } : {}),
     drain: { timeoutMs: service.drain.timeoutMs, waitForPersistent: service.drain.persistent === 'wait' },
   };
+}
+
+/** Without `listen`, the marked packets can have any protocol. */
+function listProtocols({ listen }: ServiceConfig): Listener['protocol'][] {
+  return listen.length === 0 ? ['tcp', 'udp', 'sctp'] : listen.map(({ protocol }) => protocol);
 }
 
 function toIpvsService(service: ServiceConfig, id: ServiceId): IpvsService {
@@ -165,7 +169,7 @@ function toIpvsService(service: ServiceConfig, id: ServiceId): IpvsService {
  * realserver.
  */
 function hasStickyClients(service: ServiceConfig, id: ServiceId): boolean {
-  const protocols = id.kind === 'address' ? [id.protocol] : service.listen.map(({ protocol }) => protocol);
+  const protocols = id.kind === 'address' ? [id.protocol] : listProtocols(service);
   return (
     waitsForPersistentClients(service) || (!service.onePacket && protocols.every((protocol) => protocol === 'udp'))
   );

@@ -20,6 +20,7 @@
 import { type Address, commonPrefixLength, getFamily, getHostPrefix } from '../../../model/address.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
+import { canRelayConnections } from '../../../model/config/listeners.ts';
 import { LOCAL_DELIVERY_MARK, listPeerForwardedServices } from '../../../model/config/local-realservers.ts';
 import { getReservedMarks } from '../../../model/config/via-vip-probes.ts';
 import type { InstanceConfig, VipConfig } from '../../../model/config/vrrp-instance.ts';
@@ -66,10 +67,8 @@ export function listRelayMarkRules(config: Config, instances: ReadonlySet<string
   return config.instances
     .filter(({ name, speakers }) => instances.has(name) && speakers.length > 1)
     .flatMap((instance) =>
-      listRelayedListeners(config, instance).map(({ listener: { address, port } }) => ({
-        address,
-        port,
-        protocol: 'tcp' as const,
+      listRelayedListeners(config, instance).map(({ listener }) => ({
+        ...listener,
         mark: getRelayMark(config, instance),
         midstream: true,
       })),
@@ -133,7 +132,7 @@ function buildServicesForRelay(config: Config, request: RelayRequest): DesiredSe
 
 function listRelayedListeners(config: Config, { vips, extraVips }: InstanceConfig): RelayedListener[] {
   return config.services
-    .filter(({ mode }) => mode !== 'nat')
+    .filter(canRelayConnections)
     .flatMap(({ listen }) => listen)
     .filter(({ protocol }) => protocol === 'tcp')
     .flatMap((listener) => {

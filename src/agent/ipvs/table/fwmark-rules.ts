@@ -9,6 +9,8 @@ export interface FwmarkRule {
   readonly protocol: Protocol;
   /** The destination port. 0 matches every port. */
   readonly port: number;
+  /** If set, the rule matches the range from `port` to this port. */
+  readonly lastPort?: number | undefined;
   readonly mark: number;
   /** If true, the rule matches only TCP packets that do not open a connection. */
   readonly midstream?: boolean;
@@ -19,7 +21,7 @@ export interface FwmarkRule {
 }
 
 export function listFwmarkRules(config: Config): FwmarkRule[] {
-  return config.services.flatMap(({ mark, listen }) =>
-    mark === null ? [] : listen.map(({ address, protocol, port }) => ({ address, protocol, port, mark })),
+  return config.services.flatMap(({ mark, externalMark, listen }) =>
+    mark === null || externalMark !== undefined ? [] : listen.map((listener) => ({ ...listener, mark })),
   );
 }

@@ -24,7 +24,7 @@ import type { FwmarkRule } from './fwmark-rules.ts';
 import type { InstanceRole } from './inactive-master-only-services.ts';
 
 /** A VIP and port on which this host serves requests that other directors forward. */
-export interface LocalListener extends Pick<FwmarkRule, 'address' | 'protocol' | 'port'> {
+export interface LocalListener extends Pick<FwmarkRule, 'address' | 'protocol' | 'port' | 'lastPort'> {
   readonly rip: Address;
   /** The device on which the requests arrive in TUN mode, otherwise null. */
   readonly tunnelDevice: string | null;
@@ -36,12 +36,10 @@ export function listLocalListeners(config: Config, self: string): LocalListener[
   return listPeerForwardedServices(config, self).flatMap((service) => {
     const own = service.realservers.find(({ name }) => name === self);
     if (own === undefined || service.mode === 'nat') return [];
-    return service.listen.map(({ address, protocol, port }) => ({
-      address,
-      protocol,
-      port,
+    return service.listen.map((listener) => ({
+      ...listener,
       rip: own.address,
-      tunnelDevice: service.mode === 'tun' ? getTunnelDevice(service, address) : null,
+      tunnelDevice: service.mode === 'tun' ? getTunnelDevice(service, listener.address) : null,
       drainTimeoutMs: service.drain.timeoutMs,
       onlyWhenMaster: service.onlyWhenMaster,
     }));
@@ -64,8 +62,8 @@ export function listPeerAddresses({ directors, realservers, instances }: Config,
  * service needs the MAC rules too, because the relay of a planned failover does not use the tunnel.
  */
 export function listLocalDeliveryRules(listeners: readonly LocalListener[], macs: readonly string[]): FwmarkRule[] {
-  const rules = listeners.flatMap(({ address, protocol, port, tunnelDevice }): FwmarkRule[] => {
-    const rule = { address, protocol, port, mark: LOCAL_DELIVERY_MARK };
+  const rules = listeners.flatMap(({ address, protocol, port, lastPort, tunnelDevice }): FwmarkRule[] => {
+    const rule = { address, protocol, port, ...(lastPort !== undefined && { lastPort }), mark: LOCAL_DELIVERY_MARK };
     return [
       ...macs.map((sourceMac) => ({ ...rule, sourceMac })),
       ...(tunnelDevice === null ? [] : [{ ...rule, inputDevice: tunnelDevice }]),

@@ -1,6 +1,7 @@
 /** Builds the destination for the sorry server, which replaces the realservers when the service loses quorum. Does no I/O. */
 
-import { type Address, type Family, getFamily, parseAddress } from '../../../model/address.ts';
+import { type Address, type Family, parseAddress } from '../../../model/address.ts';
+import { getServiceFamily } from '../../../model/config/listeners.ts';
 import type { Mode, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { IpvsDestination, Tunnel } from '../../wire/ipvs.ts';
 
@@ -38,10 +39,10 @@ interface SorryHost {
   readonly port: number | null;
 }
 
-function findSorryHost({ sorry, listen }: ServiceConfig): SorryHost | undefined {
+function findSorryHost(service: ServiceConfig): SorryHost | undefined {
+  const { sorry } = service;
   if (sorry?.kind === 'host') return sorry;
-  const [first] = listen;
-  const address = sorry === null || first === undefined ? undefined : parseAddress(LOOPBACK[getFamily(first.address)]);
+  const address = sorry === null ? undefined : parseAddress(LOOPBACK[getServiceFamily(service)]);
   return address === undefined ? undefined : { address, mode: 'dr', port: null };
 }
 

@@ -1,6 +1,7 @@
 /** Plans a failover: which VRRP instances move between which directors, or why the failover is refused. Does no I/O. */
 
 import type { Config } from '../../../model/config/config.ts';
+import { canRelayConnections } from '../../../model/config/listeners.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
 import { AGENT_HOLD_OWNER } from '../../../model/status/master-role-blocked-alarm.ts';
@@ -9,6 +10,7 @@ import type { VerificationFinding } from '../../../model/status/verification.ts'
 import type { Endpoint } from '../../host/facts/established-connections.ts';
 import type { Verification } from '../verify/state-verification.ts';
 import { verifyState } from '../verify/state-verification.ts';
+import { listConnectionCaveats } from './connection-caveats.ts';
 import { findTargetObjections } from './target-objections.ts';
 
 export interface FailoverRequest {
@@ -39,10 +41,12 @@ export interface FailoverMove {
    */
   readonly relayed: readonly Endpoint[];
   /**
-   * The VIPs and ports of the affected NAT services. Their connections survive the hand-over only if IPVS has synced
-   * them to the new MASTER.
+   * The VIPs and ports of the affected NAT services and services on an external mark. Their connections survive the
+   * hand-over only if IPVS has synced them to the new MASTER. Services with source NAT are in neither list.
    */
   readonly translated: readonly Endpoint[];
+  /** One message for each kind of connection that the hand-over cannot keep or cannot count. */
+  readonly caveats?: readonly string[];
 }
 
 export interface FailoverPlan {
@@ -292,15 +296,19 @@ export function findTakeoverBlocker(
   return found.waitingFor === null ? null : `it is waiting for ${found.waitingFor}`;
 }
 
-function classifyListeners({ services }: Config, group: InstanceGroup): Pick<FailoverMove, 'relayed' | 'translated'> {
-  const vips = new Set(group.flatMap((config) => [...config.vips, ...config.extraVips]).map(({ address }) => address));
-  const filterByMode = (isNat: boolean): Endpoint[] =>
-    services
-      .filter(({ mode }) => (mode === 'nat') === isNat)
+function classifyListeners(
+  config: Config,
+  group: InstanceGroup,
+): Pick<FailoverMove, 'relayed' | 'translated' | 'caveats'> {
+  const vips = new Set(group.flatMap(({ vips, extraVips }) => [...vips, ...extraVips]).map(({ address }) => address));
+  const listEndpoints = (isRelayed: boolean): Endpoint[] =>
+    config.services
+      .filter((service) => service.sourceNat === undefined && canRelayConnections(service) === isRelayed)
       .flatMap(({ listen }) => listen)
       .filter(({ protocol, address }) => protocol === 'tcp' && vips.has(address))
-      .map(({ address, port }) => ({ address, port }));
-  return { relayed: filterByMode(false), translated: filterByMode(true) };
+      .map(({ address, port, lastPort }) => ({ address, port, ...(lastPort !== undefined && { lastPort }) }));
+  const caveats = listConnectionCaveats(config, vips);
+  return { relayed: listEndpoints(true), translated: listEndpoints(false), ...(caveats.length > 0 && { caveats }) };
 }
 
 function getPriority(states: ReadonlyMap<string, AgentState>, director: string, name = ''): number {

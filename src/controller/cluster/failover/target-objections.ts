@@ -40,7 +40,10 @@ export function findTargetObjections(config: Config, move: Move, verification: V
 export function listMovingServices({ instances, services }: Config, move: Move): string[] {
   const moving = instances.filter(({ name }) => move.instances.includes(name));
   const vips = new Set(moving.flatMap(({ vips, extraVips }) => [...vips, ...extraVips]).map(({ address }) => address));
-  return services.filter(({ listen }) => listen.some(({ address }) => vips.has(address))).map(({ name }) => name);
+  // The marked packets of a service without `listen` can be for any VIP.
+  return services
+    .filter(({ listen }) => listen.length === 0 || listen.some(({ address }) => vips.has(address)))
+    .map(({ name }) => name);
 }
 
 /**

@@ -11,7 +11,10 @@ type ReadHost = Extract<HostSnapshot, { readonly facts: unknown }>;
 
 /** The caller adds the host name to each warning. */
 export function listPathWarnings(host: ReadHost, directors: readonly HostSnapshot[]): string[] {
-  return [...listCaptureWarnings(host), ...listAnswerRouteWarnings(host, directors)];
+  // The notes are about the whole cluster, so only one director shows them.
+  const showsNotes = directors.find((director) => 'facts' in director) === host;
+  const notes = showsNotes ? (host.target.wanted.director?.notes ?? []) : [];
+  return [...notes, ...listCaptureWarnings(host), ...listAnswerRouteWarnings(host, directors)];
 }
 
 /** Warns about NAT rules that redirect requests for a VIP. A rule that matches several VIPs is reported once. */

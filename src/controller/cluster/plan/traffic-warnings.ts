@@ -1,10 +1,12 @@
 /** Finds the changes between two configurations that cut connections or move traffic. Does no I/O. */
+
 import { type Address, formatEndpoint } from '../../../model/address.ts';
 import { toCanonicalJson } from '../../../model/config/canonical-json.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { describeListener } from '../../../model/config/describe/describe-service.ts';
 import { formatDuration } from '../../../model/config/describe/setting.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
+import { acceptsPort, getServiceFamily } from '../../../model/config/listeners.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import { listMembers } from '../removed-hosts/removed-host-records.ts';
@@ -18,13 +20,13 @@ export interface TrafficWarning {
 /** @param before - the running configuration, in which renamed entries already have their new names */
 export function listTrafficWarnings(before: Config, after: Config): TrafficWarning[] {
   const vips = new Set(listVips(after));
-  const owners = new Map(after.services.flatMap((item) => item.listen.map((one) => [describeListener(one), item])));
+  const findSuccessor = createSuccessorLookup(after);
   return [
     ...listVips(before)
       .filter((vip) => !vips.has(vip))
       .map((vip) => ({ path: [], what: `VIP ${vip} is removed: all connections to it are cut at once` })),
     ...before.services.flatMap((service) =>
-      warnOfService(service, owners, vips).map((text) => ({
+      warnOfService(service, findSuccessor, vips).map((text) => ({
         path: ['services', service.name],
         what: `service ${service.name}: ${text}`,
       })),
@@ -54,12 +56,10 @@ function listInstanceVips({ vips, extraVips }: InstanceConfig): InstanceConfig['
  * Returns the warnings for one service. Each address and port is checked separately, because it may move to another
  * service.
  */
-function warnOfService(
-  old: ServiceConfig,
-  owners: ReadonlyMap<string, ServiceConfig>,
-  vips: ReadonlySet<Address>,
-): string[] {
-  const successors = Map.groupBy(old.listen, (listener) => owners.get(describeListener(listener)));
+function warnOfService(old: ServiceConfig, findSuccessor: SuccessorLookup, vips: ReadonlySet<Address>): string[] {
+  const successors = Map.groupBy(old.listen.length === 0 ? [null] : old.listen, (listener) =>
+    findSuccessor(old, listener),
+  );
   return [...successors].flatMap(([next, listeners]) =>
     next === undefined
       ? listeners.map((listener) => warnOfClosedListener(old, listener, vips))
@@ -67,7 +67,31 @@ function warnOfService(
   );
 }
 
-function warnOfClosedListener(old: ServiceConfig, listener: Listener, vips: ReadonlySet<Address>): string {
+/** Finds the service that takes all traffic of a listener. null stands for the mark of a service without listeners. */
+type SuccessorLookup = (old: ServiceConfig, listener: Listener | null) => ServiceConfig | undefined;
+
+function createSuccessorLookup({ services }: Config): SuccessorLookup {
+  const all = services.flatMap((service) => service.listen.map((listener) => ({ service, listener })));
+  const exact = new Map(all.map(({ service, listener }) => [describeListener(listener), service]));
+  const ranges = all.filter(({ listener }) => listener.lastPort !== undefined);
+  const external = services.filter(({ externalMark }) => externalMark !== undefined);
+  return (old, listener) =>
+    (listener &&
+      (exact.get(describeListener(listener)) ?? ranges.find((range) => covers(range.listener, listener))?.service)) ??
+    external.find((next) => next.mark === old.mark && getServiceFamily(next) === getServiceFamily(old));
+}
+
+function covers(range: Listener, { protocol, address, port, lastPort = port }: Listener): boolean {
+  return (
+    range.protocol === protocol && range.address === address && acceptsPort(range, port) && acceptsPort(range, lastPort)
+  );
+}
+
+function warnOfClosedListener(old: ServiceConfig, listener: Listener | null, vips: ReadonlySet<Address>): string {
+  if (listener === null)
+    return `mark ${old.mark} accepts no new connections; open connections are cut ${formatDrainLimit(old)}`;
+  if (listener.lastPort !== undefined)
+    return `the range ${describeListener(listener)} changes or ends: connections to ports that it loses are cut at once`;
   // The packets of a firewall mark service reach IPVS only as long as a rule marks them.
   const isAtOnce = !vips.has(listener.address) || old.mark !== null;
   const when = isAtOnce ? 'at once' : formatDrainLimit(old);
@@ -83,6 +107,9 @@ function warnOfForwarding(old: ServiceConfig, next: ServiceConfig): string[] {
     return [`the mode changes from ${old.mode} to ${next.mode}: all open connections are cut`];
   if (old.mark !== next.mark)
     return ['the firewall mark changes: open connections can be cut, and persistence is lost'];
+  if (old.sourceNat !== next.sourceNat) return ['source NAT changes: open connections can be cut'];
+  if (old.externalMark === undefined && next.externalMark !== undefined)
+    return [`lvsctl removes its rules for mark ${next.mark}: clients fail unless another program sets the mark`];
   const hasNewTunnel = next.mode === 'tun' && toCanonicalJson(old.tunnel) !== toCanonicalJson(next.tunnel);
   return hasNewTunnel ? ['the tunnel changes: open connections can be cut'] : [];
 }
@@ -102,7 +129,8 @@ function warnOfRealservers(old: ServiceConfig, next: ServiceConfig): string[] {
 
 /** Formats the address of a destination, with its port if that differs from the port to which clients connect. */
 function formatDestination({ address, port }: DestinationConfig, { listen }: ServiceConfig): string {
-  return !port || listen.every((listener) => listener.port === port) ? address : formatEndpoint(address, port);
+  const isSamePort = listen.length > 0 && listen.every((listener) => listener.port === port);
+  return !port || isSamePort ? address : formatEndpoint(address, port);
 }
 
 /** The schedulers that always send a client to the same realserver while the list of realservers stays the same. */

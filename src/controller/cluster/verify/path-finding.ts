@@ -25,6 +25,7 @@ export type PathCode =
   | 'path.request_dropped'
   | 'path.answer_dropped'
   | 'path.answer_bypasses_director'
+  | 'path.mark_not_verified'
   | 'path.traffic_captured'
   | 'path.handshakes_stalled';
 

@@ -36,8 +36,9 @@ export async function judgeProbes(context: PathContext, outcome: ProbeOutcome): 
 function listUnsentProbes(services: readonly ServiceConfig[]): PathProbeResult[] {
   return services.flatMap(({ name: service, mode, listen, realservers }) =>
     realservers.flatMap(({ name: realserver, address: rip, port: ownPort }) =>
-      listen.map(({ protocol, address: vip, port }) => {
-        const realserverPort = (mode === 'nat' && ownPort) || port;
+      listen.map(({ protocol, address: vip, port, lastPort }) => {
+        // A program need not listen on the first port of a range.
+        const realserverPort = (mode === 'nat' && ownPort) || (lastPort === undefined ? port : 0);
         return {
           service,
           realserver,

@@ -3,11 +3,12 @@
  * and the answer to it. A probe cannot find these routing faults, because the director that sends the probe is on the
  * realserver's own network.
  */
+
 import { type Address, getFamily } from '../../../model/address.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { RouteLookup } from '../../host/facts/network.ts';
-import { type RouteQuery, type RoutingFacts, routeLookupFact, routingFact } from '../../host/facts/route-lookup.ts';
+import { type RouteQuery, routeLookupFact, routingFact } from '../../host/facts/route-lookup.ts';
 import {
   chooseClient,
   describeNoOffSegmentRoute,
@@ -15,6 +16,7 @@ import {
   hasSpecificRoutes,
   isForwarding,
 } from './path-director-routes.ts';
+import { findExternalGatewayFault } from './path-external-gateway.ts';
 import {
   describeError,
   findHeldVip,
@@ -23,28 +25,12 @@ import {
   type PathProblem,
   rateFault,
 } from './path-finding.ts';
-
-/** One listener of a service on one realserver, with the kernel's routes for it. */
-interface RealserverPath {
-  readonly service: ServiceConfig;
-  readonly destination: DestinationConfig;
-  readonly client: Address;
-  /** The source address of the answer: the VIP, or with NAT the RIP. */
-  readonly source: Address;
-  /** The interface on which requests arrive, and the interface of the RIP. They differ with a tunnel. */
-  readonly arrival: string;
-  readonly ripDevice: string;
-  readonly routing: RoutingFacts;
-  readonly isAccepted: boolean;
-  readonly answer: RouteLookup | null;
-}
+import { describeRoute, type RealserverPath, type RouteFault } from './path-realserver-path.ts';
 
 interface UnverifiedPath {
   readonly realserver: string;
   readonly reason: string;
 }
-
-type Fault = Omit<PathProblem, 'severity'> & { readonly isDoubtful?: boolean };
 
 /** Any port in the range from which clients connect. */
 const CLIENT_PORT = 49_152;
@@ -80,6 +66,8 @@ async function lookUpPath(
   destination: DestinationConfig,
   { protocol, address: vip, port }: Listener,
 ): Promise<RealserverPath[]> {
+  // With `source_nat: true`, the realserver answers the director's own address, and the probe has tested that route.
+  if (service.sourceNat === true) return [];
   const { name, address: rip } = destination;
   const routing = await hosts.read(name, routingFact, null);
   const source = service.mode === 'nat' ? rip : vip;
@@ -90,17 +78,19 @@ async function lookUpPath(
   if (listDevices(source).length === 0) throw new Error(`the host does not have the VIP ${vip}`);
   const tunnelDevice = service.tunnel.type === 'gre' ? 'lvs-gre' : 'tunl0';
   const arrival = service.mode === 'tun' && listDevices(vip).includes(tunnelDevice) ? tunnelDevice : ripDevice;
-  const client = chooseClient(config, vip);
+  const client = service.sourceNat ?? chooseClient(config, vip);
   // The policy rule for NAT answers selects them by port.
   const ownPort = destination.port || port || 1;
   const withPorts = (sourcePort: number, destinationPort: number): Pick<RouteQuery, 'transport'> =>
     service.mode === 'nat' ? { transport: { protocol, sourcePort, destinationPort } } : {};
   const request = { to: source, from: client, arrivesOn: arrival, ...withPorts(CLIENT_PORT, ownPort) };
+  const answerPorts = withPorts(ownPort, CLIENT_PORT);
   const [answer, accepted] = await Promise.all([
-    hosts.read(name, routeLookupFact, { to: client, from: source, ...withPorts(ownPort, CLIENT_PORT) }),
+    hosts.read(name, routeLookupFact, { to: client, from: source, ...answerPorts }),
     getFamily(source) === 6 || arrival === 'lo' || hosts.read(name, routeLookupFact, request),
   ]);
-  return [{ service, destination, client, source, arrival, ripDevice, routing, isAccepted: accepted !== null, answer }];
+  const isAccepted = accepted !== null;
+  return [{ service, destination, vip, client, source, answerPorts, arrival, ripDevice, routing, isAccepted, answer }];
 }
 
 async function judgePath(
@@ -109,21 +99,25 @@ async function judgePath(
   siblings: readonly RealserverPath[],
 ): Promise<PathProblem[]> {
   const { service, destination } = path;
+  const routeFault = await (service.mode === 'nat'
+    ? findNatFault(context, path)
+    : findDirectFault(context, path, siblings));
   const fault =
-    (service.mode === 'nat' ? findNatFault(context, path) : await findDirectFault(context, path, siblings)) ??
-    findRequestFault(path);
+    routeFault?.certainty === 'unknown'
+      ? (findRequestFault(path) ?? routeFault)
+      : (routeFault ?? findRequestFault(path));
   if (fault === undefined) return [];
   if (fault.code === 'path.no_off_segment_route') return [describeNoOffSegmentRoute(path.client)];
   const rated = rateFault(context, service.name, destination);
-  const { isDoubtful = false, ...problem } = fault;
+  const { certainty, ...problem } = fault;
   return [
     {
       ...problem,
       service: service.name,
       realserver: destination.name,
-      severity: isDoubtful ? 'warning' : rated,
+      severity: ({ certain: rated, doubtful: 'warning', unknown: 'not-verified' } as const)[certainty],
       failsOffSegmentClients:
-        isDoubtful && rated === 'failure' && !hasSpecificRoutes(path.routing, path.client, path.ripDevice),
+        certainty !== 'certain' && rated === 'failure' && !hasSpecificRoutes(path.routing, path.client, path.ripDevice),
     },
   ];
 }
@@ -135,18 +129,30 @@ function findRequestFault({
   routing,
   isAccepted,
   answer,
-}: RealserverPath): Fault | undefined {
+}: RealserverPath): RouteFault | undefined {
   if (isAccepted || answer === null) return undefined;
-  const isDoubtful = hasSpecificRoutes(routing, client, arrival);
   return {
     code: 'path.request_dropped',
-    isDoubtful,
+    certainty: hasSpecificRoutes(routing, client, arrival) ? 'doubtful' : 'certain',
     ...describeStrictFilter(destination.name, arrival, answer.device),
   };
 }
 
-function findNatFault({ config }: PathContext, { destination: { name }, answer }: RealserverPath): Fault | undefined {
-  const gateway = config.realservers.find((realserver) => realserver.name === name)?.gateway?.via;
+async function findNatFault(context: PathContext, path: RealserverPath): Promise<RouteFault | undefined> {
+  const {
+    service,
+    destination: { name },
+    client,
+    answer,
+  } = path;
+  if (service.sourceNat !== undefined) {
+    const message = `${name} has no route to ${client}, the source address of the requests of service ${service.name}`;
+    const hints = [`set services.${service.name}.source_nat to true, or to a VIP on the network of ${name}`];
+    return answer === null ? { code: 'path.answer_dropped', message, hints, certainty: 'certain' } : undefined;
+  }
+  const realserver = context.config.realservers.find((candidate) => candidate.name === name);
+  if (realserver?.externalGateway) return findExternalGatewayFault(context, path);
+  const gateway = realserver?.gateway?.via;
   if (gateway === undefined || answer?.via === gateway) return undefined;
   const actual = answer === null ? 'it has no route for them' : `it sends them ${describeRoute(answer)}`;
   return {
@@ -156,11 +162,8 @@ function findNatFault({ config }: PathContext, { destination: { name }, answer }
       `lvsctl apply --limit ${name}`,
       `ssh ${name} ip rule   # look for a rule that comes before the one of lvsctl`,
     ],
+    certainty: 'certain',
   };
-}
-
-function describeRoute({ via, device }: RouteLookup): string {
-  return via === null ? `directly on ${device}` : `via ${via} on ${device}`;
 }
 
 /** Judges the answer of a DR or TUN realserver, which must reach the client without a director. */
@@ -168,19 +171,22 @@ async function findDirectFault(
   context: PathContext,
   path: RealserverPath,
   siblings: readonly RealserverPath[],
-): Promise<Fault | undefined> {
+): Promise<RouteFault | undefined> {
   const { destination, client, answer } = path;
   if (answer !== null) return findDroppingDirector(context, path, answer);
   // A cluster with only local clients needs no default route. Expect one only if the director or another realserver has
   // a route to the client.
   const directorRoute = await context.hosts.read(context.director, routeLookupFact, { to: client });
   const routed = await findRoutedSibling(context, siblings);
-  if (directorRoute === null && routed === undefined) return describeNoOffSegmentRoute(client);
+  if (directorRoute === null && routed === undefined)
+    return { ...describeNoOffSegmentRoute(client), certainty: 'unknown' };
+  const isDoubtful =
+    (routed === undefined && !context.areNamed) || hasSpecificRoutes(path.routing, client, path.ripDevice);
   return {
     code: 'path.answer_dropped',
     message: `${destination.name} cannot answer clients on other networks because it has no default route, unlike ${routed ?? context.director}`,
     hints: [`add a default route on ${destination.name}, through a router that is not a director`],
-    isDoubtful: (routed === undefined && !context.areNamed) || hasSpecificRoutes(path.routing, client, path.ripDevice),
+    certainty: isDoubtful ? 'doubtful' : 'certain',
   };
 }
 
@@ -201,7 +207,7 @@ async function findDroppingDirector(
   context: PathContext,
   { destination, client, source }: RealserverPath,
   answer: RouteLookup,
-): Promise<Fault | undefined> {
+): Promise<RouteFault | undefined> {
   const { config, hosts } = context;
   if (answer.via === null) return undefined;
   const { via } = answer;
@@ -229,5 +235,6 @@ async function findDroppingDirector(
     code: 'path.answer_dropped',
     message: `${destination.name} routes its answers from ${source} to clients on other networks ${describeRoute(answer)}. That is the director ${name}, ${effect}`,
     hints: [`ssh ${destination.name} ip route replace default via ROUTER   # a router that is not a director`],
+    certainty: 'certain',
   };
 }

@@ -1,6 +1,7 @@
 /** Runs all rules of the path verification for one director. */
 
 import { judgeDirectorRoutes } from './path-director-routes.ts';
+import { judgeExternalMarks } from './path-external-marks.ts';
 import { describeError, type PathContext, type PathProblem } from './path-finding.ts';
 import { judgeProbes, type ProbeOutcome } from './path-probe-rules.ts';
 import { judgeRealserverRoutes } from './path-realserver-routes.ts';
@@ -20,6 +21,7 @@ export async function judgePaths(context: PathContext, probes: ProbeOutcome): Pr
   const problems = (
     await Promise.all([
       guard('the NAT rules', findCapturedTraffic(context)),
+      guard('the mark rules', judgeExternalMarks(context)),
       guard('the routes', judgeDirectorRoutes(context)),
       guard('the probes', judgeProbes(context, probes)),
       guard('the realservers', judgeRealserverRoutes(omitUnmanagedRealservers(context))),

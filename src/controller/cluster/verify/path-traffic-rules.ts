@@ -1,5 +1,7 @@
 /** The rules of the path verification that look at the traffic of real clients on a director. */
+
 import type { Address } from '../../../model/address.ts';
+import { acceptsPort } from '../../../model/config/listeners.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { toKernelAddress } from '../../host/facts/established-connections.ts';
 import { handshakeSampleFact, type SampledConnection } from '../../host/facts/handshake-sample.ts';
@@ -72,9 +74,9 @@ function selectConnections(
 ): SampledConnection[] {
   return listen
     .filter(({ protocol }) => protocol === 'tcp')
-    .flatMap(({ address, port }) =>
-      (byRealserver.get(`${toKernelAddress(address)} ${toKernelAddress(rip)}`) ?? []).filter(
-        (connection) => port === 0 || connection.port === port,
+    .flatMap((listener) =>
+      (byRealserver.get(`${toKernelAddress(listener.address)} ${toKernelAddress(rip)}`) ?? []).filter(({ port }) =>
+        acceptsPort(listener, port),
       ),
     );
 }

@@ -13,7 +13,7 @@ import { renderDirectorScript } from './director-boot-script.ts';
 import { hasUnconfinedCommand } from './director-commands.ts';
 import { isFirewalldRule, renderFirewallScript } from './firewall-script.ts';
 import { renderFirewallUnit } from './firewall-unit.ts';
-import { renderModulesFile } from './kernel-modules-file.ts';
+import { renderModuleOptions, renderModulesFile } from './kernel-modules-file.ts';
 import { createManagedFile, type Digest, MANAGED_PATHS, type ManagedFile } from './managed-file.ts';
 import { needsRealserverUnit, renderRealserverScript } from './realserver-boot-script.ts';
 import { renderRealserverUnit } from './realserver-unit.ts';
@@ -39,7 +39,7 @@ export function buildManagedFiles(
 ): ManagedFile[] {
   const file = (path: string, mode: number, body: string) => createManagedFile(path, mode, body, digest);
   const modules = renderModulesFile(desired.modules);
-  const bits = desired.director?.connectionTableBits ?? null;
+  const moduleOptions = renderModuleOptions(desired.director);
   const needsRealserverScript = needsRealserverUnit(desired.placed);
   const shares = renderSharesFile(desired.shares ?? []);
   const virtualSysctls = (desired.director ?? desired.shares?.find(({ isDirector }) => isDirector))?.virtualSysctls;
@@ -52,7 +52,7 @@ export function buildManagedFiles(
       ? [file(MANAGED_PATHS.sysctl, 0o644, renderSysctlFile(desired.sysctls, originals, virtualSysctls))]
       : []),
     ...(modules === '' ? [] : [file(MANAGED_PATHS.modules, 0o644, modules)]),
-    ...(bits === null ? [] : [file(MANAGED_PATHS.moduleOptions, 0o644, `options ip_vs conn_tab_bits=${bits}\n`)]),
+    ...(moduleOptions === '' ? [] : [file(MANAGED_PATHS.moduleOptions, 0o644, moduleOptions)]),
     ...(managesNetwork && traits.networkd ? [file(MANAGED_PATHS.networkd, 0o644, NETWORKD_CONFIG)] : []),
     ...(managesNetwork && traits.networkManager
       ? [file(MANAGED_PATHS.networkManager, 0o644, renderNetworkManagerConfig(listManagedInterfaces(desired)))]

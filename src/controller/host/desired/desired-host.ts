@@ -4,6 +4,7 @@
  */
 
 import type { Address, Family } from '../../../model/address.ts';
+import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import type { VrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
 import type { DirectorCommand } from './director-commands.ts';
 import type { KernelRequirement } from './kernel-requirements.ts';
@@ -137,7 +138,7 @@ export interface ReturnRoute {
    * sent the check, even if that director is a BACKUP. The list also has the other realservers of the same services.
    */
   readonly direct: readonly Address[];
-  /** The source ports of the replies, sorted, such as `tcp/80`. If absent, all packets from `rip` use the table. */
+  /** The source ports of the replies, sorted, such as `tcp/80` or `udp/5000-5099`. If absent, all packets use the table. */
   readonly ports?: readonly string[];
   /** Set if all other off-link traffic of the host also uses `via`. */
   readonly hostWide?: true;
@@ -223,7 +224,13 @@ export interface DesiredDirector {
   /** The services as they appear in the IPVS table: `tcp 10.0.0.1:80`, `fwm 6`. */
   readonly listeners: readonly string[];
   /** The addresses and ports of all services, including those with a fwmark. Port 0 stands for any port. */
-  readonly endpoints: readonly { readonly protocol: string; readonly address: Address; readonly port: number }[];
+  readonly endpoints: readonly Listener[];
+  /** The ports that the kernel's FTP helper must watch, and the ports for which the topology turns it off. */
+  readonly ftpHelper?: { readonly ports: readonly number[]; readonly excludedPorts: readonly number[] };
+  /** Set if the agent installs source NAT rules. */
+  readonly hasNatRules?: true;
+  /** Limits of the topology's layout that a plan tells the operator about. */
+  readonly notes?: readonly string[];
   /** The fwmark range reserved for the IPVS services that the agent creates for its own use. */
   readonly reservedMarks: { readonly first: number; readonly last: number };
   /** Instances that this director takes part in. */

@@ -1,10 +1,11 @@
 /** Computes the desired state of a director: kernel modules, sysctls, inbound traffic and agent configuration. */
 
-import { type Family, formatEndpoint, getFamily } from '../../../model/address.ts';
+import { formatEndpoint, getFamily } from '../../../model/address.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import { listIpvsSysctls } from '../../../model/config/connection-sync.ts';
 import { getHmacWindowMs } from '../../../model/config/hmac-time-window.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
+import { canRelayConnections } from '../../../model/config/listeners.ts';
 import { LOCAL_DELIVERY_MARK, listPeerForwardedServices } from '../../../model/config/local-realservers.ts';
 import { listPeerSyncEndpoints } from '../../../model/config/peer-sync-settings.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
@@ -16,7 +17,9 @@ import { serializeAgentConfig } from './agent-config.ts';
 import type { DesiredDirector, DesiredModule, InboundTraffic } from './desired-host.ts';
 import { buildCommandSysctls, listDirectorCommands } from './director-commands.ts';
 import { listDirectorInboundTraffic } from './director-inbound-traffic.ts';
+import { buildNatSettings, keepsConntrackEntries, listForwardedFamilies, listNatModules } from './director-nat.ts';
 import { listKernelRequirements } from './kernel-requirements.ts';
+import { listLayoutNotes } from './layout-notes.ts';
 import { buildInPathSysctls } from './vip-health-check-settings.ts';
 import { buildBaseInterfaceSysctls, buildVirtualInterfaceSysctls, listVirtualInterfaces } from './virtual-mac.ts';
 
@@ -35,11 +38,12 @@ export function buildDirectorRequirements(shared: Config, director: DirectorConf
     return speaker === undefined ? [] : [{ instance, speaker }];
   });
   const commands = listDirectorCommands(config, director.name);
+  const notes = listLayoutNotes(config);
   const virtual = listVirtualInterfaces(instances);
   const localListeners = listPeerForwardedServices(config, director.name).flatMap(({ listen }) => listen);
   return {
     modules: [
-      ...(usesIpvs ? listIpvsModules(config, localListeners) : []),
+      ...(usesIpvs ? [...listIpvsModules(config, localListeners), ...listNatModules(config)] : []),
       ...(virtual.length > 0 ? [{ name: 'macvlan', required: true }] : []),
     ],
     sysctls: {
@@ -60,6 +64,8 @@ export function buildDirectorRequirements(shared: Config, director: DirectorConf
         ...(localListeners.length > 0 ? [`fwm ${LOCAL_DELIVERY_MARK}`] : []),
       ],
       endpoints: config.services.flatMap(({ listen }) => listen),
+      ...buildNatSettings(config),
+      ...(notes.length > 0 && { notes }),
       reservedMarks: getReservedMarks(config.ipvs),
       interfaces: director.dips.map((dip) => ({ name: dip.interface, address: dip.address })),
       instances: instances.map(({ instance, speaker }) => ({
@@ -130,9 +136,10 @@ function listIpvsModules(config: Config, localListeners: readonly Listener[]): D
  */
 function listMarkedListeners({ instances, services }: Config): Listener[] {
   const canHandOver = instances.some(({ speakers }) => speakers.length > 1);
-  return services.flatMap(({ mode, mark, listen }) => {
+  return services.flatMap((service) => {
+    const { mark, listen } = service;
     if (mark !== null) return listen;
-    return canHandOver && mode !== 'nat' ? listen.filter(({ protocol }) => protocol === 'tcp') : [];
+    return canHandOver && canRelayConnections(service) ? listen.filter(({ protocol }) => protocol === 'tcp') : [];
   });
 }
 
@@ -151,12 +158,11 @@ function listMarkingModules(listeners: readonly Listener[]): string[] {
 export const FORWARDING_SYSCTLS = { 4: 'net.ipv4.ip_forward', 6: 'net.ipv6.conf.all.forwarding' } as const;
 
 function buildDirectorSysctls(config: Config, director: DirectorConfig): Record<string, string> {
-  const forwarded = new Set(config.services.flatMap(listNatFamilies));
   const interfaces = [...new Set(director.dips.map((dip) => dip.interface.replaceAll('.', '/')))];
   return {
     // The forwarding sysctls come first, because writing them resets other settings to the defaults for a router
     // (net/ipv4/devinet.c).
-    ...Object.fromEntries([...forwarded].sort().map((family) => [FORWARDING_SYSCTLS[family], '1'])),
+    ...Object.fromEntries(listForwardedFamilies(config).map((family) => [FORWARDING_SYSCTLS[family], '1'])),
     // Turn off ICMP redirects for `all` and for each interface, because the kernel sends redirects if either setting
     // allows them. `default` covers interfaces created later.
     ...Object.fromEntries(
@@ -174,11 +180,6 @@ function buildDirectorSysctls(config: Config, director: DirectorConfig): Record<
     // kernel from removing the director's own address together with that VIP.
     'net.ipv4.conf.all.promote_secondaries': '1',
     ...(config.services.length === 0 ? {} : listIpvsSysctls(config)),
+    ...(config.services.length > 0 && keepsConntrackEntries(config) && { 'net.ipv4.vs.conntrack': '1' }),
   };
-}
-
-/** Returns the address families in which NAT replies are forwarded through this director. */
-function listNatFamilies({ mode, sorry, listen }: ServiceConfig): Family[] {
-  const isNat = mode === 'nat' || (sorry?.kind === 'host' && sorry.mode === 'nat');
-  return isNat ? listen.map(({ address }) => getFamily(address)) : [];
 }

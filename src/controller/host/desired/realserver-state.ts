@@ -6,6 +6,7 @@
 import { getFamily, getHostPrefix } from '../../../model/address.ts';
 import type { Config, RealserverConfig } from '../../../model/config/config.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
+import { acceptsPort } from '../../../model/config/listeners.ts';
 import { getTunnelDevice } from '../../../model/config/local-realservers.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type {
@@ -16,6 +17,7 @@ import type {
   ServedListener,
 } from './desired-host.ts';
 import { buildReturnRoute } from './return-route.ts';
+import { toTrafficPorts } from './traffic-ports.ts';
 import {
   buildTunnelSysctls,
   buildTunnels,
@@ -121,13 +123,13 @@ function listRequestTraffic(
 ): InboundTraffic[] {
   const { mode, name } = service;
   const { address: vip, protocol } = listener;
-  const port = mode === 'nat' ? (destination.port ?? listener.port) : listener.port;
-  const common = { family: getFamily(vip), protocol, port: port === 0 ? null : port, purpose: `service ${name}` };
+  const ports = mode === 'nat' && destination.port ? { port: destination.port } : listener;
+  const common = { family: getFamily(vip), protocol, ...toTrafficPorts(ports), purpose: `service ${name}` };
   const toRip = { ...common, destination: destination.address, usualAddress: destination.address };
   if (mode === 'nat') return [toRip];
   const toVip = mode === 'dr' ? toRip : { ...common, usualInterface: getTunnelDevice(service, vip) };
   const isChecked = destination.checks.some(
-    ({ target }) => target.via === 'rip' && target.address === null && (target.port ?? port) === port,
+    ({ target }) => target.via === 'rip' && target.address === null && acceptsPort(ports, target.port ?? ports.port),
   );
   return [...(isChecked ? [toRip] : []), { ...toVip, destination: vip }];
 }

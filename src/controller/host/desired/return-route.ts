@@ -1,6 +1,9 @@
 /** Computes which packets a NAT realserver must send through the director: only the replies of its NAT services. */
+
 import { type Address, getFamily } from '../../../model/address.ts';
 import type { Config, RealserverConfig } from '../../../model/config/config.ts';
+import { FTP_PORT, listFtpPorts } from '../../../model/config/ftp-helper.ts';
+import { formatPorts, type Ports } from '../../../model/config/listeners.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { ReturnRoute } from './desired-host.ts';
 
@@ -9,11 +12,6 @@ import type { ReturnRoute } from './desired-host.ts';
  * one after another, so in a larger pool no realserver gets such a rule.
  */
 const MAX_DIRECT_REALSERVERS = 32;
-/**
- * The FTP control port. For a service on this port, the kernel's FTP helper (ip_vs_ftp) also translates the data
- * connections, so the realserver's replies can come from any port.
- */
-const FTP_PORT = 21;
 
 /** @param services - the services that use the realserver */
 export function buildReturnRoute(
@@ -49,13 +47,34 @@ function listPoolMembers(services: readonly ServiceConfig[], rip: Address): Addr
 
 /** Lists the source ports of NAT replies from this address. Returns null if a reply can come from any port. */
 function listReplyPorts({ services }: Config, rip: Address): string[] | null {
-  const replies = services.flatMap(({ mode, listen, realservers, sorry }) =>
-    [...(mode === 'nat' ? realservers : []), ...(sorry?.kind === 'host' && sorry.mode === 'nat' ? [sorry] : [])]
+  const replies = services.flatMap((service) => {
+    const { mode, listen, realservers, sorry } = service;
+    const servers = [
+      ...(mode === 'nat' ? realservers : []),
+      ...(sorry?.kind === 'host' && sorry.mode === 'nat' ? [sorry] : []),
+    ];
+    return servers
       .filter(({ address }) => address === rip)
-      .flatMap((server) => listen.map((listener) => ({ listener, port: server.port || listener.port }))),
-  );
-  if (replies.some(({ listener, port }) => port === 0 || listener.port === FTP_PORT)) return null;
-  return [...new Set(replies.map(({ listener, port }) => `${listener.protocol}/${port}`))].sort();
+      .flatMap(({ port }) =>
+        repliesFromAnyPort(service)
+          ? [null]
+          : listen.map((listener) => formatReplyPorts(port ? { protocol: listener.protocol, port } : listener)),
+      );
+  });
+  return replies.every((ports) => ports !== null) ? [...new Set(replies)].sort() : null;
+}
+
+/** IPVS also forwards the data connections of FTP, whose ports the server chooses. */
+function repliesFromAnyPort(service: ServiceConfig): boolean {
+  const { listen } = service;
+  return listen.length === 0 || listen.some(({ port }) => port === FTP_PORT) || listFtpPorts(service).length > 0;
+}
+
+/** Returns null for ports that a policy rule cannot match: any port, and 65535 (fib_rule_port_range_valid). */
+function formatReplyPorts(ports: Ports & { readonly protocol: string }): string | null {
+  return ports.port === 0 || (ports.lastPort ?? ports.port) === 65_535
+    ? null
+    : `${ports.protocol}/${formatPorts(ports)}`;
 }
 
 /** Converts `tcp/80` to arguments of `ip rule`. The protocol is a number, because names need /etc/protocols. */

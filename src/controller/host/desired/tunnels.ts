@@ -6,6 +6,7 @@
  */
 
 import { type Address, getFamily } from '../../../model/address.ts';
+import { getServiceFamily } from '../../../model/config/listeners.ts';
 import { TUNNEL_DEVICES } from '../../../model/config/local-realservers.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { DesiredModule, GreDevice, InboundTraffic, RealserverVip, Tunnels } from './desired-host.ts';
@@ -31,8 +32,8 @@ export function buildTunnels(services: readonly ServiceConfig[], rips: readonly 
   };
 }
 
-function isIpv6Service({ listen }: ServiceConfig): boolean {
-  return listen.some(({ address }) => getFamily(address) === 6);
+function isIpv6Service(service: ServiceConfig): boolean {
+  return getServiceFamily(service) === 6;
 }
 
 /**

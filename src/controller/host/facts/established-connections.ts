@@ -22,6 +22,8 @@ export interface Endpoint {
   readonly address: Address;
   /** The port number. 0 matches any port. */
   readonly port: number;
+  /** The end of a port range that starts at `port`. */
+  readonly lastPort?: number | undefined;
 }
 
 export interface EstablishedQuery {
@@ -52,9 +54,25 @@ function parseConnection(line: string): [string, string][] {
   return client === undefined || listener === undefined ? [] : [[`${client} ${listener}`, destination]];
 }
 
-function toKernelEndpointPattern({ address, port }: Endpoint): string {
-  const hex = port.toString(16).toUpperCase().padStart(4, '0');
-  return `${toKernelAddress(address)} ${port === 0 ? '[0-9A-F]+' : hex}`;
+function toKernelEndpointPattern({ address, port, lastPort }: Endpoint): string {
+  const ports = lastPort === undefined ? toHexPort(port) : `(${listRangePatterns(port, lastPort).join('|')})`;
+  return `${toKernelAddress(address)} ${port === 0 ? '[0-9A-F]+' : ports}`;
+}
+
+function toHexPort(port: number): string {
+  return port.toString(16).toUpperCase().padStart(4, '0');
+}
+
+/** Covers a port range with hexadecimal prefixes, such as `753.` for the 16 ports from 30000. */
+function listRangePatterns(first: number, last: number): string[] {
+  if (first > last) return [];
+  const digits = [3, 2, 1].find((count) => first % 16 ** count === 0 && first + 16 ** count - 1 <= last) ?? 0;
+  return [
+    toHexPort(first)
+      .slice(0, 4 - digits)
+      .padEnd(4, '.'),
+    ...listRangePatterns(first + 16 ** digits, last),
+  ];
 }
 
 /** Formats an address as in /proc/net/ip_vs_conn: `0A4D0164`, `2001:0db8:0000:…`. */

@@ -10,6 +10,7 @@ import { type ConflictFacts, conflictsFact } from './conflicting-services.ts';
 import { directorOwnerFact } from './director-owner.ts';
 import { type FileContents, fileContentsFact } from './file-contents.ts';
 import { type FirewallFacts, firewallFact } from './firewall.ts';
+import { FTP_HELPER_PORTS_PATH, parseFtpHelperPorts } from './ftp-helper-ports.ts';
 import type { Fact } from './host-fact-interface.ts';
 import {
   CONNECTION_TABLE_PATHS,
@@ -64,6 +65,8 @@ export interface HostFacts {
   /** The rules that translate incoming packets. They are read only on directors. */
   readonly natTables: readonly NatTable[];
   readonly connectionTable: ConnectionTableFacts;
+  /** The ports of the kernel's FTP helper. Absent if the helper is not loaded. */
+  readonly ftpHelperPorts?: readonly number[];
   readonly units: Readonly<Record<string, UnitFacts>>;
   readonly firewall: FirewallFacts;
   readonly opened: readonly RecordedAcceptRule[];
@@ -124,6 +127,7 @@ export function buildFactSteps(query: HostQuery): Step[] {
       ...query.sysctls.map(toSysctlPath),
       ...query.paths,
       ...CONNECTION_TABLE_PATHS,
+      FTP_HELPER_PORTS_PATH,
       PASSWD,
       LOCK_SHELL_FILE,
     ]),
@@ -179,6 +183,7 @@ export function parseFacts(results: readonly StepResult[], { paths, marks, scrip
     answerRoutes: read(answerRoutesFact),
     natTables: read(natTablesFact),
     connectionTable: parseConnectionTable(texts),
+    ...parseFtpHelperPorts(texts),
     units: read(unitsFact),
     firewall: read(firewallFact),
     opened: parseFirewallRecords(records),

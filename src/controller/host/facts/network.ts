@@ -129,7 +129,7 @@ function parseRuleLine(line: string): PolicyRule[] {
     /^(\d+):\s+from (\S+)(?: to (\S+))?.*? lookup (\S+)/.exec(line.replaceAll('\t', ' ')) ?? [];
   if (priority === undefined) return [];
   // Without /etc/protocols, `ip` prints a protocol as `ipproto-6`.
-  const [, protocol = '', sourcePort] = / ipproto (?:ipproto-)?(\w+) sport (\d+) /.exec(line) ?? [];
+  const [, protocol = '', sourcePort] = / ipproto (?:ipproto-)?(\w+) sport (\d+(?:-\d+)?) /.exec(line) ?? [];
   const name = { 6: 'tcp', 17: 'udp' }[protocol] ?? protocol;
   const port = sourcePort === undefined ? {} : { port: `${name}/${sourcePort}` };
   return [{ priority: Number(priority), from, to: to ?? null, ...port, table }];

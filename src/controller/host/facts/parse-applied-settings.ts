@@ -28,7 +28,7 @@ export function parseNetworkRecords(records: readonly string[]): RecordedNetwork
   const hostWide = records.includes('return of the whole host') ? { hostWide: true as const } : {};
   const ports = selectRecords(records, 'return ports')
     .flatMap((text) => text.split(' '))
-    .filter((word) => /^(?:tcp|udp)\/\d{1,5}$/.test(word));
+    .filter((word) => /^(?:tcp|udp)\/\d{1,5}(?:-\d{1,5})?$/.test(word));
   return {
     vips: records.flatMap(parseVipRecord),
     tunnel: records.includes('tunnel tunl0'),

@@ -30,17 +30,21 @@ export const STOP_AGENT: Command = {
 };
 
 /**
- * The script that removes the firewall marks of a stopped agent: its nftables table, or its iptables-legacy chains. The
- * names are those in agent/kernel/nftables-rules.ts and iptables-rules.ts. iptables-legacy runs only if the mangle
- * table is in use, because any call would create that table.
+ * The script that removes the firewall rules of a stopped agent: its nftables tables, or its iptables-legacy chains. The
+ * names are those in agent/kernel/nftables-rules.ts, iptables-rules.ts and source-nat-scripts.ts. iptables-legacy runs
+ * only if the table is in use, because any call would create that table.
  */
-export const REMOVE_AGENT_RULES_SCRIPT = `if nft list table inet lvs_agent >/dev/null 2>&1; then nft delete table inet lvs_agent || return; fi
-for family in ip ip6; do
-  grep -qsx mangle "/proc/net/\${family}_tables_names" || continue
-  set -- "\${family}tables-legacy" -w 5 -t mangle
-  "$@" -F LVS-AGENT 2>/dev/null || continue
-  while "$@" -D PREROUTING -j LVS-AGENT 2>/dev/null; do :; done
-  "$@" -X LVS-AGENT || return
+export const REMOVE_AGENT_RULES_SCRIPT = `for family in inet ip ip6; do
+  if nft list table "$family" lvs_agent >/dev/null 2>&1; then nft delete table "$family" lvs_agent || return; fi
+done
+for place in ip:mangle ip6:mangle ip:nat ip6:nat; do
+  family=\${place%:*} table=\${place#*:} hook=PREROUTING chain=LVS-AGENT
+  [ "$table" = mangle ] || hook=POSTROUTING chain=LVS-AGENT-NAT
+  grep -qsx "$table" "/proc/net/\${family}_tables_names" || continue
+  set -- "\${family}tables-legacy" -w 5 -t "$table"
+  "$@" -F "$chain" 2>/dev/null || continue
+  while "$@" -D "$hook" -j "$chain" 2>/dev/null; do :; done
+  "$@" -X "$chain" || return
 done
 :`;
 

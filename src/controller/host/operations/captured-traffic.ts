@@ -2,14 +2,9 @@
  * Finds a DNAT or redirect rule that takes the requests for an address. Such rules run on the prerouting hook, and IPVS
  * runs later, on the input hook, so IPVS never sees these requests.
  */
-import {
-  type Address,
-  compareAddresses,
-  formatEndpoint,
-  getFamily,
-  isInNetwork,
-  parseAddress,
-} from '../../../model/address.ts';
+
+import { type Address, compareAddresses, getFamily, isInNetwork, parseAddress } from '../../../model/address.ts';
+import { formatListenAddress } from '../../../model/config/listeners.ts';
 import type { NatCondition, NatRule, NatTable } from '../facts/nat-rule.ts';
 
 /** The first packet of a connection to a local address. */
@@ -18,6 +13,8 @@ export interface IncomingRequest {
   readonly address: Address;
   /** 0 stands for any port. */
   readonly port: number;
+  /** The end of a port range that starts at `port`. */
+  readonly lastPort?: number | undefined;
   /** The interface on which the packet arrives, or undefined if that is not known. */
   readonly device: string | undefined;
 }
@@ -77,12 +74,15 @@ function matchesRule({ conditions }: NatRule, request: IncomingRequest): Truth {
   return !results.includes(false) && (results.includes('maybe') ? 'maybe' : true);
 }
 
-function matchesCondition(condition: NatCondition, { protocol, address, port, device }: IncomingRequest): Truth {
+function matchesCondition(
+  condition: NatCondition,
+  { protocol, address, port, lastPort, device }: IncomingRequest,
+): Truth {
   switch (condition.field) {
     case 'destination':
       return condition.values.some((value) => containsAddress(value, address));
     case 'port':
-      return port === 0 ? 'maybe' : condition.ranges.some(([first, last]) => first <= port && port <= last);
+      return port === 0 ? 'maybe' : matchesPorts(condition.ranges, port, lastPort ?? port);
     case 'protocol':
       return condition.values.includes(protocol);
     case 'family':
@@ -96,6 +96,11 @@ function matchesCondition(condition: NatCondition, { protocol, address, port, de
     case 'unknown':
       return 'maybe';
   }
+}
+
+function matchesPorts(ranges: readonly (readonly [number, number])[], port: number, lastPort: number): Truth {
+  if (ranges.some(([first, last]) => first <= port && lastPort <= last)) return true;
+  return ranges.some(([first, last]) => first <= lastPort && port <= last) && 'maybe';
 }
 
 function containsAddress(value: string, address: Address): boolean {
@@ -112,8 +117,8 @@ function matchesInterface(name: string, device: string): boolean {
 }
 
 /** Returns a clause that names the rule and its effect. */
-export function describeCapture({ table, rule, isCertain }: Capture, { address, port }: IncomingRequest): string {
-  const endpoint = port === 0 ? address : formatEndpoint(address, port);
+export function describeCapture({ table, rule, isCertain }: Capture, request: IncomingRequest): string {
+  const endpoint = request.port === 0 ? request.address : formatListenAddress(request);
   const effect = isCertain ? 'takes the requests' : 'may take requests';
   return `a NAT rule ${effect} for ${endpoint} before IPVS sees them (${table.program}: ${rule.text})`;
 }

@@ -16,6 +16,7 @@ import { addOtherShares } from './cluster-shares.ts';
 import { scriptUserOperation } from './create-script-user.ts';
 import { hostRouteOperation } from './default-route.ts';
 import { addFirewalldRules, firewallOperation, removeFirewalldRules } from './firewall/operation.ts';
+import { ftpHelperOperation } from './ftp-helper.ts';
 import type { Change, Operation, OperationContext, OperationResult } from './host-operation-interface.ts';
 import { kernelModulesOperation } from './kernel-modules.ts';
 import { managedFilesOperation } from './managed-files.ts';
@@ -39,6 +40,7 @@ const OPERATIONS: readonly Operation[] = [
   tunnelMssOperation,
   removeFirewalldRules,
   managedFilesOperation,
+  ftpHelperOperation,
   kernelModulesOperation,
   firewallOperation,
   addFirewalldRules,

@@ -52,13 +52,18 @@ function listNeeds(desired: DesiredHost, facts: HostFacts, release: string | nul
   const { director, sysctls, modules } = desired;
   const uploads = director !== null && release !== null && !facts.agent?.releases.includes(release);
   const hasMarks = director?.listeners.some((listener) => listener.startsWith('fwm ')) ?? false;
+  const hasNatRules = director?.hasNatRules ?? false;
   const needs: [isNeeded: boolean, Program, purpose: string][] = [
     [true, 'ip', 'read and set addresses and routes'],
     [Object.keys(sysctls).length > 0, 'sysctl', 'set kernel parameters'],
     [modules.some(({ name }) => facts.modules[name] !== 'loaded'), 'modprobe', 'load kernel modules'],
     [uploads, 'gzip', 'unpack the agent'],
     [director !== null && !facts.system.scriptUser, 'useradd', 'create the user for scripts'],
-    [hasMarks && facts.system.missingPrograms.includes('iptables'), 'nft', 'mark packets'],
+    [
+      (hasMarks || hasNatRules) && facts.system.missingPrograms.includes('iptables'),
+      'nft',
+      hasMarks ? 'mark packets' : 'set up NAT',
+    ],
     [
       listAcceptRules(desired, facts).some((rule) => isFirewalldRule(rule) && rule.table === 'direct'),
       'iptables',

@@ -13,7 +13,7 @@ function checkReturnPaths(context: RuleContext): void {
   const realservers = new Map(config.realservers.map((realserver) => [realserver.name, realserver]));
   const assignments = mapVipAssignments(config);
   for (const service of config.services) {
-    if (service.mode !== 'nat' || service.sourceNat !== undefined) continue;
+    if (service.mode !== 'nat') continue;
     for (const { name } of service.realservers) {
       const realserver = realservers.get(name);
       if (realserver !== undefined) checkReturnPath(service, realserver, assignments, context);
@@ -30,13 +30,15 @@ function checkReturnPath(
   const { config, report } = context;
   const { gateway, name } = realserver;
   if (realserver.externalGateway) return;
+  const hasOwnFamily = gateway !== null && getFamily(gateway.via) === getServiceFamily(service);
+  if (service.sourceNat !== undefined && !hasOwnFamily) return;
   if (gateway === null) {
     const message = `realserver ${name} has no \`gateway\`, but NAT replies must return through the director`;
     const expected = `gateway: ADDRESS under realservers.${name}, where ADDRESS is a VIP that the directors have on the realserver's network; or \`gateway: external\` if something else routes the replies; or \`source_nat: true\` in the service`;
     report(findRealserverEntryPath(context, service.name, name), message, { expected });
     return;
   }
-  if (getFamily(gateway.via) !== getServiceFamily(service)) {
+  if (!hasOwnFamily) {
     const served = service.listen[0]?.address ?? `service ${service.name}`;
     const message = `the gateway ${gateway.via} of realserver ${name} is not in the same address family as ${served}`;
     report(findRealserverEntryPath(context, service.name, name), message, {
@@ -61,6 +63,7 @@ function listSeparations(
   via: Address,
   role: string,
 ): { readonly reason: string; readonly expected: string }[] {
+  if (config.externalVips?.includes(via)) return [];
   const inside = assignments.get(via);
   return [...new Set(listen.map(({ address }) => address))].flatMap((address) => {
     const outside = assignments.get(address);
@@ -94,6 +97,21 @@ function checkSourceNat({ config, report }: RuleContext): void {
         report(steps, `replies go to ${sourceNat}, ${problem.reason}`, { expected: problem.expected });
     }
   }
+}
+
+/** Without this sysctl, IPVS takes its connections out of connection tracking, and no NAT rule applies to them. */
+function checkConntrackSysctl({ config: { services, directors, ipvs }, report }: RuleContext): void {
+  const user = services.find(({ sourceNat }) => sourceNat !== undefined);
+  if (user === undefined) return;
+  const settings = [
+    { steps: ['ipvs', 'sysctl', 'conntrack'], value: ipvs.sysctl['conntrack'] },
+    ...directors.map(({ name, sysctl }) => ({
+      steps: ['directors', name, 'sysctl', 'net.ipv4.vs.conntrack'],
+      value: sysctl['net.ipv4.vs.conntrack'],
+    })),
+  ];
+  for (const { steps } of settings.filter(({ value }) => Number(value) === 0))
+    report(steps, `source NAT in service ${user.name} needs connection tracking`, { expected: '1' });
 }
 
 const TRUE_OR_VIP = 'true, or a VIP in the same address family';
@@ -239,7 +257,7 @@ function checkHostWideGateways({ config, report }: RuleContext): void {
 export const NAT_RULES: readonly Rule[] = [
   { requires: [], check: checkSctpWithNat },
   {
-    requires: ['realservers', 'groups', 'directors', 'vrrp', 'sync_groups'],
+    requires: ['realservers', 'groups', 'directors', 'vrrp', 'sync_groups', 'external_vips'],
     requiresValidNames: true,
     check: checkReturnPaths,
   },
@@ -249,6 +267,7 @@ export const NAT_RULES: readonly Rule[] = [
     requiresValidNames: true,
     check: checkMasquerading,
   },
+  { requires: [], check: checkConntrackSysctl },
   { requires: [], check: checkNatSorryServer },
   { requires: ['realservers', 'groups'], check: checkHostWideGateways },
   ...FTP_RULES,

@@ -1,9 +1,15 @@
 /** A fake {@link Firewall} that keeps the rules in memory. */
-import { areSameRules, type Firewall, type MarkRule } from '../../../../src/agent/kernel/firewall.ts';
+import {
+  areSameRules,
+  type Firewall,
+  type MarkRule,
+  type SourceNatRule,
+} from '../../../../src/agent/kernel/firewall.ts';
 import type { KernelError } from '../../../../src/agent/kernel/kernel-error.ts';
 
 export class FakeFirewall implements Firewall {
   rules: readonly MarkRule[] = [];
+  natRules: readonly SourceNatRule[] = [];
   /** If set, `apply` fails with this error. */
   failure: KernelError | undefined;
 
@@ -26,6 +32,15 @@ export class FakeFirewall implements Firewall {
   async apply(rules: readonly MarkRule[]): Promise<KernelError | undefined> {
     if (this.failure === undefined) this.rules = rules;
     return this.failure;
+  }
+
+  async applySourceNat(rules: readonly SourceNatRule[]): Promise<KernelError | undefined> {
+    if (this.failure === undefined) this.natRules = rules;
+    return this.failure;
+  }
+
+  async listSourceNat(): Promise<readonly string[]> {
+    return this.natRules.map((rule) => JSON.stringify(rule));
   }
 
   async read(): Promise<readonly MarkRule[]> {

@@ -64,7 +64,13 @@ export function listPackets(traffic: InboundTraffic, ingress: string | undefined
  * is confirmed, so conntrack judges every packet of a balanced connection as if it were the first one. An ACK is then
  * NEW, and a SYN-ACK or a FIN is INVALID (nf_conntrack_proto_tcp.c, tcp_conntracks).
  */
-function listStages({ protocol, halfSeen, isReply }: InboundTraffic): (readonly [state: string, ...flags: string[]])[] {
+function listStages({
+  protocol,
+  halfSeen,
+  isReply,
+  forwarded,
+}: InboundTraffic): (readonly [state: string, ...flags: string[]])[] {
+  if (forwarded && isReply && !halfSeen) return [['established', 'ack']];
   if (protocol !== 'tcp') return halfSeen && protocol === 'sctp' ? [['new'], ['invalid']] : [['new']];
   if (!halfSeen) return [['new', 'syn']];
   return [isReply ? ['invalid', 'syn', 'ack'] : ['new', 'syn'], ['new', 'ack'], ['invalid', 'fin', 'ack']];

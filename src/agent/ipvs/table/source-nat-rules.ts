@@ -1,0 +1,66 @@
+/** Lists the firewall rules for source NAT, for masquerading and for the FTP helper. Does no I/O. */
+import { type Address, getFamily, parseAddress } from '../../../model/address.ts';
+import type { Config } from '../../../model/config/config.ts';
+import { listFtpPorts, needsConntrackRule } from '../../../model/config/ftp-helper.ts';
+import { getServiceFamily } from '../../../model/config/listeners.ts';
+import { listMasqueradedAddresses } from '../../../model/config/masquerading.ts';
+import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import type { SourceNatRule } from '../../kernel/firewall.ts';
+
+/**
+ * Returns the rules in order. The first rule that matches the first packet of a connection decides. The rules are the
+ * same in every VRRP state, so a new MASTER needs no change.
+ */
+export function listSourceNatRules(config: Config, self: string): SourceNatRule[] {
+  const translations = [...config.services.flatMap(listServiceRules), ...listMasqueradeRules(config)];
+  const families = new Set(translations.map(({ family }) => family));
+  const rules = [
+    ...listExemptions(config, self).filter(({ family }) => families.has(family)),
+    ...translations,
+    ...config.services.filter(needsConntrackRule).map(buildConntrackRule),
+  ];
+  return [...new Map(rules.map((rule) => [JSON.stringify(rule), rule])).values()];
+}
+
+/**
+ * Exempts the director's own probes, because a BACKUP would not get the replies to a VIP. Also exempts packets that
+ * still have a VIP as their destination, which IPVS forwards with direct routing.
+ */
+function listExemptions({ directors, services }: Config, self: string): SourceNatRule[] {
+  const dips = directors.find(({ name }) => name === self)?.dips ?? [];
+  const direct = services.filter(({ mode, sorry }) => mode === 'dr' || (sorry?.kind === 'host' && sorry.mode === 'dr'));
+  return [
+    ...dips.map(({ address }) => ({ family: getFamily(address), source: address, to: null })),
+    ...direct
+      .flatMap(({ listen }) => listen)
+      .map(({ address }) => ({ family: getFamily(address), destination: address, to: null })),
+  ];
+}
+
+function listServiceRules(service: ServiceConfig): SourceNatRule[] {
+  const { sourceNat: to, mark, externalMark, listen, realservers, sorry } = service;
+  if (to === undefined) return [];
+  const family = getServiceFamily(service);
+  // `listen` need not describe all packets that another program marks, so the mark itself selects them.
+  const servers = [...realservers, ...(sorry?.kind === 'host' && sorry.mode === 'nat' ? [sorry] : [])];
+  const requests =
+    mark !== null && externalMark !== undefined
+      ? servers.map(({ address }) => ({ family, mark, destination: address, to }))
+      : listen.map((listener) => ({ family, listener, to }));
+  if (listFtpPorts(service).length === 0) return requests;
+  // An FTP server accepts a data connection only from the address that has opened the control connection.
+  return [...requests, ...servers.map(({ address }) => ({ family, destination: address, isExpected: true, to }))];
+}
+
+function listMasqueradeRules(config: Config): SourceNatRule[] {
+  // The agent's schema does not check `realservers`, and these values become part of a firewall script.
+  const isAddress = (value: Address): boolean => typeof value === 'string' && parseAddress(value) === value;
+  return listMasqueradedAddresses({ realservers: config.realservers ?? [] })
+    .filter(({ rip, to }) => isAddress(rip) && (to === true || isAddress(to)))
+    .map(({ rip, to }) => ({ family: getFamily(rip), source: rip, to }));
+}
+
+/** The rule changes no packet. The kernel tracks connections only while some rule asks for their state. */
+function buildConntrackRule(service: ServiceConfig): SourceNatRule {
+  return { family: getServiceFamily(service), isExpected: true, to: null };
+}
