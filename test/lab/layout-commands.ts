@@ -16,7 +16,7 @@ export function runOnAll(lab: Lab, hosts: readonly Host[], script: string): Prom
 
 /** Runs a command that must succeed, and returns everything that it has printed. */
 export async function runCommand(lab: Lab, command: string, example: string, ...flags: string[]): Promise<string> {
-  return requireSuccess(await lvsctl(lab, [command, topologyPath(example), ...flags]));
+  return requireSuccess(await lvsctl(lab, [command, '-t', topologyPath(example), ...flags]));
 }
 
 export function requireSuccess({ exitCode, stdout, stderr }: CommandResult): string {

@@ -1,5 +1,5 @@
 /**
- * Applies the example topologies for source NAT, an external gateway, masquerading and FTP one after the other. Each
+ * Applies the example topologies for an external gateway, masquerading, FTP and source NAT one after the other. Each
  * must serve real traffic before and after a failover, and must remove what the previous one has set up.
  */
 import { beforeEach, expect, it } from 'vitest';
@@ -31,7 +31,85 @@ const readHelperPorts = async () => (await sh(lab(), 'lb2', 'cat /sys/module/ip_
 
 beforeEach(({ onTestFailed }) => onTestFailed(() => printDiagnostics(lab())));
 
+it('an external gateway fails the verification until the replies return through the MASTER', async () => {
+  const broken = await lvsctl(lab(), ['apply', topologyPath('external-gateway'), '--yes']);
+  expect(broken.exitCode, broken.stdout + broken.stderr).not.toBe(0);
+  expect(broken.stdout + broken.stderr).toContain('must return through the director');
+
+  for (const [index, web] of WEBS.entries()) {
+    const rule = `ip rule add from 10.77.2.2${index + 1} to 10.77.1.0/24 lookup 100`;
+    await sh(lab(), web, `ip route add default via 10.77.2.1 table 100 && ${rule}`);
+  }
+  const routes = await sh(lab(), 'web1', 'ip rule; ip route');
+  expect(await runCommand(lab(), 'apply', 'external-gateway', '--yes')).not.toContain('must return through');
+  expect(await sh(lab(), 'web1', 'ip rule; ip route')).toBe(routes);
+  expect(await request()).toEqual(BALANCED);
+
+  await failOver(lab(), 'external-gateway', 'lb2');
+  expect(await request()).toEqual(BALANCED);
+  await runOnAll(lab(), WEBS, 'ip rule del lookup 100');
+});
+
+it('masqueraded connections of a realserver come from the VIP', async () => {
+  const server = buildServerScript('peer', 'TCP4-LISTEN:7000', 'echo $SOCAT_PEERADDR');
+  await sh(lab(), 'web3', `ip address add 198.51.100.9/32 dev lo && ${server}`);
+  await runOnAll(lab(), DIRECTORS, 'ip route add default via 10.77.1.23');
+  const readSource = async () => (await sh(lab(), 'web1', 'timeout 5 socat -u TCP:198.51.100.9:7000 - || :')).trim();
+
+  expect(await runCommand(lab(), 'apply', 'masquerade', '--yes')).toContain('only new connections work');
+  expect([await readSource(), await request()]).toEqual([VIP, BALANCED]);
+
+  expect(await failOver(lab(), 'masquerade', 'lb1')).toContain('masqueraded connections of web1, web2 do not survive');
+  expect([await readSource(), await request()]).toEqual([VIP, BALANCED]);
+});
+
+it('passive and active FTP work through NAT, and the passive answer names the VIP', async () => {
+  const expectDownloads = async () => {
+    expect(await downloadByFtp(lab(), VIP, 'passive')).toMatch(/227 .*\(10,77,1,101,.*^web[12]$/ms);
+    expect(await downloadByFtp(lab(), VIP, 'extended')).toMatch(/229 .*^web[12]$/ms);
+    expect(await downloadByFtp(lab(), VIP, 'active')).toMatch(/> PORT .*^web[12]$/ms);
+  };
+  await startFtpServers(lab(), 21);
+  await runCommand(lab(), 'apply', 'ftp-nat', '--yes');
+  expect(await listAgentRules(lab(), 'lb1')).toBe('');
+  await expectDownloads();
+
+  await failOver(lab(), 'ftp-nat', 'lb2');
+  await expectDownloads();
+});
+
+it('source NAT to a VIP replaces the gateway, also for passive FTP, and leaves nothing when it is removed', async () => {
+  await applyEdited(lab(), 'ftp-nat', (text) =>
+    text.replaceAll(', gateway: 10.77.2.1', '').replaceAll('mode: nat', 'mode: nat\n    source_nat: 10.77.2.1'),
+  );
+  expect(await request()).toEqual(BALANCED);
+  expect(await downloadByFtp(lab(), VIP, 'passive')).toMatch(/227 .*\(10,77,1,101,.*^web[12]$/ms);
+
+  await runCommand(lab(), 'apply', 'ftp-nat', '--yes');
+  expect([await listAgentRules(lab(), 'lb1'), await readConntrackSysctl()]).toEqual(['', '0']);
+  expect(await request()).toEqual(BALANCED);
+});
+
+it('the FTP helper works on another port, also after a reboot', async () => {
+  await runCommand(lab(), 'destroy', 'ftp-nat', '--yes');
+  // Old connection entries would keep the helper loaded with its former port.
+  await Promise.all(DIRECTORS.map((director) => reboot(lab(), director)));
+  await sh(lab(), 'lb2', 'modprobe ip_vs_ftp');
+  await startFtpServers(lab(), 2121);
+  await applyEdited(lab(), 'ftp-nat', (text) =>
+    text.replace(/:21 .*/, ':2121\n    ftp: true').replace('tcp: 21', 'tcp: 2121'),
+  );
+  expect(await readHelperPorts()).toBe('2121');
+  expect(await downloadByFtp(lab(), `${VIP}:2121`, 'passive')).toMatch(/227 .*\(10,77,1,101,.*^web[12]$/ms);
+
+  await sh(lab(), 'lb2', 'sync');
+  await reboot(lab(), 'lb2');
+  await expect.poll(() => listAgentRules(lab(), 'lb2'), SOON).toContain('EXPECTED');
+  expect(await readHelperPorts()).toBe('2121');
+});
+
 it('source NAT serves clients although the realservers have no route through the director', async () => {
+  await runCommand(lab(), 'destroy', 'ftp-nat', '--yes');
   const applied = await runCommand(lab(), 'apply', 'source-nat', '--yes');
   expect(applied).toMatch(/hides the client's address.*only new connections work/s);
   expect(await request()).toEqual(BALANCED);
@@ -51,76 +129,7 @@ it('the agent restores the rules and the sysctl, and they work while it is stopp
   expect(frozen).toEqual(BALANCED);
 });
 
-it('an external gateway fails the verification until the replies return through the MASTER', async () => {
-  const broken = await lvsctl(lab(), ['apply', topologyPath('external-gateway'), '--yes']);
-  expect(broken.exitCode, broken.stdout + broken.stderr).not.toBe(0);
-  expect(broken.stdout + broken.stderr).toContain('must return through the director');
-
-  for (const [index, web] of WEBS.entries()) {
-    const rule = `ip rule add from 10.77.2.2${index + 1} to 10.77.1.0/24 lookup 100`;
-    await sh(lab(), web, `ip route add default via 10.77.2.1 table 100 && ${rule}`);
-  }
-  const routes = await sh(lab(), 'web1', 'ip rule; ip route');
-  expect(await runCommand(lab(), 'apply', 'external-gateway', '--yes')).not.toContain('must return through');
-  expect(await sh(lab(), 'web1', 'ip rule; ip route')).toBe(routes);
-  expect([await listAgentRules(lab(), 'lb1'), await readConntrackSysctl()]).toEqual(['', '0']);
-  expect(await request()).toEqual(BALANCED);
-
-  await failOver(lab(), 'external-gateway', 'lb1');
-  expect(await request()).toEqual(BALANCED);
-  await runOnAll(lab(), WEBS, 'ip rule del lookup 100');
-});
-
-it('masqueraded connections of a realserver come from the VIP', async () => {
-  const server = buildServerScript('peer', 'TCP4-LISTEN:7000', 'echo $SOCAT_PEERADDR');
-  await sh(lab(), 'web3', `ip address add 198.51.100.9/32 dev lo && ${server}`);
-  await runOnAll(lab(), DIRECTORS, 'ip route add default via 10.77.1.23');
-  const readSource = async () => (await sh(lab(), 'web1', 'timeout 5 socat -u TCP:198.51.100.9:7000 - || :')).trim();
-
-  expect(await runCommand(lab(), 'apply', 'masquerade', '--yes')).toContain('only new connections work');
-  expect([await readSource(), await request()]).toEqual([VIP, BALANCED]);
-
-  expect(await failOver(lab(), 'masquerade', 'lb2')).toContain('masqueraded connections of web1, web2 do not survive');
-  expect([await readSource(), await request()]).toEqual([VIP, BALANCED]);
-});
-
-it('passive and active FTP work through NAT, and the passive answer names the VIP', async () => {
-  const expectDownloads = async () => {
-    expect(await downloadByFtp(lab(), VIP, 'passive')).toMatch(/227 .*\(10,77,1,101,.*^web[12]$/ms);
-    expect(await downloadByFtp(lab(), VIP, 'extended')).toMatch(/229 .*^web[12]$/ms);
-    expect(await downloadByFtp(lab(), VIP, 'active')).toMatch(/> PORT .*^web[12]$/ms);
-  };
-  await startFtpServers(lab(), 21);
-  await runCommand(lab(), 'apply', 'ftp-nat', '--yes');
-  expect(await listAgentRules(lab(), 'lb1')).toBe('');
-  await expectDownloads();
-
-  await failOver(lab(), 'ftp-nat', 'lb1');
-  await expectDownloads();
-});
-
 it('destroy removes the NAT rules and restores the sysctl', async () => {
-  await applyEdited(lab(), 'ftp-nat', (text) => text.replaceAll('mode: nat', 'mode: nat\n    source_nat: 10.77.2.1'));
-  expect(await request()).toEqual(BALANCED);
-  expect(await downloadByFtp(lab(), VIP, 'passive')).toMatch(/227 .*\(10,77,1,101,.*^web[12]$/ms);
-
-  await runCommand(lab(), 'destroy', 'ftp-nat', '--yes');
+  await runCommand(lab(), 'destroy', 'source-nat', '--yes');
   expect([await listAgentRules(lab(), 'lb1'), await readConntrackSysctl()]).toEqual(['', '0']);
-});
-
-it('the FTP helper works on another port, also after a reboot', async () => {
-  // Old connection entries would keep the helper loaded with its former port.
-  await Promise.all(DIRECTORS.map((director) => reboot(lab(), director)));
-  await sh(lab(), 'lb2', 'modprobe ip_vs_ftp');
-  await startFtpServers(lab(), 2121);
-  await applyEdited(lab(), 'ftp-nat', (text) =>
-    text.replace(/:21 .*/, ':2121\n    ftp: true').replace('tcp: 21', 'tcp: 2121'),
-  );
-  expect(await readHelperPorts()).toBe('2121');
-  expect(await downloadByFtp(lab(), `${VIP}:2121`, 'passive')).toMatch(/227 .*\(10,77,1,101,.*^web[12]$/ms);
-
-  await sh(lab(), 'lb2', 'sync');
-  await reboot(lab(), 'lb2');
-  await expect.poll(() => listAgentRules(lab(), 'lb2'), SOON).toContain('EXPECTED');
-  expect(await readHelperPorts()).toBe('2121');
 });

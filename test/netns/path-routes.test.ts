@@ -59,13 +59,14 @@ async function verify({
   hosts = Object.keys(SETUP),
   state = agentState(),
   areNamed = false,
+  topology = config,
 } = {}) {
   const connect = (host) => ({
     runScript: async (steps) => ({ failed: null, steps: steps.map(({ text }) => ({ stdout: on(host, text) })) }),
   });
   const reader = createHostReader(new Map(hosts.map((host) => [host, connect(host)])));
   const problems = await judgePaths(
-    { director, config, state, services: config.services, areNamed, hosts: reader },
+    { director, config: topology, state, services: topology.services, areNamed, hosts: reader },
     probes,
   );
   return problems.map(({ severity, code, message }) => `${severity} ${code}: ${message}`);
@@ -125,6 +126,51 @@ it.each([
   const found = await verify();
   expect(found).not.toEqual([]);
   for (const line of found) expect(line).toMatch(expected);
+});
+
+const withWeb3 = (realserver, service) => ({
+  ...config,
+  realservers: config.realservers.map((own) => (own.name === 'web3' ? { ...own, gateway: null, ...realserver } : own)),
+  services: config.services.filter(({ mode }) => mode === 'nat').map((own) => ({ ...own, ...service })),
+});
+const NO_RULE = `ip rule del ${NAT_RULE}`;
+const OUTSIDE = `${NO_RULE}; ${UP}; up eth1 10.77.1.23`;
+
+it.each([
+  ['a policy route through the VIP', ':', []],
+  ['a default route through the VIP', `${NO_RULE}; ip route add default via 10.77.2.1`, []],
+  ['no route', NO_RULE, [/^failure path.answer_dropped: web3 has no route/]],
+  ['a route through the BACKUP', `${NO_RULE}; ip route add default via 10.77.2.12`, [/^failure .*via 10.77.2.12/]],
+  ['an unknown router', `${NO_RULE}; ip route add default via 10.77.2.254`, [/^not-verified .*via 10.77.2.254/]],
+  ["the directors' router", `${OUTSIDE}; ${ROUTER}`, [/^failure path.answer_bypasses_director: .*via 10.77.1.254/]],
+  ["only the clients' network", OUTSIDE, [/^failure path.answer_bypasses_director: .*directly on eth1/]],
+  [
+    "the VIP and the clients' network",
+    `${OUTSIDE}; ip route add default via 10.77.2.1`,
+    [/^warning .*directly on eth1/],
+  ],
+])('judges an external gateway with %s', async (_title, routes, expected) => {
+  on('web3', routes);
+  const found = await verify({ topology: withWeb3({ externalGateway: true }, {}) });
+  expect(found).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
+});
+
+it('needs only a route to the new source address with source NAT', async () => {
+  on('web3', NO_RULE);
+  const verifyWith = (sourceNat) => verify({ topology: withWeb3({}, { sourceNat }) });
+  expect([await verifyWith(true), await verifyWith('10.77.2.1')]).toEqual([[], []]);
+  expect(await verifyWith('10.77.1.101')).toEqual([expect.stringMatching(/^failure .*no route to 10.77.1.101/)]);
+});
+
+it('warns until a rule sets an external mark, and never counts the rule as verified', async () => {
+  const topology = withWeb3({}, { mark: 5, externalMark: { family: 4 }, listen: [] });
+  const unprobed = expect.stringMatching(/^not-verified .*has no `listen`/);
+  expect(await verify({ topology })).toEqual([expect.stringMatching(/^warning .*no firewall rule on lb1/), unprobed]);
+  on(
+    'lb1',
+    "nft 'add table ip own; add chain ip own c { type filter hook prerouting priority -150; }; add rule ip own c tcp dport 80 meta mark set 5'",
+  );
+  expect(await verify({ topology })).toEqual([expect.stringMatching(/^not-verified path.mark_not_verified/), unprobed]);
 });
 
 it('accepts a director as the gateway if it forwards packets from its own VIP', async () => {

@@ -26,8 +26,9 @@ function createMonitor(path = agent.sysctlFile) {
   const lines: string[] = [];
   let nowMs = 0;
   const journal = new Journal((line) => lines.push(line), Date.now);
-  const monitor = new SysctlMonitor({ sysctlFile: path, journal, clock: { now: () => nowMs } }, (name) =>
-    agent.sysctls.read(name),
+  const monitor = new SysctlMonitor(
+    { sysctlFile: path, sysctls: agent.sysctls, journal, clock: { now: () => nowMs } },
+    (name) => agent.sysctls.read(name),
   );
   const checkLater = () => {
     nowMs += 1_000;
@@ -77,4 +78,13 @@ it("lists the alarm in the agent's state, but not the agent's own temporary valu
   await eventually(async () => (await agent.state()).alarms.filter((alarm) => alarm.includes('must be'))).toEqual([
     expect.stringMatching(/^ip_forward is 0, must be 1: NAT is down\./),
   ]);
+});
+
+it('restores net.ipv4.vs.conntrack at the second check, but only while the saved file sets it', () => {
+  const { checkLater } = createMonitor();
+  const checkAndRead = () => checkLater() && agent.sysctls.read('net.ipv4.vs.conntrack');
+  agent.sysctls.values.set('net.ipv4.vs.conntrack', '0');
+  expect([checkAndRead(), checkAndRead()]).toEqual(['0', '0']);
+  writeFileSync(agent.sysctlFile, renderSysctlFile({ 'net.ipv4.vs.conntrack': '1' }, {}));
+  expect([checkAndRead(), checkAndRead()]).toEqual(['0', '1']);
 });

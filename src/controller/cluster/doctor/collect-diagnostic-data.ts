@@ -8,6 +8,7 @@ import { connect as dial } from 'node:net';
 import { posix } from 'node:path';
 import { type Address, formatEndpoint } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
+import { hasSeveralPorts } from '../../../model/config/listeners.ts';
 import { type AgentEvent, agentEvent } from '../../../model/status/event.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
@@ -165,7 +166,7 @@ async function resolveDnsNames({ dns }: Config): Promise<ClusterEvidence['names'
 async function probeListeners({ services }: Config): Promise<ListenerProbe[]> {
   const listeners = services.flatMap(({ name, listen }) =>
     listen
-      .filter(({ protocol, port }) => protocol === 'tcp' && port > 0)
+      .filter((listener) => listener.protocol === 'tcp' && !hasSeveralPorts(listener))
       .map((listener) => ({ service: name, ...listener })),
   );
   return Promise.all(

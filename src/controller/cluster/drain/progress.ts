@@ -53,7 +53,7 @@ function hasOnlyStaleConnections({ services }: Config, target: DrainTarget, stat
     .every(({ name, listen }) =>
       states
         .filter((state) => countConnections(state, target.realserver, [name]).active > 0)
-        .every((state) => listen.every(({ address }) => isStandbyFor(address, state, states))),
+        .every((state) => listen.length > 0 && listen.every(({ address }) => isStandbyFor(address, state, states))),
     );
 }
 

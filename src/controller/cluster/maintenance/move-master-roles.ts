@@ -84,6 +84,7 @@ async function moveRole(options: EvacuationOptions, move: FailoverMove, role: st
     waitMs: CONNECTION_SYNC_TIMEOUT_MS,
     mayLose: async () => false,
   });
+  if (result.outcome === 'done') for (const caveat of move.caveats ?? []) options.warn(caveat);
   const why = describeIncompleteHandOver(result, move.to);
   return why === null
     ? null

@@ -2,7 +2,9 @@
  * Implements `--service NAME`: takes the running configuration and replaces one service with its version from the
  * topology. All other topology changes are left for a full apply. Does no I/O.
  */
+
 import type { Config } from '../../../model/config/config.ts';
+import { areOverlapping } from '../../../model/config/listeners.ts';
 import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import { type Digest, MANAGED_PATHS } from '../../host/desired/managed-file.ts';
@@ -42,7 +44,7 @@ export function mergeSingleService(running: Config, topology: Config, name: stri
   if (unassigned)
     return { problem: `it listens on ${unassigned.address}, which is not a VIP of the running cluster yet` };
   const conflicting = others.find(({ listen }) =>
-    listen.some((listener) => wanted?.listen.some(isSameListener(listener)) ?? false),
+    listen.some((listener) => wanted?.listen.some((own) => areOverlapping(own, listener)) ?? false),
   );
   if (conflicting) return { problem: `service ${conflicting.name} still uses the same address and port` };
   const used = new Set(wanted?.realservers.map((realserver) => realserver.name));
@@ -57,13 +59,6 @@ export function mergeSingleService(running: Config, topology: Config, name: stri
     ],
     services,
   };
-}
-
-type Listener = Config['services'][number]['listen'][number];
-
-function isSameListener(listener: Listener): (other: Listener) => boolean {
-  return (other) =>
-    other.protocol === listener.protocol && other.address === listener.address && other.port === listener.port;
 }
 
 /**

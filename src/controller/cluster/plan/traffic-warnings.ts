@@ -20,13 +20,14 @@ export interface TrafficWarning {
 /** @param before - the running configuration, in which renamed entries already have their new names */
 export function listTrafficWarnings(before: Config, after: Config): TrafficWarning[] {
   const vips = new Set(listVips(after));
+  const served = new Set([...vips, ...(after.externalVips ?? [])]);
   const findSuccessor = createSuccessorLookup(after);
   return [
     ...listVips(before)
       .filter((vip) => !vips.has(vip))
       .map((vip) => ({ path: [], what: `VIP ${vip} is removed: all connections to it are cut at once` })),
     ...before.services.flatMap((service) =>
-      warnOfService(service, findSuccessor, vips).map((text) => ({
+      warnOfService(service, findSuccessor, served).map((text) => ({
         path: ['services', service.name],
         what: `service ${service.name}: ${text}`,
       })),

@@ -28,7 +28,9 @@ function printSuccess(
   const names = move.instances.join(' and ');
   output.text(`${move.to} is MASTER of ${names} after ${seconds.toFixed(2)} s${formatSyncGroupNote(move)}`);
   if (lost > 0) output.warn(`lost ${formatConnectionCount(lost)} (NAT) that had not been synced to ${move.to}`);
-  if (left === 0 && move.relayed.length > 0) output.text(`all connections of ${move.from} are synced to ${move.to}`);
+  for (const caveat of move.caveats ?? []) output.warn(caveat);
+  const synced = move.caveats === undefined ? 'all connections' : 'all other connections';
+  if (left === 0 && move.relayed.length > 0) output.text(`${synced} of ${move.from} are synced to ${move.to}`);
   if (left !== null && left > 0) {
     output.warn(
       `${formatConnectionCount(left)} not yet synced to ${move.to}, which relays their packets to ${move.from}`,
@@ -47,6 +49,12 @@ export function buildFailoverDocument(
   done: readonly { readonly move: FailoverMove; readonly result: HandOverResult }[],
   verification: VerificationReport | null,
 ): object {
-  const moves = done.map(({ move: { instances, from, to }, result }) => ({ instances, from, to, ...result }));
+  const moves = done.map(({ move: { instances, from, to, caveats }, result }) => ({
+    instances,
+    from,
+    to,
+    ...result,
+    ...(caveats && { caveats }),
+  }));
   return { schema: 1, cluster, moves, notes, verification };
 }

@@ -6,8 +6,9 @@ import { getSyncInterface } from '../../../model/config/connection-sync.ts';
 import { getMetricsEndpoint } from '../../../model/config/metrics-endpoint.ts';
 import { listPeerSyncEndpoints, PEER_SYNC_PORT } from '../../../model/config/peer-sync-settings.ts';
 import type { InboundTraffic } from './desired-host.ts';
-import { findVipInterface, listInPathReplyTraffic } from './vip-health-check-settings.ts';
-import { findVirtualInterfaceForVip, type InstanceMembership, listVirtualInterfaces } from './virtual-mac.ts';
+import { listClientTraffic, listForwardedTraffic } from './director-service-traffic.ts';
+import { listInPathReplyTraffic } from './vip-health-check-settings.ts';
+import type { InstanceMembership } from './virtual-mac.ts';
 
 /** ICMPv6 types for neighbour discovery (RFC 4861 section 4). An IPv6 VIP is unreachable without them. */
 const NEIGHBOUR_SOLICITATION = 135;
@@ -27,7 +28,8 @@ export function listDirectorInboundTraffic(
 ): InboundTraffic[] {
   const holdsIpv6 =
     memberships.some(({ instance }) => instance.family === 6) ||
-    director.vips.some(({ address }) => getFamily(address) === 6);
+    director.vips.some(({ address }) => getFamily(address) === 6) ||
+    (config.externalVips ?? []).some((address) => getFamily(address) === 6);
   const neighbours = holdsIpv6 ? [NEIGHBOUR_SOLICITATION, NEIGHBOUR_ADVERTISEMENT] : [];
   return [
     ...memberships.flatMap((membership) => listVrrpTraffic(membership, director)),
@@ -35,40 +37,12 @@ export function listDirectorInboundTraffic(
       (port): InboundTraffic => ({ family: 6, protocol: 'icmpv6', port, purpose: 'IPv6 neighbour discovery' }),
     ),
     ...listClientTraffic(config, memberships, director),
-    ...(tracksNatConnections(config) ? [] : listNatReplyTraffic(config, memberships, director)),
+    ...listForwardedTraffic(config, memberships, director),
     ...listMetricsTraffic(config, director),
     ...listConnectionSyncTraffic(config, director),
     ...listInPathReplyTraffic(config),
     ...listPeerSyncTraffic(config, director),
   ];
-}
-
-/** Whether IPVS keeps conntrack entries. If it does, the firewall sees both directions of a NAT connection. */
-function tracksNatConnections({ ipvs }: Config): boolean {
-  return ipvs.sysctl['conntrack'] === '1';
-}
-
-function listClientTraffic(
-  config: Config,
-  memberships: readonly InstanceMembership[],
-  director: DirectorConfig,
-): InboundTraffic[] {
-  return config.services.flatMap(({ name, mode, listen }) =>
-    listen.map(({ protocol, address, port }): InboundTraffic => {
-      const virtualInterface = findVirtualInterfaceForVip(memberships, address);
-      const usualInterface = findVipInterface(address, config, director);
-      return {
-        family: getFamily(address),
-        protocol,
-        port: port === 0 ? null : port,
-        destination: address,
-        ...(virtualInterface === null ? {} : { interface: virtualInterface }),
-        ...(usualInterface === undefined || usualInterface === 'lo' ? {} : { usualInterface }),
-        ...(mode === 'nat' && tracksNatConnections(config) ? {} : { halfSeen: true }),
-        purpose: `service ${name}`,
-      };
-    }),
-  );
 }
 
 function listVrrpTraffic({ instance, speaker }: InstanceMembership, { name }: DirectorConfig): InboundTraffic[] {
@@ -140,37 +114,4 @@ function listMetricsTraffic(config: Config, { name }: DirectorConfig): InboundTr
       purpose: 'metrics',
     },
   ];
-}
-
-/**
- * Lists the NAT replies that the director forwards from realservers. The firewall must accept them explicitly, because
- * they pass the firewall before IPVS handles them (NF_INET_FORWARD, priorities 99 and 100), and connection tracking has
- * not seen the matching requests.
- */
-function listNatReplyTraffic(
-  { services }: Config,
-  memberships: readonly InstanceMembership[],
-  { dips }: DirectorConfig,
-): InboundTraffic[] {
-  const interfaces = [...new Set([...dips.map((dip) => dip.interface), ...listVirtualInterfaces(memberships)])];
-  const replies = services.flatMap(({ name, mode, listen, realservers, sorry }) => {
-    const translated = [
-      ...(mode === 'nat' ? realservers : []),
-      ...(sorry?.kind === 'host' && sorry.mode === 'nat' ? [sorry] : []),
-    ];
-    return translated.flatMap(({ address: from, port }) =>
-      listen.map(
-        ({ protocol, port: listenPort }): InboundTraffic => ({
-          family: getFamily(from),
-          protocol,
-          port: (port ?? listenPort) || null,
-          forwarded: { from, interfaces },
-          halfSeen: true,
-          isReply: true,
-          purpose: `replies of service ${name}`,
-        }),
-      ),
-    );
-  });
-  return [...new Map(replies.map((reply) => [JSON.stringify(reply), reply])).values()];
 }

@@ -24,6 +24,7 @@ const REASONS: readonly (readonly [key: string, value: string | null, reason: st
   ['net.ipv4.ping_group_range', '0 2147483647', 'commands in the sandbox must be able to run ping'],
   ['net.ipv6.conf.*.accept_ra', '0', 'the kernel must not derive IPv6 addresses from the virtual MAC'],
   ['net.ipv6.conf.*.autoconf', '0', 'the kernel must not derive IPv6 addresses from the virtual MAC'],
+  ['net.ipv4.vs.conntrack', '1', 'source NAT and stateful firewall rules must see balanced connections'],
   ['net.ipv4.vs.conn_reuse_mode', '3', 'a client that reuses a source port must not reach a drained realserver'],
   [
     'net.ipv4.vs.expire_quiescent_template',

@@ -1,0 +1,92 @@
+/** Lists the traffic of clients and realservers that a director's firewall must accept. */
+import { type Address, getFamily } from '../../../model/address.ts';
+import type { Config, DirectorConfig } from '../../../model/config/config.ts';
+import { listFtpPorts } from '../../../model/config/ftp-helper.ts';
+import type { Listener } from '../../../model/config/listen-address-schema.ts';
+import { acceptsPort } from '../../../model/config/listeners.ts';
+import { listMasqueradedAddresses } from '../../../model/config/masquerading.ts';
+import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import type { InboundTraffic } from './desired-host.ts';
+import { keepsConntrackEntries } from './director-nat.ts';
+import { toTrafficPorts } from './traffic-ports.ts';
+import { findVipInterface } from './vip-health-check-settings.ts';
+import { findVirtualInterfaceForVip, type InstanceMembership, listVirtualInterfaces } from './virtual-mac.ts';
+
+export function listClientTraffic(
+  config: Config,
+  memberships: readonly InstanceMembership[],
+  director: DirectorConfig,
+): InboundTraffic[] {
+  const tracksAll = keepsConntrackEntries(config);
+  return config.services.flatMap((service) =>
+    service.listen.map((listener): InboundTraffic => {
+      const { protocol, address } = listener;
+      const virtualInterface = findVirtualInterfaceForVip(memberships, address);
+      const usualInterface = findVipInterface(address, config, director);
+      const isTracked = service.mode === 'nat' && (tracksAll || usesFtpHelper(service, listener));
+      return {
+        family: getFamily(address),
+        protocol,
+        ...toTrafficPorts(listener),
+        destination: address,
+        ...(virtualInterface === null ? {} : { interface: virtualInterface }),
+        ...(usualInterface === undefined || usualInterface === 'lo' ? {} : { usualInterface }),
+        ...(isTracked ? {} : { halfSeen: true }),
+        purpose: `service ${service.name}`,
+      };
+    }),
+  );
+}
+
+/** The FTP helper keeps the conntrack entries of its connections, and fails if they are exempt from tracking. */
+function usesFtpHelper(service: ServiceConfig, listener: Listener): boolean {
+  return listener.protocol === 'tcp' && listFtpPorts(service).some((port) => acceptsPort(listener, port));
+}
+
+/** Lists the packets that the director forwards from realservers: NAT replies and masqueraded connections. */
+export function listForwardedTraffic(
+  config: Config,
+  memberships: readonly InstanceMembership[],
+  { dips }: DirectorConfig,
+): InboundTraffic[] {
+  const interfaces = [...new Set([...dips.map((dip) => dip.interface), ...listVirtualInterfaces(memberships)])];
+  const tracksAll = keepsConntrackEntries(config);
+  const replies = config.services.flatMap((service) => listNatReplies(service, interfaces, tracksAll));
+  const outbound = listMasqueradedAddresses(config).flatMap(({ realserver, rip }) =>
+    (['tcp', 'udp'] as const).map(
+      (protocol): InboundTraffic => ({
+        family: getFamily(rip),
+        protocol,
+        port: null,
+        forwarded: { from: rip, interfaces },
+        purpose: `outbound connections of ${realserver}`,
+      }),
+    ),
+  );
+  return [...new Map([...replies, ...outbound].map((traffic) => [JSON.stringify(traffic), traffic])).values()];
+}
+
+/**
+ * NAT replies pass the firewall before IPVS handles them (NF_INET_FORWARD, priorities 99 and 100). Unless IPVS keeps
+ * the conntrack entry, connection tracking has not seen the matching requests, and a rule must name the replies.
+ */
+function listNatReplies(service: ServiceConfig, interfaces: readonly string[], tracksAll: boolean): InboundTraffic[] {
+  const { name, mode, listen, realservers, sorry } = service;
+  const servers: readonly { readonly address: Address; readonly port: number | null }[] = [
+    ...(mode === 'nat' ? realservers : []),
+    ...(sorry?.kind === 'host' && sorry.mode === 'nat' ? [sorry] : []),
+  ];
+  return servers.flatMap(({ address: from, port }) =>
+    listen.map(
+      (listener): InboundTraffic => ({
+        family: getFamily(from),
+        protocol: listener.protocol,
+        ...toTrafficPorts(port ? { port } : listener),
+        forwarded: { from, interfaces },
+        ...(tracksAll || usesFtpHelper(service, listener) ? {} : { halfSeen: true }),
+        isReply: true,
+        purpose: `replies of service ${name}`,
+      }),
+    ),
+  );
+}
