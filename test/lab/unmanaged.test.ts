@@ -16,7 +16,7 @@ const lab = labForTests({ fresh: true });
 const folder = mkdtempSync(join(tmpdir(), 'unmanaged-'));
 const EVEN = { web1: 6, web2: 6 };
 
-function writeTopology(name: string, text: string): string {
+function writeYaml(name: string, text: string): string {
   const path = join(folder, `${name}.yaml`);
   writeFileSync(path, text);
   return path;
@@ -79,12 +79,14 @@ describe('an unmanaged realserver', { timeout: 240_000 }, () => {
   }
 
   it('fails the apply while it lacks the VIP, also when nothing is left to change', async () => {
-    const unchecked = writeTopology('unchecked', example.replace(/ {4}checks:.*/s, ''));
+    const unchecked = writeYaml('unchecked', example.replace(/ {4}checks:.*/s, ''));
     for (const _attempt of [1, 2]) {
       const output = await expectExit(2, 'apply', unchecked, '--yes');
       expect(output).toContain(`web2 probably lacks the VIP ${VIP}`);
       expect(output).toContain('lvsctl export realserver web2');
     }
+    // A later drain waits for closed connections, which IPVS remembers for two minutes by default.
+    for (const director of ['lb1', 'lb2'] as const) await sh(lab(), director, 'ipvsadm --set 0 2 0');
   });
 
   it('is named by doctor if it answers ARP for the VIP', async () => {
@@ -113,13 +115,24 @@ describe('an unmanaged realserver', { timeout: 240_000 }, () => {
     await expectServed(URL, { web1: 12 });
     await expectExit(0, 'undrain', 'web2', '-t', EXAMPLE);
     expect(await expectExit(5, 'maintain', 'web2', '--run', 'true', '-t', EXAMPLE)).toContain('lvsctl drain web2');
+    const task = '{ command: "true", delegate_to: web1 }';
+    const playbook = writeYaml('delegated', `- hosts: web2\n  tasks: [${task}]\n`);
+    await expectExit(0, 'maintain', 'web2', '--playbook', playbook, '--timeout', '90s', '-t', EXAMPLE);
     await expectExit(0, 'play', resolve(import.meta.dirname, '../../playbooks/site.yaml'), '-t', EXAMPLE);
     await expectServed(URL, EVEN);
   });
 
+  it('is not added to a running service while it lacks the VIP', async () => {
+    const web3 = '  web3: { rip: 10.77.1.23, managed: false }';
+    const grown = writeYaml('grown', example.replace(', via: vip', '').replace('realservers:', `$&\n${web3}`));
+    await expectNoFailedRequest(async () => {
+      expect(await expectExit(3, 'apply', grown, '--yes')).toContain('web3 probably lacks the VIP');
+    });
+  });
+
   it('takes no host out of service when `managed` changes, and is not cleaned up after its removal', async () => {
-    const both = writeTopology('both', example.replace('10.77.1.21 }', '10.77.1.21, ssh: false }'));
-    const without = writeTopology('without', example.replace(/ {2}web2:.*\n/, ''));
+    const both = writeYaml('both', example.replace('10.77.1.21 }', '10.77.1.21, ssh: false }'));
+    const without = writeYaml('without', example.replace(/ {2}web2:.*\n/, ''));
     await expectNoFailedRequest(async () => {
       const logins = await countLogins('web1');
       expect(await expectExit(0, 'apply', both, '--yes')).toContain('web1: lvsctl no longer logs in to it');
@@ -130,7 +143,7 @@ describe('an unmanaged realserver', { timeout: 240_000 }, () => {
   });
 
   it('gets working settings for TUN, NAT and IPv6, which survive a reboot', async () => {
-    const mixed = writeTopology(
+    const mixed = writeYaml(
       'mixed',
       `cluster: shop
 directors:
@@ -191,6 +204,9 @@ describe('an external VIP', { timeout: 240_000 }, () => {
   });
 
   it('is served by the director that has it', async () => {
+    await sh(lab(), 'lb1', `ip address add ${VIP}/32 dev lo`);
+    expect(await expectExit(0, 'apply', EXAMPLE, '--yes')).toContain('lb1 has it only on lo');
+    await sh(lab(), 'lb1', `ip address del ${VIP}/32 dev lo`);
     await addVip('lb1');
     expect(await expectExit(0, 'apply', EXAMPLE, '--yes')).toContain('Nothing to change');
     await expectServed(URL, EVEN);
@@ -202,8 +218,9 @@ describe('an external VIP', { timeout: 240_000 }, () => {
     const held = startLongLivedConnections(lab(), URL, { connections: 20, spacingMs: 50, freshSource: true });
     try {
       await eventually(
-        // The table also has the probes of the directors, which come from 10.77.1.11 and 10.77.1.12.
-        () => sh(lab(), 'lb2', "grep ESTABLISHED /proc/net/ip_vs_conn | grep -vc '^TCP 0A4D010[BC]' || :"),
+        // Counts the synced connections to the VIP, without the probes from 10.77.1.11 and 10.77.1.12.
+        () =>
+          sh(lab(), 'lb2', "grep ' 0A4D0178 .* ESTABLISHED' /proc/net/ip_vs_conn | grep -vc '^TCP 0A4D010[BC]' || :"),
         (count) => Number(count) >= 20,
         20_000,
       );

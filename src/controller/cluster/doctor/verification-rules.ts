@@ -12,6 +12,7 @@ const STEPS: Readonly<Record<string, Finding['step']>> = {
   'state.table_not_programmed': 'ipvs',
   'state.no_healthy_realserver': 'checks',
   'state.realserver_down': 'checks',
+  'path.external_vip_unanswered': 'arp',
   'path.traffic_captured': 'ipvs',
   'path.answer_dropped': 'answer',
   'path.answer_bypasses_director': 'answer',

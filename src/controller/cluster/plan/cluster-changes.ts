@@ -68,6 +68,7 @@ function omitEntries(config: Config): Config {
     ...config,
     directors: [],
     realservers: [],
+    externalVips: undefined,
     scripts: [],
     instances: [],
     syncGroups: [],

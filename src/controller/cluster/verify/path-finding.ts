@@ -17,6 +17,7 @@ export type PathCode =
   | 'path.probe_failed'
   | 'path.realserver_unhealthy'
   | 'path.vip_missing'
+  | 'path.external_vip_unanswered'
   | 'path.unmanaged'
   | 'path.unmanaged_no_answer'
   | 'path.not_listening'

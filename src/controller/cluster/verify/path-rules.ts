@@ -2,6 +2,7 @@
 
 import { judgeDirectorRoutes } from './path-director-routes.ts';
 import { judgeExternalMarks } from './path-external-marks.ts';
+import { findUnansweredVips } from './path-external-vips.ts';
 import { describeError, type PathContext, type PathProblem } from './path-finding.ts';
 import { judgeProbes, type ProbeOutcome } from './path-probe-rules.ts';
 import { judgeRealserverRoutes } from './path-realserver-routes.ts';
@@ -23,6 +24,7 @@ export async function judgePaths(context: PathContext, probes: ProbeOutcome): Pr
       guard('the NAT rules', findCapturedTraffic(context)),
       guard('the mark rules', judgeExternalMarks(context)),
       guard('the routes', judgeDirectorRoutes(context)),
+      guard('the external VIPs', findUnansweredVips(context)),
       guard('the probes', judgeProbes(context, probes)),
       guard('the realservers', judgeRealserverRoutes(omitUnmanagedRealservers(context))),
       guard('the live connections', findStalledHandshakes(context)),
