@@ -1,11 +1,18 @@
-/** Converts between keepalived's regular expressions (pcre2pattern(3)) and JavaScript's. */
+/**
+ * Converts between keepalived's regular expressions (pcre2pattern(3)) and JavaScript's.
+ *
+ * keepalived searches each piece of a response as it arrives (check_regex in check_http.c). The first piece can include
+ * the headers. It always expects more data (PCRE2_PARTIAL_HARD), so an anchor never matches at the end of the body.
+ */
 
 /** An escape, a character class, or any other character. */
 const PCRE_TOKEN = /\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]\\])*\]|./gs;
-const JAVASCRIPT_TOKEN = /\(\?=\\n\?\$\)|\\.|\[(?:\\.|[^\]\\])*\]|./gs;
+const JAVASCRIPT_TOKEN = /\\.|\[(?:\\.|[^\]\\])*\]|./gs;
 
 /** In PCRE, `$` also matches before a line break at the end of the text. */
 const END_OR_FINAL_LINE_BREAK = '(?=\\n?$)';
+/** The PCRE pattern for the start of the body, whether or not the body arrives together with the headers. */
+const BODY_START = '(?:^|\\r\\n\\r\\n)';
 
 const FLAGS: Readonly<Record<string, string>> = { caseless: 'i', multiline: 'm', dotall: 's' };
 
@@ -45,6 +52,7 @@ export function convertFromPcre(source: string, options: readonly string[]): Con
   };
   const pattern = source
     .slice(prefix.length)
+    .replaceAll(BODY_START, '^')
     .replaceAll(PCRE_TOKEN, (token) => replacements[token] ?? (/^\[./.test(token) ? convertClass(token) : token));
   const [syntax] = /\\[aeghovzACEGHKNQRVXZ]|\\x\{|\[:\^?\w+:\]/.exec(withoutEscapedSyntax(pattern)) ?? [];
   const option = options.find((word) => !Object.hasOwn(FLAGS, word) && word !== 'dollar_endonly');
@@ -58,10 +66,16 @@ function convertClass(token: string): string {
 }
 
 export function convertToPcre(source: string): ConvertedPattern {
-  const [untranslatable] = /\\[upPv]|\[\^?\]/.exec(withoutEscapedSyntax(source)) ?? [];
+  const [syntax] = /\\[upPv]|\[\^?\]/.exec(withoutEscapedSyntax(source)) ?? [];
+  const untranslatable = syntax ?? (hasEndAnchor(source) ? '$' : undefined);
   if (hasMultilineGroup(source)) return { pattern: source, untranslatable };
-  const replacements: Readonly<Record<string, string>> = { $: '\\z', [END_OR_FINAL_LINE_BREAK]: '$' };
-  return { pattern: source.replaceAll(JAVASCRIPT_TOKEN, (token) => replacements[token] ?? token), untranslatable };
+  const pattern = source.replaceAll(JAVASCRIPT_TOKEN, (token) => (token === '^' ? BODY_START : token));
+  return { pattern, untranslatable };
+}
+
+/** Whether a JavaScript pattern tests for the end of the body. */
+export function hasEndAnchor(source: string): boolean {
+  return !hasMultilineGroup(source) && (source.match(JAVASCRIPT_TOKEN)?.includes('$') ?? false);
 }
 
 function hasMultilineGroup(source: string): boolean {

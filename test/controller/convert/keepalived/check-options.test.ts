@@ -32,7 +32,12 @@ function importText(text: string) {
     cluster: 'c',
   });
   const lost = notes.filter(({ kind }) => kind === 'lost').map(({ why }) => why);
-  return { ...topology, lost, check: topology.config?.services[0].realservers[0].checks[0] };
+  return {
+    ...topology,
+    lost,
+    notes: notes.map(({ why }) => why),
+    check: topology.config?.services[0].realservers[0].checks[0],
+  };
 }
 
 /** Returns the imported check, after confirming that nothing is lost and that an export gives the same check. */
@@ -52,20 +57,30 @@ describe('a regex', () => {
   });
 
   it.each([
-    ['regex "^OK$"', 'OK\n', 'OK\nno'],
-    ['regex "^OK$"\nregex_options dollar_endonly', 'OK', 'OK\n'],
+    [String.raw`regex "(?:^|\\r\\n\\r\\n)up"`, 'up', 'not up'],
     ['regex "^OK$"\nregex_options multiline caseless', 'a\nok\nb', 'a ok'],
     ['regex "(?i)ok[$]"', 'OK$', 'OK'],
     ['regex "a.b"\nregex_options dotall', 'a\nb', 'ab'],
     ['regex "^[[:digit:]]+[]]"', '12]', 'd]'],
-    [String.raw`regex "\\Aup\\:\\h1\\z"`, 'up: 1', 'up: 1\n'],
+    [String.raw`regex "\\Aup\\:\\h1"`, 'up: 1', 'Aup:h1'],
   ])('keeps the meaning of %j', (lines, matching, other) => {
     const pattern = compileBodyPattern(importAndExport(withUrl(lines)).body);
     expect([pattern.test(matching), pattern.test(other)]).toEqual([true, false]);
   });
 
+  it('is not exported with an end anchor, because the check would always fail', () => {
+    const { files, untold } = exportKeepalived(importText(withUrl('regex "up$"')).config, 'shown');
+    expect(files[0].text).not.toContain('regex');
+    expect(untold).toContainEqual(expect.objectContaining({ why: expect.stringContaining('body is not exported') }));
+  });
+
+  it('gets a note if it also matches the status line', () => {
+    expect(importText(withUrl('regex OK')).notes).toContainEqual(expect.stringContaining('in the status line'));
+  });
+
   it.each([
     [String.raw`regex "\\Qa.b\\E"`, '\\Q'],
+    ['regex "up$"', 'an anchor never matches at the end'],
     ['regex "a b"\nregex_options extended', 'extended'],
   ])('reports %j as lost', (lines, named) => {
     expect(importText(withUrl(lines)).lost).toEqual([expect.stringContaining(named)]);

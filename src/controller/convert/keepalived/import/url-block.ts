@@ -1,7 +1,8 @@
 /** Converts a `url { … }` block of HTTP_GET or SSL_GET into the entries of a health check. */
 import { parseAddress } from '../../../../model/address.ts';
+import { compileBodyPattern } from '../../../../model/config/body-pattern.ts';
 import { type Entry, entry, type Item, value } from '../../editable-yaml-tree.ts';
-import { convertFromPcre } from '../pcre-pattern.ts';
+import { convertFromPcre, hasEndAnchor } from '../pcre-pattern.ts';
 import { escapeSecretSyntax, getBlockStatements, type KeywordHandlers, readBlock } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { SKIPPED_IN_URL } from './skipped-keywords.ts';
@@ -73,5 +74,20 @@ function buildBodyEntry(
   const { pattern, untranslatable } = convertFromPcre((splitQuotedWords(text) ?? words)[1] ?? '', options);
   if (untranslatable !== undefined)
     notes.add('lost', at, text, `JavaScript's regular expressions do not have ${untranslatable}; rewrite \`${key}\``);
+  if (hasEndAnchor(pattern)) notes.add('lost', at, text, END_ANCHOR_REASON);
+  if (matchesStatusLine(pattern)) notes.add('decide', at, text, STATUS_LINE_REASON);
   return entry(key, escapeSecretSyntax(pattern), at);
+}
+
+const END_ANCHOR_REASON = 'in keepalived, an anchor never matches at the end of the body; in lvsctl, it does';
+const STATUS_LINE_REASON =
+  'keepalived can also find this pattern in the status line, but lvsctl searches only the body; check the page';
+
+function matchesStatusLine(pattern: string): boolean {
+  try {
+    return ['HTTP/1.0 200 OK', 'HTTP/1.1 200 OK'].some((line) => compileBodyPattern(pattern).test(line));
+  } catch {
+    // Validation reports an invalid pattern.
+    return false;
+  }
 }
