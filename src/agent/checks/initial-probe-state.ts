@@ -72,7 +72,11 @@ export function buildInitialStates(
     if (initial === undefined) continue;
     for (const key of probes) initialStates.set(key, mergeInitialStates(initialStates.get(key), initial));
   }
+  const startingUp = new Set(config.services.filter(({ start }) => start === 'up').map(({ name }) => name));
+  const presumedUp = new Set(destinations.flatMap(({ service, probes }) => (startingUp.has(service) ? probes : [])));
   return ({ key, check }) => {
+    if (!initialStates.has(key) && presumedUp.has(key))
+      return { verdict: 'unknown', weight: null, forMs: 0, startsUp: true };
     const { verdict, weight, forMs } = initialStates.get(key) ?? { verdict: 'unknown', weight: null, forMs: 0 };
     const setsWeight = verdict === 'up' && check.kind === 'script' && check.setsWeight;
     return { verdict, weight: setsWeight && weight !== 0 ? weight : null, forMs };

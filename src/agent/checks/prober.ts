@@ -50,7 +50,7 @@ export interface ProberOptions {
 }
 
 /** Initial state of a probe that has not run yet. */
-export interface InitialProbeState extends Pick<CheckState, 'verdict' | 'weight'> {
+export interface InitialProbeState extends Pick<CheckState, 'verdict' | 'weight' | 'startsUp'> {
   /** For how long the probe is known to have had this health status, in ms. */
   readonly forMs: number;
 }
@@ -98,8 +98,8 @@ export class Prober {
     for (const key of this.#probes.keys()) if (!plan.probes.has(key)) this.#remove(key);
     for (const [key, spec] of plan.probes) {
       if (this.#probes.has(key)) continue;
-      const { verdict, weight, forMs } = initial(spec);
-      const state = { ...createCheckState(verdict, spec.timing, nowMs, random()), weight, sinceMs: nowMs - forMs };
+      const { verdict, forMs, ...known } = initial(spec);
+      const state = { ...createCheckState(verdict, spec.timing, nowMs, random()), ...known, sinceMs: nowMs - forMs };
       this.#probes.set(key, { spec, probe: createProbe(spec), state, aborter: null });
       this.#schedule.set(key, state.nextMs);
     }

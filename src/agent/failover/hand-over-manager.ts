@@ -9,7 +9,7 @@
 
 import { getFamily, parseAddress } from '../../model/address.ts';
 import type { Config } from '../../model/config/config.ts';
-import { getSyncInterface, isSyncedByTime } from '../../model/config/connection-sync.ts';
+import { getSyncInterface, isSyncActive, isSyncedByTime } from '../../model/config/connection-sync.ts';
 import type { Renames } from '../../model/config/renamed-instances.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { withConnectionExpiry } from '../ipvs/expire-connections.ts';
@@ -201,7 +201,7 @@ export class HandOverManager {
       (candidate) => candidate.interface === device && getFamily(candidate.address) === getFamily(group),
     );
     const instance = config.instances.find((candidate) => candidate.name === name);
-    if (!isSyncEnabled(config) || device === undefined || dip === undefined || instance === undefined) return;
+    if (!isSyncActive(config) || device === undefined || dip === undefined || instance === undefined) return;
     const vips = [...instance.vips, ...instance.extraVips].map(({ address }) => address);
     try {
       await closed.expire(vips, { device, address: dip.address, id, group, port });
@@ -293,7 +293,7 @@ export class HandOverManager {
       // Just after a rename, the VRRP process still reports the instance under its old name, so its role is unknown.
       isMaster: instances === null || (isConfigured && report === undefined) ? undefined : report?.state === 'MASTER',
       connections: countRelayedConnections(config, order, this.#options.entries()),
-      syncs: isSyncEnabled(config),
+      syncs: isSyncActive(config),
       advertIntervalMs: report?.advertIntervalMs ?? 0,
     };
   }
@@ -344,7 +344,7 @@ export class HandOverManager {
       ({ name, lameDuckUntil }) => lameDuckUntil !== undefined && !this.#isIdle(name),
     );
     const isMaster = instances.some(({ state }) => state === 'MASTER');
-    const syncsByPackets = config !== null && isSyncEnabled(config) && !isSyncedByTime(config.sync);
+    const syncsByPackets = config !== null && isSyncActive(config) && !isSyncedByTime(config.sync);
     this.#options.temporarySysctls.setWanted({
       ...(this.#relays.length > 0 && this.#isMarked ? RELAY_SYSCTLS : {}),
       ...(hasBusyLameDuck && !isMaster && syncsByPackets ? LAME_DUCK_SYSCTLS : {}),
@@ -355,8 +355,4 @@ export class HandOverManager {
     this.#relays = relays;
     this.#file.write(this.#orders);
   }
-}
-
-function isSyncEnabled({ sync, directors }: Config): boolean {
-  return sync.enabled && directors.length > 1;
 }

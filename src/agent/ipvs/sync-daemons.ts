@@ -1,6 +1,6 @@
 /** Decides which connection sync daemons a director needs, and whether a running one can stay. Does no I/O. */
 import type { Config } from '../../model/config/config.ts';
-import { getSyncInterface } from '../../model/config/connection-sync.ts';
+import { getSyncInterface, isSyncActive } from '../../model/config/connection-sync.ts';
 import type { SyncDaemon } from '../wire/ipvs.ts';
 
 /**
@@ -14,11 +14,11 @@ const MAX_MESSAGE_BYTES = 65_487;
 
 /**
  * Returns the connection sync daemons that this director needs. Every director runs both the master and the backup
- * daemon, whatever its VRRP state. A cluster with one director needs no daemons.
+ * daemon, whatever its VRRP state.
  */
 export function buildSyncDaemons({ sync, directors, services }: Config, self: string): SyncDaemon[] {
   const device = getSyncInterface({ sync, directors }, self);
-  if (!sync.enabled || directors.length < 2 || services.length === 0 || device === undefined) return [];
+  if (!isSyncActive({ sync, directors }) || services.length === 0 || device === undefined) return [];
   const { id, maxlen, group, port, ttl } = sync;
   const shared = { interface: device, id, group, port, ttl };
   return [

@@ -18,6 +18,8 @@ export interface Program extends RunAs {
   /** A program and its arguments. */
   readonly run: readonly string[];
   readonly timeoutMs: number;
+  /** If set, the caller waits only this long for the result. The program keeps running until `timeoutMs`. */
+  readonly waitMs?: number;
   /** Environment variables for the program, in addition to the default PATH and LANG. */
   readonly environment?: Readonly<Record<string, string>>;
   /** If true, stdout is captured as well as stderr. */
@@ -33,6 +35,8 @@ export interface ProgramResult {
   readonly output: string;
   /** Set if the sandbox probably prevented a part of the program's work. `problem` already contains this text. */
   readonly hint?: string;
+  /** Set if the program had not ended after `waitMs`. */
+  readonly isRunning?: true;
 }
 
 /** Runs a program and returns its result. The promise never rejects. Aborting the signal terminates the program. */
@@ -50,7 +54,7 @@ const MAX_LOGGED_CHARS = 400;
  * @param helper - the path of the lvs-run program
  */
 export function createProgramRunner(helper: string, unconfinedSocket = UNCONFINED_SOCKET): RunProgram {
-  return async (program, signal) => {
+  const runToEnd: RunProgram = async (program, signal) => {
     const name = describeProgram(program.run);
     if (signal.aborted) return toFailure(`${name} was not started`);
     const unsafe = program.user === 'root' ? findRootScriptProblem(program.run) : undefined;
@@ -67,6 +71,14 @@ export function createProgramRunner(helper: string, unconfinedSocket = UNCONFINE
       return toFailure(`${name} could not be started: ${(error as Error).message}`);
     }
   };
+  return (program, signal) => limitWait(runToEnd(program, signal), program.waitMs);
+}
+
+function limitWait(result: Promise<ProgramResult>, waitMs: number | undefined): Promise<ProgramResult> {
+  if (waitMs === undefined) return result;
+  const { promise, resolve } = Promise.withResolvers<ProgramResult>();
+  const timer = setTimeout(resolve, waitMs, { problem: undefined, exitCode: null, output: '', isRunning: true });
+  return Promise.race([result, promise]).finally(() => clearTimeout(timer));
 }
 
 /**

@@ -81,6 +81,8 @@ export type DirectorConfig = Infer<typeof directorSchema>;
 
 const connectionSyncSchema = z.object({
   enabled: z.boolean(),
+  /** Set if hosts outside the topology take part. */
+  unmanagedPeers: z.optional(z.literal(true)),
   /**
    * The interface for connection sync messages. If null, each director uses the interface of the last address in its
    * `dip` list.

@@ -86,3 +86,8 @@ export function getSyncInterface(
 ): string | undefined {
   return sync.interface ?? directors.find(({ name }) => name === self)?.dips.at(-1)?.interface;
 }
+
+/** Whether connection sync is on and has at least two participants. */
+export function isSyncActive({ sync, directors }: Pick<Config, 'sync' | 'directors'>): boolean {
+  return sync.enabled && (directors.length > 1 || sync.unmanagedPeers === true);
+}

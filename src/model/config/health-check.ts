@@ -36,6 +36,8 @@ const timingSchema = z.object({
   retryDelayMs: durationSchema,
   /** The number of consecutive successful probes before a failed realserver is marked up. */
   rise: integer(0, 1_000),
+  /** Set if a flapping realserver needs only `rise` successful probes. */
+  flapDamping: z.optional(z.literal(false)),
   /** The first probe is delayed by a random time up to this value. */
   warmupMs: durationSchema,
 });

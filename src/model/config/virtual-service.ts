@@ -18,7 +18,7 @@ import {
 } from './field-schemas.ts';
 import { anyCheckSchema } from './health-check.ts';
 import { listenerSchema } from './listen-address-schema.ts';
-import { runAsSchema } from './run-as.ts';
+import { notifyOptionsSchema } from './notify-options.ts';
 
 const modeSchema = z.literal(['dr', 'nat', 'tun']);
 export type Mode = Infer<typeof modeSchema>;
@@ -49,7 +49,7 @@ const checkSchema = anyCheckSchema.check(
 const realserverNotifySchema = z.object({
   up: z.nullable(argvSchema),
   down: z.nullable(argvSchema),
-  ...runAsSchema.shape,
+  ...notifyOptionsSchema.shape,
 });
 export type RealserverNotifyConfig = Infer<typeof realserverNotifySchema>;
 

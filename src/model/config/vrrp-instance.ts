@@ -3,6 +3,7 @@
  * because a bad value can cause a failover. For example, an instance without a VRRP version would stop advertising, and
  * its peer would take over.
  */
+
 import * as z from 'zod/mini';
 import {
   addressSchema,
@@ -17,6 +18,7 @@ import {
   unchecked,
 } from './field-schemas.ts';
 import { hmacSchema } from './hmac-schema.ts';
+import { notifyOptionsSchema } from './notify-options.ts';
 import { runAsSchema } from './run-as.ts';
 import type { SecretSource } from './secret-source.ts';
 
@@ -106,7 +108,7 @@ const notifySchema = z.object({
   fault: z.nullable(argvSchema),
   stop: z.nullable(argvSchema),
   any: z.nullable(argvSchema),
-  ...runAsSchema.shape,
+  ...notifyOptionsSchema.shape,
 });
 export type NotifyConfig = Infer<typeof notifySchema>;
 

@@ -78,6 +78,7 @@ export const EVENT_CODES = {
 
   'notify.command_aborted': 'A notify command was terminated because the agent is stopping.',
   'notify.command_failed': 'A notify command failed or timed out.',
+  'notify.command_still_running': 'A notify command with `timeout: none` takes so long that the next one can start.',
   'notify.command_succeeded': 'A notify command finished successfully.',
   'notify.commands_resumed': 'The agent runs notify commands that its previous process did not finish.',
   'notify.states_missed':

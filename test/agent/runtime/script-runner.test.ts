@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -78,6 +78,15 @@ describe.runIf(isRoot)('a script', () => {
     expect(output).toContain('bye\n');
     expect(problem).toMatch(/^\/bin\/sh exited with code 4: /);
     expect(problem?.length).toBeLessThan(500);
+  });
+
+  it('keeps running after the caller has stopped waiting', async () => {
+    const [start, done] = ['start', 'done'].map((name) => join(folder, name));
+    const line = `until [ -e ${start} ]; do sleep 0.05; done; touch ${done}`;
+    const program = { run: ['/bin/sh', '-c', line], user: 'root', timeoutMs: 9_000, waitMs: 100 };
+    expect(await createProgramRunner(helper)(program, new AbortController().signal)).toMatchObject({ isRunning: true });
+    writeFileSync(start, '');
+    await expect.poll(() => existsSync(done), { timeout: 5_000 }).toBe(true);
   });
 
   it('has only three capabilities as root, and the group that is set', async () => {

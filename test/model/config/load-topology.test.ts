@@ -222,7 +222,7 @@ vrrp:
       ],
       hmac: { key: { source: 'file', value: '/etc/lvs/secrets/vrrp.key' }, mode: 'enforce' },
     });
-    expect(config.instances[1]?.authentication).toEqual({ pass: { source: 'env', value: 'VRRP_PASS' } });
+    expect(config.instances[1]?.authentication).toEqual({ pass: { source: 'env', value: 'VRRP_PASS' }, type: 'ah' });
     expect(config.inventory).toBe('/etc/example.yaml');
     expect(config.ssh.identity).toBe('~/.ssh/id_ed25519');
     expect(config.alerts.smtp).toMatchObject({ server: 'mail.example.com', port: 587, tls: 'required' });

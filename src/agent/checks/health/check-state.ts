@@ -2,7 +2,7 @@
  * The state machine of one health check. It takes a probe result and the current time, and returns the new state, which
  * includes the time of the next probe. All times are milliseconds on one monotonic clock. Does no I/O.
  *
- * - unknown → up or down: the first result decides
+ * - unknown → up or down: the first result decides, but a failure is retried if the realserver starts as up
  * - up → down: 1 + `retries` consecutive failures
  * - down → up: `rise` consecutive successes, or more when flapping (flap-damping.ts)
  */
@@ -40,6 +40,8 @@ export interface SkippedProbe {
 
 export interface CheckState {
   readonly verdict: HealthStatus;
+  /** Set if the realserver gets traffic while the status is `unknown` (`start: up`). */
+  readonly startsUp?: true;
   /** When the status last changed. */
   readonly sinceMs: number;
   /**
@@ -109,7 +111,7 @@ export function updateCheckState(
   const confirmsStatus = state.verdict === (result.ok ? 'up' : 'down');
   if (confirmsStatus) return { ...updated, contraryResults: 0, lastError: result.ok ? null : result.error };
   const contraryResults = state.contraryResults + 1;
-  if (contraryResults < countResultsNeeded(state, timing, useDamping)) {
+  if (contraryResults < countResultsNeeded(state, timing, result, useDamping)) {
     // After a failure, the next probe runs after the retry delay. After a success, it runs at the normal interval.
     return { ...updated, contraryResults, nextMs: result.ok ? regularMs : endedMs + timing.retryDelayMs };
   }
@@ -125,12 +127,14 @@ function getResultFields(result: ProbeResult): Partial<CheckState> {
   return { latencyMs, weight, ...(certificateUntil === undefined ? {} : { certificateUntil }) };
 }
 
-/**
- * Returns how many consecutive probe results are needed to change the status. If the status is `unknown`, one result is
- * enough.
- */
-function countResultsNeeded({ verdict, falls }: CheckState, timing: CheckTiming, useDamping: boolean): number {
-  if (verdict === 'unknown') return 1;
+/** Returns how many consecutive probe results are needed to change the status. */
+function countResultsNeeded(
+  { verdict, falls, startsUp }: CheckState,
+  timing: CheckTiming,
+  { ok }: ProbeResult,
+  useDamping: boolean,
+): number {
+  if (verdict === 'unknown') return startsUp && !ok ? 1 + timing.retries : 1;
   return verdict === 'up' ? 1 + timing.retries : computeDampedRise(timing, useDamping ? falls : 0);
 }
 

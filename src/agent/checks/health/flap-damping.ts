@@ -23,10 +23,11 @@ export function nextFlapCount(falls: number, upForMs: number): number {
 
 /** Returns the number of consecutive successes needed to go from down to up. */
 export function computeDampedRise(
-  { rise, intervalMs }: Pick<CheckTiming, 'rise' | 'intervalMs'>,
+  { rise, intervalMs, flapDamping }: Pick<CheckTiming, 'rise' | 'intervalMs' | 'flapDamping'>,
   falls: number,
 ): number {
   const configured = Math.max(1, rise);
+  if (flapDamping === false) return configured;
   const maximum = Math.max(configured, Math.ceil(MAX_DAMPING_MS / intervalMs));
   return Math.min(configured * 2 ** Math.max(0, falls - 1), maximum);
 }

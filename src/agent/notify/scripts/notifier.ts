@@ -203,7 +203,14 @@ export class Notifier {
       return false;
     }
     const success = `${label} succeeded${formatOutput(result)}`;
-    if (result.problem !== undefined)
+    if (result.isRunning)
+      journal.log(
+        'notice',
+        'notify.command_still_running',
+        `${label} is still running; the next command can start`,
+        fields,
+      );
+    else if (result.problem !== undefined)
       journal.log('warning', 'notify.command_failed', `${label} failed: ${result.problem}`, fields);
     else if (result.hint === undefined) journal.log('info', 'notify.command_succeeded', success, fields);
     else journal.log('warning', 'notify.command_succeeded', `${success} (${result.hint})`, fields);

@@ -3,7 +3,9 @@
  * arguments. The command set in `any` follows, with the four arguments that keepalived passes. Does no I/O.
  */
 
-import { pickRunAs, type RunAs } from '../../../model/config/run-as.ts';
+import type { NotifyOptions } from '../../../model/config/notify-options.ts';
+import { DEFAULT_NOTIFY_TIMEOUT_MS } from '../../../model/config/notify-timeout.ts';
+import { pickRunAs } from '../../../model/config/run-as.ts';
 import { appendArguments } from '../../../model/config/shell-command.ts';
 import type { Argv, NotifyConfig } from '../../../model/config/vrrp-instance.ts';
 import { toSingleLine } from '../../../model/single-line-text.ts';
@@ -12,13 +14,10 @@ import type { NotifiedState, VrrpSubject } from '../instances-and-sync-groups.ts
 import type { ServiceSubject } from './quorums-and-realservers.ts';
 import type { AnyStateChange } from './state-change-queue.ts';
 
-/**
- * The timeout of a notify command. A command that runs longer is assumed to hang, because typical commands only
- * announce an address to a router or a cloud API.
- */
-const COMMAND_TIMEOUT_MS = 30_000;
+/** The longest delay of a Node.js timer, almost 25 days. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
-export type CommandName = Exclude<keyof NotifyConfig, keyof RunAs> | keyof ServiceSubject['commands'];
+export type CommandName = Exclude<keyof NotifyConfig, keyof NotifyOptions> | keyof ServiceSubject['commands'];
 
 export interface NotifyCommand {
   readonly name: CommandName;
@@ -31,7 +30,7 @@ export interface NotificationOrigin {
 }
 
 const COMMAND_BY_STATE: Readonly<
-  Record<Exclude<NotifiedState, 'UP' | 'DOWN'>, Exclude<keyof NotifyConfig, keyof RunAs>>
+  Record<Exclude<NotifiedState, 'UP' | 'DOWN'>, Exclude<keyof NotifyConfig, keyof NotifyOptions>>
 > = {
   MASTER: 'master',
   BACKUP: 'backup',
@@ -49,14 +48,19 @@ export function buildNotifyCommands(
   origin: NotificationOrigin,
 ): NotifyCommand[] {
   const { subject } = change;
-  const [named, runAs] = isServiceSubject(subject)
-    ? [getServiceCommands(subject, change.to, from), pickRunAs(subject)]
-    : [getVrrpCommands(subject, change), pickRunAs(subject.notify)];
+  const [named, options] = isServiceSubject(subject)
+    ? [getServiceCommands(subject, change.to, from), subject.options]
+    : [getVrrpCommands(subject, change), subject.notify];
   const environment = buildEnvironment(change, from, origin);
   return named.map(({ name, run }) => ({
     name,
-    program: { run, ...runAs, timeoutMs: COMMAND_TIMEOUT_MS, environment, keepsOutput: true },
+    program: { run, ...pickRunAs(options), ...getTimeLimits(options), environment, keepsOutput: true },
   }));
+}
+
+function getTimeLimits({ timeout, timeoutMs }: NotifyOptions): Pick<Program, 'timeoutMs' | 'waitMs'> {
+  if (timeout === 'none') return { timeoutMs: MAX_TIMER_MS, waitMs: DEFAULT_NOTIFY_TIMEOUT_MS };
+  return { timeoutMs: timeoutMs ?? DEFAULT_NOTIFY_TIMEOUT_MS };
 }
 
 export function isServiceSubject(subject: VrrpSubject | ServiceSubject): subject is ServiceSubject {

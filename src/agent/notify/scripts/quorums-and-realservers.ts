@@ -4,18 +4,20 @@
  */
 
 import type { Config } from '../../../model/config/config.ts';
-import { pickRunAs, type RunAs } from '../../../model/config/run-as.ts';
+import type { NotifyOptions } from '../../../model/config/notify-options.ts';
+import { omitUnusedDestinations } from '../../../model/config/per-director.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { Argv } from '../../../model/config/vrrp-instance.ts';
 import { getDestinationLabel } from '../../../model/destination-label.ts';
 
-export interface ServiceSubject extends RunAs {
+export interface ServiceSubject {
   readonly type: 'QUORUM' | 'REALSERVER';
   /** The subject's name, for example `http` or `web1 of http`. */
   readonly name: string;
   readonly service: string;
   readonly realserver: string | null;
   readonly vips: readonly string[];
+  readonly options: NotifyOptions;
   readonly commands: {
     readonly up: Argv | null;
     readonly down: Argv | null;
@@ -31,7 +33,7 @@ export interface ServiceSubject extends RunAs {
  * the privileges that the service's `notify` section sets.
  */
 export function listServiceSubjects({ services }: Pick<Config, 'services'>): ServiceSubject[] {
-  return services.flatMap((service) => {
+  return services.map(omitUnusedDestinations).flatMap((service) => {
     const realservers = service.realservers.map((destination) => buildRealserverSubject(service, destination));
     return [buildQuorumSubject(service), ...realservers].filter(
       ({ commands }) => commands.up !== null || commands.down !== null,
@@ -50,7 +52,7 @@ function buildQuorumSubject(service: ServiceConfig): ServiceSubject {
     name: service.name,
     realserver: null,
     ...getCommonFields(service),
-    ...pickRunAs(service.notify),
+    options: service.notify,
     commands: { up, down, stop: onStop === 'down' ? down : null },
   };
 }
@@ -62,7 +64,7 @@ function buildRealserverSubject(service: ServiceConfig, destination: Destination
     name: formatRealserverName(service.name, getDestinationLabel(service, destination)),
     realserver: destination.name,
     ...getCommonFields(service),
-    ...pickRunAs(notify),
+    options: notify,
     commands: { up: notify.up, down: notify.down, stop: null },
   };
 }

@@ -74,6 +74,7 @@ function listConnectionSyncTraffic(config: Config, { name }: DirectorConfig): In
     interface: device,
     purpose: 'connection sync',
   } as const;
+  if (config.sync.unmanagedPeers) return [traffic];
   return config.directors
     .filter((peer) => peer.name !== name)
     .flatMap((peer): InboundTraffic[] => {

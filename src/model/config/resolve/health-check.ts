@@ -21,6 +21,7 @@ function resolveTiming(raw: RawCheck, defaults: Defaults): CheckTiming {
     retries: raw.retries ?? defaults.retries,
     retryDelayMs: raw.retry_delay ?? defaults.retry_delay,
     rise: raw.rise ?? defaults.rise,
+    ...(!(raw.flap_damping ?? defaults.flap_damping) && { flapDamping: false }),
     warmupMs: raw.warmup ?? defaults.warmup ?? intervalMs,
   };
 }

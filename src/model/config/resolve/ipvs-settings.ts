@@ -11,8 +11,10 @@ import type { RawTopology } from '../schema/topology.ts';
 
 export function resolveConnectionSync(rawTopology: RawTopology): ConnectionSyncConfig {
   const [firstInstance] = rawTopology.vrrp;
+  const { unmanaged_peers: unmanagedPeers, ...settings } = rawTopology.sync;
   return {
-    ...rawTopology.sync,
+    ...settings,
+    ...(unmanagedPeers && { unmanagedPeers }),
     interface: rawTopology.sync.interface ?? null,
     id: rawTopology.sync.id ?? firstInstance?.[1].vrid ?? 1,
     ...resolveThreshold(rawTopology),

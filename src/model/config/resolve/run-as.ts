@@ -1,4 +1,7 @@
-/** Converts the keys `user`, `group` and `unconfined` of a command. */
+/** Converts the keys that say how a command runs. */
+
+import type { NotifyOptions } from '../notify-options.ts';
+import { DEFAULT_NOTIFY_TIMEOUT_MS } from '../notify-timeout.ts';
 import type { RunAs } from '../run-as.ts';
 
 interface RawRunAs {
@@ -9,4 +12,12 @@ interface RawRunAs {
 
 export function resolveRunAs({ user, group, unconfined }: RawRunAs): RunAs {
   return { user, ...(group !== undefined && { group }), ...(unconfined && { unconfined }) };
+}
+
+export function resolveNotifyOptions({
+  timeout,
+  ...runAs
+}: RawRunAs & { readonly timeout: number | 'none' }): NotifyOptions {
+  if (timeout === DEFAULT_NOTIFY_TIMEOUT_MS) return resolveRunAs(runAs);
+  return { ...resolveRunAs(runAs), ...(timeout === 'none' ? { timeout } : { timeoutMs: timeout }) };
 }

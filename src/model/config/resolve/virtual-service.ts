@@ -14,7 +14,7 @@ import type { DestinationConfig, RealserverNotifyConfig, ServiceConfig, SorryCon
 import { assignMarks } from './firewall-marks.ts';
 import { resolveCheck } from './health-check.ts';
 import type { ResolveContext } from './resolve-context.ts';
-import { resolveRunAs } from './run-as.ts';
+import { resolveNotifyOptions } from './run-as.ts';
 
 export type RawService = RawTopology['services'][number][1];
 type RawRealserverEntry = NonNullable<RawService['realservers']>[number];
@@ -99,7 +99,7 @@ function getDefaultFailAction(service: RawService): ServiceConfig['onFail']['act
 }
 
 function resolveRealserverNotify(raw: RawService['notify']): RealserverNotifyConfig {
-  return { up: raw.up ?? null, down: raw.down ?? null, ...resolveRunAs(raw) };
+  return { up: raw.up ?? null, down: raw.down ?? null, ...resolveNotifyOptions(raw) };
 }
 
 function resolvePersistence(raw: RawService): ServiceConfig['persistence'] {

@@ -9,7 +9,7 @@ import { suggestName } from '../suggest-name.ts';
 import { getDefaultVirtualInterfaceName } from '../virtual-mac.ts';
 import type { GarpConfig, InstanceConfig, NotifyConfig, SyncGroupConfig, VrrpRouterConfig } from '../vrrp-instance.ts';
 import type { ResolveContext } from './resolve-context.ts';
-import { resolveRunAs } from './run-as.ts';
+import { resolveNotifyOptions } from './run-as.ts';
 import { resolveSecretPath } from './secret-source.ts';
 
 export type RawInstance = RawTopology['vrrp'][number][1];
@@ -97,7 +97,7 @@ export function resolveNotify(raw: RawInstance['notify']): NotifyConfig {
     fault: raw.fault ?? null,
     stop: raw.stop ?? null,
     any: raw.any ?? null,
-    ...resolveRunAs(raw),
+    ...resolveNotifyOptions(raw),
   };
 }
 

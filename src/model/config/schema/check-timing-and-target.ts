@@ -2,7 +2,7 @@
 
 import { defaulted, optional, record } from '../parser/combinators.ts';
 import { address, port } from '../parser/network-values.ts';
-import { duration, integer, oneOf } from '../parser/scalars.ts';
+import { duration, flag, integer, oneOf } from '../parser/scalars.ts';
 
 const interval = duration({ min: '100ms', max: '1d' });
 const pause = duration({ min: '0s', max: '1d' });
@@ -13,6 +13,7 @@ const descriptions = {
   retries: 'How many times a failed health check probe is retried before the realserver is marked down.',
   retry_delay: 'The time between retries of a failed health check probe.',
   rise: 'How many health check probes in a row must succeed before a failed realserver is marked up again.',
+  flap_damping: 'Whether a realserver that fails again soon after it came up needs more than `rise` successful probes.',
   warmup:
     'The maximum delay before the first run of a health check. The agent chooses a random delay up to this value.',
 };
@@ -54,6 +55,13 @@ export const checkDefaults = record('default timing for health checks', {
     'By default one successful probe is not enough, because an application that is starting may respond once and then fail again.',
     '3',
   ),
+  flap_damping: defaulted(
+    flag,
+    'true',
+    descriptions.flap_damping,
+    'Flap damping is on by default, because a realserver that keeps failing under load causes errors each time it returns.',
+    'false',
+  ),
   warmup: optional(
     pause,
     'the value of `interval`',
@@ -71,6 +79,7 @@ const timing = {
   retries: optional(integer(0, 100), fromDefaults, descriptions.retries, '1'),
   retry_delay: optional(pause, fromDefaults, descriptions.retry_delay, '2s'),
   rise: optional(integer(1, 100), fromDefaults, descriptions.rise, '3'),
+  flap_damping: optional(flag, fromDefaults, descriptions.flap_damping, 'false'),
   warmup: optional(pause, fromDefaults, descriptions.warmup, '5s'),
 };
 

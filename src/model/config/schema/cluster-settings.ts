@@ -34,6 +34,13 @@ export const sync = record('connection sync settings', {
     'Connection sync is enabled by default, because without it a failover resets every connection.',
     'true',
   ),
+  unmanaged_peers: defaulted(
+    flag,
+    'false',
+    'Whether load balancers that are not in the topology, such as a host with keepalived, take part in connection sync. A single director then also syncs, and `firewall: manage` accepts sync messages from any address on the sync interface.',
+    'By default only the directors of the topology sync connections, because sync messages are not authenticated.',
+    'true',
+  ),
   interface: optional(
     interfaceName,
     "the last interface listed under each director's `dip`",

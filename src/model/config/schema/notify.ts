@@ -1,12 +1,27 @@
 /** Schema of `notify` and `alert` for VRRP instances and sync groups. */
 
 import { defaulted, optional, record } from '../parser/combinators.ts';
-import { flag } from '../parser/scalars.ts';
+import { duration, flag } from '../parser/scalars.ts';
 import { argv } from '../parser/secrets-and-commands.ts';
 import { runAsFields } from './run-as.ts';
 
 const command = (when: string, exampleArgument: string) =>
   optional(argv, 'no command', `The command to run ${when}.`, `[/usr/local/bin/announce, ${exampleArgument}]`);
+
+const limit = duration({ min: '1s', max: '1d' });
+
+const timeout = defaulted<number | 'none'>(
+  {
+    ...limit,
+    expected: `${limit.expected}, or none`,
+    json: { anyOf: [limit.json, { const: 'none' }] },
+    parse: (raw, findings) => (raw.kind === 'scalar' && raw.value === 'none' ? 'none' : limit.parse(raw, findings)),
+  },
+  '30s',
+  'The time after which a notify command is killed. With `none`, the command keeps running, and the next command starts after 30s.',
+  'By default a command is killed after 30s, because a command that hangs would delay those for later state changes.',
+  '5m',
+);
 
 const notify = record('commands to run on state transitions', {
   master: command('when the instance or sync group becomes MASTER', 'up'),
@@ -21,12 +36,13 @@ const notify = record('commands to run on state transitions', {
     'any',
   ),
   ...runAsFields,
+  timeout,
 });
 
 export const notifyField = defaulted(
   notify,
   '{}',
-  'Commands to run on VRRP state transitions. They run one at a time, in order, for at most 30s each. When a command exits, its child processes are killed, unless `unconfined` is set. Each command gets the environment variables LVS_CLUSTER, LVS_DIRECTOR, LVS_TYPE, LVS_NAME, LVS_STATE, LVS_FROM, LVS_PRIORITY, LVS_CAUSE, LVS_TIME and LVS_VIPS.',
+  'Commands to run on VRRP state transitions. They run one at a time, in order, each for at most `timeout`. When a command exits, its child processes are killed, unless `unconfined` is set. Each command gets the environment variables LVS_CLUSTER, LVS_DIRECTOR, LVS_TYPE, LVS_NAME, LVS_STATE, LVS_FROM, LVS_PRIORITY, LVS_CAUSE, LVS_TIME and LVS_VIPS.',
   'No notify commands run by default, because they depend on your environment.',
   '{ master: [/usr/local/bin/announce, up] }',
 );
@@ -38,10 +54,11 @@ const realserverCommand = (state: string) =>
     `[/usr/local/bin/rs, ${state}]`,
   );
 
-export const realserverNotify = record('{ up, down, user, group, unconfined }', {
+export const realserverNotify = record('{ up, down, user, group, unconfined, timeout }', {
   up: realserverCommand('up'),
   down: realserverCommand('down'),
   ...runAsFields,
+  timeout,
 });
 
 export const alertField = defaulted(

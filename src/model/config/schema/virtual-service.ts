@@ -247,7 +247,7 @@ const serviceKeys = record('a virtual service', {
   notify: defaulted(
     realserverNotify,
     '{}',
-    'Commands to run when a realserver of the service goes up or down. Each command may run for at most 30s. A command gets the same environment variables as a VRRP notify command, plus LVS_SERVICE and LVS_REALSERVER.',
+    'Commands to run when a realserver of the service goes up or down. A command gets the same environment variables as a VRRP notify command, plus LVS_SERVICE and LVS_REALSERVER.',
     'No notify commands run by default, because they depend on your environment.',
     '{ up: [/usr/local/bin/rs, up] }',
   ),

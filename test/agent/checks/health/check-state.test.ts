@@ -130,3 +130,19 @@ it.each<[HealthStatus[], HealthStatus]>([
   [['up', 'unknown'], 'unknown'],
   [['unknown', 'down', 'up'], 'down'],
 ])('the statuses %j combine to %s', (verdicts, verdict) => expect(combineStatuses(verdicts)).toBe(verdict));
+
+it('retries the first failure of a realserver that starts as up', () => {
+  const failure = { ok: false, latencyMs: 1, error: 'no' } as const;
+  let state: CheckState = { ...createCheckState('unknown', TIMING, 0, 0), startsUp: true };
+  const verdicts = [1, 2, 3].map(() => {
+    state = updateCheckState(state, TIMING, failure, state.nextMs, state.nextMs);
+    return state.verdict;
+  });
+  expect(verdicts).toEqual(['unknown', 'unknown', 'down']);
+});
+
+it('needs only `rise` successes after every failure if flap damping is off', () => {
+  const timing = { ...TIMING, retries: 0, rise: 1 };
+  expect(letters(play('up', '-+-+', timing))).toBe('dudd');
+  expect(letters(play('up', '-+-+', { ...timing, flapDamping: false }))).toBe('dudu');
+});

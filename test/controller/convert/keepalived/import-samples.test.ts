@@ -119,6 +119,7 @@ describe('a setting that keeps its meaning', () => {
   it.each([
     ['fwmark-service', 'DECIDE: add `listen`'],
     ['nat-no-inside-vip', 'DECIDE: rs1 must send its NAT replies through the MASTER'],
+    ['script-weight-small', 'DECIDE: when script alive fails on lb1'],
     ['service-without-vrrp', 'DECIDE: no VRRP instance holds these addresses'],
   ])('%s asks what keepalived.conf does not say', (name, question) => {
     expect(importSample(name).text).toContain(question);
@@ -146,7 +147,14 @@ describe('a setting that keeps its meaning', () => {
   ])('keeps the owner of %j', (lines, expected) => {
     const { config, lost } = importSample('control', (text) => text.replace('priority 100', lines));
     expect(lost).toEqual([]);
-    expect(config.instances[0].notify).toEqual({ master: null, backup: null, fault: null, stop: null, ...expected });
+    expect(config.instances[0].notify).toEqual({
+      master: null,
+      backup: null,
+      fault: null,
+      stop: null,
+      timeout: 'none',
+      ...expected,
+    });
   });
 
   it('keeps interface names that differ between the directors', () => {
@@ -162,7 +170,14 @@ describe('a setting that keeps its meaning', () => {
 
   it('shares the timing of checks in check_defaults', () => {
     const { check_defaults, services } = importSample('check-defaults').yaml;
-    expect(check_defaults).toEqual({ interval: '1m', timeout: '5s', retries: 1, retry_delay: '3s', rise: 1 });
+    expect(check_defaults).toEqual({
+      interval: '1m',
+      timeout: '5s',
+      retries: 1,
+      retry_delay: '3s',
+      rise: 1,
+      flap_damping: false,
+    });
     expect(services.http.checks).toEqual([{ http: '/report' }]);
   });
 
@@ -196,7 +211,7 @@ describe('a setting that keeps its meaning', () => {
 describe('a setting that the topology cannot express as it is', () => {
   it.each([
     ['script-fall', /script ".*"/, 'script ./check', { scripts: { alive: { run: ['./check'] } } }],
-    ['fail-open', 'lb_algo rr', 'lb_algo other', { services: { http: { scheduler: 'other' } } }],
+    ['fail-open', 'lb_algo rr', 'lb_algo twos', { services: { http: { scheduler: 'twos' } } }],
   ])('%s with an invalid value is kept as an open question, and the topology is refused', (name, from, to, kept) => {
     const { yaml, text, required } = importSample(name, (original) => original.replace(from, to));
     expect(yaml).toMatchObject(kept);
@@ -242,6 +257,30 @@ describe('an edited sample', () => {
       front({ advertIntervalMs: 1000 }),
     ],
     ['a no-break space', 'fail-open', replace('lb_algo', '\u00a0lb_algo'), { services: [{ scheduler: 'wlc' }] }],
+    ['a method in small letters', 'fail-open', replace('lb_kind DR', 'lb_kind dr'), { services: [{ mode: 'nat' }] }],
+    ['an unknown scheduler', 'fail-open', replace('lb_algo rr', 'lb_algo RR'), { services: [{ scheduler: 'wlc' }] }],
+    ['a script below its instance', 'script-fall', replace(/(vrrp_script[^}]*\})(.*)/s, '$2\n$1'), { scripts: [] }],
+    [
+      'script security',
+      'script-user-default',
+      prepend('enable_script_security'),
+      script({ user: 'keepalived_script' }),
+    ],
+    ['a weight on the owner', 'script-weight-single', replace(/priority \d+/, 'priority 255'), { scripts: [] }],
+    [
+      'a single director that syncs',
+      'fail-open',
+      prepend('lvs_sync_daemon eth0 front'),
+      { sync: { unmanagedPeers: true } },
+    ],
+    ['no refresh of gratuitous ARP', 'control', (text) => text, front({ garp: { refreshMs: 0 } })],
+    [
+      'mail only about one instance',
+      'mail',
+      (text) =>
+        `${text}\nvrrp_instance back {\ninterface eth0\nvirtual_router_id 9\nvirtual_ipaddress { 10.9.0.1 }\n}\n`,
+      { instances: [{ alert: true }, { alert: false }] },
+    ],
     ['no mail sender', 'mail', replace(/notification_email_from.*/, ''), { alerts: { smtp: { tls: 'none' } } }],
     ['unquoted arguments', 'script-fall', replace(/script ".*"/, 'script /bin/a b c'), script({ run: ['/bin/a'] })],
     ['ops with TCP', 'fail-open', replace('lb_algo rr', 'ops'), { services: [{ onePacket: false }] }],

@@ -4,7 +4,7 @@
  */
 
 import type { Config } from '../../../../model/config/config.ts';
-import { listIpvsSysctls } from '../../../../model/config/connection-sync.ts';
+import { isSyncActive, listIpvsSysctls } from '../../../../model/config/connection-sync.ts';
 import { omitUnusedDestinations, selectDirectorConfig } from '../../../../model/config/per-director.ts';
 import { toSingleLine } from '../../../../model/single-line-text.ts';
 import { type ConfNode, formatConf, formatSeconds, includeIf } from './conf-syntax.ts';
@@ -83,7 +83,7 @@ function buildGlobalLines(config: Config, director: string): readonly ConfNode[]
     ...(udp === null ? [] : [`udp ${formatSeconds(udp)}`]),
   ];
   const syncInterface = sync.interface ?? directors.find(({ name }) => name === director)?.dips.at(-1)?.interface;
-  const isSynced = sync.enabled && syncInterface !== undefined && services.length > 0 && directors.length > 1;
+  const isSynced = isSyncActive(config) && syncInterface !== undefined && services.length > 0;
   const garpIntervalMs = Math.max(0, ...instances.map(({ garp }) => garp.intervalMs));
   const daemon = `id ${sync.id} maxlen ${sync.maxlen} port ${sync.port} ttl ${sync.ttl} group ${sync.group}`;
   return [

@@ -10,7 +10,7 @@ import {
 } from '../../editable-yaml-tree.ts';
 
 /** The timing keys that every imported check has. */
-const TIMING_KEYS = ['interval', 'timeout', 'retries', 'retry_delay', 'rise'];
+const TIMING_KEYS = ['interval', 'timeout', 'retries', 'retry_delay', 'rise', 'flap_damping'];
 
 const COMMENT = "The timing that keepalived uses. lvsctl's own defaults differ.";
 

@@ -57,8 +57,9 @@ export function resolveTiming(checker: string, own: Timing, service: Timing, at:
     entry('timeout', timeout, at),
     own.retries ?? entry('retries', DEFAULT_RETRIES[checker] ?? 1, at),
     own.retry_delay ?? entry('retry_delay', retryDelay, at),
-    // keepalived has no such setting: one successful check is enough.
+    // In keepalived, one successful check is always enough.
     entry('rise', 1, at),
+    entry('flap_damping', false, at),
     ...(own.warmup === undefined ? [] : [own.warmup]),
   ];
 }

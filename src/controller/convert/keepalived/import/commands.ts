@@ -60,6 +60,15 @@ const DEFAULT_USER_COMMENT =
 /** The owner of commands if keepalived.conf names none. */
 export const DEFAULT_SCRIPT_USER: Entry = entry('owner', map(entry('user', 'root', null, DEFAULT_USER_COMMENT)));
 
+const SECURE_USER_COMMENT =
+  'DECIDE: with enable_script_security, keepalived runs this only if the user keepalived_script exists.';
+
+/** The owner of commands if keepalived.conf names none but sets `enable_script_security`. */
+export const SECURE_SCRIPT_USER: Entry = entry(
+  'owner',
+  map(entry('user', 'keepalived_script', null, SECURE_USER_COMMENT)),
+);
+
 export const ROOT_OWNER: Entry = entry('owner', map(entry('user', 'root')));
 
 /** Wraps a command that root starts, so that it runs as its owner. */

@@ -6,7 +6,7 @@ import type { DirectorHost } from './director-host.ts';
 import { findTemplateLine } from './foreign-formats.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { type KeepalivedConfig, parseKeepalivedConfig } from './keepalived-config.ts';
-import { reportKeepalivedControl } from './keepalived-control.ts';
+import { reportKeepalivedControl, reportUnreadScripts } from './keepalived-control.ts';
 import type { ConfEnvironment, SourceFile } from './preprocessor.ts';
 import { parseStatements, type Statement } from './statement-parser.ts';
 
@@ -32,6 +32,7 @@ export function parseDirector(
   const table = parseTable(source, notes);
   const statements = conf === null ? [] : parseConf(conf, environment, notes);
   reportKeepalivedControl(statements, name, host?.scriptLines ?? [], notes);
+  if (host === null) reportUnreadScripts(statements, notes);
   const scriptUser = host === null ? DEFAULT_SCRIPT_USER : getHostScriptUser(host.keepalived.hasScriptUser);
   const defaults = { scriptUser, table: table.services, addresses: host?.addresses ?? [] };
   return { keepalived: parseKeepalivedConfig(statements, defaults, notes), table };

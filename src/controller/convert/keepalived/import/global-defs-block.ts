@@ -9,10 +9,10 @@ import {
   parseInteger,
   readBlock,
 } from './block-reader.ts';
-import { parseUser } from './commands.ts';
+import { parseUser, SECURE_SCRIPT_USER } from './commands.ts';
 import { createGarpHandlers, type GarpSettings } from './gratuitous-arp.ts';
 import type { ImportNotes } from './import-notes.ts';
-import { buildAlertsSection, MAIL_KEYWORDS } from './mail-settings.ts';
+import { buildAlertsSection, isVrrpMailDefault, MAIL_KEYWORDS } from './mail-settings.ts';
 import { SKIPPED_IN_GLOBAL_DEFS } from './skipped-global-keywords.ts';
 import type { Statement } from './statement-parser.ts';
 
@@ -35,6 +35,7 @@ interface GlobalState {
 export interface GlobalSettings extends Readonly<Omit<GlobalState, 'ipvs'>> {
   /** The topology sections `ipvs` and `alerts`. */
   readonly sections: readonly Entry[];
+  readonly mailsAboutVrrp: boolean;
 }
 
 /**
@@ -60,10 +61,15 @@ export function parseGlobalDefs(
   };
   const settings = statements.filter(({ words }) => words[0] === 'global_defs').flatMap(getBlockStatements);
   const others = settings.filter(({ words }) => !MAIL_KEYWORDS.includes(words[0] ?? ''));
+  if (settings.some(({ words }) => words[0] === 'enable_script_security')) state.scriptUser = SECURE_SCRIPT_USER;
   readBlock(others, createHandlers(state, notes), SKIPPED_IN_GLOBAL_DEFS, notes);
   const ipvs = [...state.ipvs.values()];
   const ipvsSection = ipvs.length === 0 ? [] : [entry('ipvs', map(...ipvs), ipvs[0]?.at)];
-  return { ...state, sections: [...ipvsSection, ...buildAlertsSection(settings, statements, notes)] };
+  return {
+    ...state,
+    mailsAboutVrrp: isVrrpMailDefault(settings),
+    sections: [...ipvsSection, ...buildAlertsSection(settings, statements, notes)],
+  };
 }
 
 function createHandlers(state: GlobalState, notes: ImportNotes): KeywordHandlers {

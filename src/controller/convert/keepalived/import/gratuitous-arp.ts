@@ -41,7 +41,9 @@ export function createGarpHandlers(
 
 export function buildGarpEntry(settings: GarpSettings): Entry[] {
   const directKeys = ['count', 'again_after', 'again', 'refresh', 'refresh_count', 'interval'];
-  const parts = directKeys.flatMap((key) => settings[key] ?? []);
+  // By default, keepalived does not repeat gratuitous ARP periodically.
+  const effective: GarpSettings = { refresh: entry('refresh', '0s'), ...settings };
+  const parts = directKeys.flatMap((key) => effective[key] ?? []);
   const lower = [
     ['count', 'lower_count'],
     ['after', 'lower_after'],
@@ -50,5 +52,5 @@ export function buildGarpEntry(settings: GarpSettings): Entry[] {
     return setting === undefined ? [] : [{ ...setting, key }];
   });
   const all = lower.length === 0 ? parts : [...parts, entry('lower_priority', map(...lower), lower[0]?.at ?? null)];
-  return all.length === 0 ? [] : [entry('garp', map(...all), all[0]?.at ?? null)];
+  return [entry('garp', map(...all), all.find(({ at }) => at !== null)?.at)];
 }

@@ -1,4 +1,5 @@
 /** Converts the statements of one keepalived.conf into topology entries, and adds notes for everything else. */
+
 import type { HostAddress } from '../../../host/facts/network.ts';
 import type { Entry } from '../../editable-yaml-tree.ts';
 import type { IpvsService } from '../../ipvsadm/parse-rules.ts';
@@ -6,12 +7,13 @@ import { readBlock } from './block-reader.ts';
 import { parseGlobalDefs } from './global-defs-block.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { parseServerGroup } from './listen-addresses.ts';
+import { buildAlertEntry } from './mail-settings.ts';
 import { SKIPPED_AT_TOP_LEVEL } from './skipped-global-keywords.ts';
 import { applySslBlock } from './ssl-block.ts';
 import type { Statement } from './statement-parser.ts';
 import { buildSyncSection } from './sync-daemon.ts';
 import { type KeepalivedSyncGroup, parseSyncGroup } from './sync-group-block.ts';
-import type { ScriptsByName } from './track-blocks.ts';
+import type { ScriptsByName, TrackerDefinitions } from './track-blocks.ts';
 import { parseTrackProcess } from './track-process-block.ts';
 import { type KeepalivedService, parseVirtualServer } from './virtual-server-block.ts';
 import { type KeepalivedInstance, parseInstance } from './vrrp-instance-block.ts';
@@ -62,18 +64,26 @@ export function parseKeepalivedConfig(
   const { routerId, scriptUser } = globals;
   const scripts = mapByName('vrrp_script', (block) => parseVrrpScript(block, scriptUser, notes));
   const processes = mapByName('vrrp_track_process', (block) => parseTrackProcess(block, notes));
-  const groups = findBlocks('vrrp_sync_group').map((block) =>
-    parseSyncGroup(block, { scripts, processes }, scriptUser, notes),
-  );
-  const context = {
-    globals,
-    scripts,
-    processes,
-    groups,
-    virtualInterfaces: new Set<string>(),
-    addresses: host.addresses,
+  // keepalived looks up a tracker when it reads the name, so only the definitions above that line count.
+  const selectDefinitions = (block: Statement): TrackerDefinitions => {
+    const earlier = new Set(
+      statements.slice(0, statements.indexOf(block)).map(({ words }) => `${words[0]} ${words[1]}`),
+    );
+    const select = <Value>(keyword: string, all: ReadonlyMap<string, Value>): Map<string, Value> =>
+      new Map([...all].filter(([name]) => earlier.has(`${keyword} ${name}`)));
+    return { scripts: select('vrrp_script', scripts), processes: select('vrrp_track_process', processes) };
   };
-  const instances = findBlocks('vrrp_instance').flatMap((block) => parseInstance(block, context, notes) ?? []);
+  const groups = findBlocks('vrrp_sync_group').map((block) => {
+    const group = parseSyncGroup(block, selectDefinitions(block), scriptUser, notes);
+    return { ...group, notify: [...group.notify, ...buildAlertEntry(block, globals)] };
+  });
+  const context = { globals, groups, virtualInterfaces: new Set<string>(), addresses: host.addresses };
+  const instances = findBlocks('vrrp_instance').flatMap((block) => {
+    const instance = parseInstance(block, { ...context, ...selectDefinitions(block) }, notes);
+    return instance === undefined
+      ? []
+      : { ...instance, shared: [...instance.shared, ...buildAlertEntry(block, globals)] };
+  });
   const serverGroups = mapByName('virtual_server_group', (block) => parseServerGroup(block, notes));
   const services = findBlocks('virtual_server').flatMap((block) =>
     parseVirtualServer(block, { groups: serverGroups, scriptUser, table: host.table }, notes),
@@ -97,6 +107,11 @@ function selectTrackedScripts(
   const parts = [...scripts.values()].map(({ part }) => part);
   for (const { key, at } of parts)
     if (!tracked.has(key) && at !== null)
-      notes.add('harmless', at, `vrrp_script ${key}`, 'no instance tracks the script, so keepalived does not run it');
+      notes.add(
+        'harmless',
+        at,
+        `vrrp_script ${key}`,
+        'no instance makes use of the script, so keepalived does not run it',
+      );
   return parts.filter(({ key }) => tracked.has(key));
 }

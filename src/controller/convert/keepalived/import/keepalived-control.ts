@@ -49,3 +49,13 @@ export function reportKeepalivedControl(
     if (command !== undefined) notes.add('lost', at, command, REASON, 'controls-keepalived');
   }
 }
+
+/** Without access to the director, an import cannot look into the scripts. */
+export function reportUnreadScripts(statements: readonly Statement[], notes: ImportNotes): void {
+  const [first] = listCommands(statements).filter(({ text }) =>
+    /\.(sh|py|pl)\b|\/(etc|opt|local|root|home)\//.test(text),
+  );
+  const reason =
+    'if a script stops keepalived, it no longer causes a failover; `import --from` checks the scripts for that';
+  if (first !== undefined) notes.add('decide', first.at, 'scripts on the director', reason);
+}

@@ -44,6 +44,23 @@ export function buildAlertsSection(
   return [entry('alerts', map(entry('smtp', smtp, at)), at)];
 }
 
+/** Whether `global_defs` turns on mail about all instances and sync groups. */
+export function isVrrpMailDefault(settings: readonly Statement[]): boolean {
+  const findLast = (keyword: string) => settings.findLast(({ words }) => words[0] === keyword);
+  const setting = findLast('smtp_alert_vrrp') ?? findLast('smtp_alert');
+  return setting !== undefined && isOn(setting);
+}
+
+/** Returns `alert: false` for an instance or a sync group about which keepalived sends no mail. */
+export function buildAlertEntry(
+  block: Statement,
+  { sections, mailsAboutVrrp }: { readonly sections: readonly Entry[]; readonly mailsAboutVrrp: boolean },
+): Entry[] {
+  const own = getBlockStatements(block).findLast(({ words }) => words[0] === 'smtp_alert');
+  const isAlerting = own === undefined ? mailsAboutVrrp : isOn(own);
+  return isAlerting || !sections.some(({ key }) => key === 'alerts') ? [] : [entry('alert', false, block.at)];
+}
+
 function toTextEntry(key: string, statement: Statement | undefined): Entry | null {
   return statement === undefined ? null : entry(key, escapeSecretSyntax(statement.words[1] ?? ''), statement.at);
 }

@@ -48,7 +48,7 @@ export class NotifyCommands {
     const all = this.#commands.map(({ command }) => command);
     if (all.length === 0) return [];
     const runAs = buildRunAsEntries(this.#findSharedOwner() ?? ROOT_OWNER, all, this.#notes);
-    return [entry('notify', map(...this.list('notify'), ...runAs), all[0]?.at)];
+    return [entry('notify', map(...this.list('notify'), ...runAs, entry('timeout', 'none')), all[0]?.at)];
   }
 
   /** If the commands have different owners, the section runs as root and each command switches to its owner. */

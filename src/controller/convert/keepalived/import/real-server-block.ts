@@ -74,7 +74,15 @@ export function parseRealServer(
   // A realserver with several ports needs the port in each of its entries.
   const isRepeated = service.servers.some((other) => other !== server && other.words[1] === words[1]);
   const translatesPort = service.mode === 'nat' && serverPort !== null && (serverPort !== servicePort || isRepeated);
+  if (service.mode !== 'nat') reportIgnoredPort(server, serverPort, servicePort, notes);
   const { timing, virtualhost, weight, policy, thresholds, checkers } = readServerBlock(server, service, notes);
+  if (policy.notifyUp !== null && !policy.startsDown)
+    notes.add(
+      'decide',
+      policy.notifyUp.at,
+      'notify_up',
+      'lvsctl also runs this command for the first successful check after a boot',
+    );
   const ownPort = (service.mode === 'nat' ? serverPort : null) ?? (servicePort || null);
   const inherited = {
     timing,
@@ -91,6 +99,17 @@ export function parseRealServer(
   ];
   const checks = checkers.flatMap((checker) => parseChecker(checker, inherited, notes));
   return { at, address, parts, checks, policy };
+}
+
+function reportIgnoredPort(
+  server: Statement,
+  port: number | null,
+  servicePort: number | null,
+  notes: ImportNotes,
+): void {
+  if (port === null || !servicePort || port === servicePort) return;
+  const reason = `only NAT can change the port, so clients reach port ${servicePort}, as with keepalived`;
+  notes.add('decide', server.at, formatStatement(server), reason);
 }
 
 function readServerBlock(server: Statement, service: ParentService, notes: ImportNotes): ServerState {

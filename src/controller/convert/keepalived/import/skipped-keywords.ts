@@ -23,7 +23,7 @@ export const SKIPPED_IN_INSTANCE: SkippedKeywords = {
   promote_secondaries: ['harmless', ALWAYS_ENABLED],
   check_unicast_src: ['harmless', ALWAYS_ENABLED],
   skip_check_adv_addr: ['harmless', 'lvsctl does not compare the address lists in advertisements'],
-  smtp_alert: ['harmless', 'all instances send alerts if `alerts` is configured'],
+  smtp_alert: ['harmless', 'an instance sends alerts unless it has `alert: false`'],
   debug: ['harmless', 'lvs-agent has its own log'],
   no_accept: ['lost', 'lvsctl always accepts packets addressed to a VIP'],
   lower_prio_no_advert: [

@@ -67,11 +67,19 @@ export function buildDraft(directors: readonly ImportedDirector[], options: Draf
     routers.length === 0 ? null : entry('vrrp', buildVrrpSection(routers, secrets, notes)),
     ...buildSyncGroupsSection(directors, routers, notes),
     buildExternalVipsEntry(directors, notes),
-    ...mergeEntries(shareAlerts(sections, notes), { section: null, name: 'global_defs' }, notes),
+    ...mergeEntries(shareAlerts(sections, notes), { section: null, name: 'global_defs' }, notes).map((section) =>
+      directors.length === 1 ? allowUnmanagedSync(section) : section,
+    ),
     directors.length > 1 && merged.length > 0 && !isSynced ? NO_SYNC : null,
     defaults,
     merged.length === 0 ? null : entry('services', services),
   );
+}
+
+/** A single director can sync connections only with a host that was not imported. */
+function allowUnmanagedSync(section: Entry): Entry {
+  if (section.key !== 'sync' || section.draft.kind !== 'map') return section;
+  return { ...section, draft: map(...section.draft.entries, entry('unmanaged_peers', true)) };
 }
 
 /** Gives every director the mail settings, if only some of them send mail. */

@@ -61,7 +61,9 @@ function parseProcessTracker(
   const process = processes.get(name);
   if (process === undefined || (option ?? 'weight') !== 'weight') {
     const cause =
-      process === undefined ? 'no vrrp_track_process with a process has this name' : `${option} is not an option`;
+      process === undefined
+        ? 'no earlier vrrp_track_process with a process has this name'
+        : `${option} is not an option`;
     notes.add('harmless', at, formatStatement(line), `${cause}, so keepalived ignores this line too`);
     return undefined;
   }
@@ -83,7 +85,12 @@ function parseTracker(
   const [name = '', option, , direction] = line.words;
   const defaults = kind === 'scripts' ? scripts.get(name) : { weight: 0, isReversed: false };
   if (defaults === undefined) {
-    notes.add('harmless', at, formatStatement(line), 'no vrrp_script has this name, so keepalived ignores it too');
+    notes.add(
+      'decide',
+      at,
+      formatStatement(line),
+      'no earlier vrrp_script has this name, so keepalived does not track it either',
+    );
     return undefined;
   }
   const own = option === 'weight' ? parseInteger(line, notes, 2) : undefined;
@@ -107,6 +114,14 @@ export function removeWeights(trackers: readonly KeepalivedTracker[], notes: Imp
     notes.add('harmless', tracker.at, tracker.name, `keepalived also ignores ${ignored} in a member of a sync group`);
     return tracker.kind === 'scripts' ? [] : [{ ...tracker, weight: 0, hasOwnWeight: false }];
   });
+}
+
+/** keepalived does not track interfaces and scripts with a weight on the address owner, whose priority is fixed. */
+export function removeOwnerWeights(trackers: readonly KeepalivedTracker[], notes: ImportNotes): KeepalivedTracker[] {
+  const ignored = trackers.filter(({ weight, kind }) => weight !== 0 && kind !== 'processes');
+  for (const { at, name } of ignored)
+    notes.add('decide', at, name, 'keepalived also ignores a tracker with a weight if the priority is 255');
+  return trackers.filter((tracker) => !ignored.includes(tracker));
 }
 
 /** Builds the `track` entry of an instance. Of two trackers with the same name, the first is used. */

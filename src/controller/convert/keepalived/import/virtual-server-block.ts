@@ -1,4 +1,5 @@
 /** Converts a `virtual_server … { … }` block (keepalived.conf(5), "LVS configuration"). */
+
 import { formatEndpoint } from '../../../../model/address.ts';
 import {
   areDraftsEqual,
@@ -22,6 +23,7 @@ import {
   readBlock,
 } from './block-reader.ts';
 import { createTimingHandlers, type Timing } from './check-timing.ts';
+import { parseMethod, parseScheduler, parseTunnel } from './forwarding-settings.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { type KeepalivedListener, resolveListeners } from './listen-addresses.ts';
 import { NotifyCommands } from './notify-commands.ts';
@@ -90,6 +92,13 @@ export function parseVirtualServer(
   // IPVS accepts a service for all ports only with persistence, so keepalived turns that on.
   if (addressListeners.some(({ port }) => port === 0) && !state.parts.has('persistence'))
     parsePersistence(state, at, {}, notes);
+  if (protocol === 'udp' && !state.parts.has('one_packet') && usesInhibit(statement))
+    notes.add(
+      'decide',
+      at,
+      'inhibit_on_failure',
+      'with UDP, lvsctl removes a failed realserver, so that its flows move to another one',
+    );
   const buildService = (serviceListeners: readonly KeepalivedListener[], mark: number | null): KeepalivedService => ({
     at,
     name: chooseServiceName(statement, serviceListeners, protocol, mark),
@@ -102,6 +111,10 @@ export function parseVirtualServer(
     ...(addressListeners.length > 0 ? [buildService(addressListeners, null)] : []),
     ...marks.map((mark) => buildService([], mark)),
   ];
+}
+
+function usesInhibit(statement: Statement): boolean {
+  return statement.words[0] === 'inhibit_on_failure' || getBlockStatements(statement).some(usesInhibit);
 }
 
 /** Returns the protocol that the running keepalived chose for a virtual_server, or null if the table does not tell. */
@@ -223,8 +236,8 @@ function createHandlers(state: ServiceState, notes: ImportNotes): KeywordHandler
     if (draft !== undefined) state.parts.set(key, entry(key, draft, at));
   };
   const method = (statement: Statement): void => {
-    const [, methodName = 'NAT', ...rest] = statement.words;
-    state.mode = methodName.toLowerCase();
+    const [, , ...rest] = statement.words;
+    state.mode = parseMethod(statement, notes);
     put('mode', state.mode, statement.at);
     const tunnel = parseTunnel(rest, statement.at, notes);
     if (tunnel !== null) put('tunnel', tunnel, statement.at);
@@ -235,8 +248,7 @@ function createHandlers(state: ServiceState, notes: ImportNotes): KeywordHandler
   // keepalived replaces a quorum of 0 with the default.
   const quorumNumber = (key: string) => (statement: Statement) =>
     putQuorum(optionalEntry(key, parseInteger(statement, notes) || undefined, statement.at));
-  const scheduler = (statement: Statement): void =>
-    put('scheduler', (statement.words[1] ?? '').toLowerCase(), statement.at);
+  const scheduler = (statement: Statement): void => put('scheduler', parseScheduler(statement, notes), statement.at);
   const flag = (name: string) => () => void state.flags.add(name);
   return {
     ...createTimingHandlers(state, 'server', notes),
@@ -280,22 +292,9 @@ function createHandlers(state: ServiceState, notes: ImportNotes): KeywordHandler
     },
     sorry_server_inhibit: (statement) => void state.sorry.push(entry('quiesce', true, statement.at)),
     sorry_server_lvs_method: (statement) =>
-      void state.sorry.push(entry('mode', (statement.words[1] ?? '').toLowerCase(), statement.at)),
+      void state.sorry.push(entry('mode', parseMethod(statement, notes), statement.at)),
     real_server: (statement) => void state.servers.push(statement),
   };
-}
-
-/** Parses `type gue port 6080 nocsum`. keepalived uses no checksum by default (the flags in ipvs_cmd are 0). */
-function parseTunnel(words: readonly string[], at: Origin, notes: ImportNotes): Draft | null {
-  if (words[0] !== 'type') return null;
-  const [, type = ''] = words;
-  const port = words[words.indexOf('port') + 1];
-  if (words.includes('remcsum')) notes.add('lost', at, 'remcsum', 'lvsctl does not support remote checksum offload');
-  return map(
-    entry('type', type, at),
-    words.includes('port') ? entry('port', Number(port), at) : null,
-    type === 'ipip' ? null : entry('checksum', words.includes('csum'), at),
-  );
 }
 
 /**

@@ -19,7 +19,13 @@ import { createNotifyHandlers, NotifyCommands } from './notify-commands.ts';
 import { SKIPPED_IN_INSTANCE } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
 import type { KeepalivedSyncGroup } from './sync-group-block.ts';
-import { createTrackHandlers, type KeepalivedTracker, removeWeights, type TrackerDefinitions } from './track-blocks.ts';
+import {
+  createTrackHandlers,
+  type KeepalivedTracker,
+  removeOwnerWeights,
+  removeWeights,
+  type TrackerDefinitions,
+} from './track-blocks.ts';
 import { chooseVirtualInterfaceName, parseVirtualInterfaceName } from './use-vmac.ts';
 import { parseVip, type VipContext } from './virtual-ipaddress.ts';
 import { parseRoute } from './virtual-routes.ts';
@@ -75,7 +81,7 @@ export function parseInstance(
   const family = first === undefined ? 4 : getFamily(first.address);
   const version = family === 6 ? 3 : (state.version?.number ?? globals.version);
   const trackers = addGroupTrackers(
-    state.trackers,
+    resolvePriority(state) === OWNER_PRIORITY ? removeOwnerWeights(state.trackers, notes) : state.trackers,
     groups.find(({ members }) => members.includes(name)),
     notes,
   );

@@ -40,8 +40,8 @@ function roundTrip(config: Config): Config {
 
 /**
  * Removes differences that have no effect: the default sync interface (keepalived needs it explicitly), whether a
- * weight is set on the realserver or in the service, and default ports. Also removes `rise` and `fail_open`, which
- * keepalived lacks.
+ * weight is set on the realserver or in the service, and default ports. Also removes `rise`, `flap_damping` and
+ * `fail_open`, which keepalived lacks.
  */
 function normalize(config: Config) {
   return {
@@ -58,7 +58,7 @@ function normalize(config: Config) {
         port: realserver.port ?? service.listen[0]?.port,
         checks: realserver.checks.map((check) => ({
           ...check,
-          timing: { ...check.timing, rise: undefined },
+          timing: { ...check.timing, rise: undefined, flapDamping: undefined },
           target: { ...check.target, port: check.target.port ?? realserver.port ?? service.listen[0]?.port },
         })),
       })),
@@ -110,7 +110,7 @@ function listDifferences(before, after, path = []) {
 const NOT_COMPARED = [
   /^(directors\.\d\.dips|realservers\.\d\.rips)/,
   /^(ipvs\.(sysctl|connectionTableBits)|sync\.byPackets)/,
-  /\.(startAfter|drain\.timeoutMs|notify\.user)/,
+  /\.(startAfter|drain\.timeoutMs|notify\.(user|timeout))/,
 ];
 
 /** Returns the places in a configuration that a reported topology key accounts for. */
