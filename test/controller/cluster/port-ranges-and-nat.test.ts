@@ -1,0 +1,121 @@
+/** Tests how the controller treats port ranges, external marks and source NAT. */
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { planPathProbes } from '../../../src/agent/checks/health/path-probe-plan.ts';
+import { listRelayMarkRules } from '../../../src/agent/ipvs/table/failover-connection-relay.ts';
+import { listConnectionCaveats } from '../../../src/controller/cluster/failover/connection-caveats.ts';
+import { listTrafficWarnings } from '../../../src/controller/cluster/plan/traffic-warnings.ts';
+import { buildDesiredHosts } from '../../../src/controller/host/desired/compute-desired-state.ts';
+import { establishedFact } from '../../../src/controller/host/facts/established-connections.ts';
+import { parseIptablesNat } from '../../../src/controller/host/facts/iptables-nat-rules.ts';
+import { parseIptablesFilter } from '../../../src/controller/host/facts/iptables-rules.ts';
+import { findCapture } from '../../../src/controller/host/operations/captured-traffic.ts';
+import { assessFilter } from '../../../src/controller/host/operations/firewall/assess-traffic.ts';
+import { formatAcceptRule } from '../../../src/controller/host/operations/firewall/rule-text.ts';
+import { storedConfig } from '../../agent/stored-config-fixture.ts';
+import { freshFacts } from '../host/operations/host-facts-fixture.ts';
+
+function configWith(service: string, realserver = 'gateway: 10.0.0.8') {
+  return storedConfig(`cluster: a
+directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
+realservers: { web1: { rip: 10.0.0.3, ${realserver} } }
+vrrp: { one: { vrid: 1, vips: [10.0.0.9, 10.0.0.8], prefer: [lb1, lb2] } }
+services: { app: { ${service} } }`).config;
+}
+
+const RANGE = 'listen: 10.0.0.9:30000-30999';
+const EXTERNAL = 'fwmark: { mark: 5, external: true }';
+const listWarnings = (before: string, after: string) =>
+  listTrafficWarnings(configWith(before), configWith(after)).map(({ what }) => what);
+
+describe('a port range', () => {
+  it('is one firewall rule on each host, and one policy rule', () => {
+    const [lb1, , web1] = buildDesiredHosts(configWith(`${RANGE}, mode: nat`));
+    const listRules = ({ inbound }) =>
+      inbound.filter(({ purpose }) => purpose.includes('app')).map((traffic) => formatAcceptRule('nft', traffic));
+    expect(listRules(lb1)).toEqual(['tcp dport 30000-30999 accept', 'ip saddr 10.0.0.3 tcp sport 30000-30999 accept']);
+    expect(listRules(web1)).toEqual(['tcp dport 30000-30999 accept']);
+    expect(web1.placed.returnRoute.ports).toEqual(['tcp/30000-30999']);
+  });
+
+  it('routes all replies through the gateway if it ends at a port that a policy rule cannot match', () => {
+    const [, , web1] = buildDesiredHosts(configWith('listen: 10.0.0.9:1024-65535, mode: nat'));
+    expect(web1.placed.returnRoute).not.toHaveProperty('ports');
+  });
+
+  it('selects exactly its own connections from the connection table', () => {
+    const port = fc.integer({ min: 1, max: 65_535 });
+    fc.assert(
+      fc.property(port, port, port, (one, other, sample) => {
+        const [first, last] = [Math.min(one, other), Math.max(one, other)];
+        const script = establishedFact.script({ listeners: [{ address: '10.0.0.9', port: first, lastPort: last }] });
+        const pattern = new RegExp(/grep -E '(.*?)'/.exec(script)[1]);
+        for (const own of [first - 1, first, sample, last, Math.min(last + 1, 65_535)]) {
+          const hex = own.toString(16).toUpperCase().padStart(4, '0');
+          const line = `TCP 0A000063 C000 0A000009 ${hex} 0A000003 ${hex} ESTABLISHED 899`;
+          expect(pattern.test(line)).toBe(own >= first && own <= last);
+        }
+      }),
+    );
+  });
+
+  it.each([
+    ['30500', false],
+    ['1:40000', true],
+    ['31000', undefined],
+  ])('is compared with a DNAT rule for port %s', (ports, isCertain) => {
+    const tables = parseIptablesNat('iptables', [`-A PREROUTING -p tcp -m tcp --dport ${ports} -j REDIRECT`]);
+    const [listener] = configWith(`${RANGE}, mode: dr`).services[0].listen;
+    expect(findCapture(tables, { ...listener, device: 'eth1' })?.isCertain).toBe(isCertain);
+  });
+
+  it.each([
+    ['mode: dr, checks: [{ tcp: 30500 }]', 30_500, 30_500],
+    ['mode: dr, checks: [{ tcp: 80 }]', undefined, 0],
+    ['mode: nat, realservers: [{ name: web1, port: 80 }], checks: [{ tcp: 80 }]', 30_000, 80],
+  ])('is probed only on a port that must be open: %s', (keys, port, realserverPort) => {
+    const planned = planPathProbes(configWith(`${RANGE}, ${keys}`), 'lb1', {});
+    expect(planned.map((probe) => [probe.spec.port, probe.realserverPort])).toEqual([[port, realserverPort]]);
+  });
+
+  it('causes a warning when it shrinks, but not when it grows', () => {
+    const [narrow, wide] = [`${RANGE}, mode: dr`, 'listen: 10.0.0.9:29000-31999, mode: dr'];
+    expect(listWarnings(narrow, wide)).toEqual([]);
+    expect(listWarnings(wide, narrow)).toEqual([expect.stringContaining('ports that it loses are cut')]);
+  });
+});
+
+it('a hand-over relays a range with one rule, and never overwrites an external mark', () => {
+  const listRules = (keys: string) => listRelayMarkRules(configWith(`${RANGE}, ${keys}`), new Set(['one']));
+  expect(listRules('mode: dr')).toMatchObject([{ port: 30_000, lastPort: 30_999, midstream: true }]);
+  expect(listRules(`mode: dr, ${EXTERNAL}`)).toEqual([]);
+});
+
+it('a plan warns when the rules for a mark become the task of another program', () => {
+  expect(listWarnings(`${RANGE}, mode: dr, fwmark: 5`, `mode: dr, ${EXTERNAL}`)).toEqual([
+    expect.stringContaining('lvsctl removes its rules for mark 5'),
+  ]);
+});
+
+it.each([
+  ['-P FORWARD DROP', 'blocked'],
+  ['-P FORWARD DROP\n-A FORWARD -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT', 'open'],
+])('judges the replies of source NAT in the firewall %j', (rules, verdict) => {
+  const [lb1] = buildDesiredHosts(configWith('listen: 10.0.0.9:80, mode: nat, source_nat: true'));
+  const filter = parseIptablesFilter('iptables-legacy', rules.split('\n'), 'FORWARD');
+  const forwarded = lb1.inbound.filter((traffic) => traffic.forwarded);
+  expect(assessFilter(filter, forwarded, freshFacts())).toMatchObject([{ verdict }]);
+});
+
+it('a plan and a failover name the limits of a layout only if it is in use', () => {
+  const describeLimits = (keys: string, realserver?: string) => {
+    const config = configWith(`listen: 10.0.0.9:80, mode: nat${keys}`, realserver);
+    const caveats = listConnectionCaveats(config, new Set(['10.0.0.9', '10.0.0.8']));
+    return [...(buildDesiredHosts(config)[0].director.notes ?? []), ...caveats].join('\n');
+  };
+  const hostWide = 'gateway: { via: 10.0.0.8, scope: host }';
+  expect(describeLimits('')).toBe('');
+  expect(describeLimits(', source_nat: true')).toMatch(/hides the client's address.*\n.*do not survive/);
+  expect(describeLimits('', hostWide)).toMatch(/^outbound connections of web1 .*`masquerade: true`\.$/);
+  expect(describeLimits('', `${hostWide}, masquerade: true`)).toMatch(/only new connections work.*\n.*do not survive/);
+});
