@@ -108,6 +108,22 @@ export function formatEndpoint(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
+/** One port, or the range from `port` to `lastPort`. */
+export interface Ports {
+  readonly port: number;
+  readonly lastPort?: number | undefined;
+}
+
+/** Returns `80`, or `30000-30999` for a range. */
+export function formatPorts({ port, lastPort }: Ports, separator = '-'): string {
+  return lastPort === undefined ? `${port}` : `${port}${separator}${lastPort}`;
+}
+
+/** Returns `192.0.2.100:80` or `[2001:db8::1]:30000-30999`. */
+export function formatListenAddress({ address, port, lastPort }: Ports & { readonly address: string }): string {
+  return `${formatEndpoint(address, port)}${lastPort === undefined ? '' : `-${lastPort}`}`;
+}
+
 /** A network with a prefix length, or the addresses from `first` to `last`. */
 export type AddressRange =
   | { readonly network: Address; readonly prefixLength: number }

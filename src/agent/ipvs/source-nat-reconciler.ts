@@ -2,7 +2,8 @@
  * Keeps the source NAT rules installed. Each version of nft and iptables prints these rules differently, so they are
  * not parsed. The listing is saved after each write, and the rules are written again when the listing changes.
  */
-import type { Firewall, SourceNatRule } from '../kernel/firewall.ts';
+import type { Firewall } from '../kernel/firewall.ts';
+import type { SourceNatRule } from '../wire/source-nat-rule.ts';
 
 export class SourceNatReconciler {
   readonly #firewall: Firewall;

@@ -4,8 +4,8 @@
  * realserver. The interface also covers the rules for source NAT. The agent has its own nftables tables or
  * iptables-legacy chains and replaces each of them atomically.
  */
-import type { Address, Family } from '../../model/address.ts';
-import type { Listener } from '../../model/config/listen-address-schema.ts';
+import type { Address } from '../../model/address.ts';
+import type { SourceNatRule } from '../wire/source-nat-rule.ts';
 import type { KernelError } from './kernel-error.ts';
 
 export interface MarkRule {
@@ -26,21 +26,6 @@ export interface MarkRule {
   readonly sourceMac?: string;
   /** If set, the rule matches only packets that arrive on this interface. */
   readonly inputDevice?: string;
-}
-
-/** A rule for packets that leave the director. All conditions that are set must match. */
-export interface SourceNatRule {
-  readonly family: Family;
-  readonly source?: Address;
-  /** The destination address after IPVS has translated it. */
-  readonly destination?: Address;
-  /** The address and port that the client has connected to. */
-  readonly listener?: Listener;
-  readonly mark?: number;
-  /** If true, the rule matches only connections that a helper has announced, such as FTP data connections. */
-  readonly isExpected?: boolean;
-  /** The new source address. `true` selects that of the outgoing interface, and null keeps the address. */
-  readonly to: Address | true | null;
 }
 
 export interface Firewall {

@@ -3,8 +3,7 @@
  * output of `iptables-legacy-save`. Does no I/O.
  */
 
-import { getFamily, getHostPrefix, parseAddress } from '../../model/address.ts';
-import { formatPorts } from '../../model/config/listeners.ts';
+import { formatPorts, getFamily, getHostPrefix, parseAddress } from '../../model/address.ts';
 import type { MarkRule } from './firewall.ts';
 
 /** A chain of the agent, and the built-in chain that jumps to it. */

@@ -3,8 +3,7 @@
  * table` (libnftables-json(5)). Does no I/O.
  */
 
-import { getFamily, parseAddress } from '../../model/address.ts';
-import { formatPorts, type Ports } from '../../model/config/listeners.ts';
+import { formatPorts, getFamily, type Ports, parseAddress } from '../../model/address.ts';
 import type { MarkRule } from './firewall.ts';
 
 export const NFT_TABLE = ['inet', 'lvs_agent'] as const;

@@ -3,8 +3,8 @@
  * --noflush`. Does no I/O.
  */
 import type { Family } from '../../model/address.ts';
-import { formatPorts } from '../../model/config/listeners.ts';
-import type { SourceNatRule } from './firewall.ts';
+import { formatPorts } from '../../model/address.ts';
+import type { SourceNatRule } from '../wire/source-nat-rule.ts';
 import { buildChainScript, type IptablesChain } from './iptables-rules.ts';
 import { NFT_TABLE } from './nftables-rules.ts';
 

@@ -5,7 +5,8 @@
 
 import { readFile } from 'node:fs/promises';
 import type { Family } from '../../model/address.ts';
-import { areSameRules, type Firewall, type MarkRule, type SourceNatRule } from './firewall.ts';
+import type { SourceNatRule } from '../wire/source-nat-rule.ts';
+import { areSameRules, type Firewall, type MarkRule } from './firewall.ts';
 import { buildIptablesScript, filterByFamily, listChainRules, parseIptablesRules } from './iptables-rules.ts';
 import { KernelError } from './kernel-error.ts';
 import { buildNftScript, NFT_TABLE, parseNftRules } from './nftables-rules.ts';

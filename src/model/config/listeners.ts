@@ -1,19 +1,7 @@
-/** Formats and compares listeners. A listener accepts one port, a range of ports, or every port (port 0). */
-import { type Family, formatEndpoint, getFamily } from '../address.ts';
+/** Compares listeners. A listener accepts one port, a range of ports, or every port (port 0). */
+import { type Family, getFamily, type Ports } from '../address.ts';
 import type { Listener } from './listen-address-schema.ts';
 import type { ServiceConfig } from './virtual-service.ts';
-
-export type Ports = Pick<Listener, 'port' | 'lastPort'>;
-
-/** Returns `80`, or `30000-30999` for a range. */
-export function formatPorts({ port, lastPort }: Ports, separator = '-'): string {
-  return lastPort === undefined ? `${port}` : `${port}${separator}${lastPort}`;
-}
-
-/** Returns `192.0.2.100:80` or `[2001:db8::1]:30000-30999`. */
-export function formatListenAddress({ address, port, lastPort }: Ports & { readonly address: string }): string {
-  return `${formatEndpoint(address, port)}${lastPort === undefined ? '' : `-${lastPort}`}`;
-}
 
 export function acceptsPort({ port, lastPort = port }: Ports, candidate: number): boolean {
   return port === 0 || (candidate >= port && candidate <= lastPort);

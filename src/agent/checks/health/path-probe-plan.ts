@@ -4,13 +4,12 @@
  * connection. Does no I/O.
  */
 
-import { formatEndpoint } from '../../../model/address.ts';
+import { formatEndpoint, formatPorts } from '../../../model/address.ts';
 import { acceptsSilence } from '../../../model/config/check-kinds.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { CheckConfig, CheckTiming } from '../../../model/config/health-check.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { findListenerCheck, getTranslatedPort } from '../../../model/config/listener-checks.ts';
-import { formatPorts } from '../../../model/config/listeners.ts';
 import { buildProbePath } from '../../../model/config/via-vip-probes.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { buildProbePlan, type ProbeSpec } from './probes-from-config.ts';

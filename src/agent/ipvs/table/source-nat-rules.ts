@@ -5,7 +5,7 @@ import { listFtpPorts, needsConntrackRule } from '../../../model/config/ftp-help
 import { getServiceFamily } from '../../../model/config/listeners.ts';
 import { listMasqueradedAddresses } from '../../../model/config/masquerading.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
-import type { SourceNatRule } from '../../kernel/firewall.ts';
+import type { SourceNatRule } from '../../wire/source-nat-rule.ts';
 
 /**
  * Returns the rules in order. The first rule that matches the first packet of a connection decides. The rules are the

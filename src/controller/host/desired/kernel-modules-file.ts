@@ -23,3 +23,9 @@ export function renderModuleOptions(director: DesiredDirector | null): string {
     ftpPorts.every((port) => port === FTP_PORT) ? '' : `options ip_vs_ftp ports=${ftpPorts.join()}\n`,
   ].join('');
 }
+
+/** Returns the ports for which the two files set up the FTP helper. */
+export function parseSavedFtpPorts(modulesFile: string, optionsFile: string): number[] {
+  if (!/^ip_vs_ftp$/m.test(modulesFile)) return [];
+  return /^options ip_vs_ftp ports=(\S+)/m.exec(optionsFile)?.[1]?.split(',').map(Number) ?? [FTP_PORT];
+}

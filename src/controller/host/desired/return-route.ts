@@ -1,9 +1,8 @@
 /** Computes which packets a NAT realserver must send through the director: only the replies of its NAT services. */
 
-import { type Address, getFamily } from '../../../model/address.ts';
+import { type Address, formatPorts, getFamily, type Ports } from '../../../model/address.ts';
 import type { Config, RealserverConfig } from '../../../model/config/config.ts';
 import { FTP_PORT, listFtpPorts } from '../../../model/config/ftp-helper.ts';
-import { formatPorts, type Ports } from '../../../model/config/listeners.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { ReturnRoute } from './desired-host.ts';
 

@@ -3,8 +3,14 @@
  * runs later, on the input hook, so IPVS never sees these requests.
  */
 
-import { type Address, compareAddresses, getFamily, isInNetwork, parseAddress } from '../../../model/address.ts';
-import { formatListenAddress } from '../../../model/config/listeners.ts';
+import {
+  type Address,
+  compareAddresses,
+  formatListenAddress,
+  getFamily,
+  isInNetwork,
+  parseAddress,
+} from '../../../model/address.ts';
 import type { NatCondition, NatRule, NatTable } from '../facts/nat-rule.ts';
 
 /** The first packet of a connection to a local address. */

@@ -2,9 +2,8 @@
  * Unloads the kernel's FTP helper if it watches the wrong ports, and loads it again if it is still needed. The ports
  * are a module parameter, which cannot change while the module is loaded.
  */
-import { FTP_PORT } from '../../../model/config/ftp-helper.ts';
+import { parseSavedFtpPorts } from '../desired/kernel-modules-file.ts';
 import { MANAGED_PATHS } from '../desired/managed-file.ts';
-import type { HostFacts } from '../facts/host-facts.ts';
 import { type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
 
 /** `modprobe -r` is not used, because it would also unload an idle ip_vs and so reset its sysctls. */
@@ -19,7 +18,9 @@ export const ftpHelperOperation: Operation = {
     if (loaded === undefined || (director === null && !wasDirector)) return { nothing: 'the helper is not loaded' };
     const { ports = [], excludedPorts = [] } = director?.ftpHelper ?? {};
     const isWrong = ports.some((port) => !loaded.includes(port)) || excludedPorts.some((port) => loaded.includes(port));
-    const isLeftOver = loaded.join() !== ports.join() && loaded.join() === listSavedPorts(facts).join();
+    const [modules, options] = [facts.files[MANAGED_PATHS.modules], facts.files[MANAGED_PATHS.moduleOptions]];
+    const saved = parseSavedFtpPorts(modules?.content ?? '', options?.content ?? '');
+    const isLeftOver = loaded.join() !== ports.join() && loaded.join() === saved.join();
     if (!isWrong && !isLeftOver) return { nothing: 'the helper has the right ports' };
     // A port that is merely no longer needed does no harm, and the next boot removes it.
     const unload = isWrong
@@ -40,10 +41,3 @@ export const ftpHelperOperation: Operation = {
     );
   },
 };
-
-/** Returns the ports for which an earlier apply has set up the helper. */
-function listSavedPorts({ files }: HostFacts): string[] {
-  if (!/^ip_vs_ftp$/m.test(files[MANAGED_PATHS.modules]?.content ?? '')) return [];
-  const options = files[MANAGED_PATHS.moduleOptions]?.content ?? '';
-  return (/^options ip_vs_ftp ports=(\S+)/m.exec(options)?.[1] ?? `${FTP_PORT}`).split(',');
-}

@@ -1,9 +1,9 @@
 /** Converts a virtual service of a Config, with its health checks, back to the keys of the topology file. */
 
+import { formatListenAddress } from '../../address.ts';
 import { toCanonicalJson } from '../canonical-json.ts';
 import type { CheckConfig } from '../health-check.ts';
 import type { Listener } from '../listen-address-schema.ts';
-import { formatListenAddress } from '../listeners.ts';
 import { hasFallbackFlag } from '../resolve/virtual-service.ts';
 import type { DestinationConfig, ServiceConfig, SorryConfig } from '../virtual-service.ts';
 import { describeCheckKeys } from './describe-check.ts';

@@ -2,9 +2,9 @@
  * Validation rules for `listen` entries (VIP, port and protocol) and firewall marks. No two services may use the same
  * entry or the same mark.
  */
-import { getFamily } from '../../address.ts';
+import { formatListenAddress, getFamily } from '../../address.ts';
 import type { Listener } from '../listen-address-schema.ts';
-import { areOverlapping, formatListenAddress, getServiceFamily } from '../listeners.ts';
+import { areOverlapping, getServiceFamily } from '../listeners.ts';
 import { isProbeMark } from '../resolve/firewall-marks.ts';
 import type { ServiceConfig } from '../virtual-service.ts';
 import type { Rule, RuleContext } from './rule.ts';

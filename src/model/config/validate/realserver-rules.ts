@@ -1,9 +1,9 @@
 /** Validation rules for the realservers of a service: ports, address families, thresholds and health checks. */
 
-import { getFamily } from '../../address.ts';
+import { formatPorts, getFamily } from '../../address.ts';
 import { usesPort } from '../check-kinds.ts';
 import type { CheckConfig } from '../health-check.ts';
-import { formatPorts, getServiceFamily } from '../listeners.ts';
+import { getServiceFamily } from '../listeners.ts';
 import type { PathStep } from '../parser/yaml-node-tree.ts';
 import type { DestinationConfig, ServiceConfig } from '../virtual-service.ts';
 import { findExpectationProblem, findTargetProblem } from './health-check-option-rules.ts';

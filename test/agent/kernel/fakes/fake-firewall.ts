@@ -1,11 +1,7 @@
 /** A fake {@link Firewall} that keeps the rules in memory. */
-import {
-  areSameRules,
-  type Firewall,
-  type MarkRule,
-  type SourceNatRule,
-} from '../../../../src/agent/kernel/firewall.ts';
+import { areSameRules, type Firewall, type MarkRule } from '../../../../src/agent/kernel/firewall.ts';
 import type { KernelError } from '../../../../src/agent/kernel/kernel-error.ts';
+import type { SourceNatRule } from '../../../../src/agent/wire/source-nat-rule.ts';
 
 export class FakeFirewall implements Firewall {
   rules: readonly MarkRule[] = [];

@@ -1,7 +1,8 @@
 /** Exports a service as one `virtual_server` per port, because a keepalived real_server has only one port. */
 
+import { formatPorts } from '../../../../model/address.ts';
 import type { Listener } from '../../../../model/config/listen-address-schema.ts';
-import { formatPorts, getServiceFamily } from '../../../../model/config/listeners.ts';
+import { getServiceFamily } from '../../../../model/config/listeners.ts';
 import { DEFAULT_FAIL_OPEN_SHARE } from '../../../../model/config/schema/virtual-service.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../../model/config/virtual-service.ts';
 import { formatNetmask } from '../../ipvsadm/format-rules.ts';
