@@ -164,6 +164,20 @@ it('keeps the VIP from a director that was removed while it was powered off', as
   await applyFile(BASE);
 });
 
+it('adds an instance in a sync group with the running one, without moving the role', async () => {
+  const owners = await findVipOwners(lab(), VIP);
+  const path = join(folder, 'grouped.yaml');
+  const inside = 'vrrp:\n  inside: { vrid: 62, vips: [10.77.1.162], prefer: [lb1, lb2] }\n';
+  writeFileSync(
+    path,
+    `${readFileSync(BASE, 'utf8').replace('vrrp:\n', inside)}sync_groups: { both: [public, inside] }\n`,
+  );
+  await applyFile(path);
+  expect([await findVipOwners(lab(), VIP), await findVipOwners(lab(), '10.77.1.162')]).toEqual([owners, owners]);
+  await expectBothServe();
+  await applyFile(BASE);
+});
+
 it('keeps the role while a wrong check path is applied and repaired', async () => {
   const roles = await readRoles();
   await lvsctl(lab(), ['apply', situationPath('cluster/wrong-check-path'), '--yes', ...(await findForceFlags())]);

@@ -116,19 +116,29 @@ function checkVrrpReadiness(
 ): Readiness {
   const instances = wanted.director?.instances ?? [];
   if (instances.length > 0 && !state.vrrp.alive) return notReady('the VRRP process is not responding');
-  for (const { name } of instances) {
+  for (const { name, groupMembers = [] } of instances) {
     const instance = state.vrrp.instances.find((candidate) => candidate.name === name);
     if (instance === undefined || instance.state === 'INIT') return notReady(`VRRP instance ${name} has not started`);
-    const problem = faulty.includes(name) ? null : checkInstance(instance, state, pinned.includes(name));
+    // A new member of a sync group gets its MASTER only when the MASTER of the group has the new configuration too.
+    const followsGroup = state.vrrp.instances.some(
+      (other) => groupMembers.includes(other.name) && other.state === 'BACKUP' && other.master !== null,
+    );
+    const problem = faulty.includes(name)
+      ? null
+      : checkInstance(instance, state, { isPinned: pinned.includes(name), followsGroup });
     if (problem !== null) return problem;
   }
   return { ready: true };
 }
 
-function checkInstance(instance: InstanceState, state: AgentState, isPinned: boolean): Readiness | null {
+function checkInstance(
+  instance: InstanceState,
+  state: AgentState,
+  { isPinned, followsGroup }: { readonly isPinned: boolean; readonly followsGroup: boolean },
+): Readiness | null {
   if (isPinned) return checkAddressConflict(instance, state.at);
   const problem = checkJoin(instance, state) ?? checkAddressConflict(instance, state.at);
-  if (problem !== null || instance.state !== 'BACKUP' || instance.master !== null) return problem;
+  if (problem !== null || instance.state !== 'BACKUP' || instance.master !== null || followsGroup) return problem;
   const gate = instance.waitingFor ? ` and is waiting for ${instance.waitingFor}` : '';
   return notReady(`VRRP instance ${instance.name} receives no advertisements from a MASTER${gate}`);
 }

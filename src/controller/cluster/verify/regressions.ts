@@ -5,6 +5,7 @@
 
 import type { Config } from '../../../model/config/config.ts';
 import { checksEveryListener } from '../../../model/config/listener-checks.ts';
+import { findOtherGroupMembers } from '../../../model/config/sync-group.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { hasCode } from './state-finding.ts';
@@ -63,6 +64,7 @@ function isNewDirectorFault(baseline: Baseline, update: UpdatedDirector, finding
   const responding = baseline.views.flatMap((view) => (view.state === null ? [] : [view.director]));
   const isAboutHearing = hasCode(finding, 'state.master_not_heard', 'state.no_master', 'state.multiple_masters');
   if (isAboutHearing && heldInstances.includes(finding.instance ?? '')) return false;
+  if (hasCode(finding, 'state.no_master') && awaitsGroupMaster(baseline, update, finding.instance)) return false;
   // Nothing is known about the trackers and links of a director whose agent did not run.
   if (!responding.includes(director) && !hasCode(finding, 'state.address_conflict')) return false;
   const instance = finding.instance === null ? null : findPreviousInstance(baseline.config, config, finding.instance);
@@ -74,6 +76,19 @@ function isNewDirectorFault(baseline: Baseline, update: UpdatedDirector, finding
       before.instance === instance &&
       (before.director === null ? wasUniform : references.includes(before.director)),
   );
+}
+
+/** Whether the instance is a new member of a sync group whose MASTER may not have been updated yet. */
+function awaitsGroupMaster(
+  { config: before }: Baseline,
+  { config, unchanged }: UpdatedDirector,
+  name: string | null,
+): boolean {
+  const instance = config.instances.find((candidate) => candidate.name === name);
+  if (instance === undefined || unchanged.length === 0 || findOtherGroupMembers(config, instance).length === 0)
+    return false;
+  const running = new Set(before.instances.flatMap(({ vips }) => vips.map(({ address }) => address)));
+  return instance.vips.every(({ address }) => !running.has(address));
 }
 
 function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding: VerificationFinding): boolean {

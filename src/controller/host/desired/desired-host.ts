@@ -191,6 +191,8 @@ export interface InboundTraffic {
 
 export interface DesiredInstance {
   readonly name: string;
+  /** The other instances of its sync group. Absent if it is in no group. */
+  readonly groupMembers?: readonly string[];
   /** The configured priority, before any tracking adjustments. */
   readonly priority: number;
   /**

@@ -9,12 +9,13 @@ import { canRelayConnections } from '../../../model/config/listeners.ts';
 import { LOCAL_DELIVERY_MARK, listPeerForwardedServices } from '../../../model/config/local-realservers.ts';
 import { listPeerSyncEndpoints } from '../../../model/config/peer-sync-settings.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
+import { findOtherGroupMembers } from '../../../model/config/sync-group.ts';
 import { getReservedMarks, listInPathProbes } from '../../../model/config/via-vip-probes.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { getVrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
 import type { InstanceConfig, VipConfig } from '../../../model/config/vrrp-instance.ts';
 import { serializeAgentConfig } from './agent-config.ts';
-import type { DesiredDirector, DesiredModule, InboundTraffic } from './desired-host.ts';
+import type { DesiredDirector, DesiredInstance, DesiredModule, InboundTraffic } from './desired-host.ts';
 import { buildCommandSysctls, listDirectorCommands } from './director-commands.ts';
 import { listDirectorInboundTraffic } from './director-inbound-traffic.ts';
 import { buildNatSettings, keepsConntrackEntries, listForwardedFamilies, listNatModules } from './director-nat.ts';
@@ -70,6 +71,7 @@ export function buildDirectorRequirements(shared: Config, director: DirectorConf
       interfaces: director.dips.map((dip) => ({ name: dip.interface, address: dip.address })),
       instances: instances.map(({ instance, speaker }) => ({
         name: instance.name,
+        ...listGroupMembers(config, instance),
         priority: speaker.priority,
         vrid: instance.vrid,
         version: instance.version,
@@ -97,6 +99,11 @@ export function buildDirectorRequirements(shared: Config, director: DirectorConf
 function formatListeners({ mark, listen }: ServiceConfig): string[] {
   if (mark !== null) return [`fwm ${mark}`];
   return listen.map(({ protocol, address, port }) => `${protocol} ${formatEndpoint(address, port)}`);
+}
+
+function listGroupMembers(config: Config, instance: InstanceConfig): Pick<DesiredInstance, 'groupMembers'> {
+  const others = findOtherGroupMembers(config, instance);
+  return others.length === 0 ? {} : { groupMembers: others.map(({ name }) => name) };
 }
 
 function listInstanceVips(instance: InstanceConfig): readonly VipConfig[] {

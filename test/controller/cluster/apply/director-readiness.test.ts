@@ -61,6 +61,17 @@ describe('a director is ready', () => {
     expect(check(inUse(10_000))).toEqual({ ready: false, final: true, why, hints });
   });
 
+  it('while a new member of a sync group waits for the MASTER of that group', () => {
+    const nat = buildDesiredHosts(loadExampleTopology('nat'))[0]!;
+    const withMaster = (master: string | null) => {
+      const [outside, inside] = nat.director!.instances.map(({ name }) =>
+        instanceState({ name, state: 'BACKUP', master: null }),
+      );
+      return agentState({ vrrp: { ...agentState().vrrp, instances: [{ ...outside!, master }, inside!] } });
+    };
+    expect([check(withMaster('10.77.1.12'), nat).ready, check(withMaster(null), nat).ready]).toEqual([true, false]);
+  });
+
   it('never after the agent has rolled back to its last good configuration', () => {
     const state = agentState({ config: { hash: 'old', generation: 2, error: 'generation 3 was rolled back: x' } });
     expect(check(state)).toEqual({ ready: false, final: true, why: expect.stringContaining('rolled back: x') });
