@@ -112,6 +112,8 @@ function reportIgnoredPort(
   notes.add('decide', server.at, formatStatement(server), reason);
 }
 
+const OTHER_METHOD_REASON = 'all realservers of a service use the same `mode`';
+
 function readServerBlock(server: Statement, service: ParentService, notes: ImportNotes): ServerState {
   const { timing, virtualhost, weight, startsDown, quiesces } = service;
   const policy = { startsDown, quiesces, notifyUp: null, notifyDown: null };
@@ -129,6 +131,10 @@ function readServerBlock(server: Statement, service: ParentService, notes: Impor
     ...Object.fromEntries(CHECKERS.map((keyword) => [keyword, addChecker])),
     weight: (statement) => {
       state.weight = parseInteger(statement, notes) ?? state.weight;
+    },
+    lvs_method: (statement) => {
+      if (statement.words.length > 2 || statement.words[1] !== service.mode.toUpperCase())
+        notes.add('lost', statement.at, formatStatement(statement), OTHER_METHOD_REASON);
     },
     uthreshold: addThreshold('upper_threshold'),
     lthreshold: addThreshold('lower_threshold'),

@@ -67,7 +67,6 @@ export const SKIPPED_IN_REAL_SERVER: SkippedKeywords = {
   ...skipAll('harmless', IGNORED_HERE, 'nb_get_retry connect_port'),
   smtp_alert: ['harmless', 'alerts are sent if `alerts` is configured'],
   snmp_name: ['harmless', 'lvsctl does not support SNMP'],
-  lvs_method: ['lost', 'all realservers of a service use the same `mode`; split it into two services'],
   FILE_CHECK: ['lost', "lvsctl's file check tests only whether a file exists, not the number in it"],
   BFD_CHECK: ['lost', 'lvsctl does not support BFD'],
 };
