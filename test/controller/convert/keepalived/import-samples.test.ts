@@ -281,6 +281,18 @@ describe('an edited sample', () => {
         `${text}\nvrrp_instance back {\ninterface eth0\nvirtual_router_id 9\nvirtual_ipaddress { 10.9.0.1 }\n}\n`,
       { instances: [{ alert: true }, { alert: false }] },
     ],
+    [
+      'a loopback realserver',
+      'fail-open',
+      replace('192.0.2.21', '127.0.0.1'),
+      { realservers: [{ unmanaged: true }, {}] },
+    ],
+    [
+      'the method repeated',
+      'fail-open',
+      replace('TCP_CHECK', 'lvs_method DR\nTCP_CHECK'),
+      { services: [{ mode: 'dr' }] },
+    ],
     ['no mail sender', 'mail', replace(/notification_email_from.*/, ''), { alerts: { smtp: { tls: 'none' } } }],
     ['unquoted arguments', 'script-fall', replace(/script ".*"/, 'script /bin/a b c'), script({ run: ['/bin/a'] })],
     ['ops with TCP', 'fail-open', replace('lb_algo rr', 'ops'), { services: [{ onePacket: false }] }],
