@@ -120,12 +120,20 @@ describe.concurrent('the advertisements of keepalived, on the MASTER and on the 
     expect(compare(`${own}\nvirtual_router_id 52`)).toEqual(onBoth('VRID 51, but the topology has 52'));
   });
 
+  it('may have no address', async () => {
+    expect((await capture(vips()))(vips())).toEqual(onBoth());
+  });
+
   it('are read from a virtual MAC', async () => {
     expect((await capture('use_vmac'))('use_vmac')).toEqual(onBoth());
   });
 
   it.each(['', UNICAST])('show AH, and whether it has the right password: %j', async (transport) => {
     const compare = await capture(`${password('s3cret', 'AH')}\n${transport}`);
+    expect(compare(`${password('s3cret', 'AH')}\n${transport}`)).toEqual(onBoth());
+    expect(compare(`${password('other', 'AH')}\n${transport}`)).toEqual(
+      onBoth('a different password than the topology'),
+    );
     expect(compare(`${password('s3cret')}\n${transport}`)).toEqual(
       onBoth('authentication AH, but the topology has PASS'),
     );

@@ -111,7 +111,8 @@ function judgePacket(router: Router, packet: CapturedAdvertisement): Partial<Fin
 
 function compareAuthentication({ authentication, hmac }: InstanceConfig, packet: CapturedAdvertisement): string[] {
   if (packet.trailerBytes > 0 && hmac === null) return ['a signature (auth_hmac), but the topology has no `hmac`'];
-  const types = compare('authentication', packet.authentication, authentication === null ? 'none' : 'PASS');
+  const wanted = authentication?.type === 'ah' ? 'AH' : 'PASS';
+  const types = compare('authentication', packet.authentication, authentication === null ? 'none' : wanted);
   if (types.length > 0 || authentication === null) return types;
   return packet.hasPassword(authentication.pass.value) ? [] : ['a different password than the topology'];
 }
