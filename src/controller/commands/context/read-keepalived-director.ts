@@ -2,14 +2,16 @@
 import { posix } from 'node:path';
 import { HostError } from '../../cluster/host-failure.ts';
 import type { DirectorHost } from '../../convert/keepalived/import/director-host.ts';
+import { parseDirector } from '../../convert/keepalived/import/director-source.ts';
 import { ImportNotes } from '../../convert/keepalived/import/import-notes.ts';
+import type { KeepalivedConfig } from '../../convert/keepalived/import/keepalived-config.ts';
 import { listCommandPaths } from '../../convert/keepalived/import/keepalived-control.ts';
 import type { IncludeResolver, SourceFile } from '../../convert/keepalived/import/preprocessor.ts';
 import { parseStatements, type Statement } from '../../convert/keepalived/import/statement-parser.ts';
 import { RETURN_TABLE } from '../../host/desired/desired-host.ts';
 import type { Fact } from '../../host/facts/host-fact-interface.ts';
 import { ipvsRulesFact } from '../../host/facts/ipvs-rules.ts';
-import { keepalivedFact, keepalivedMentionsFact, matchingFilesFact } from '../../host/facts/keepalived.ts';
+import { keepalivedFact, matchingFilesFact, scriptLinesFact } from '../../host/facts/keepalived.ts';
 import { markRulesFact } from '../../host/facts/mark-rules.ts';
 import { networkFact } from '../../host/facts/network.ts';
 import { extractErrorCause } from '../../transport/shell/error-cause.ts';
@@ -19,6 +21,7 @@ export interface KeepalivedDirector {
   /** keepalived.conf, named `DIRECTOR:PATH`, or null if the file does not exist. */
   readonly conf: SourceFile | null;
   readonly host: DirectorHost;
+  readonly parsed: KeepalivedConfig;
 }
 
 /** @throws HostError if a file cannot be read, or ConnectionFailure */
@@ -34,12 +37,18 @@ export async function readKeepalivedDirector(connection: Connection): Promise<Ke
     addresses: (await readFact(connection, networkFact, network)).addresses,
     ipvs: await readFact(connection, ipvsRulesFact, null),
     markRules: await readFact(connection, markRulesFact, null),
-    scriptLines: await readFact(connection, keepalivedMentionsFact, listCommandPaths(statements)),
+    scriptLines: await readFact(connection, scriptLinesFact, {
+      paths: listCommandPaths(statements),
+      pattern: 'keepalived',
+    }),
   };
-  return { conf, host };
+  const environment = { include: files.include, hostName: keepalived.configId, isOnDirector: true };
+  const source = { name: connection.host.name, conf, rules: [], host };
+  return { conf, host, parsed: parseDirector(source, environment, new ImportNotes()).keepalived };
 }
 
-async function readFact<Query, Result>(
+/** @throws HostError if the script fails, or ConnectionFailure */
+export async function readFact<Query, Result>(
   connection: Connection,
   fact: Fact<Query, Result>,
   query: Query,

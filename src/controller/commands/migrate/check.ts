@@ -5,21 +5,22 @@ import { type DirectorMigrationState, getMigrationState } from '../../cluster/mi
 import { type Findings, mergeFindings } from '../../cluster/migration/findings.ts';
 import { type MigrationPlan, planMigration } from '../../cluster/migration/plan.ts';
 import { withRaisedPriority } from '../../cluster/migration/raise-priority.ts';
-import { verifyAdvertisements } from '../../cluster/migration/verify-advertisements.ts';
 import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
 import { planHosts } from '../../cluster/plan/plan.ts';
 import type { HostSnapshot } from '../../cluster/read-hosts.ts';
 import { checkKeepalivedCompatibility, type KeepalivedCompatibility } from '../../convert/keepalived/compatibility.ts';
-import type { Loss } from '../../convert/keepalived/migration-losses.ts';
+import { type Loss, listLossesOnReturn } from '../../convert/keepalived/migration-losses.ts';
 import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
 import { listMixedConfigs } from '../../host/desired/keepalived-peer-config.ts';
 import { isKeepalivedRunning, KEEPALIVED_UNIT } from '../../host/operations/keepalived-service.ts';
 import { sha256Hex } from '../context/load-cluster.ts';
 import { type KeepalivedDirector, readKeepalivedDirector } from '../context/read-keepalived-director.ts';
+import { verifyBehaviour } from './verify-behaviour.ts';
 
 export interface CheckOptions {
   readonly back?: boolean;
   readonly partial?: boolean;
+  readonly allowFault?: boolean;
   /** The names of the accepted losses. Each value may list several, separated by commas. */
   readonly acceptLoss?: readonly string[];
 }
@@ -64,9 +65,11 @@ export async function checkMigration(
   let ownLosses: readonly Loss[] = [];
   for (const snapshot of present) {
     const { host } = snapshot.target.wanted;
-    if (!(back ? host === director && hasPeerWithAgent(sides, director) : isKeepalivedRunning(snapshot.facts)))
-      continue;
-    const found = await checkDirector(config, snapshot, { ...options, isMigrated: host === director });
+    if (back ? host !== director : !isKeepalivedRunning(snapshot.facts)) continue;
+    const own = getOwnConfig(config, host);
+    const found = back
+      ? await checkReturn(own, snapshot, hasPeerWithAgent(sides, director))
+      : await checkDirector(own, snapshot, host === director, options.allowFault ?? false);
     problems.push(...found.problems.map((message) => nameHost(host, message)));
     warnings.push(...found.warnings.map((message) => nameHost(host, message)));
     if (host === director) ownLosses = found.losses;
@@ -83,22 +86,37 @@ function getOwnConfig(config: Config, director: string): Config {
   return { ...own, services: own.services.map(omitUnusedDestinations) };
 }
 
+type ReadDirector = Extract<HostSnapshot, { facts: unknown }>;
+
 /** Compares a director's keepalived with the topology: its files, and on the migrated director its behaviour too. */
 async function checkDirector(
   config: Config,
-  { target, facts, connection }: Extract<HostSnapshot, { facts: unknown }>,
-  { back, isMigrated }: CheckOptions & { readonly isMigrated: boolean },
+  { target, facts, connection }: ReadDirector,
+  isMigrated: boolean,
+  allowsFault: boolean,
 ): Promise<Findings> {
   const director = target.wanted.host;
-  const own = getOwnConfig(config, director);
   const keepalived = await readKeepalivedDirector(connection);
-  const { vrrpProblems, services, remarks, losses } = compareKeepalivedConfig(own, director, keepalived);
-  if (back) return { problems: vrrpProblems, warnings: [...services, ...remarks], losses: [] };
+  const { vrrpProblems, services, remarks, losses } = compareKeepalivedConfig(config, director, keepalived);
   const inFiles = { problems: [...vrrpProblems, ...services], warnings: remarks, losses };
   if (!isMigrated) return inFiles;
-  const host = { connection, architecture: facts.system.architecture };
-  const addresses = keepalived.host.addresses.map(({ address }) => address);
-  return mergeFindings([inFiles, await verifyAdvertisements(own, director, host, addresses)]);
+  return mergeFindings([
+    inFiles,
+    await verifyBehaviour({ config, director, facts, connection, allowsFault }, keepalived),
+  ]);
+}
+
+/** Checks that keepalived will work again on a director. */
+async function checkReturn(
+  config: Config,
+  { target, connection }: ReadDirector,
+  mustMatch: boolean,
+): Promise<Findings> {
+  const keepalived = await readKeepalivedDirector(connection);
+  const losses = listLossesOnReturn(config, keepalived.parsed, keepalived.host.markRules);
+  if (!mustMatch) return mergeFindings([{ losses }]);
+  const { vrrpProblems, services, remarks } = compareKeepalivedConfig(config, target.wanted.host, keepalived);
+  return { problems: vrrpProblems, warnings: [...services, ...remarks], losses };
 }
 
 /** A message about a line of a director's file already starts with the director's name. */
@@ -120,9 +138,9 @@ function describeRefusedLosses(losses: readonly Loss[]): string[] {
   const names = [...new Set(losses.map(({ name }) => name))];
   return [
     [
-      'the migration would lose these settings:',
+      'the migration would lose these settings, or cannot verify them:',
       ...losses.map(({ name, message }) => `[${name}] ${message}`),
-      `add them to the topology, or pass --accept-loss ${names.join(',')}`,
+      `correct the topology or the director, or pass --accept-loss ${names.join(',')}`,
     ].join('\n  '),
   ];
 }

@@ -36,13 +36,13 @@ import { printMigrationPlan, printMigrationResult } from './render.ts';
 interface MigrateOptions extends ClusterOptions, CheckOptions {
   readonly yes?: boolean;
   readonly check?: boolean;
-  readonly allowFault?: boolean;
 }
 
 const EXAMPLES = `
 Migrate one director at a time, the BACKUP first. keepalived and lvs-agent can run as a pair for as long as you need.
 The topology must match keepalived.conf; create it with \`lvsctl import\`. If they differ, migrate lists the differences
-and changes nothing. If the new agent fails, goes to FAULT or becomes a second MASTER, migrate restores keepalived.
+and changes nothing. It also compares the advertisements on the wire, and runs each tracked script and script check
+once, even with --check. If the new agent fails, goes to FAULT or becomes a second MASTER, migrate restores keepalived.
 Realservers are not changed: run \`lvsctl apply\` after all directors are migrated.
 
 Examples:
@@ -76,7 +76,7 @@ export function migrateCommand(): Command {
       'migrate although these keepalived settings are lost; the refusal lists their names',
       collectRepeated,
     )
-    .option('--allow-fault', 'keep lvs-agent even if a VRRP instance is in FAULT afterwards')
+    .option('--allow-fault', 'migrate even if a VRRP instance is in FAULT on this director')
     .addHelpText('after', EXAMPLES)
     .action(async (director: string, _options, command: Command) => {
       process.exitCode = await migrate(director, command.optsWithGlobals<MigrateOptions>());

@@ -1,13 +1,16 @@
 /** Lists what keepalived does on a director today and lvs-agent would not do with a topology. */
 
-import { type Address, formatEndpoint } from '../../../model/address.ts';
+import { type Address, formatEndpoint, getHostPrefix, isInNetwork, parseAddress } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { InstanceConfig, NotifyConfig } from '../../../model/config/vrrp-instance.ts';
+import { MAIN_TABLE, type RouteConfig } from '../../../model/route.ts';
+import type { MarkRule } from '../../host/facts/mark-rules.ts';
 import { type Entry, toPlainValue } from '../editable-yaml-tree.ts';
 import { compareIpvsTables } from '../ipvsadm/compare-tables.ts';
 import type { DirectorImport } from './import/import-keepalived.ts';
 import { formatImportNote, formatOrigin } from './import/import-notes.ts';
+import type { KeepalivedConfig } from './import/keepalived-config.ts';
 import type { KeepalivedDestination } from './import/real-server-block.ts';
 import type { KeepalivedService } from './import/virtual-server-block.ts';
 import type { KeepalivedInstance } from './import/vrrp-instance-block.ts';
@@ -42,6 +45,22 @@ export function listLosses(config: Config, director: string, { keepalived, table
   ];
 }
 
+/** The agent's iptables chain and nftables table, which `migrate --back` removes. */
+const AGENT_RULE = /^(-A LVS-AGENT |table inet lvs_agent,)/;
+
+/** Lists what keepalived relies on and no longer finds when it is started again. */
+export function listLossesOnReturn(config: Config, { services }: KeepalivedConfig, rules: readonly MarkRule[]): Loss[] {
+  return services.flatMap((service) => {
+    const ours = config.services.find(
+      ({ mark, externalMark }) => mark !== null && mark === service.mark && !externalMark,
+    );
+    if (ours === undefined || rules.some(({ mark, text }) => mark === service.mark && !AGENT_RULE.test(text)))
+      return [];
+    const description = `only lvs-agent sets the mark ${service.mark} of ${ours.name}, so keepalived would get no packets; add your firewall rules again`;
+    return [createLoss('fwmark', service, description)];
+  });
+}
+
 function findInstance({ instances }: Config, director: string, wanted: KeepalivedInstance): InstanceConfig | undefined {
   const matches = instances.filter(({ vrid, family }) => vrid === wanted.vrid && family === wanted.family);
   const isOnInterface = ({ speakers }: InstanceConfig): boolean =>
@@ -67,16 +86,41 @@ function listInstanceLosses(config: Config, director: string, instance: Keepaliv
     ['interfaces', ['track_interface', 'tracked interfaces', interfaces.length]],
     ['scripts', ['track_script', 'tracked scripts', scripts.length]],
     ['processes', ['track_process', 'tracked processes', processes.length]],
-    ['routes', ['virtual_routes', 'routes', ours.routes?.length ?? 0]],
   ]);
-  const shorter = [...instance.shared, ...listEntries(instance.shared, 'track')].flatMap((found) => {
+  const shorter = listEntries(instance.shared, 'track').flatMap((found) => {
     const counterpart = lists.get(found.key);
     if (counterpart === undefined || found.draft.kind !== 'list') return [];
     const [[keyword, noun, after], before] = [counterpart, found.draft.items.length];
     const description = `${ours.name}: the number of ${noun} is ${before} in keepalived, but ${after} in the topology`;
     return after < before ? [createLoss(keyword, found, description)] : [];
   });
-  return [...shorter, ...listNotifyLosses(instance.shared, ours.notify)];
+  return [...shorter, ...listRouteLosses(instance, ours), ...listNotifyLosses(instance.shared, ours.notify)];
+}
+
+function listRouteLosses({ shared }: KeepalivedInstance, ours: InstanceConfig): Loss[] {
+  const list = shared.find(({ key }) => key === 'routes')?.draft;
+  return (list?.kind === 'list' ? list.items : []).flatMap((item) => {
+    const route = toPlainValue(item.draft) as Readonly<Record<string, unknown>>;
+    if (ours.routes?.some((candidate) => isSameRoute(route, candidate))) return [];
+    const description = `${ours.name}: the topology has no route to ${route['destination']} with this gateway, interface and table`;
+    return createLoss('virtual_routes', item, description);
+  });
+}
+
+/** @param imported - a route with the keys of the topology */
+function isSameRoute(imported: Readonly<Record<string, unknown>>, ours: RouteConfig): boolean {
+  const { destination, via, interface: device = ours.interface, table = MAIN_TABLE } = imported;
+  const [host = '', prefix = getHostPrefix(ours.destination)] = String(destination).split('/');
+  const network = parseAddress(host);
+  return (
+    network !== undefined &&
+    Number(prefix) === ours.prefixLength &&
+    isInNetwork(network, ours.destination, ours.prefixLength) &&
+    parseAddress(String(via)) === ours.via &&
+    device === ours.interface &&
+    // Only the topology's parser knows the numbers of named tables.
+    (typeof table !== 'number' || table === (ours.table ?? MAIN_TABLE))
+  );
 }
 
 function listNotifyLosses(entries: readonly Entry[], ours: NotifyConfig | null): Loss[] {

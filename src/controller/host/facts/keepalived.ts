@@ -77,11 +77,17 @@ export interface ScriptLine {
   readonly text: string;
 }
 
-/** Reads the lines that contain the word keepalived from the given files. Binary and missing files are skipped. */
-export const keepalivedMentionsFact: Fact<readonly string[], readonly ScriptLine[]> = {
+export interface ScriptLinesQuery {
+  readonly paths: readonly string[];
+  /** An extended regular expression, as in grep(1). */
+  readonly pattern: string;
+}
+
+/** Reads the matching lines of the given files. Binary and missing files are skipped. */
+export const scriptLinesFact: Fact<ScriptLinesQuery, readonly ScriptLine[]> = {
   name: 'scripts',
-  script: (paths) => `for f in ${paths.map(quote).join(' ')}; do
-  [ ! -f "$f" ] || head -c 262144 "$f" | grep -In keepalived | while IFS= read -r v; do printf '%s\\t%s\\n' "$f" "$v"; done
+  script: ({ paths, pattern }) => `for f in ${paths.map(quote).join(' ')}; do
+  [ ! -f "$f" ] || head -c 262144 "$f" | grep -InE -e ${quote(pattern)} | while IFS= read -r v; do printf '%s\\t%s\\n' "$f" "$v"; done
 done
 :`,
   parse: (printed) =>
