@@ -10,9 +10,10 @@ import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { run, runScript } from '../../vm-lab/exec.ts';
+import { addDelay } from '../../vm-lab/faults.ts';
 import { getAddress, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
-import { findVipOwners, lvsctl, sendRequests, sh } from './cluster-commands.ts';
+import { type CommandResult, findVipOwners, lvsctl, sendRequests, sh } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const DIRECTORS = ['lb1', 'lb2'] as const;
@@ -23,6 +24,9 @@ const GATEWAY = '10.77.2.1';
 /** Without a shared connection table, a change of MASTER may only break the requests that are under way. */
 const MAX_GAP_MS = 2_500;
 
+/** Runs lvsctl on the imported topology. */
+type RunOnTopology = (...args: string[]) => Promise<CommandResult>;
+
 interface Setup {
   readonly folder: string;
   /** The URL of each VIP, and the director that normally has the VIP. */
@@ -30,10 +34,14 @@ interface Setup {
   /** The machines that answer requests. */
   readonly servers: readonly Machine[];
   readonly isLossless: boolean;
-  readonly prepareDirector?: string;
+  /** Whether the way back interrupts the service. */
+  readonly hasOutageOnReturn?: true;
+  readonly prepareDirector?: (machine: Machine) => string;
   readonly prepareRealserver?: (machine: Machine) => string;
+  /** Runs after each migration. */
+  readonly checkStep?: () => Promise<void>;
   /** Runs while both directors run lvs-agent. */
-  readonly checkAgents?: () => Promise<void>;
+  readonly checkAgents?: (runOnTopology: RunOnTopology) => Promise<void>;
 }
 
 const runOnAll = (machines: readonly Machine[], script: (machine: Machine) => string) =>
@@ -54,7 +62,7 @@ const RESET_DIRECTOR = `systemctl disable --now --quiet keepalived
 for unit in /etc/systemd/system/lvs*.service; do [ ! -e "$unit" ] || systemctl disable --now --quiet "\${unit##*/}"; done
 rm -rf /etc/keepalived/* /etc/systemd/system/lvs* /etc/lvs-agent /var/lib/lvs-agent /usr/local/lib/lvsctl
 rm -f /etc/sysctl.d/*lvsctl* /etc/modules-load.d/*lvsctl* /var/log/vrrp-state.log
-ip link set eth1 up
+ip address flush dev eth1 label eth1:vip
 ipvsadm -C
 for role in master backup; do ipvsadm --stop-daemon $role 2>/dev/null || :; done
 iptables-legacy -t mangle -F
@@ -88,7 +96,7 @@ async function waitForAnswers(url: string, servers: readonly string[]): Promise<
 }
 
 async function startKeepalived(setup: Setup): Promise<void> {
-  const { folder, prepareDirector = ':', prepareRealserver = () => ':' } = setup;
+  const { folder, prepareDirector = () => ':', prepareRealserver = () => ':' } = setup;
   await runOnAll(REALSERVERS, prepareRealserver);
   for (const director of DIRECTORS) {
     const sources = ['both', director].map((name) => resolve(import.meta.dirname, 'classic-setups', folder, name));
@@ -96,13 +104,13 @@ async function startKeepalived(setup: Setup): Promise<void> {
     const { stdout } = await execa('tar', ['-c', '--mode=go-w', ...folders], { encoding: 'base64' });
     await run(lab(), director, ['sh', '-c', 'base64 -d | tar -xo -C /etc/keepalived'], stdout);
   }
-  await runOnAll(DIRECTORS, () => `${prepareDirector}\nsystemctl enable --now --quiet keepalived`);
+  await runOnAll(DIRECTORS, (director) => `${prepareDirector(director)}\nsystemctl enable --now --quiet keepalived`);
   await waitForMasters(setup);
   for (const url of Object.keys(setup.masters)) await waitForAnswers(url, setup.servers);
 }
 
-/** Returns a function that runs lvsctl on the imported topology. Only the passwords are supplied. */
-async function importTopology(): Promise<(...args: string[]) => Promise<void>> {
+/** The topology is used as it is printed. Only the passwords are supplied. */
+async function importTopology(): Promise<RunOnTopology> {
   const names = REALSERVERS.flatMap((name) =>
     (['front', 'back'] as const).flatMap((network) => ['--name', `${getAddress(name, network)}=${name}`]),
   );
@@ -118,12 +126,12 @@ async function importTopology(): Promise<(...args: string[]) => Promise<void>> {
     const { exitCode, stdout, stderr } = await lvsctl(lab(), [...args, '-t', topology], env);
     console.log(`lvsctl ${args.join(' ')}\n${stdout}\n${stderr}`);
     expect(stdout + stderr).not.toContain(PASSWORD);
-    expect.soft(exitCode, `lvsctl ${args.join(' ')}`).toBe(0);
+    return { exitCode, stdout, stderr };
   };
 }
 
 /** Sends requests to every VIP until `work` is done and the VIPs are back on their usual directors. */
-async function runUnderLoad(setup: Setup, what: string, work: () => Promise<void>): Promise<void> {
+async function runUnderLoad(setup: Setup, what: string, work: () => Promise<CommandResult>): Promise<void> {
   const plan = { intervalMs: 20 * Object.keys(setup.masters).length, timeoutMs: 2_500, freshSource: true };
   const loads = Object.keys(setup.masters).map((url) => ({ url, requests: startRequests(lab(), url, plan) }));
   const waitForMore = (count: number) =>
@@ -135,9 +143,12 @@ async function runUnderLoad(setup: Setup, what: string, work: () => Promise<void
     );
   try {
     await waitForMore(10);
-    await work();
+    const { exitCode, stderr } = await work();
+    expect(exitCode, stderr).toBe(0);
+    expect.soft(stderr).not.toContain('cannot be relayed');
     await waitForMasters(setup);
     await waitForMore(50);
+    await setup.checkStep?.();
   } finally {
     await Promise.all(loads.map(({ requests }) => requests.stop()));
   }
@@ -146,6 +157,7 @@ async function runUnderLoad(setup: Setup, what: string, work: () => Promise<void
     const at = new Date(longestGap.fromMs).toISOString().slice(11, 23);
     const summary = `${setup.folder}, ${what}, ${url}: ${failed} of ${sent} requests failed ${JSON.stringify(causes)}, longest gap ${Math.round(longestGap.ms)} ms at ${at}`;
     console.log(summary);
+    if (setup.hasOutageOnReturn && what.endsWith('--back')) continue;
     if (setup.isLossless) expect.soft(failed, summary).toBe(0);
     expect.soft(longestGap.ms, summary).toBeLessThan(MAX_GAP_MS);
   }
@@ -155,9 +167,18 @@ const readDaemons = (machine: Machine) => sh(lab(), machine, 'systemctl is-activ
 /** Omits the services with ten-digit marks, through which a new MASTER briefly relays connections to the old one. */
 const readTables = () => runOnAll(DIRECTORS, () => "ipvsadm -Sn | grep -Ev ' -f [0-9]{10} ' | sort");
 
+const LIST_LEFTOVERS = `{ set +e
+  ipvsadm -Sn | grep -E ' -f [0-9]{10} '
+  grep -Hvx 0 /proc/sys/net/ipv4/vs/sloppy_tcp /proc/sys/net/ipv4/vs/sync_persist_mode
+  ip rule | grep ipproto
+  iptables-legacy -t mangle -S | grep LVS
+  systemctl list-units --all --no-legend 'lvsctl-*'
+  ls -d /opt/lvsctl-* /run/lvsctl-relay*
+} 2>/dev/null || :`;
+
 async function printDiagnostics(): Promise<void> {
-  const script = `ip -4 -br address; ipvsadm -Ln; iptables-legacy -t mangle -S
-journalctl -u keepalived -u lvs-agent -u lvs-vrrp --no-pager -o short-precise --no-hostname -n 60`;
+  const script = `ip -4 -br address; ip rule; ipvsadm -Ln; iptables-legacy -t mangle -S
+journalctl -u keepalived -u lvs-agent -u lvs-vrrp -u lvsctl-relay --no-pager -o short-precise --no-hostname -n 60`;
   for (const director of DIRECTORS) console.log(`${director}:\n${await sh(lab(), director, script)}`);
 }
 
@@ -167,6 +188,8 @@ async function migrateThereAndBack(setup: Setup): Promise<void> {
     await Promise.all([runOnAll(DIRECTORS, () => RESET_DIRECTOR), runOnAll(REALSERVERS, resetRealserver)]);
   });
   await startKeepalived(setup);
+  // With this delay, several requests are under way whenever a VIP moves.
+  if (setup.isLossless) for (const machine of REALSERVERS) await addDelay(lab(), machine, 'front', 15);
   const tables = await readTables();
   const runOnTopology = await importTopology();
   for (const director of ['lb2', 'lb1'] as const) {
@@ -174,7 +197,7 @@ async function migrateThereAndBack(setup: Setup): Promise<void> {
     expect(await readDaemons(director)).toBe('inactive\nactive');
   }
   expect.soft(await readTables()).toEqual(tables);
-  await setup.checkAgents?.();
+  await setup.checkAgents?.(runOnTopology);
   for (const director of ['lb2', 'lb1'] as const) {
     await runUnderLoad(setup, `migrate ${director} --back`, () =>
       runOnTopology('migrate', director, '--back', '--yes'),
@@ -182,13 +205,14 @@ async function migrateThereAndBack(setup: Setup): Promise<void> {
     expect(await readDaemons(director)).toBe('active\ninactive');
   }
   expect(await readTables()).toEqual(tables);
+  expect(await runOnAll(DIRECTORS, () => LIST_LEFTOVERS)).toEqual(['', '']);
 }
 
 describe('a live migration and the way back', { timeout: 600_000 }, () => {
   const nat = {
     servers: REALSERVERS,
     isLossless: false,
-    prepareDirector: ENABLE_FORWARDING,
+    prepareDirector: () => ENABLE_FORWARDING,
     prepareRealserver: prepareNat,
   };
 
@@ -222,14 +246,13 @@ describe('a live migration and the way back', { timeout: 600_000 }, () => {
 
         await runOnAll(DIRECTORS, () => 'rm /etc/keepalived/state');
         await runScript(lab(), 'lb2', 'systemctl stop nginx');
-        await runScript(lab(), 'lb1', 'ip link set eth1 down');
-        await waitForState('lb1', 'fault');
+        await runScript(lab(), 'lb1', 'systemctl stop lvs-agent');
         await waitForState('lb2', 'master');
         await eventually(
           () => sh(lab(), 'lb2', 'systemctl is-active nginx || :'),
           (state) => state === 'active',
         );
-        await runScript(lab(), 'lb1', 'ip link set eth1 up');
+        await runScript(lab(), 'lb1', 'systemctl start lvs-agent');
         await waitForState('lb1', 'master');
         await waitForState('lb2', 'backup');
         await waitForAnswers(url, REALSERVERS);
@@ -248,8 +271,46 @@ describe('a live migration and the way back', { timeout: 600_000 }, () => {
       masters: { 'http://10.77.1.104/': 'lb1', 'https://10.77.1.105/': 'lb2' },
       servers: REALSERVERS,
       isLossless: true,
-      prepareDirector: rules.join('\n'),
+      prepareDirector: () => rules.join('\n'),
       prepareRealserver: prepareDirectRouting(vips),
+      async checkAgents(runOnTopology) {
+        await runOnAll(DIRECTORS, () => rules.join('\n').replaceAll(' -A ', ' -D '));
+        await waitForAnswers('http://10.77.1.104/', REALSERVERS);
+        const refused = await runOnTopology('migrate', 'lb2', '--back', '--yes');
+        expect(refused).toMatchObject({
+          exitCode: 2,
+          stderr: expect.stringContaining('only lvs-agent sets the mark 1'),
+        });
+        await runOnAll(DIRECTORS, () => rules.join('\n'));
+      },
+    });
+  });
+
+  it('loses no request to an address that keepalived does not hold', async () => {
+    await migrateThereAndBack({
+      folder: 'without-vrrp',
+      masters: { 'http://10.77.1.108/': 'lb1' },
+      servers: REALSERVERS,
+      isLossless: true,
+      hasOutageOnReturn: true,
+      prepareDirector: (director) =>
+        director === 'lb1' ? 'ip address add 10.77.1.108/32 dev eth1 label eth1:vip' : ':',
+      prepareRealserver: prepareDirectRouting(['10.77.1.108']),
+    });
+  });
+
+  it('keeps one MASTER with AH, and moves a virtual route with the VIP', async () => {
+    await migrateThereAndBack({
+      folder: 'ah-and-routes',
+      masters: { 'http://10.77.1.107/': 'lb1' },
+      servers: DIRECTORS,
+      isLossless: false,
+      async checkStep() {
+        await eventually(
+          () => runOnAll(DIRECTORS, () => 'ip route show 192.0.2.0/24 | wc -l'),
+          (counts) => counts.join() === '1,0',
+        );
+      },
     });
   });
 

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { parse, stringify } from 'yaml';
+import { renderAcceptScript, renderRelayScript } from '../../src/controller/cluster/migration/relay-scripts.ts';
 import { runScript } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
@@ -107,6 +108,14 @@ async function expectRestored(file: string, reason: RegExp): Promise<void> {
   await waitForOwner('lb1');
 }
 
+/** Runs `work` while keepalived.conf differs from what the running keepalived has read. */
+async function withEditedConfs(command: string, work: () => Promise<void>): Promise<void> {
+  const file = '/etc/keepalived/keepalived.conf';
+  const onBoth = (script: string) => Promise.all(DIRECTORS.map((director) => runScript(lab(), director, script)));
+  await onBoth(`cp ${file} /root/saved.conf\n${command} ${file}`);
+  await work().finally(() => onBoth(`cp /root/saved.conf ${file}`));
+}
+
 describe('a keepalived pair', () => {
   it('is imported as a topology for the lab', async () => {
     const files = DIRECTORS.map((name) => join(CONF, `${name}.conf`));
@@ -180,10 +189,70 @@ describe('a keepalived pair', () => {
     }
   });
 
+  it('is not migrated if keepalived runs with another password than its file has', async () => {
+    await withEditedConfs("sed -i 's/s3cret/edited/'", async () => {
+      for (const director of DIRECTORS) {
+        const { stdout, stderr } = await lvsctl(lab(), ['migrate', director, '--check', '--json', '-t', topology], {
+          VRRP_PASS_SHOP: 'edited',
+        });
+        expect(JSON.parse(stdout).problems).toEqual([
+          `${director}: shop: the advertisements from 10.77.1.11 have a different password than the topology`,
+        ]);
+        expect(stdout + stderr).not.toMatch(/s3cret|edited/);
+      }
+    });
+  });
+
+  it('is not migrated unasked if the advertisements cannot be captured', async () => {
+    await runScript(lab(), 'lb2', 'mount -t tmpfs -o noexec none /opt');
+    try {
+      const { stdout } = await runOnTopology('migrate', 'lb2', '--check', '--json');
+      expect(JSON.parse(stdout)).toMatchObject({
+        problems: [expect.stringContaining('--accept-loss advertisements')],
+        losses: [{ name: 'advertisements', message: expect.stringContaining('Permission denied') }],
+      });
+      expect(await sh(lab(), 'lb2', 'ls -A /opt')).toBe('');
+    } finally {
+      await runScript(lab(), 'lb2', 'umount /opt');
+    }
+  });
+
+  it('has its scripts tried as the agent will run them, except for the notify commands', async () => {
+    const scripts = 'vrrp_script writes {\\nscript "touch /etc/alive"\\n}\\nvrrp_script fails {\\nscript false\\n}';
+    const instance = 'track_script {\\nwrites\\nfails\\n}\\nnotify_backup "touch /etc/notified"';
+    const check = 'MISC_CHECK {\\nmisc_path "touch /etc/checked"\\n}';
+    const edit = `sed -i -e '1i${scripts}' -e '/advert_int/a${instance}' -e '/real_server 10.77.1.21/a${check}'`;
+    await withEditedConfs(edit, async () => {
+      const { stdout: imported } = await lvsctl(lab(), ['import', '--from', 'lb1', 'lb2', ...IMPORT_OPTIONS]);
+      const tryTopology = async (text: string, ...flags: string[]) => {
+        const file = join(folder, 'scripts.yaml');
+        await writeFile(file, text);
+        const { stdout } = await lvsctl(lab(), ['migrate', 'lb2', '--check', '--json', '-t', file, ...flags], ENV);
+        return JSON.parse(stdout);
+      };
+      expect(await tryTopology(imported)).toMatchObject({
+        problems: [expect.stringMatching(/script fails fails, as it does with keepalived.*--allow-fault/)],
+        losses: [],
+      });
+      expect(await tryTopology(imported, '--allow-fault')).toMatchObject({ problems: [], losses: [] });
+      const sandboxed = await tryTopology(
+        imported.replaceAll('unconfined: true', 'unconfined: false'),
+        '--allow-fault',
+      );
+      expect(sandboxed.losses).toMatchObject([
+        { name: 'vrrp_script', message: expect.stringMatching(/writes passes with keepalived.*Read-only/) },
+        { name: 'MISC_CHECK', message: expect.stringMatching(/10\.77\.1\.21 .* passes with keepalived.*Read-only/) },
+      ]);
+      expect(sandboxed.warnings).toContainEqual(expect.stringContaining('a notify command of shop seems to write'));
+      expect(await sh(lab(), 'lb2', 'ls /etc/notified || :')).toBe('');
+    });
+  });
+
   it.runIf(IS_SOAK)('gets keepalived back if a tracker puts the new agent into FAULT', async () => {
     const failing = join(folder, 'failing.yaml');
     const tracked = parse(await readFile(topology, 'utf8'));
-    tracked.scripts = { alive: { run: ['/usr/bin/touch', '/etc/alive'] } };
+    // The tracker passes its trial, because keepalived is still running then.
+    tracked.scripts = { alive: { run: ['pgrep', '-x', 'keepalived'] } };
     tracked.vrrp.shop.track = { scripts: ['alive'] };
     await writeFile(failing, stringify(tracked));
     await expectRestored(failing, /VRRP instance shop is in FAULT: .*alive/);
@@ -202,6 +271,26 @@ describe('a keepalived pair', () => {
       await expectRestored(topology, /10\.77\.1\.100|advertisements|several directors/);
     } finally {
       await runScript(lab(), 'lb2', `rm ${dropIn}\nsystemctl daemon-reload`);
+    }
+  });
+
+  it('has a relay removed by its timer if lvsctl does not end it', async () => {
+    const listeners = [
+      { address: VIP, port: 80, protocol: 'tcp', to: '10.77.1.11' },
+      { address: 'fd77:1::100', port: 1000, lastPort: 2000, protocol: 'tcp', to: 'fd77:1::11' },
+    ];
+    const readState = () =>
+      sh(
+        lab(),
+        'lb2',
+        `ipvsadm -Sn; ip rule; ip -6 rule; nft list ruleset; grep . /proc/sys/net/ipv4/vs/sloppy_tcp
+for program in iptables-legacy ip6tables-legacy; do $program -t mangle -S; done; ls /run | grep lvsctl-relay || :`,
+      );
+    const before = await readState();
+    for (const render of [renderAcceptScript, renderRelayScript]) {
+      await runScript(lab(), 'lb2', `${render(listeners, 6)}\nsystemctl daemon-reload`);
+      expect(await readState()).toContain('fd77:1::100');
+      await eventually(readState, (state) => state === before, 30_000);
     }
   });
 

@@ -2,6 +2,7 @@
 
 import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
+import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import { GRE_DEVICE } from '../../host/desired/tunnels.ts';
@@ -53,4 +54,14 @@ export function findHeldInstances(config: Config, director: string, { network }:
 /** Returns the addresses by which the MASTER of an instance is recognised. An instance may have none. */
 export function listMasterAddresses({ vips, extraVips }: InstanceConfig): Address[] {
   return (vips.length > 0 ? vips : extraVips).map(({ address }) => address);
+}
+
+/** Returns the services that may still get packets on a director after all its VRRP instances have left it. */
+export function listUnmovedServices({ instances, services }: Config, director: string): ServiceConfig[] {
+  const moved = instances
+    .filter(({ speakers }) => speakers.some((speaker) => speaker.director === director))
+    .flatMap(({ vips, extraVips }) => [...vips, ...extraVips].map(({ address }) => address));
+  return services.filter(({ listen }) =>
+    listen.length === 0 ? moved.length === 0 : listen.some(({ address }) => !moved.includes(address)),
+  );
 }

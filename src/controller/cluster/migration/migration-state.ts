@@ -103,7 +103,7 @@ export async function waitForAddresses(
 /**
  * Returns how long to wait for a takeover: at least the Master_Down_Interval of the slowest instance, plus a margin.
  */
-function getTakeoverTimeoutMs({ instances }: Config): number {
+export function getTakeoverTimeoutMs({ instances }: Config): number {
   return Math.max(0, ...instances.map(({ advertIntervalMs }) => 5 * advertIntervalMs)) + TAKEOVER_MARGIN_MS;
 }
 

@@ -22,6 +22,7 @@ import {
   waitForAddresses,
 } from './migration-state.ts';
 import { withRaisedPriority } from './raise-priority.ts';
+import { getDeparture, withRelay } from './relay-connections.ts';
 
 /**
  * Moves the VIPs from this director's keepalived to the agent on another director. That agent gets a higher VRRP
@@ -35,19 +36,17 @@ export async function preemptKeepalived(context: MigrationContext, raisedRun: Ru
   if (successor === undefined) return true;
   const name = getHostName(successor);
   reportActivity(run, successor, `taking over ${formatMovingInstances(context)}`);
-  if (
-    !(await runSteps(run, successor, [
-      buildConfigStep(withRaisedPriority(buildMixedConfig(config, context.keepalived), name), name, raisedRun),
-    ]))
-  )
-    return false;
-  if (
-    await waitForAddresses(
-      context,
-      [successor, host],
-      () => hasAllMovingVips(context, successor) && !hasAnyMovingVips(context, host),
-    )
-  ) {
+  const raised = withRaisedPriority(buildMixedConfig(config, context.keepalived), name);
+  const hasMoved = await withRelay(context, getDeparture(context, successor), async (relay) => {
+    await relay.start();
+    if (!(await runSteps(run, successor, [buildConfigStep(raised, name, raisedRun)]))) return false;
+    const isTaken = (): boolean => hasAllMovingVips(context, successor) && !hasAnyMovingVips(context, host);
+    if (!(await waitForAddresses(context, [successor, host], isTaken))) return false;
+    await relay.finish();
+    return true;
+  });
+  if (successor.failure !== null) return false;
+  if (hasMoved) {
     run.emit({ type: 'changed', host: name, what: `became MASTER of ${formatMovingInstances(context)}`, changes: [] });
     return true;
   }
@@ -70,7 +69,12 @@ export async function stepDown(context: MigrationContext): Promise<boolean> {
   const hasSteppedDown =
     successor !== undefined && isAgent
       ? await handOverToAgent(context, successor)
-      : await stepDownToKeepalived(context);
+      : await withRelay(context, getDeparture(context, successor), async (relay) => {
+          await relay.start();
+          if (!(await stepDownToKeepalived(context))) return false;
+          await relay.finish();
+          return true;
+        });
   if (!hasSteppedDown) return false;
   const isTaken = (): boolean =>
     !hasAnyMovingVips(context, host) && (successor === undefined || hasAllMovingVips(context, successor));
@@ -79,10 +83,7 @@ export async function stepDown(context: MigrationContext): Promise<boolean> {
   return failHost(run, host, createHostFailure(getHostName(host), failure, [formatJournalHint(migration.taker)]));
 }
 
-/**
- * Makes this director's agent give up the MASTER role to a director that runs keepalived. Unlike an agent, keepalived
- * does not forward existing connections to the old MASTER after the hand-over.
- */
+/** Makes this director's agent give up the MASTER role to a director that runs keepalived. */
 async function stepDownToKeepalived({ migration, run, host }: MigrationContext): Promise<boolean> {
   for (const instance of migration.moving) {
     if (!isMaster(host, instance)) continue;

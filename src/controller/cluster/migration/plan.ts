@@ -4,7 +4,7 @@
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
-import { type DirectorMigrationState, listMasterAddresses } from './director-state.ts';
+import { type DirectorMigrationState, listMasterAddresses, listUnmovedServices } from './director-state.ts';
 import { canBePreempted, TAKEOVER_PRIORITY } from './raise-priority.ts';
 
 export interface MigrationRequest {
@@ -174,7 +174,7 @@ function listWarnings(
     const other = successor === null ? 'the other director' : successor.director;
     const first = sides.some((state) => state.director === other && state.speaks === 'keepalived');
     return [
-      `${formatVips(request, moving)}: unreachable for about ${formatSkewTime(request, successor, moving)} after keepalived stops, until ${other} takes over; connections that were not synced are lost${first ? `; migrate ${other} first to avoid this outage` : ''}.`,
+      `${formatVips(request, moving)}: ${other} takes over about ${formatSkewTime(request, successor, moving)} after keepalived stops; until then, only IPVS services are reachable; long connections that were not synced are lost${first ? `; migrate ${other} first if it is only a BACKUP` : ''}.`,
     ];
   }
   if (strategy === 'alone')
@@ -183,21 +183,20 @@ function listWarnings(
     ];
   if (strategy === 'yield' && successor?.speaks === 'keepalived')
     return [
-      `${formatVips(request, moving)}: keepalived on ${successor.director} takes over from ${director} within ${formatSkewTime(request, successor, moving)}; only synced connections survive.`,
+      `${formatVips(request, moving)}: keepalived on ${successor.director} takes over from ${director} within ${formatSkewTime(request, successor, moving)}; long connections that were not synced are lost.`,
     ];
   return [];
 }
 
 /** Warns about what the migration cannot move to another director before it stops the daemon. */
-function listUnmovedWarnings({ config, director }: MigrationRequest): string[] {
+function listUnmovedWarnings({ config, director, back }: MigrationRequest): string[] {
   const instances = config.instances.filter(({ speakers }) =>
     speakers.some((speaker) => speaker.director === director),
   );
-  const moved = new Set(
-    instances.flatMap(({ vips, extraVips }) => [...vips, ...extraVips].map(({ address }) => address)),
-  );
-  const services = config.services.filter(({ listen }) =>
-    listen.length === 0 ? moved.size === 0 : listen.some(({ address }) => !moved.has(address)),
+  // The agent adopts keepalived's IPVS table, but keepalived removes its static addresses and starts with an empty table.
+  const statics = config.directors.flatMap(({ name, vips }) => (name === director ? vips : []));
+  const services = listUnmovedServices(config, director).filter(
+    ({ listen }) => back || listen.some(({ address }) => statics.some((vip) => vip.address === address)),
   );
   return [
     ...services.map(

@@ -4,6 +4,7 @@ import type { Config } from '../../../model/config/config.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import { buildDesiredHosts } from '../../host/desired/compute-desired-state.ts';
 import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../host/desired/desired-host.ts';
+import { REMOVE_AGENT_RULES_SCRIPT } from '../../host/operations/agent-removal.ts';
 import { AGENT_STEP } from '../../host/operations/agent-service.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
 import {
@@ -11,12 +12,14 @@ import {
   buildStopKeepalivedCommands,
   isKeepalivedRunning,
   KEEPALIVED_UNIT,
+  type TableRetention,
 } from '../../host/operations/keepalived-service.ts';
 import { failHost, reportActivity, runSteps } from '../apply/execute-host-commands.ts';
 import { applyDirector, refreshAgent, waitUntilReady } from '../apply/update-directors.ts';
 import { createHostFailure } from '../host-failure.ts';
 import { buildHostContext } from '../plan/plan.ts';
 import { buildShutdownConfig } from './agent-shutdown-config.ts';
+import { listUnmovedServices } from './director-state.ts';
 import {
   advanceGeneration,
   buildConfigStep,
@@ -27,6 +30,7 @@ import {
   waitForAddresses,
 } from './migration-state.ts';
 import { formatJournalHint } from './move-vips.ts';
+import { findPreemption, getDeparture, RELAY_MS, withRelay } from './relay-connections.ts';
 
 const POLL_MS = 300;
 /**
@@ -52,11 +56,16 @@ export async function stopKeepalived(context: MigrationContext): Promise<boolean
   const { enabled = false } = host.facts.units[KEEPALIVED_UNIT] ?? {};
   if (!isKeepalivedRunning(host.facts) && !enabled) return true;
   reportActivity(run, host, 'stopping keepalived');
-  const commands = buildStopKeepalivedCommands(host.facts, run.shared.digest);
-  if (!(await runSteps(run, host, [{ name: 'keepalived', commands }]))) return false;
-  host.changed += 1;
   const successor = findSuccessor(context);
-  if (migration.way !== 'stop' || successor === undefined) return true;
+  const isMaster = migration.way === 'stop';
+  const hasStopped = await withRelay(context, isMaster ? getDeparture(context, successor) : null, async (relay) => {
+    await relay.start();
+    const commands = buildStopKeepalivedCommands(host.facts, run.shared.digest, chooseTableRetention(context));
+    return runSteps(run, host, [{ name: 'keepalived', commands }]);
+  });
+  if (!hasStopped) return false;
+  host.changed += 1;
+  if (!isMaster || successor === undefined) return true;
   if (await waitForAddresses(context, [successor], () => hasAnyMovingVips(context, successor))) return true;
   reportActivity(run, host, 'restarting keepalived');
   await runSteps(run, host, [{ name: 'keepalived', commands: buildStartKeepalivedCommands(host.facts) }]);
@@ -64,14 +73,29 @@ export async function stopKeepalived(context: MigrationContext): Promise<boolean
   return failHost(run, host, createHostFailure(getHostName(host), failure, [formatJournalHint(migration.taker)]));
 }
 
-export async function startAgent({ run, host }: MigrationContext): Promise<boolean> {
+/** The IPVS table must stay for as long as clients send packets to this director. */
+function chooseTableRetention({ config, migration }: MigrationContext): TableRetention | null {
+  const isKept = listUnmovedServices(config, migration.director).length > 0;
+  // The successor takes over after the skew time, which is less than a second at the usual interval.
+  if (migration.way === 'stop') return { ms: 1_000 + RELAY_MS, isKept };
+  return isKept ? { ms: 500, isKept } : null;
+}
+
+export async function startAgent(context: MigrationContext): Promise<boolean> {
+  const { run, host } = context;
   const { steps } = planHostChanges(host.target.wanted, host.facts, buildHostContext(host.facts, run.shared));
   if (steps.length > 0) {
     reportActivity(run, host, 'starting lvs-agent');
     if (!(await runSteps(run, host, steps))) return false;
     host.changed += steps.length;
   }
-  if (!(await waitUntilReady(run, host))) return false;
+  // The relay starts after the agent, whose unit resets the IPVS sysctls.
+  const isReady = await withRelay(context, findPreemption(context), async (relay) => {
+    await relay.start();
+    await relay.finish();
+    return waitUntilReady(run, host);
+  });
+  if (!isReady) return false;
   run.emit({ type: 'changed', host: getHostName(host), what: 'lvs-agent is running', changes: [] });
   return true;
 }
@@ -103,9 +127,10 @@ export async function updateOtherDirectors({ run, others }: MigrationContext): P
 
 /**
  * Stops the agent and starts keepalived. Both happen in a single script, so that the time without a VRRP daemon is
- * short.
+ * short. The exception is a keepalived that will preempt another director, because the relay must start in between.
  */
-export async function restoreKeepalived({ config, run, host }: MigrationContext): Promise<boolean> {
+export async function restoreKeepalived(context: MigrationContext): Promise<boolean> {
+  const { config, run, host } = context;
   const { steps } = planHostChanges(
     buildNonDirectorState(config, host.target.wanted),
     host.facts,
@@ -118,9 +143,19 @@ export async function restoreKeepalived({ config, run, host }: MigrationContext)
   const shutdownSteps = isResponding
     ? [buildConfigStep(buildShutdownConfig(config), getHostName(host), advanceGeneration(run, 1))]
     : [];
-  const all = [...shutdownSteps, ...steps, { name: 'keepalived', commands: buildStartKeepalivedCommands(host.facts) }];
-  if (!(await runSteps(run, host, all))) return false;
-  host.changed += all.length;
+  const stop = [...shutdownSteps, ...steps, { name: 'firewall marks', text: REMOVE_AGENT_RULES_SCRIPT }];
+  const start = [{ name: 'keepalived', commands: buildStartKeepalivedCommands(host.facts) }];
+  const move = findPreemption(context);
+  const hasStarted = await withRelay(context, move, async (relay) => {
+    if (move === null) return runSteps(run, host, [...stop, ...start]);
+    if (!(await runSteps(run, host, stop))) return false;
+    await relay.start();
+    if (!(await runSteps(run, host, start))) return false;
+    if (isKeepalivedRunning(host.facts)) await relay.finish();
+    return true;
+  });
+  if (!hasStarted) return false;
+  host.changed += stop.length + start.length;
   if (!isKeepalivedRunning(host.facts)) {
     const failure = 'keepalived was started but is not running.';
     return failHost(

@@ -16,6 +16,13 @@ export interface KeepalivedRecord {
   readonly enabled: boolean;
 }
 
+export interface TableRetention {
+  /** How long the table stays after keepalived has given up the VIPs. It must be less than 5 s. */
+  readonly ms: number;
+  /** Whether the table also stays after that time, for the agent to adopt. */
+  readonly isKept: boolean;
+}
+
 export function isKeepalivedRunning({ units }: Pick<HostFacts, 'units'>): boolean {
   return units[KEEPALIVED_UNIT]?.active ?? false;
 }
@@ -33,8 +40,13 @@ export function readKeepalivedRecord({ files }: HostFacts): KeepalivedRecord | n
 /**
  * Returns commands that stop keepalived. They first save its current state in a file, so that a rollback is possible
  * even if a later command fails. If that file already exists, it is kept.
+ * @param table - what happens to the IPVS table if it must outlast VRRP
  */
-export function buildStopKeepalivedCommands(facts: HostFacts, digest: OperationContext['digest']): Command[] {
+export function buildStopKeepalivedCommands(
+  facts: HostFacts,
+  digest: OperationContext['digest'],
+  table: TableRetention | null = null,
+): Command[] {
   const { enabled = false } = facts.units[KEEPALIVED_UNIT] ?? {};
   const body = `# keepalived ran here before lvs-agent; \`lvsctl migrate HOST --back\` starts it again.
 ${RECORD_MARK} keepalived ${enabled ? 'enabled' : 'disabled'}
@@ -42,9 +54,28 @@ ${RECORD_MARK} keepalived ${enabled ? 'enabled' : 'disabled'}
   const record = createManagedFile(MANAGED_PATHS.keepalived, 0o644, body, digest);
   return [
     ...(readKeepalivedRecord(facts) === null ? [{ kind: 'write', ...record } satisfies Command] : []),
+    ...(table === null
+      ? []
+      : [runCommand('sh', '-c', STOP_VRRP_FIRST, String(table.ms / 1000), table.isKept ? 'KILL' : 'CONT')]),
     runCommand('systemctl', 'disable', '--now', '--quiet', KEEPALIVED_UNIT),
   ];
 }
+
+/**
+ * Stops keepalived while its checker process, which deletes the IPVS table, is paused for `$0` seconds. The
+ * process then gets the signal `$1`. keepalived waits 5 s for it (sigend in its main.c). `systemctl stop` cannot be
+ * used, because it also resumes paused processes.
+ */
+const STOP_VRRP_FIRST = `main=$(systemctl show --property=MainPID --value ${KEEPALIVED_UNIT})
+for file in /run/checkers.pid /run/keepalived_checkers.pid /run/keepalived/*checkers*.pid; do
+  [ -r "$file" ] && checker=$(cat "$file") && grep -qsx "PPid:.$main" "/proc/$checker/status" || continue
+  kill -STOP "$checker"
+  kill -TERM "$main"
+  sleep "$0"
+  kill -s "$1" "$checker"
+  break
+done
+:`;
 
 /**
  * Returns commands that restore keepalived's saved state. If no state was saved, keepalived is started but not enabled.

@@ -75,7 +75,7 @@ describe('migrating the MASTER', () => {
     const plan = await pair.plan('lb1');
     expect(plan).toMatchObject({ way: 'stop', taker: 'lb2' });
     expect(plan.warnings).toEqual([
-      '10.77.1.100: unreachable for about 0.6 s after keepalived stops, until lb2 takes over; connections that were not synced are lost; migrate lb2 first to avoid this outage.',
+      '10.77.1.100: lb2 takes over about 0.6 s after keepalived stops; until then, only IPVS services are reachable; long connections that were not synced are lost; migrate lb2 first if it is only a BACKUP.',
     ]);
     expect(await pair.migrate('lb1')).toBe('done');
     expect(pair.owners).toEqual(['lb1', 'lb2']);
@@ -291,5 +291,17 @@ describe('when lvsctl is killed at any point', () => {
       expect([after, pair.getDaemons(director), pair.owners.includes(null)]).toEqual([after, speaks, false]);
       expect([after, pair.isRaised('lb1'), pair.isRaised('lb2')]).toEqual([after, false, false]);
     }
+  });
+});
+
+describe('what no VIP moves', () => {
+  it('is named in the plan, and does not count as a second MASTER', async () => {
+    const config = structuredClone(loadExampleTopology('dr'));
+    config.instances.push({ ...config.instances[0], name: 'watcher', vrid: 99, vips: [] });
+    config.services[0].listen[0].address = '10.77.1.200';
+    const pair = new MigrationPair('lb1', config);
+    expect(await pair.plan('lb2')).toMatchObject({ way: 'none', warnings: [expect.stringMatching(/^watcher: /)] });
+    expect(await pair.migrate('lb2')).toBe('done');
+    expect((await pair.plan('lb2', true)).warnings[0]).toMatch(/^http: no VRRP instance moves/);
   });
 });
