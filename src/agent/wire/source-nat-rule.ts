@@ -7,10 +7,10 @@ export interface SourceNatRule {
   readonly source?: Address;
   /** The destination address after IPVS has translated it. */
   readonly destination?: Address;
-  /** The address and port that the client has connected to. */
+  /** The address and port that the client has connected to. Port 0 matches every port. */
   readonly listener?: Ports & { readonly address: Address; readonly protocol: 'tcp' | 'udp' | 'sctp' };
   readonly mark?: number;
-  /** If true, the rule matches only connections that a helper has announced, such as FTP data connections. */
+  /** If true, the rule matches only connections that a conntrack helper has announced. */
   readonly isExpected?: boolean;
   /** The new source address. `true` selects that of the outgoing interface, and null keeps the address. */
   readonly to: Address | true | null;

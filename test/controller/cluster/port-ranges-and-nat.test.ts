@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { planPathProbes } from '../../../src/agent/checks/health/path-probe-plan.ts';
 import { listRelayMarkRules } from '../../../src/agent/ipvs/table/failover-connection-relay.ts';
 import { listConnectionCaveats } from '../../../src/controller/cluster/failover/connection-caveats.ts';
+import { listPathWarnings } from '../../../src/controller/cluster/plan/path-warnings.ts';
 import { listTrafficWarnings } from '../../../src/controller/cluster/plan/traffic-warnings.ts';
 import { buildDesiredHosts } from '../../../src/controller/host/desired/compute-desired-state.ts';
 import { establishedFact } from '../../../src/controller/host/facts/established-connections.ts';
@@ -118,4 +119,15 @@ it('a plan and a failover name the limits of a layout only if it is in use', () 
   expect(describeLimits(', source_nat: true')).toMatch(/hides the client's address.*\n.*do not survive/);
   expect(describeLimits('', hostWide)).toMatch(/^outbound connections of web1 .*`masquerade: true`\.$/);
   expect(describeLimits('', `${hostWide}, masquerade: true`)).toMatch(/only new connections work.*\n.*do not survive/);
+});
+
+it.each([
+  ['10.0.0.9:21', 'DROP', 1],
+  ['10.0.0.9:21', 'ACCEPT', 0],
+  ['[10.0.0.9:21, 10.0.0.9:30000-30999]', 'DROP', 0],
+])('warns of unknown passive FTP ports for %s behind the policy %s', (listen, policy, count) => {
+  const [wanted] = buildDesiredHosts(configWith(`listen: ${listen}, mode: nat`));
+  const filters = [parseIptablesFilter('iptables-legacy', [`-P INPUT ${policy}`])].filter(Boolean);
+  const facts = freshFacts({ firewall: { ...freshFacts().firewall, filters } });
+  expect(listPathWarnings({ target: { wanted }, facts }, [])).toHaveLength(count);
 });

@@ -12,7 +12,11 @@ import type { SourceNatRule } from '../../wire/source-nat-rule.ts';
  * same in every VRRP state, so a new MASTER needs no change.
  */
 export function listSourceNatRules(config: Config, self: string): SourceNatRule[] {
-  const translations = [...config.services.flatMap(listServiceRules), ...listMasqueradeRules(config)];
+  const translations = [
+    ...config.services.flatMap(listServiceRules),
+    ...listMasqueradeRules(config),
+    ...listFtpDataRules(config),
+  ];
   const families = new Set(translations.map(({ family }) => family));
   const rules = [
     ...listExemptions(config, self).filter(({ family }) => families.has(family)),
@@ -38,18 +42,42 @@ function listExemptions({ directors, services }: Config, self: string): SourceNa
 }
 
 function listServiceRules(service: ServiceConfig): SourceNatRule[] {
-  const { sourceNat: to, mark, externalMark, listen, realservers, sorry } = service;
+  const { sourceNat: to, mark, externalMark, listen } = service;
   if (to === undefined) return [];
   const family = getServiceFamily(service);
   // `listen` need not describe all packets that another program marks, so the mark itself selects them.
-  const servers = [...realservers, ...(sorry?.kind === 'host' && sorry.mode === 'nat' ? [sorry] : [])];
-  const requests =
-    mark !== null && externalMark !== undefined
-      ? servers.map(({ address }) => ({ family, mark, destination: address, to }))
-      : listen.map((listener) => ({ family, listener, to }));
-  if (listFtpPorts(service).length === 0) return requests;
-  // An FTP server accepts a data connection only from the address that has opened the control connection.
-  return [...requests, ...servers.map(({ address }) => ({ family, destination: address, isExpected: true, to }))];
+  return mark !== null && externalMark !== undefined
+    ? listNatServers(service).map((destination) => ({ family, mark, destination, to }))
+    : listen.map((listener) => ({ family, listener, to }));
+}
+
+function listNatServers({ realservers, sorry }: ServiceConfig): Address[] {
+  return [...realservers, ...(sorry?.kind === 'host' && sorry.mode === 'nat' ? [sorry] : [])].map(
+    ({ address }) => address,
+  );
+}
+
+/**
+ * An FTP server accepts a data connection only from the address that has opened the control connection. The rules match
+ * every port of the VIP that no other service uses. They cannot use the conntrack state RELATED, because ip_vs_ftp
+ * announces a data connection only if the control connection also has a conntrack helper (__nf_ct_expect_check).
+ */
+function listFtpDataRules({ services }: Config): SourceNatRule[] {
+  return services.flatMap((service) => {
+    const { sourceNat: to, listen } = service;
+    if (to === undefined || listFtpPorts(service).length === 0) return [];
+    const family = getServiceFamily(service);
+    const others = services.filter(({ sourceNat }) => sourceNat === undefined).flatMap((other) => other.listen);
+    return listen.flatMap(({ address }): SourceNatRule[] => [
+      ...others.filter((other) => other.address === address).map((listener) => ({ family, listener, to: null })),
+      ...listNatServers(service).map((destination) => ({
+        family,
+        listener: { address, protocol: 'tcp' as const, port: 0 },
+        destination,
+        to,
+      })),
+    ]);
+  });
 }
 
 function listMasqueradeRules(config: Config): SourceNatRule[] {

@@ -5,6 +5,7 @@
 import { type Address, getFamily } from '../../../model/address.ts';
 import { FORWARDING_SYSCTLS } from '../../host/desired/director-state.ts';
 import { CAPTURE_FIX, describeCapture, findCapture } from '../../host/operations/captured-traffic.ts';
+import { assessFilter } from '../../host/operations/firewall/assess-traffic.ts';
 import type { HostSnapshot } from '../read-hosts.ts';
 
 type ReadHost = Extract<HostSnapshot, { readonly facts: unknown }>;
@@ -14,7 +15,12 @@ export function listPathWarnings(host: ReadHost, directors: readonly HostSnapsho
   // The notes are about the whole cluster, so only one director shows them.
   const showsNotes = directors.find((director) => 'facts' in director) === host;
   const notes = showsNotes ? (host.target.wanted.director?.notes ?? []) : [];
-  return [...notes, ...listCaptureWarnings(host), ...listAnswerRouteWarnings(host, directors)];
+  return [
+    ...notes,
+    ...listCaptureWarnings(host),
+    ...listPassiveFtpWarnings(host),
+    ...listAnswerRouteWarnings(host, directors),
+  ];
 }
 
 /** Warns about NAT rules that redirect requests for a VIP. A rule that matches several VIPs is reported once. */
@@ -29,6 +35,36 @@ function listCaptureWarnings({ target: { wanted }, facts }: ReadHost): string[] 
     const more = others.length === 0 ? '' : ` It also matches ${others.length} more of the listeners.`;
     return first === undefined ? [] : [`${describeCapture(first.capture, first.request)}.${more} ${CAPTURE_FIX}`];
   });
+}
+
+/** A port from which FTP servers commonly choose their passive ports. */
+const PASSIVE_PORT_SAMPLE = 49_152;
+
+/**
+ * Warns if a director's firewall may block passive FTP. lvsctl knows the passive ports only if a range in `listen` names
+ * them. The verification does not find this fault, because it opens no data connection.
+ */
+function listPassiveFtpWarnings({ target, facts }: ReadHost): string[] {
+  const { endpoints = [], ftpHelper } = target.wanted.director ?? {};
+  const tcp = endpoints.filter(({ protocol }) => protocol === 'tcp');
+  const vips = tcp.filter(({ port }) => ftpHelper?.ports.includes(port)).map(({ address }) => address);
+  return [...new Set(vips)]
+    .filter((vip) => !tcp.some(({ address, lastPort }) => address === vip && lastPort !== undefined))
+    .filter((vip) => {
+      const traffic = {
+        family: getFamily(vip),
+        protocol: 'tcp',
+        port: PASSIVE_PORT_SAMPLE,
+        destination: vip,
+        purpose: 'FTP',
+      } as const;
+      const assessments = facts.firewall.filters.flatMap((filter) => assessFilter(filter, [traffic], facts));
+      return assessments.some(({ verdict }) => verdict !== 'open');
+    })
+    .map(
+      (vip) =>
+        `the firewall may block passive FTP data connections to ${vip}. Add the FTP server's passive port range to \`listen\`, so that lvsctl can check it.`,
+    );
 }
 
 function listAnswerRouteWarnings({ facts }: ReadHost, directors: readonly HostSnapshot[]): string[] {
