@@ -33,20 +33,17 @@ export function buildRealserversSection(
   const gateways = chooseNatGateways(directors, notes);
   const buildEntry = ([address, name]: readonly [Address, string]): Entry => {
     const gateway = gateways.get(address);
-    const director = known.has(address) ? undefined : owners.get(address);
     const isLoopback = /^(127\.|::1$)/.test(address);
+    const isOtherAddress = isLoopback || (owners.has(address) && !known.has(address));
     const questions = [
       ...(known.has(address) ? [] : [`DECIDE: choose a name for ${address}.`]),
-      ...(director === undefined
-        ? []
-        : [`This is a second address of ${director}, so lvsctl must not configure it again.`]),
-      ...(isLoopback ? ['This address is the director itself, so lvsctl must not log in to it.'] : []),
+      ...(isOtherAddress ? ['This is another address of a director, so lvsctl must not log in to it.'] : []),
       ...(gateway === undefined ? [] : [formatGatewayQuestion(name, gateway)]),
     ];
     const settings = map(
       entry('rip', address),
       gateway === undefined ? null : entry('gateway', gateway),
-      director === undefined && !isLoopback ? null : entry('managed', false),
+      isOtherAddress ? entry('managed', false) : null,
     );
     return entry(name, settings, null, questions.length === 0 ? null : questions.join('\n'));
   };
