@@ -116,7 +116,6 @@ function buildSorryLines(service: ServiceConfig, listener: Listener | undefined)
   if (sorry.kind === 'local') return [`sorry_server ${getServiceFamily(service) === 6 ? '::1' : '127.0.0.1'} ${port}`];
   return [
     `sorry_server ${sorry.address} ${sorry.port ?? port}`,
-    ...includeIf(sorry.quiesce, 'sorry_server_inhibit'),
     ...includeIf(sorry.mode !== mode, `sorry_server_lvs_method ${sorry.mode.toUpperCase()}`),
   ];
 }
@@ -186,6 +185,11 @@ function reportServiceSettings(service: ServiceConfig, unsupported: UnsupportedS
     drain.persistent === 'wait',
     `${path}.drain`,
     'keepalived cannot drain; it immediately deletes a realserver that is removed from its configuration',
+  );
+  unsupported.addIf(
+    sorry?.kind === 'host' && sorry.quiesce !== (service.onFail.action === 'quiesce'),
+    `${path}.sorry.quiesce`,
+    'keepalived keeps the realservers at weight 0 beside the sorry server only, and always, with `on_fail: { action: quiesce }`',
   );
   unsupported.addIf(
     sorry?.kind === 'host' && sorry.checks.length > 0,

@@ -52,6 +52,7 @@ export const FORK_REASON =
 export const SKIPPED_IN_VIRTUAL_SERVER: SkippedKeywords = {
   ...skipAll('lost', FORK_REASON, FORK_KEYWORDS),
   ...skipAll('harmless', IGNORED_HERE, 'nat_mask nb_get_retry'),
+  sorry_server_inhibit: ['harmless', 'an inactive sorry server keeps weight 0 until its connections have ended'],
   hashed: ['harmless', 'the kernel always sets this flag'],
   persistence_engine: ['lost', 'lvsctl does not support persistence engines'],
   ha_suspend: ['lost', 'a BACKUP also runs checks by default; the closest option is `only_when_master`'],

@@ -177,7 +177,7 @@ function buildServiceContents(
     ...(shared === null ? [] : [entry('checks', toDraftList(shared, at), at)]),
     ...buildFailurePolicy(destinations, usesHashing(state), at, notes),
     ...(quorum.length > 0 ? [entry('quorum', map(...quorum), at)] : []),
-    ...buildSorryEntry(state, port, notes),
+    ...buildSorryEntry(state, port, destinations, notes),
     ...state.commands.buildEntry(),
   ];
   return {
@@ -216,7 +216,12 @@ function getEntryWithFlags(key: string, state: ServiceState): Entry[] {
   return [{ ...found, draft: map(entry('name', found.draft, found.at), flags, fallback) }];
 }
 
-function buildSorryEntry({ sorry, mode }: ServiceState, servicePort: number | null, notes: ImportNotes): Entry[] {
+function buildSorryEntry(
+  { sorry, mode }: ServiceState,
+  servicePort: number | null,
+  destinations: readonly KeepalivedDestination[],
+  notes: ImportNotes,
+): Entry[] {
   const [address, port] = ['address', 'port'].map((name) => sorry.find(({ key }) => key === name));
   if (address?.at == null) return [];
   const isLocal = /^(127\.|::1$)/.test(String(toPlainValue(address.draft)));
@@ -224,7 +229,10 @@ function buildSorryEntry({ sorry, mode }: ServiceState, servicePort: number | nu
   const isNat = mode === 'nat' || sorry.some(({ key, draft }) => key === 'mode' && toPlainValue(draft) === 'nat');
   if (isLocal && isNat && port !== undefined && toPlainValue(port.draft) !== servicePort)
     notes.add('lost', address.at, 'sorry_server', LOOPBACK_NAT_REASON);
-  return [entry('sorry', isLocal ? 'local' : map(...sorry.filter((part) => isNat || part !== port)), address.at)];
+  // With inhibit_on_failure, keepalived keeps the realservers at weight 0 beside the sorry server (ipvswrapper.c).
+  const quiesce = destinations.some(({ policy }) => policy.quiesces) ? entry('quiesce', true, address.at) : null;
+  const host = map(...sorry.filter((part) => isNat || part !== port), quiesce);
+  return [entry('sorry', isLocal ? 'local' : host, address.at)];
 }
 
 // ip_vs_xmit.c drops these packets ("stopping DNAT to loopback address").
@@ -290,7 +298,6 @@ function createHandlers(state: ServiceState, notes: ImportNotes): KeywordHandler
         statement.words[2] === undefined ? null : entry('port', parseInteger(statement, notes, 2) ?? 0, statement.at);
       state.sorry.unshift(entry('address', statement.words[1] ?? '', statement.at), ...(port === null ? [] : [port]));
     },
-    sorry_server_inhibit: (statement) => void state.sorry.push(entry('quiesce', true, statement.at)),
     sorry_server_lvs_method: (statement) =>
       void state.sorry.push(entry('mode', parseMethod(statement, notes), statement.at)),
     real_server: (statement) => void state.servers.push(statement),
