@@ -55,7 +55,12 @@ sync_groups:
 }
 
 async function run(command: string, ...args: string[]): Promise<{ exitCode: unknown; output: string }> {
-  const { exitCode, stdout, stderr } = await lvsctl(lab(), [command, file, ...args]);
+  const { exitCode, stdout, stderr } = await lvsctl(lab(), [
+    command,
+    ...(command === 'failover' ? ['-t'] : []),
+    file,
+    ...args,
+  ]);
   return { exitCode, output: `${stdout}\n${stderr}` };
 }
 
@@ -85,7 +90,7 @@ afterAll(async () => {
 
 it('gives the MASTER the routes, and a second plan has nothing to change', async () => {
   writeTopology();
-  await expectSuccess('apply', '--yes', '--allow-removals');
+  await expectSuccess('apply', '--yes');
   await expectMaster('lb1');
   await expectSuccess('plan');
   await expectSuccess('status');

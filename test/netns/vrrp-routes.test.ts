@@ -149,6 +149,9 @@ describe('routes', () => {
       .toEqual({ isPresent: false, error: expect.stringMatching(/^cannot add route .*ENETUNREACH/) });
     lan.ip('a', 'address add 10.7.0.2/24 dev eth2');
     await expect.poll(getStatus, WAIT).toEqual({ isPresent: true, error: null });
+    reconfigure(a, 'vips: [10.9.0.100, 10.6.0.2/24], routes: [{ destination: 198.51.100.0/24, via: 10.6.0.1 }]');
+    await waitUntil('the new VIP is in use', () => a.instance()?.vips.length === 2 && !a.instance()?.probingVips);
+    expect(Object.values(a.instance()?.routes ?? {})).toEqual([{ isPresent: true, error: null }]);
     reconfigure(a, VIP);
     await expect.poll(() => listRoutes('a'), WAIT).toEqual([]);
     expect(lan.ip('a', 'route get 198.51.100.1')).toContain('via 10.9.0.9');

@@ -318,7 +318,8 @@ export class VrrpLoop {
     // A route may need a VIP, and a notify command may need the routes.
     for (const effect of effects) if (!isNotification(effect)) this.#executor.execute(effect, before, router);
     this.#hasInstances ||= event.type === 'config';
-    if (this.#hasInstances) this.#routes.update(router);
+    const hasNewVips = effects.some(({ type }) => type === 'add-addresses');
+    if (this.#hasInstances) this.#routes.update(router, hasNewVips);
     for (const effect of effects) if (isNotification(effect)) this.#executor.execute(effect, before, router);
     this.#interfaces.bringDownInactive(router);
     this.#masterRecords.saveRoles(before, router);

@@ -33,11 +33,14 @@ export class VirtualRoutes {
     this.#logChange = createChangeLogger(log);
   }
 
-  /** Applies the state of the instances. This must not be called before the first configuration. */
-  update({ instances }: Router): void {
+  /**
+   * Applies the state of the instances. This must not be called before the first configuration.
+   * @param hasNewVips - whether VIPs were just added, which may make the gateway of a missing route reachable
+   */
+  update({ instances }: Router, hasNewVips: boolean): void {
     const wanted = Object.values(instances).flatMap((instance) => (hasRoutes(instance) && instance.setup.routes) || []);
     const isSame = wanted.length === this.#wanted.length && wanted.every((route, at) => route === this.#wanted[at]);
-    if (isSame && this.#hasStarted) return;
+    if (isSame && this.#hasStarted && !hasNewVips) return;
     this.#hasStarted = true;
     const texts = new Set(wanted.map(formatRoute));
     this.#mayHaveObsolete ||= this.#wanted.some((route) => !texts.has(formatRoute(route)));

@@ -171,7 +171,7 @@ function summarizeEntry(section: string, name: string, config: Config): string |
   const instance = section === 'vrrp' ? config.instances.find(isNamed) : undefined;
   if (instance) {
     const vips = [...instance.vips, ...instance.extraVips].map(({ address }) => address);
-    return `VRID ${instance.vrid}; ${formatList(vips)} on ${formatList(instance.speakers.map((item) => item.director))}`;
+    return `VRID ${instance.vrid}; ${formatList(vips) || 'no VIP'} on ${formatList(instance.speakers.map((item) => item.director))}`;
   }
   const service = section === 'services' ? config.services.find(isNamed) : undefined;
   if (service === undefined) return null;

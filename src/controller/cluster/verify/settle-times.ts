@@ -22,7 +22,7 @@ export function createSettleTimes(config: Config, awaitsRecovery: boolean): (fin
     if (hasCode(finding, 'state.vip_pending')) return electionMs;
     if (finding.severity !== 'failure') return 0;
     if (hasCode(finding, 'state.no_healthy_realserver')) return awaitsRecovery ? checkMs : REPORT_DELAY_MS;
-    if (hasCode(finding, 'state.table_not_programmed', 'state.fault', 'state.route_missing')) return REPORT_DELAY_MS;
+    if (hasCode(finding, 'state.table_not_programmed', 'state.fault')) return REPORT_DELAY_MS;
     return hasCode(finding, 'state.peer_not_heard') ? PEER_DELAY_MS : electionMs;
   };
   return (finding) => Math.min(getSettleMs(finding), MAX_SETTLE_MS);
