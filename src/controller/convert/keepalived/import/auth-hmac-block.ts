@@ -4,9 +4,9 @@
 
 import type { InstanceConfig } from '../../../../model/config/vrrp-instance.ts';
 import type { Origin } from '../../editable-yaml-tree.ts';
-import { formatStatement, getBlockStatements } from './block-reader.ts';
+import { getBlockStatements } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 
 type Mode = NonNullable<InstanceConfig['hmac']>['mode'];
 

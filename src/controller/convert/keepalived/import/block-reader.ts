@@ -7,8 +7,6 @@ import { type Draft, type Entry, entry, type Origin } from '../../editable-yaml-
 import type { ImportNote, ImportNotes } from './import-notes.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 
-export { formatStatement };
-
 /** Maps a keyword to the function that converts its statement. */
 export type KeywordHandlers = Readonly<Record<string, (statement: Statement) => void>>;
 

@@ -2,7 +2,6 @@
 import { type Draft, type Entry, entry, map, type Origin } from '../../editable-yaml-tree.ts';
 import {
   escapeSecretSyntax,
-  formatStatement,
   getBlockStatements,
   isOn,
   type KeywordHandlers,
@@ -14,7 +13,7 @@ import { createDurationHandler, createTimingHandlers, resolveTiming, type Timing
 import { buildRunAsEntries, parseCommand, parseUser } from './commands.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { SKIPPED_IN_CHECKER } from './skipped-keywords.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 import { buildUdpEntries, UDP_KEYWORDS, type UdpStatements } from './udp-checker.ts';
 import { parseUrl, parseVirtualHost } from './url-block.ts';
 

@@ -10,9 +10,9 @@ import {
   value,
   values,
 } from '../../editable-yaml-tree.ts';
-import { escapeSecretSyntax, formatStatement } from './block-reader.ts';
+import { escapeSecretSyntax } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 import { splitQuotedWords } from './tokenizer.ts';
 
 export interface ImportedCommand {

@@ -42,6 +42,7 @@ export function buildDirectorsSection(
   return map(
     ...directors.map(({ name }) => {
       const dips = new Map<string, Set<string>>();
+      const countBefore = placeholders.count;
       const own = given.filter(({ director }) => director === name);
       const sides = routers.flatMap((router) => router.sides.filter(({ director }) => director === name));
       // Add the director's addresses (`dip`) in the order of its VRRP instances. The order matters, because an instance
@@ -59,7 +60,8 @@ export function buildDirectorsSection(
       );
       for (const other of others) addDip(dips, other.interface, other.address);
       if (dips.size === 0) addDip(dips, 'eth0', `${PLACEHOLDER}${++placeholders.count}`);
-      return buildDirectorEntry(name, dips, logins.get(name) ?? {}, sides[0]?.instance.at ?? null);
+      const details = { login: logins.get(name) ?? {}, hasPlaceholder: placeholders.count > countBefore };
+      return buildDirectorEntry(name, dips, details, sides[0]?.instance.at ?? null);
     }),
   );
 }
@@ -89,13 +91,9 @@ function addPlaceholderAddress(
 function buildDirectorEntry(
   name: string,
   dips: ReadonlyMap<string, ReadonlySet<string>>,
-  login: Login,
+  { login, hasPlaceholder }: { readonly login: Login; readonly hasPlaceholder: boolean },
   at: Origin | null,
 ): Entry {
-  const addresses = [...dips.values()].flatMap((all) => [...all]);
-  const hasPlaceholder = addresses.some(
-    (address) => address.startsWith(PLACEHOLDER) || address.startsWith(PLACEHOLDER_V6),
-  );
   const comment = hasPlaceholder
     ? `DECIDE: enter the real addresses of ${name}. Those that start with ${PLACEHOLDER} or ${PLACEHOLDER_V6} are placeholders.`
     : null;

@@ -1,9 +1,8 @@
 /** Converts the forwarding method, the tunnel and the scheduler of a virtual_server. keepalived compares them with case. */
 import { type Draft, entry, map, type Origin } from '../../editable-yaml-tree.ts';
-import { formatStatement } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { FORK_REASON } from './skipped-keywords.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 
 export function parseMethod(statement: Statement, notes: ImportNotes): string {
   const [, method = ''] = statement.words;

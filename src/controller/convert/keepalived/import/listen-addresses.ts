@@ -3,9 +3,9 @@
  * ranges.
  */
 import { type Address, addressFromBytes, addressToBytes, getFamily, parseAddress } from '../../../../model/address.ts';
-import { formatStatement, getBlockStatements } from './block-reader.ts';
+import { getBlockStatements } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 
 export interface KeepalivedListener {
   /** The address that the virtual_server listens on, or null if it uses a firewall mark. */

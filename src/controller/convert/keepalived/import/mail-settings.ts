@@ -1,8 +1,8 @@
 /** Converts the mail settings of `global_defs` to `alerts.smtp`. */
 import { type Entry, entry, map, values } from '../../editable-yaml-tree.ts';
-import { escapeSecretSyntax, formatStatement, getBlockStatements, isOn } from './block-reader.ts';
+import { escapeSecretSyntax, getBlockStatements, isOn } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 
 export const MAIL_KEYWORDS: readonly string[] = [
   'notification_email',

@@ -1,9 +1,9 @@
 /** Collects the notify commands of a VRRP instance, a sync group or a service. */
 import { areDraftsEqual, type Entry, entry, map } from '../../editable-yaml-tree.ts';
-import { formatStatement, type KeywordHandlers } from './block-reader.ts';
+import type { KeywordHandlers } from './block-reader.ts';
 import { buildRunAsEntries, parseCommand, ROOT_OWNER, switchToOwner } from './commands.ts';
 import type { ImportNotes } from './import-notes.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 
 interface Command {
   readonly section: 'notify' | 'quorum';

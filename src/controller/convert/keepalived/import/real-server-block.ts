@@ -1,19 +1,12 @@
 /** Converts a `real_server … { … }` block of a virtual_server. */
 import { type Address, parseAddress } from '../../../../model/address.ts';
 import { type Draft, type Entry, entry, type Origin } from '../../editable-yaml-tree.ts';
-import {
-  formatStatement,
-  getBlockStatements,
-  isOn,
-  type KeywordHandlers,
-  parseInteger,
-  readBlock,
-} from './block-reader.ts';
+import { getBlockStatements, isOn, type KeywordHandlers, parseInteger, readBlock } from './block-reader.ts';
 import { createTimingHandlers, type Timing } from './check-timing.ts';
 import { CHECKERS, parseChecker } from './checker-block.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { SKIPPED_IN_REAL_SERVER } from './skipped-keywords.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 import { parseVirtualHost } from './url-block.ts';
 
 export interface KeepalivedDestination {

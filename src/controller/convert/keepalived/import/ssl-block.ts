@@ -1,8 +1,8 @@
 /** Converts keepalived's global `SSL { … }` block, which applies to all SSL_GET checkers (check_ssl.c). */
 import { type Draft, type Entry, entry, type Item, map } from '../../editable-yaml-tree.ts';
-import { escapeSecretSyntax, formatStatement, getBlockStatements, readBlock } from './block-reader.ts';
+import { escapeSecretSyntax, getBlockStatements, readBlock } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 import type { KeepalivedService } from './virtual-server-block.ts';
 
 const PASSWORD_VARIABLE = 'CHECK_KEY_PASSWORD';

@@ -1,9 +1,9 @@
 /** Converts the `track_interface`, `track_script` and `track_process` blocks of instances and sync groups. */
 import { type Entry, entry, type Item, map, type Origin } from '../../editable-yaml-tree.ts';
 import { convertScriptWeight } from '../script-weight.ts';
-import { formatStatement, getBlockStatements, type KeywordHandlers, parseInteger } from './block-reader.ts';
+import { getBlockStatements, type KeywordHandlers, parseInteger } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 import type { KeepalivedProcess } from './track-process-block.ts';
 import type { KeepalivedScript } from './vrrp-script-block.ts';
 

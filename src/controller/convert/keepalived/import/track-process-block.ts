@@ -3,7 +3,6 @@ import { type Entry, entry, values } from '../../editable-yaml-tree.ts';
 import {
   escapeSecretSyntax,
   formatDuration,
-  formatStatement,
   getBlockStatements,
   type KeywordHandlers,
   parseInteger,
@@ -11,7 +10,7 @@ import {
   readBlock,
 } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 
 export interface KeepalivedProcess {
   /** The weight as keepalived.conf gives it. */

@@ -1,9 +1,9 @@
 /** Converts the payload and the reply conditions of a `UDP_CHECK` (check_udp.c). */
 import { MAX_DATAGRAM_BYTES } from '../../../../model/config/schema/udp-check.ts';
 import { type Entry, entry, map, type Origin } from '../../editable-yaml-tree.ts';
-import { formatStatement, parseInteger } from './block-reader.ts';
+import { parseInteger } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 
 export const UDP_KEYWORDS = ['payload', 'require_reply', 'min_reply_length', 'max_reply_length'] as const;
 

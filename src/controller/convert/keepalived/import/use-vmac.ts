@@ -1,8 +1,7 @@
 /** Converts the `use_vmac` statement of a `vrrp_instance`. */
 import type { Family } from '../../../../model/address.ts';
-import { formatStatement } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 
 /** Returns the interface name in `use_vmac [[name] NAME] [MAC] [netlink_notify_msg] [group GROUP]`, if there is one. */
 export function parseVirtualInterfaceName(statement: Statement, notes: ImportNotes): string | undefined {

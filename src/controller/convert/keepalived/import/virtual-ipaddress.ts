@@ -2,9 +2,9 @@
 import { type Address, getHostPrefix, isInNetwork, isLinkLocal, parseAddress } from '../../../../model/address.ts';
 import type { HostAddress } from '../../../host/facts/network.ts';
 import { type Draft, type Entry, entry, map } from '../../editable-yaml-tree.ts';
-import { escapeSecretSyntax, formatStatement } from './block-reader.ts';
+import { escapeSecretSyntax } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 
 export interface VipContext {
   /** The interface of the instance, to which keepalived adds a VIP without `dev`. */

@@ -1,9 +1,9 @@
 /** Converts one line of a `virtual_routes` block (alloc_route in keepalived's vrrp_iproute.c). */
 import { parseAddress } from '../../../../model/address.ts';
 import { entry, type Item, map } from '../../editable-yaml-tree.ts';
-import { escapeSecretSyntax, formatStatement } from './block-reader.ts';
+import { escapeSecretSyntax } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 
 const KEY_ORDER = [
   'destination',

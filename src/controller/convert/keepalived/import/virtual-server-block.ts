@@ -15,7 +15,6 @@ import type { IpvsService } from '../../ipvsadm/parse-rules.ts';
 import { chooseServiceName } from '../service-name.ts';
 import {
   formatDuration,
-  formatStatement,
   getBlockStatements,
   type KeywordHandlers,
   optionalEntry,
@@ -30,7 +29,7 @@ import { NotifyCommands } from './notify-commands.ts';
 import { type KeepalivedDestination, parseRealServer } from './real-server-block.ts';
 import { buildFailurePolicy, convertRealserverCommands } from './service-policy.ts';
 import { SKIPPED_IN_VIRTUAL_SERVER } from './skipped-keywords.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 import { parseVirtualHost } from './url-block.ts';
 
 export interface KeepalivedService {

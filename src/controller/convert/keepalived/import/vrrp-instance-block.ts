@@ -4,7 +4,6 @@ import { type Draft, type Entry, entry, type Origin } from '../../editable-yaml-
 import { type HmacSettings, parseAuthHmac } from './auth-hmac-block.ts';
 import { type Authentication, parseAuthentication, resolveAuthentication } from './authentication-block.ts';
 import {
-  formatStatement,
   getBlockStatements,
   isOn,
   parseAddressArgument,
@@ -17,7 +16,7 @@ import { createGarpHandlers } from './gratuitous-arp.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { createNotifyHandlers, NotifyCommands } from './notify-commands.ts';
 import { SKIPPED_IN_INSTANCE } from './skipped-keywords.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 import type { KeepalivedSyncGroup } from './sync-group-block.ts';
 import {
   createTrackHandlers,
