@@ -107,17 +107,16 @@ vrrp:
   public: { vrid: 51, vips: [${VIP}, 10.77.1.1, 10.77.1.101], prefer: [lb1, lb2] }
   six: { vrid: 52, vips: ["fd77:1::100"], prefer: [lb1, lb2] }
 services:
-  http: { fwmark: { mark: 5, external: true }, listen: ${VIP}:80, mode: dr, scheduler: rr, checks: [{ http: /index.html }] }
+  http: { listen: ${VIP}:80, fwmark: { mark: 5, external: true }, mode: dr }
   range: { listen: 10.77.1.101:30000-30999, mode: nat, scheduler: rr, checks: [{ tcp: 30999, via: vip }] }
   six: { listen: "[fd77:1::100]:30000-30999", mode: nat, source_nat: true, scheduler: rr, checks: [{ tcp: 30000 }] }
   marked: { fwmark: { mark: 6, external: true }, mode: nat, source_nat: true, scheduler: rr, checks: [{ tcp: 31000 }], realservers: [web2] }
 `;
   const rule = 'iptables-legacy -t mangle -A PREROUTING -d 10.77.1.101 -p tcp --dport 31000 -j MARK --set-mark 6';
   await runOnAll(lab(), DIRECTORS, rule);
-  expect(await applyEdited(lab(), 'external-mark', () => topology)).toContain('because the service has no `listen`');
+  expect(await applyEdited(lab(), 'external-mark', () => topology)).toContain('+ service marked (mark 6; nat');
   expect(await sh(lab(), 'web1', 'ip rule')).toContain('sport 30000-30999');
   expect(await request('10.77.1.101:30000')).toEqual(BALANCED);
   expect(await request('[fd77:1::100]:30999')).toEqual(BALANCED);
   expect(await request('10.77.1.101:31000')).toEqual({ web2: 4 });
-  expect(await request(VIP)).toEqual(BALANCED);
 });

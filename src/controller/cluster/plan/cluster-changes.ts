@@ -176,7 +176,9 @@ function summarizeEntry(section: string, name: string, config: Config): string |
   const service = section === 'services' ? config.services.find(isNamed) : undefined;
   if (service === undefined) return null;
   const realservers = formatList(service.realservers.map((item) => item.name)) || 'no realserver';
-  return `${formatList(service.listen.map(describeListener))}; ${service.mode}, ${service.scheduler}; ${realservers}`;
+  const served =
+    service.listen.length === 0 ? `mark ${service.mark}` : formatList(service.listen.map(describeListener));
+  return `${served}; ${service.mode}, ${service.scheduler}; ${realservers}`;
 }
 
 const MAX_LISTED = 8;
