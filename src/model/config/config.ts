@@ -7,6 +7,7 @@
  * fields that are marked `unchecked`. lvsctl imports only the types inferred from the schemas, which avoids loading
  * zod.
  */
+
 import * as z from 'zod/mini';
 import type { Address } from '../address.ts';
 import {
@@ -24,6 +25,7 @@ import {
   portSchema,
   unchecked,
 } from './field-schemas.ts';
+import { findMismatch } from './schema-mismatch.ts';
 import type { SecretSource } from './secret-source.ts';
 import { serviceSchema } from './virtual-service.ts';
 import { instanceSchema, syncGroupSchema, trackScriptSchema, vipSchema } from './vrrp-instance.ts';
@@ -63,6 +65,17 @@ export interface RealserverConfig {
   readonly ssh: SshConfig;
   readonly sysctl: Readonly<Record<string, string>>;
 }
+
+/** The fields of a realserver that the agent uses. Their values become part of firewall scripts. */
+const usedRealserverFields = z.object({
+  rips: z.array(addressSchema),
+  gateway: z.optional(z.nullable(z.object({ via: addressSchema }))),
+  masquerade: z.optional(z.union([z.literal(true), addressSchema])),
+});
+const realserverSchema = z.custom<RealserverConfig>(
+  (value) => findMismatch(usedRealserverFields, value) === undefined,
+  'a realserver with valid addresses',
+);
 
 const directorSchema = z.object({
   name: nameSchema,
@@ -192,7 +205,7 @@ export const configSchema = z.object({
   inventory: unchecked<string | null>(),
   firewall: unchecked<'manage' | 'check' | 'ignore'>(),
   directors: z.array(directorSchema),
-  realservers: unchecked<RealserverConfig[]>(),
+  realservers: addedLater(z.array(realserverSchema)),
   /** VIPs of services that another program, such as a routing daemon, brings to the directors. */
   externalVips: z.optional(z.array(addressSchema)),
   scripts: z.array(withVariants(trackScriptSchema)),

@@ -1,5 +1,5 @@
 /** Lists the firewall rules for source NAT, for masquerading and for the FTP helper. Does no I/O. */
-import { type Address, getFamily, parseAddress } from '../../../model/address.ts';
+import { type Address, getFamily } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { listFtpPorts, needsConntrackRule } from '../../../model/config/ftp-helper.ts';
 import { getServiceFamily } from '../../../model/config/listeners.ts';
@@ -81,11 +81,11 @@ function listFtpDataRules({ services }: Config): SourceNatRule[] {
 }
 
 function listMasqueradeRules(config: Config): SourceNatRule[] {
-  // The agent's schema does not check `realservers`, and these values become part of a firewall script.
-  const isAddress = (value: Address): boolean => typeof value === 'string' && parseAddress(value) === value;
-  return listMasqueradedAddresses({ realservers: config.realservers ?? [] })
-    .filter(({ rip, to }) => isAddress(rip) && (to === true || isAddress(to)))
-    .map(({ rip, to }) => ({ family: getFamily(rip), source: rip, to }));
+  return listMasqueradedAddresses({ realservers: config.realservers ?? [] }).map(({ rip, to }) => ({
+    family: getFamily(rip),
+    source: rip,
+    to,
+  }));
 }
 
 /** The rule changes no packet. The kernel tracks connections only while some rule asks for their state. */

@@ -54,7 +54,10 @@ describe('the stored text', () => {
   });
 
   it('masks every key that takes a secret', () => {
-    const literal = FULL.replace(/"\$\{file:.*?\}"/, 's3cr'.repeat(8)).replace(/"\$\{(env|cmd):.*?\}"/g, 's3cr');
+    const literal = FULL.replace(/"\$\{file:.*?\}"/, 's3cr'.repeat(8)).replace(
+      /"\$\{(env:(?!REDIS)|cmd:).*?\}"/g,
+      's3cr',
+    );
     expect(findSecrets(toLocal(literal).config)).toHaveLength(6);
     expect(mask(literal)).not.toContain('s3cr');
   });

@@ -130,8 +130,8 @@ describe('the comparison before a migration', () => {
     const track = { interfaces: [], scripts: [], services: [], files: [] };
     expect(compare({ authentication, routes: undefined, track })).toEqual([
       'a: authentication',
-      'virtual_routes',
       'track_process',
+      'virtual_routes',
     ]);
   });
 });
