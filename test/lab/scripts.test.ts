@@ -61,6 +61,8 @@ async function expectSuccess(...args: Parameters<typeof runWith>): Promise<void>
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'scripts-'));
   await onDirector('systemctl start nginx; install -d -m 700 -o ops /srv/private');
+  // Debian 12 installs ping with this file capability, but the lab's image has no extended attributes.
+  await onDirector('setcap cap_net_raw=ep /usr/bin/ping');
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 beforeEach(() => onTestFailed(async () => console.error((await readJournal()).slice(-4000))));
@@ -112,7 +114,6 @@ const SANDBOXED = {
 
 describe('in the sandbox', () => {
   it('ordinary trackers pass, and the director has no service for unconfined commands', async () => {
-    expect(await onDirector('getcap /usr/bin/ping')).toContain('cap_net_raw=ep');
     await expectSuccess('apply', SANDBOXED, {
       master: 'systemctl restart systemd-sysctl && grep CapEff /proc/self/status; touch /srv/private/a /etc/a',
       any: 'setsid sleep 5 >/dev/null & echo',
