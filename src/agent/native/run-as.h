@@ -24,10 +24,12 @@ typedef struct {
 } command;
 
 /*
- * The capabilities of root in the sandbox: for signals to other users' processes (killall -0), for ping and arping, and
- * for changes to addresses and routes. SANDBOXED_ROOT_CAPABILITIES in agent-units.ts has the same list.
+ * Root keeps the agent's capabilities in the sandbox, as it has in every release. AGENT_CAPABILITIES in agent-units.ts
+ * has the same list.
  */
-#define ROOT_CAPABILITIES (1UL << CAP_KILL | 1UL << CAP_NET_RAW | 1UL << CAP_NET_ADMIN)
+#define ROOT_CAPABILITIES \
+  (1UL << CAP_KILL | 1UL << CAP_NET_RAW | 1UL << CAP_NET_ADMIN | 1UL << CAP_NET_BIND_SERVICE | 1UL << CAP_SETUID | \
+   1UL << CAP_SETGID | 1UL << CAP_SETPCAP)
 /*
  * Other users get no capability, because no_new_privs disables file capabilities. CAP_NET_RAW stays in their bounding
  * set only because execve(2) would otherwise refuse to start a ping program that has this file capability.

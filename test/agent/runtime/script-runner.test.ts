@@ -89,12 +89,12 @@ describe.runIf(isRoot)('a script', () => {
     await expect.poll(() => existsSync(done), { timeout: 5_000 }).toBe(true);
   });
 
-  it('has only three capabilities as root, and the group that is set', async () => {
+  it("has only the agent's capabilities as root, and the group that is set", async () => {
     const program = { run: ['cat', '/proc/self/status'], user: 'root', group: 'adm', timeoutMs: 5_000 };
     const { output } = await createProgramRunner(helper)({ ...program, keepsOutput: true }, AbortSignal.timeout(9_000));
-    const CAP_KILL_NET_ADMIN_NET_RAW = 0x3020n;
+    const AGENT_CAPABILITIES = 0x35e0n;
     const toMask = (status: string): bigint => BigInt(`0x${/^CapEff:\s+(\w+)/m.exec(status)?.[1]}`);
-    expect(toMask(output)).toBe(toMask(readFileSync('/proc/self/status', 'utf8')) & CAP_KILL_NET_ADMIN_NET_RAW);
+    expect(toMask(output)).toBe(toMask(readFileSync('/proc/self/status', 'utf8')) & AGENT_CAPABILITIES);
     expect(output).toMatch(/^Gid:\s+[1-9]/m);
   });
 

@@ -6,7 +6,7 @@ import { COMMAND_ENVIRONMENT } from '../../../model/command-environment.ts';
 import type { RunAs } from '../../../model/config/run-as.ts';
 import { findSandboxHint } from '../../../model/config/sandbox-hint.ts';
 import type { Argv } from '../../../model/config/vrrp-instance.ts';
-import { listSandboxSettings, SANDBOXED_ROOT_CAPABILITIES, SCRIPT_USER } from '../../host/desired/agent-units.ts';
+import { AGENT_CAPABILITIES, listSandboxSettings, SCRIPT_USER } from '../../host/desired/agent-units.ts';
 import { describeCommands, PING_GROUP_RANGE } from '../../host/desired/director-commands.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { findCommandProblems } from '../../host/operations/command-preconditions.ts';
@@ -77,7 +77,7 @@ function renderTrial(script: TrialCommand, facts: HostFacts): string {
 
 function listTrialSandbox({ user }: TrialCommand, { sysctls }: HostFacts): string[] {
   const settings = [...listSandboxSettings(), 'KillSignal=SIGKILL'];
-  if (user === 'root') return [...settings, `CapabilityBoundingSet=${SANDBOXED_ROOT_CAPABILITIES}`];
+  if (user === 'root') return [...settings, `CapabilityBoundingSet=${AGENT_CAPABILITIES}`];
   const own = [...settings, 'CapabilityBoundingSet=CAP_NET_RAW'];
   if (/^0\s+2147483647$/.test(sysctls[PING_GROUP_RANGE] ?? '')) return own;
   // `lvsctl apply` will allow ICMP echo sockets. Until then, ping needs a raw socket, which must not make arping work.

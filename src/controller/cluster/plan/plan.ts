@@ -6,6 +6,7 @@
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import type { ReleaseHashes } from '../../host/operations/agent-release.ts';
+import { listCommandWarnings } from '../../host/operations/command-preconditions.ts';
 import { listConflictWarnings, listMissingRipWarnings } from '../../host/operations/conflict-warnings.ts';
 import { listConnectionTableWarnings } from '../../host/operations/connection-table-warnings.ts';
 import { listFirewallWarnings } from '../../host/operations/firewall/messages.ts';
@@ -131,6 +132,7 @@ function planHost(
     listConflictWarnings,
     listMissingRipWarnings,
     listVrrpFaultWarnings,
+    listCommandWarnings,
     listConnectionTableWarnings,
     ...(shared.firewall === 'ignore' ? [] : [listFirewallWarnings]),
     listSysctlFileWarnings,

@@ -13,8 +13,9 @@ export const AGENT_UNIT = 'lvs-agent.service';
 export const VRRP_UNIT = 'lvs-vrrp.service';
 export const UNCONFINED_UNIT = 'lvs-unconfined.service';
 export const SCRIPT_USER = 'lvs-script';
-/** The capabilities of a sandboxed command that runs as root. lvs-run enforces them (see run-as.h). */
-export const SANDBOXED_ROOT_CAPABILITIES = 'CAP_KILL CAP_NET_RAW CAP_NET_ADMIN';
+/** A sandboxed command that runs as root has these capabilities too (see run-as.h). */
+export const AGENT_CAPABILITIES =
+  'CAP_NET_ADMIN CAP_NET_RAW CAP_NET_BIND_SERVICE CAP_SETUID CAP_SETGID CAP_SETPCAP CAP_KILL';
 
 export const AGENT_PATHS = {
   root: '/opt/lvs-agent',
@@ -38,9 +39,9 @@ export const AGENT_PATHS = {
 } as const;
 
 /**
- * Settings common to lvs-agent and lvs-vrrp. MemoryDenyWriteExecute is omitted, because the JIT compiler needs memory that is both
- * writable and executable. The runtime directory is kept when a unit stops, because both units have their sockets in
- * it. A crashed unit is restarted without limit.
+ * Settings common to lvs-agent and lvs-vrrp. MemoryDenyWriteExecute is omitted, because the JIT compiler needs memory
+ * that is both writable and executable. The runtime directory is kept when a unit stops, because both units have their
+ * sockets in it. A crashed unit is restarted without limit.
  */
 const SHARED_UNIT_SETTINGS = `Restart=always
 RestartSec=100ms
@@ -127,7 +128,7 @@ ExecStart=${renderNodeCommand(isJitless)} ${AGENT_PATHS.current}/agent.mjs --con
 ExecStop=${toUnsandboxedCommand(buildStopScript(AGENT_UNIT, `; systemctl stop --no-block ${VRRP_UNIT}`))}
 ${AGENT_SANDBOX}
 # Needed for IPVS, raw sockets and low ports, and to start and kill scripts as ${SCRIPT_USER} (without capabilities).
-CapabilityBoundingSet=CAP_NET_ADMIN CAP_NET_RAW CAP_NET_BIND_SERVICE CAP_SETUID CAP_SETGID CAP_SETPCAP CAP_KILL
+CapabilityBoundingSet=${AGENT_CAPABILITIES}
 ${SHARED_UNIT_SETTINGS}
 
 [Install]

@@ -1,6 +1,8 @@
 /** Checks that a director can run the commands of the topology, and that it is safe to run them as root. */
+
 import { COMMAND_ENVIRONMENT, listCandidatePaths } from '../../../model/command-environment.ts';
 import { SCRIPT_USER } from '../desired/agent-units.ts';
+import type { DesiredHost } from '../desired/desired-host.ts';
 import type { DirectorCommand } from '../desired/director-commands.ts';
 import type { HostFacts, HostQuery } from '../facts/host-facts.ts';
 
@@ -30,7 +32,17 @@ export function buildCommandQuery(
   };
 }
 
-export function findCommandProblems({ name, user, group, files }: DirectorCommand, facts: HostFacts): string[] {
+/** Finds the files that make it unsafe to run a command as root. They stop an apply. */
+export function findCommandProblems({ name, user, files }: DirectorCommand, facts: HostFacts): string[] {
+  return user === 'root' ? [...new Set(files.flatMap(({ file }) => describeUnsafeFile(name, file, facts) ?? []))] : [];
+}
+
+/** Finds what the commands lack on the host. This does not stop an apply, because a later playbook may install it. */
+export function listCommandWarnings({ director }: DesiredHost, facts: HostFacts): string[] {
+  return (director?.commands ?? []).flatMap((command) => listMissingRequirements(command, facts));
+}
+
+function listMissingRequirements({ name, user, group, files }: DirectorCommand, facts: HostFacts): string[] {
   const missing = facts.missingForCommands;
   const problems = [
     ...(missing?.users.includes(user)
@@ -42,7 +54,6 @@ export function findCommandProblems({ name, user, group, files }: DirectorComman
         ]
       : []),
     ...files.flatMap((file) => describeMissingFile(name, file, facts) ?? []),
-    ...(user === 'root' ? files.flatMap(({ file }) => describeUnsafeFile(name, file, facts) ?? []) : []),
   ];
   return [...new Set(problems)];
 }

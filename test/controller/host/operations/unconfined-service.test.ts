@@ -9,6 +9,7 @@ import type { HostFacts } from '../../../../src/controller/host/facts/host-facts
 import {
   buildCommandQuery,
   findCommandProblems,
+  listCommandWarnings,
 } from '../../../../src/controller/host/operations/command-preconditions.ts';
 import { planHostChanges } from '../../../../src/controller/host/operations/host-changes.ts';
 import { buildDesiredFiles } from '../../../../src/controller/host/operations/managed-files.ts';
@@ -66,7 +67,11 @@ describe('the preconditions of a command', () => {
     const commands = buildDirector(notify).director?.commands ?? [];
     const script = missingRequirementsFact.script(buildCommandQuery(commands).commandRequirements!);
     const missingForCommands = missingRequirementsFact.parse(execFileSync('sh', ['-c', script], { encoding: 'utf8' }));
-    return commands.flatMap((command) => findCommandProblems(command, freshFacts({ missingForCommands, changeable })));
+    const facts = freshFacts({ missingForCommands, changeable });
+    return [
+      ...listCommandWarnings(buildDirector(notify), facts),
+      ...commands.flatMap((command) => findCommandProblems(command, facts)),
+    ];
   }
 
   it.each(['{ up: [date], down: "[ -x /no/such ] && /no/such" }', '{ up: [sh, /etc/passwd], user: nobody }'])(
