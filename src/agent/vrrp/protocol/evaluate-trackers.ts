@@ -152,12 +152,17 @@ function evaluateStartGate(
   const upSinceMs = tracked.interfaces[setup.interface]?.upSinceMs ?? null;
   if (upSinceMs !== null && nowMs < upSinceMs + linkUpMs)
     return { waitingFor: `interface ${setup.interface} to be up for ${linkUpMs} ms`, opensAtMs: upSinceMs + linkUpMs };
-  const timeoutAtMs = tracked.startedAtMs + FIRST_RESULTS_TIMEOUT_MS;
-  if (nowMs >= timeoutAtMs) return { waitingFor: null, opensAtMs: null };
-  const pending = trackers.find(({ kind, state }) => kind !== 'service' && state === 'unknown');
+  const getDeadline = (waitMs = FIRST_RESULTS_TIMEOUT_MS): number => tracked.startedAtMs + waitMs;
+  const pending = trackers.find(
+    ({ kind, state, firstResultMs }) => kind !== 'service' && state === 'unknown' && nowMs < getDeadline(firstResultMs),
+  );
   if (pending !== undefined)
-    return { waitingFor: `the first result of ${pending.kind} ${pending.name}`, opensAtMs: timeoutAtMs };
-  if (verdicts && !tracked.ready) return { waitingFor: 'the first health check results', opensAtMs: timeoutAtMs };
+    return {
+      waitingFor: `the first result of ${pending.kind} ${pending.name}`,
+      opensAtMs: getDeadline(pending.firstResultMs),
+    };
+  if (verdicts && !tracked.ready && nowMs < getDeadline())
+    return { waitingFor: 'the first health check results', opensAtMs: getDeadline() };
   return { waitingFor: null, opensAtMs: null };
 }
 

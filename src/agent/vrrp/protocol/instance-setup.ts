@@ -103,4 +103,6 @@ export interface Tracker {
   readonly reverse: boolean;
   /** The state assumed until the first result. If absent, the instance waits for that result. */
   readonly start?: 'up' | 'down';
+  /** Set for a script that may need longer for its first result than the instance usually waits. */
+  readonly firstResultMs?: number;
 }

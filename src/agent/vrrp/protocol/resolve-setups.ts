@@ -9,6 +9,7 @@ import { applySyncGroupSettings } from '../../../model/config/sync-group.ts';
 import type { InstanceConfig, VipConfig, VrrpRouterConfig } from '../../../model/config/vrrp-instance.ts';
 import { formatProcessTracker } from '../../../model/config/vrrp-tracked-process.ts';
 import type { InstanceSetup, Tracker, VirtualAddress } from './instance-setup.ts';
+import { FIRST_RESULTS_TIMEOUT_MS } from './timer-intervals.ts';
 import { moveToVirtualMac, resolveVirtualMac } from './virtual-mac.ts';
 
 /** A usable address of the director, as read from the kernel. */
@@ -117,6 +118,16 @@ function findLinkLocalAddress(interfaceName: string, own: readonly HostAddress[]
   );
 }
 
+/** The time that the supervisor may need to start a script after the VRRP process has started. */
+const SCRIPT_START_MS = 2_000;
+/** A director without a result must not leave the VIPs without a MASTER for longer than this. */
+const MAX_FIRST_RESULT_MS = 60_000;
+
+function getFirstResultTime(timeoutMs: number): Pick<Tracker, 'firstResultMs'> {
+  const firstResultMs = Math.min(timeoutMs + SCRIPT_START_MS, MAX_FIRST_RESULT_MS);
+  return firstResultMs > FIRST_RESULTS_TIMEOUT_MS ? { firstResultMs } : {};
+}
+
 function resolveTrackers(config: Config, { track }: InstanceConfig): InstanceSetup['track'] {
   const toTracker = (tracker: { readonly name: string; readonly weight: number }): Tracker => ({
     ...tracker,
@@ -126,8 +137,8 @@ function resolveTrackers(config: Config, { track }: InstanceConfig): InstanceSet
   return {
     interfaces: track.interfaces.map(toTracker),
     scripts: track.scripts.map((script): Tracker => {
-      const { reverse = false, start = 'unknown' } = scripts.get(script.name) ?? {};
-      return { ...script, reverse, ...(start === 'unknown' ? {} : { start }) };
+      const { reverse = false, start = 'unknown', timeoutMs = 0 } = scripts.get(script.name) ?? {};
+      return { ...script, reverse, ...(start === 'unknown' ? getFirstResultTime(timeoutMs) : { start }) };
     }),
     services: track.services.map(toTracker),
     files: track.files.map(({ path, weight }) => toTracker({ name: path, weight })),

@@ -197,6 +197,12 @@ describe('the start gate', () => {
     expect(evaluateTrackers(setup, trackedState(more), 5)).toMatchObject({ waitingFor, opensAtMs });
     expect(evaluateTrackers(setup, trackedState(more), LATE)).toMatchObject({ waitingFor: null, opensAtMs: null });
   });
+
+  it('waits longer for a script with a long time limit', () => {
+    const setup = tracking({ scripts: [tracker('x', 0, { firstResultMs: 17_000 })] });
+    expect(evaluateTrackers(setup, trackedState({}), 16_999)).toMatchObject({ opensAtMs: 17_000 });
+    expect(evaluateTrackers(setup, trackedState({}), 17_000)).toMatchObject({ waitingFor: null });
+  });
 });
 
 describe('mergeTrackerStates', () => {
