@@ -3,6 +3,7 @@
  * in keepalived configurations. This rule simulates all tracker failures and shows the priority calculation in the
  * warning. It is not an error, because a tracked script still runs, and such scripts often repair things.
  */
+import type { RawPerDirector } from '../schema/per-director.ts';
 import { applySyncGroupSettings } from '../sync-group.ts';
 import type { InstanceConfig } from '../vrrp-instance.ts';
 import { OWNER_PRIORITY } from '../vrrp-priority.ts';
@@ -71,6 +72,18 @@ function buildFailoverUnit(
   };
 }
 
+/** The simulation assumes that all directors have the same trackers, weights and preemption. */
+function differsPerDirector({ rawTopology }: RuleContext, members: readonly InstanceConfig[]): boolean {
+  const names = members.map(({ name }) => name);
+  const scripts = members.flatMap(({ track }) => track.scripts.map(({ name }) => name));
+  const sets = (values: RawPerDirector, ...keys: string[]): boolean =>
+    values.some(([, own]) => keys.some((key) => own[key] !== undefined));
+  return (
+    rawTopology.vrrp.some(([name, raw]) => names.includes(name) && sets(raw.per_director, 'track', 'preempt')) ||
+    rawTopology.scripts.some(([name, raw]) => scripts.includes(name) && sets(raw.per_director, 'weight', 'reverse'))
+  );
+}
+
 function checkTrackerWeights(context: RuleContext): void {
   const { report } = context;
   for (const unit of listFailoverUnits(context)) {
@@ -79,6 +92,7 @@ function checkTrackerWeights(context: RuleContext): void {
     // Skip elections that cannot be simulated. If a director's only VRRP peers are not managed by lvsctl, such as
     // keepalived hosts, their priorities are unknown. A sync group whose instances run on different directors, or
     // prefer different ones, is invalid, and another validation rule reports it.
+    if (differsPerDirector(context, members)) continue;
     if (preferred === undefined || members.some(hasOnlyUnmanagedPeers) || !haveSameDirectors(members)) continue;
     if (candidates.length === 1) {
       for (const { label, steps } of trackers) {

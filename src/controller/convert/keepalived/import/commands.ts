@@ -31,11 +31,16 @@ export function parseCommand(statement: Statement, notes: ImportNotes): Imported
   const words = splitQuotedWords(command) ?? [];
   const takesUser = !/^(script|misc_path)\s/.test(text);
   if (!takesUser && owner.length > 0) notes.add('decide', at, formatStatement(statement), UNQUOTED_REASON);
+  if (!words[0]?.startsWith('<') && words.some((word) => /^(\|\|?|&&?|;|[\d&]?>.*)$/.test(word)))
+    notes.add('decide', at, formatStatement(statement), NO_SHELL_REASON);
   if (words.length > 0)
     return { run: toCommand(words.map(escapeSecretSyntax), at), user: parseUser(takesUser ? owner : [], at) };
   notes.add('lost', at, formatStatement(statement), 'the command is empty, or has a quote that is not closed');
   return undefined;
 }
+
+const NO_SHELL_REASON =
+  'keepalived 2 passes shell operators as plain arguments, and so does this list; write the command as a string to use a shell';
 
 const UNQUOTED_REASON = 'keepalived ignores arguments outside the quotes, so they are not imported; add them if needed';
 
@@ -86,8 +91,11 @@ export function getHostScriptUser(hasScriptUser: boolean): Entry {
   return hasScriptUser ? entry('owner', map(entry('user', 'keepalived_script'))) : ROOT_OWNER;
 }
 
+const WRITABLE_REASON =
+  'lvsctl runs a script as root only if no other user can modify it or its folders; move it to /usr/local/bin';
+
 const SANDBOX_REASON =
-  'it runs in a sandbox; set `unconfined: true` if it uses sudo, writes under /etc or starts a program that keeps running';
+  'this user must exist. The command runs in a sandbox; set `unconfined: true` if it uses sudo, writes under /etc or starts a program that keeps running';
 
 /**
  * Returns the keys `user`, `group` and `unconfined` for some commands. keepalived has no sandbox, and a command with
@@ -97,6 +105,8 @@ export function buildRunAsEntries({ draft }: Entry, commands: readonly Entry[], 
   const owner = draft.kind === 'map' ? draft.entries : [];
   const user = owner[0] && toPlainValue(owner[0].draft);
   const usesSudo = commands.some((command) => /\b(sudo|doas)\b/.test(String(toPlainValue(command.draft))));
+  const inHome = commands.find((command) => /(^|,)\/(home|tmp)\//.test(String(toPlainValue(command.draft))));
+  if (user === 'root' && inHome?.at != null) notes.add('decide', inHome.at, 'command of user root', WRITABLE_REASON);
   if (user === 'root' || usesSudo) return [...owner, entry('unconfined', true)];
   const at = commands[0]?.at;
   if (at != null && user !== 'lvs-script') notes.add('decide', at, `command of user ${user}`, SANDBOX_REASON);

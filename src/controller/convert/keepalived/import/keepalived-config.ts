@@ -10,7 +10,7 @@ import { parseServerGroup } from './listen-addresses.ts';
 import { buildAlertEntry } from './mail-settings.ts';
 import { SKIPPED_AT_TOP_LEVEL } from './skipped-global-keywords.ts';
 import { applySslBlock } from './ssl-block.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 import { buildSyncSection } from './sync-daemon.ts';
 import { type KeepalivedSyncGroup, parseSyncGroup } from './sync-group-block.ts';
 import type { ScriptsByName, TrackerDefinitions } from './track-blocks.ts';
@@ -55,7 +55,8 @@ export function parseKeepalivedConfig(
   host: HostDefaults,
   notes: ImportNotes,
 ): KeepalivedConfig {
-  const findBlocks = (keyword: string): Statement[] => statements.filter(({ words }) => words[0] === keyword);
+  const blocks = omitInvalidBlocks(statements, notes);
+  const findBlocks = (keyword: string): Statement[] => blocks.filter(({ words }) => words[0] === keyword);
   const mapByName = <Value>(keyword: string, parse: (block: Statement) => Value): Map<string, Value> =>
     new Map(findBlocks(keyword).map((block) => [block.words[1] ?? '', parse(block)]));
   const others = statements.filter(({ words }) => !CONVERTED_BLOCKS.includes(words[0] ?? ''));
@@ -96,6 +97,28 @@ export function parseKeepalivedConfig(
     sections: [...buildSyncSection(globals.syncDaemon, instances, notes), ...globals.sections],
     services: applySslBlock(statements, services, notes),
   };
+}
+
+const NAMED_BLOCKS: readonly string[] = ['vrrp_instance', 'vrrp_sync_group', 'vrrp_script', 'vrrp_track_process'];
+
+/** keepalived requires a name, and uses only the first block with each name. */
+function omitInvalidBlocks(statements: readonly Statement[], notes: ImportNotes): Statement[] {
+  const seen = new Set<string>();
+  return statements.filter((statement) => {
+    const [keyword = '', name] = statement.words;
+    if (!NAMED_BLOCKS.includes(keyword)) return true;
+    const isRepeated = seen.has(`${keyword} ${name}`);
+    seen.add(`${keyword} ${name}`);
+    if (name === undefined) notes.add('wrong', statement.at, keyword, 'the block has no name');
+    else if (isRepeated)
+      notes.add(
+        'decide',
+        statement.at,
+        formatStatement(statement),
+        'an earlier block has this name, so keepalived ignores this one too',
+      );
+    return !isRepeated;
+  });
 }
 
 function selectTrackedScripts(

@@ -11,7 +11,7 @@ export const MAIL_KEYWORDS: readonly string[] = [
   'smtp_helo_name',
 ];
 
-const SENDER_COMMENT = 'DECIDE: choose a sender. keepalived uses root@ followed by the host name.';
+const SENDER_COMMENT = 'DECIDE: choose a sender. keepalived.conf has no complete address for it.';
 const TLS_COMMENT = 'DECIDE: keepalived sends mail without TLS. Use starttls if the mail server supports it.';
 
 /**
@@ -34,14 +34,20 @@ export function buildAlertsSection(
   }
   const { at } = server;
   const [, host = '', port = '25'] = server.words;
+  const sender = from?.words[1] ?? 'root';
   const smtp = map(
     entry('server', escapeSecretSyntax(`${host.includes(':') ? `[${host}]` : host}:${port}`), at),
-    toTextEntry('from', from) ?? entry('from', 'root@localhost', at, SENDER_COMMENT),
-    entry('to', values(to.map(escapeSecretSyntax), lists[0]?.at ?? at), at),
+    entry('from', toMailbox(sender), from?.at ?? at, sender.includes('@') ? null : SENDER_COMMENT),
+    entry('to', values(to.map(toMailbox), lists[0]?.at ?? at), at),
     toTextEntry('helo', helo),
     entry('tls', 'none', at, TLS_COMMENT),
   );
   return [entry('alerts', map(entry('smtp', smtp, at)), at)];
+}
+
+/** An address without a domain names a local user of the mail server. */
+function toMailbox(text: string): string {
+  return /^[\w.-]+$/.test(text) ? `${text}@localhost` : escapeSecretSyntax(text);
 }
 
 /** Whether `global_defs` turns on mail about all instances and sync groups. */

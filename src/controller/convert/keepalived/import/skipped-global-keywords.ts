@@ -19,7 +19,7 @@ const API_KEYWORDS = `snmp_socket enable_traps enable_snmp_vrrp enable_snmp_keep
   enable_snmp_rfc enable_snmp_rfcv2 enable_snmp_rfcv3 enable_dbus dbus_service_name dbus_no_interface_name
   snmp_vs_stats_update_interval snmp_rs_stats_update_interval`;
 
-const ALERT_KEYWORDS = `smtp_alert smtp_alert_vrrp smtp_alert_checker smtp_connect_timeout no_email_faults
+const ALERT_KEYWORDS = `smtp_alert smtp_alert_vrrp smtp_alert_checker no_email_faults
   no_checker_emails`;
 
 const FIREWALL_KEYWORDS = 'vrrp_iptables vrrp_ipsets nftables nftables_priority nftables_counters nftables_ifindex';
@@ -35,6 +35,7 @@ export const SKIPPED_IN_GLOBAL_DEFS: SkippedKeywords = {
   ...skipAll('harmless', 'lvsctl sends an alert for every change if `alerts` is set', ALERT_KEYWORDS),
   ...skipAll('harmless', 'lvsctl always accepts packets addressed to a VIP', FIREWALL_KEYWORDS),
   ...skipAll('lost', 'use `notify.any` or the event stream (GET /v1/events?follow) instead', FIFO_KEYWORDS),
+  smtp_connect_timeout: ['harmless', '`alerts.smtp.timeout` limits the whole delivery of a mail'],
   enable_script_security: ['harmless', 'the agent runs a script as root only if no other user can modify it'],
   vrrp_gna_interval: ['harmless', '`garp.interval` also applies to IPv6 neighbour advertisements'],
   dynamic_interfaces: ['harmless', 'an instance is in FAULT while its interface is missing'],

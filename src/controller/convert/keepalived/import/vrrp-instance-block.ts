@@ -146,7 +146,7 @@ function dropsPacketsForVips(state: InstanceState, version: 2 | 3): boolean {
 }
 
 const STRICT_MODE_REASON =
-  "in strict mode, keepalived drops packets for the director's own programs on a VIP; lvsctl accepts them";
+  'in strict mode, keepalived adds firewall rules that drop packets for the VIPs; lvsctl accepts them';
 
 function readInstanceBlock(
   statement: Statement,
@@ -175,6 +175,13 @@ function readInstanceBlock(
   };
   readBlock(getBlockStatements(statement), handlers, SKIPPED_IN_INSTANCE, notes);
   return state;
+}
+
+function explainIgnoredVip(address: Address, { vips }: InstanceState): string | undefined {
+  if (vips.some((vip) => vip.address === address)) return 'the address is listed twice; only the first line is used';
+  return getFamily(vips[0]?.address ?? address) === getFamily(address)
+    ? undefined
+    : 'keepalived also ignores a VIP of the other address family; to use it, list it in `extra_vips`';
 }
 
 function createHandlers(state: InstanceState, vipContext: VipContext, notes: ImportNotes) {
@@ -219,7 +226,11 @@ function createHandlers(state: InstanceState, vipContext: VipContext, notes: Imp
           notes.add('lost', line.at, formatStatement(line), 'lvsctl does not check the TTL of unicast peers');
       }
     },
-    virtual_ipaddress: forEachVip((draft, address, at) => state.vips.push({ draft, address, at })),
+    virtual_ipaddress: forEachVip((draft, address, at) => {
+      const reason = explainIgnoredVip(address, state);
+      if (reason === undefined) state.vips.push({ draft, address, at });
+      else notes.add('decide', at, address, reason);
+    }),
     virtual_ipaddress_excluded: forEachVip((draft, address, at) => state.excluded.push({ draft, address, at })),
     virtual_routes: (statement: Statement) => {
       state.routes.push(...getBlockStatements(statement).flatMap((line) => parseRoute(line, notes) ?? []));

@@ -67,7 +67,7 @@ export function buildInstanceEntries(
     ...buildIntervalEntry(state, version),
     ...(state.peers.length === 0 ? buildMulticastEntries(state, multicastGroup, at) : []),
     ...(version === 3 && family === 4 ? buildChecksumEntry(state) : []),
-    ...buildPreemptEntries(state, at),
+    ...buildPreemptEntries(state, version, at),
     ...buildVirtualMacEntry(
       state,
       virtualInterface === getDefaultVirtualInterfaceName(family, vrid) ? null : virtualInterface,
@@ -133,9 +133,10 @@ function list(items: readonly Item[]): Draft {
  * ignores `state MASTER` and preempt_delay, and AH authentication ignores `state MASTER` (vrrp.c). The
  * address owner always preempts, so it needs no setting.
  */
-function buildPreemptEntries(state: InstanceState, at: Origin): Entry[] {
+function buildPreemptEntries(state: InstanceState, version: 2 | 3, at: Origin): Entry[] {
   const { nopreempt, isStrict, delay } = state;
-  const isMaster = state.isMaster && !isStrict && state.authentication?.type !== 'AH';
+  // keepalived starts as BACKUP in strict mode and with AH. Version 3 has no authentication.
+  const isMaster = state.isMaster && !isStrict && !(version === 2 && state.authentication?.type === 'AH');
   if (resolvePriority(state) === OWNER_PRIORITY || (nopreempt !== undefined && !isMaster)) return [];
   const waits = delay !== undefined && !isMaster && !isStrict && delay.ms > 0;
   return [
@@ -145,4 +146,4 @@ function buildPreemptEntries(state: InstanceState, at: Origin): Entry[] {
 }
 
 const PREEMPT_COMMENT =
-  'DECIDE: true behaves like keepalived without the nopreempt option. The default, false, avoids dropping connections when a director returns.';
+  'DECIDE: keepalived preempts here, because only `state BACKUP` with `nopreempt` prevents that.\nThe default, false, avoids dropping connections when a director returns.';

@@ -28,7 +28,6 @@ scripts:
     unconfined: true
 
 vrrp:
-  # DECIDE: on lb1: when script weak fails on lb1, its priority is 100 − 2 = 98, which is not below lb2's priority of 90, so this tracker can never cause a failover.
   V1:
     vrid: 51
     version: 2
@@ -43,7 +42,8 @@ vrrp:
     per_director:
       lb1:
         routes: [{ destination: 10.0.0.0/8, via: 198.51.100.1 }]
-        # DECIDE: true behaves like keepalived without the nopreempt option. The default, false, avoids dropping connections when a director returns.
+        # DECIDE: keepalived preempts here, because only `state BACKUP` with `nopreempt` prevents that.
+        # The default, false, avoids dropping connections when a director returns.
         preempt: true
         track: { scripts: [weak] }
         alert: false
@@ -53,7 +53,8 @@ vrrp:
     version: 2
     vips: []
     transport: multicast
-    # DECIDE: true behaves like keepalived without the nopreempt option. The default, false, avoids dropping connections when a director returns.
+    # DECIDE: keepalived preempts here, because only `state BACKUP` with `nopreempt` prevents that.
+    # The default, false, avoids dropping connections when a director returns.
     preempt: true
     garp: { refresh: 0s }
     alert: false
@@ -70,7 +71,7 @@ sync:
 alerts:
   smtp:
     server: 198.51.100.5:25
-    # DECIDE: choose a sender. keepalived uses root@ followed by the host name.
+    # DECIDE: choose a sender. keepalived.conf has no complete address for it.
     from: "root@localhost"
     to: ["ops@example.com"]
     # DECIDE: keepalived sends mail without TLS. Use starttls if the mail server supports it.

@@ -22,7 +22,8 @@ vrrp:
     version: 2
     vips: [{ address: 10.77.1.100, interface: eth1 }]
     advert_interval: 1s
-    # DECIDE: true behaves like keepalived without the nopreempt option. The default, false, avoids dropping connections when a director returns.
+    # DECIDE: keepalived preempts here, because only `state BACKUP` with `nopreempt` prevents that.
+    # The default, false, avoids dropping connections when a director returns.
     preempt: true
     garp: { refresh: 0s }
     priority: { lb1: 110, lb2: 100 }

@@ -27,7 +27,8 @@ vrrp:
     vips: ["2001:db8:1::100"]
     advert_interval: 1s
     transport: multicast
-    # DECIDE: true behaves like keepalived without the nopreempt option. The default, false, avoids dropping connections when a director returns.
+    # DECIDE: keepalived preempts here, because only `state BACKUP` with `nopreempt` prevents that.
+    # The default, false, avoids dropping connections when a director returns.
     preempt: true
     garp: { refresh: 0s }
     priority: { lb1: 110, lb2: 100 }
@@ -37,7 +38,8 @@ vrrp:
     vips: ["2001:db8:2::1"]
     advert_interval: 1s
     transport: multicast
-    # DECIDE: true behaves like keepalived without the nopreempt option. The default, false, avoids dropping connections when a director returns.
+    # DECIDE: keepalived preempts here, because only `state BACKUP` with `nopreempt` prevents that.
+    # The default, false, avoids dropping connections when a director returns.
     preempt: true
     garp: { refresh: 0s }
     priority: { lb1: 110, lb2: 100 }
