@@ -1,4 +1,5 @@
 /** Dispatches state changes to the event stream, the `notify` commands and the alerts. */
+
 import { join } from 'node:path';
 import type { Prober } from '../checks/prober.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
@@ -16,6 +17,7 @@ import {
 import { Spool } from './alerts/spool.ts';
 import { listVrrpSubjects } from './instances-and-sync-groups.ts';
 import { LastNotifiedStore } from './last-notified-store.ts';
+import { detectReboot } from './reboot-marker.ts';
 import { Notifier } from './scripts/notifier.ts';
 import { ServiceNotifier } from './scripts/service-notifier.ts';
 import { type StateChange, StateChangeTracker, type Transition } from './state-changes.ts';
@@ -56,7 +58,10 @@ export class NotificationDispatcher {
     const { clock, random, journal, runProgram, stateFolder } = options;
     this.#options = options;
     const openStore = (file: string): LastNotifiedStore => new LastNotifiedStore(join(stateFolder, file), journal);
-    this.#notifier = new Notifier({ clock, journal, run: runProgram, lastNotified: openStore('notified.json') });
+    const lastNotified = openStore('notified.json');
+    // A reboot undoes what the commands did. After a crash, the stored states do not show that the director has stopped.
+    detectReboot(options, journal, () => lastNotified.markAllStopped());
+    this.#notifier = new Notifier({ clock, journal, run: runProgram, lastNotified });
     const spool = new Spool({ folder: join(stateFolder, 'alerts'), journal, wall: () => clock.wall() });
     this.services = new ServiceNotifier(options);
     this.#alerter = new Alerter({ clock, random, journal, spool, lastNotified: openStore('alerted.json') });

@@ -60,6 +60,10 @@ export class LastNotifiedStore {
     this.#markDirty();
   }
 
+  markAllStopped(): void {
+    for (const key of this.#entries.keys()) this.set(key, { state: 'STOP', left: [] });
+  }
+
   rename(renames: Renames): void {
     renameKeys(this.#entries, renames);
     if (renames.size > 0) this.#markDirty();
