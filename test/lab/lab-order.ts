@@ -36,6 +36,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['port-ranges-and-marks'],
   ['unmanaged'],
   ['per-director'],
+  ['vrrp-routes'],
   ['hostile', 'hostile-apply'],
   ['policy'],
   ['health-and-drains'],

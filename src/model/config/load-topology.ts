@@ -63,7 +63,7 @@ function loadTree(root: Raw, base: string): LoadedTree {
   const nameErrors = findNameErrors(root);
   const rawTopology = topology.parse(root, findings);
   if (rawTopology === undefined) return { config: null, findings: [...findings, ...nameErrors] };
-  const earlier = { values: [...findings], names: nameErrors };
+  const earlier = { values: findings.filter(({ severity }) => severity === 'error'), names: nameErrors };
   findings.push(...nameErrors);
   const report = createProblemReporter(root, findings);
   const config = resolveConfig({ rawTopology, base, report });

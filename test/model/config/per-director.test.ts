@@ -104,6 +104,7 @@ describe('per_director', () => {
       'interface: ens4, vips: [10.0.1.100, 10.0.1.101]',
       '18: on lb2: the addresses differ from those of the other directors',
     ],
+    ['interface: ens4', 'interface: ens4, priority: 90', "18: unknown key 'priority'"],
     ['checks: [tcp]', 'checks: [tpc]', "24: 'tpc' is not valid here"],
   ])('reports the change from "%s" to "%s" once', (from, to, problem) => {
     expect(listProblems(from, to)).toEqual([problem]);

@@ -132,6 +132,7 @@ export function requiredUnless<T>(
   parser: ValueParser<T>,
   key: keyof T & string,
   isOptional: (value: T) => boolean,
+  getAlternative: (value: T) => string | null,
 ): ValueParser<T> {
   const field = parser.children.find(({ step }) => step === key)?.field;
   return {
@@ -141,7 +142,9 @@ export function requiredUnless<T>(
       if (raw.kind !== 'map' || !field) return value;
       if (raw.entries.has(key)) return value?.[key] === undefined ? undefined : value;
       if (value !== undefined && isOptional(value)) return value;
-      findings.push(createMissingKeyError(raw, key, field));
+      const error = createMissingKeyError(raw, key, field);
+      const alternative = value === undefined ? null : getAlternative(value);
+      findings.push(alternative === null ? error : { ...error, expected: `${error.expected}; or ${alternative}` });
       return undefined;
     },
   };

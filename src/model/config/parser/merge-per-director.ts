@@ -8,18 +8,23 @@ const SHARED_KEY = 'interface';
 /** Returns the tree with the director's `per_director` values in place, or null if the director has none. */
 export function mergePerDirectorValues(root: Raw, director: string): Raw | null {
   let hasValues = false;
-  const mergeEntry = (entry: Raw): Raw => {
+  const mergeEntry = (entry: Raw, keys: readonly string[]): Raw => {
     const own = getChild(getChild(entry, 'per_director'), director);
     if (entry.kind !== 'map' || own?.kind !== 'map') return entry;
     hasValues = true;
     return {
       ...entry,
-      entries: new Map([...entry.entries, ...[...own.entries].filter(([key]) => key !== SHARED_KEY)]),
+      entries: new Map([
+        ...entry.entries,
+        ...[...own.entries].filter(([key]) => key !== SHARED_KEY && keys.includes(key)),
+      ]),
     };
   };
-  const merged = mapChildren(root, (section, key) =>
-    Object.hasOwn(PER_DIRECTOR_KEYS, key) ? mapChildren(section, mergeEntry) : section,
-  );
+  const sections = new Map(Object.entries(PER_DIRECTOR_KEYS));
+  const merged = mapChildren(root, (section, name) => {
+    const keys = sections.get(name);
+    return keys === undefined ? section : mapChildren(section, (entry) => mergeEntry(entry, keys));
+  });
   return hasValues ? merged : null;
 }
 

@@ -35,7 +35,7 @@ export const port: ValueParser<number> = scalar(
 const LISTENER = /^(?:\[([^\]]+)\]|([^:[\]]+)):(\d{1,5})(?:-(\d{1,5}))?(?:\/(tcp|udp|sctp))?$/;
 
 export const listener = scalar<Listener>(
-  'an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp"',
+  'an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp, 192.0.2.100:30000-30999 or "[2001:db8::1]:80/tcp"',
   { type: 'string', pattern: '^(\\[[0-9a-fA-F:.]+\\]|[0-9.]+):\\d{1,5}(-\\d{1,5})?(/(tcp|udp|sctp))?$' },
   (raw) => {
     const [, ipv6, ipv4, portText, lastText, protocol] = LISTENER.exec(raw.source) ?? [];

@@ -1,7 +1,15 @@
 /** Schema of the options that HTTP and HTTPS checks share. */
 
 import { compileBodyPattern } from '../body-pattern.ts';
-import { alternatives, defaulted, list, named, optional, type ValueParser } from '../parser/combinators.ts';
+import {
+  alternatives,
+  defaulted,
+  list,
+  named,
+  optional,
+  reportMismatch,
+  type ValueParser,
+} from '../parser/combinators.ts';
 import { oneOf, scalar, text } from '../parser/scalars.ts';
 
 const statusRange: ValueParser<readonly [number, number]> = scalar(
@@ -29,6 +37,15 @@ const pattern = scalar<string>('a regular expression', { type: 'string', format:
     return { because: `is not a valid regular expression: ${error instanceof Error ? error.message : String(error)}` };
   }
 });
+
+/** An empty pattern matches every body, so a check that rejects it could never pass. */
+const selectivePattern: ValueParser<string> = {
+  ...pattern,
+  parse: (raw, findings) =>
+    raw.kind === 'scalar' && raw.value === ''
+      ? reportMismatch(raw, 'a regular expression that is not empty', findings)
+      : pattern.parse(raw, findings),
+};
 
 export const httpFields = {
   host: optional(
@@ -78,7 +95,7 @@ export const httpFields = {
   ),
   body: optional(pattern, 'not checked', 'A regular expression that the response body must match.', '"^ok"'),
   not_body: optional(
-    pattern,
+    selectivePattern,
     'not checked',
     'A regular expression that the response body must not match.',
     '"FAILED|maintenance"',

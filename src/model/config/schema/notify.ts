@@ -1,6 +1,6 @@
 /** Schema of `notify` and `alert` for VRRP instances and sync groups. */
 
-import { defaulted, optional, record } from '../parser/combinators.ts';
+import { defaulted, optional, record, reportMismatch } from '../parser/combinators.ts';
 import { duration, flag } from '../parser/scalars.ts';
 import { argv } from '../parser/secrets-and-commands.ts';
 import { runAsFields } from './run-as.ts';
@@ -9,13 +9,17 @@ const command = (when: string, exampleArgument: string) =>
   optional(argv, 'no command', `The command to run ${when}.`, `[/usr/local/bin/announce, ${exampleArgument}]`);
 
 const limit = duration({ min: '1s', max: '1d' });
+const TIMEOUT = `${limit.expected}, or none`;
 
 const timeout = defaulted<number | 'none'>(
   {
     ...limit,
-    expected: `${limit.expected}, or none`,
+    expected: TIMEOUT,
     json: { anyOf: [limit.json, { const: 'none' }] },
-    parse: (raw, findings) => (raw.kind === 'scalar' && raw.value === 'none' ? 'none' : limit.parse(raw, findings)),
+    parse: (raw, findings) => {
+      if (raw.kind !== 'scalar' || /^\d/.test(raw.source)) return limit.parse(raw, findings);
+      return raw.value === 'none' ? 'none' : reportMismatch(raw, TIMEOUT, findings);
+    },
   },
   '30s',
   'The time after which a notify command is killed. With `none`, the command keeps running, and the next command starts after 30s.',

@@ -8,6 +8,7 @@ import {
   optional,
   type Parsed,
   record,
+  reportMismatch,
   required,
 } from '../parser/combinators.ts';
 import { address, port } from '../parser/network-values.ts';
@@ -96,7 +97,15 @@ interface RawSorry {
   readonly checks: readonly RawCheck[];
 }
 
-export const mode = oneOf('dr', 'nat', 'tun');
+const knownMode = oneOf('dr', 'nat', 'tun');
+
+export const mode: typeof knownMode = {
+  ...knownMode,
+  parse: (raw, findings) =>
+    raw.kind === 'scalar' && /^f(ull)?-?nat$/i.test(raw.source)
+      ? reportMismatch(raw, 'mode: nat with source_nat: true', findings)
+      : knownMode.parse(raw, findings),
+};
 
 export const sorry = alternatives<'local' | RawSorry>('local, or { address, port, mode, quiesce, checks }', {
   scalar: oneOf('local'),

@@ -43,9 +43,15 @@ const textOrReference: ValueParser<SendPart> = {
   parse(raw, findings) {
     const value = raw.kind === 'scalar' ? raw.value : null;
     if (isSecretReference(value)) return secret.parse(raw, findings);
+    if (typeof value === 'string' && /\\[rn]$/.test(value)) {
+      const message = 'the text ends with a backslash and a letter instead of a line break';
+      findings.push({ ...createNodeError(raw, message, 'double quotes, as in "PING\\r\\n"'), severity: 'warning' });
+    }
     if (typeof value !== 'string' || !/(?<!\$)\$\{/.test(value)) return payload.parse(raw, findings);
     const example = 'a list in which the reference is an item of its own: ["AUTH ", "${env:NAME}", "\\r\\n"]';
-    findings.push(createNodeError(raw, 'the text mixes a secret reference with other text', example));
+    findings.push(
+      createNodeError(raw, 'the text contains ${, but is not one whole secret reference (env, file or cmd)', example),
+    );
     return undefined;
   },
 };

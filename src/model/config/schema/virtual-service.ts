@@ -261,4 +261,9 @@ const serviceKeys = record('a virtual service', {
   per_director: perDirectorField('services', '{ lb2: { realservers: [web2] } }'),
 });
 
-export const service = requiredUnless(serviceKeys, 'listen', (raw) => raw.fwmark?.external === true);
+export const service = requiredUnless(
+  serviceKeys,
+  'listen',
+  (raw) => raw.fwmark?.external === true,
+  (raw) => (raw.fwmark === undefined ? null : '`external: true` in `fwmark`, if your own rules set the mark'),
+);

@@ -1,5 +1,5 @@
 /** Validation rules for the FTP helper. A director has one helper, which all NAT services share. */
-import { acceptsTcpPort, listFtpPorts, listHelperPorts, MAX_FTP_PORTS } from '../ftp-helper.ts';
+import { acceptsTcpPort, FTP_PORT, listFtpPorts, listHelperPorts, MAX_FTP_PORTS } from '../ftp-helper.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
 function checkFtpPorts({ config, rawTopology, report }: RuleContext): void {
@@ -43,7 +43,24 @@ function checkSharedHelper({ config: { services }, report }: RuleContext): void 
   }
 }
 
+/** Passive FTP opens its data connection to a port of the range, and only the realserver of the session expects it. */
+function checkPassiveRange({ config, report }: RuleContext): void {
+  for (const service of config.services) {
+    const { name, listen, persistence, scheduler, schedulerPort, realservers } = service;
+    const isPassiveFtp =
+      listen.some(({ port }) => port === FTP_PORT) && listen.some(({ lastPort }) => lastPort !== undefined);
+    const keepsClients =
+      persistence !== null || (/^[sm]h$/.test(scheduler) && !schedulerPort) || realservers.length < 2;
+    if (!isPassiveFtp || keepsClients || listFtpPorts(service).length > 0) continue;
+    report(['services', name, 'listen'], 'FTP data connections can reach another realserver than their session', {
+      expected: '`persistence`, for example 5m',
+      severity: 'warning',
+    });
+  }
+}
+
 export const FTP_RULES: readonly Rule[] = [
   { requires: [], check: checkFtpPorts },
   { requires: [], check: checkSharedHelper },
+  { requires: ['realservers', 'groups'], check: checkPassiveRange },
 ];

@@ -48,7 +48,11 @@ function checkReturnPath(
   }
   for (const { reason, expected } of listSeparations(config, assignments, service, gateway.via, 'a gateway')) {
     const message = `NAT replies of service ${service.name} use the gateway ${gateway.via}, ${reason}`;
-    report(['realservers', name, 'gateway'], message, { expected });
+    report(['realservers', name, 'gateway'], message, {
+      expected: assignments.has(gateway.via)
+        ? expected
+        : `${expected}; for a router of your own, \`gateway: external\``,
+    });
   }
 }
 

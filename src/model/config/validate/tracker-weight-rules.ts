@@ -98,7 +98,9 @@ function checkTrackerWeights(context: RuleContext): void {
       for (const { label, steps } of trackers) {
         report(
           [...steps, 'weight'],
-          `the weight of ${label} can never cause a failover, because ${preferred.director} is the only director`,
+          members.some(({ transport }) => transport === 'multicast')
+            ? `the weight of ${label} matters only to VRRP routers outside this topology, because ${preferred.director} is the only director`
+            : `the weight of ${label} can never cause a failover, because ${preferred.director} is the only director`,
           {
             expected: 'a second director, or weight 0 (a failure then puts the instance into FAULT)',
             severity: 'warning',

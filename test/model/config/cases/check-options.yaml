@@ -12,7 +12,7 @@ services:
 #! 5:67: services.a.checks[0].send: `send` requires `expect`: otherwise the check passes whatever the realserver replies (expected `expect: REPLY`, where REPLY is a part of the expected reply)
 #! 6:66: services.b.checks[0].sni: `sni` has no effect in a TCP check without TLS (expected `tls: true` in the check)
 #! 6:80: services.b.checks[0].verify: `verify` has no effect in a TCP check without TLS (expected `tls: true` in the check)
-#! 7:67: services.c.checks[0].send: the text mixes a secret reference with other text (expected a list in which the reference is an item of its own: ["AUTH ", "${env:NAME}", "\r\n"])
+#! 7:67: services.c.checks[0].send: the text contains ${, but is not one whole secret reference (env, file or cmd) (expected a list in which the reference is an item of its own: ["AUTH ", "${env:NAME}", "\r\n"])
 #! 8:90: services.d.checks[0].expect: 'OK' is not valid here (expected up to 1000 bytes as pairs of hexadecimal digits)
 #! 9:72: services.e.checks[0].client_certificate.key: required key 'key' is missing (expected an absolute path)
 #! 9:100: services.e.checks[0].client_certificate.cert: 'a.pem' is not valid here (expected an absolute path)

@@ -7,9 +7,9 @@ services:
   a: { listen: 10.0.0.9:90-80, mode: dr }
   b: { listen: 10.0.0.9:0-80, mode: dr }
   c: { listen: 10.0.0.9:80-65536, mode: dr }
-#! 6:16: services.a.listen: '10.0.0.9:90-80' has a port range that ends before it starts (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
-#! 7:16: services.b.listen: '10.0.0.9:0-80' has a port range that starts at 0; start it at 1 (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
-#! 8:16: services.c.listen: '10.0.0.9:80-65536' is not valid here (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
+#! 6:16: services.a.listen: '10.0.0.9:90-80' has a port range that ends before it starts (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp, 192.0.2.100:30000-30999 or "[2001:db8::1]:80/tcp")
+#! 7:16: services.b.listen: '10.0.0.9:0-80' has a port range that starts at 0; start it at 1 (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp, 192.0.2.100:30000-30999 or "[2001:db8::1]:80/tcp")
+#! 8:16: services.c.listen: '10.0.0.9:80-65536' is not valid here (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp, 192.0.2.100:30000-30999 or "[2001:db8::1]:80/tcp")
 --- # port ranges that overlap other listeners
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
@@ -53,7 +53,7 @@ services:
 #! 8:16: services.c.fwmark: mark 5 is already used by service a (expected another firewall mark, or `fwmark: auto`)
 #! 9:24: services.d.fwmark.mark: lvsctl cannot choose a mark that another program sets (expected the number that the other program sets)
 #! 10:51: services.e.fwmark.family: the addresses in `listen` are not ipv6 addresses (expected ipv4)
-#! 11:3: services.f.listen: required key 'listen' is missing (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp", or a list of such values)
+#! 11:3: services.f.listen: required key 'listen' is missing (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp, 192.0.2.100:30000-30999 or "[2001:db8::1]:80/tcp", or a list of such values; or `external: true` in `fwmark`, if your own rules set the mark)
 --- # source NAT
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
@@ -104,3 +104,17 @@ services:
 #! 9:44: services.d.ftp: the FTP helper works only in NAT mode, but this service has mode dr (expected mode: nat; alternatively, remove `ftp`, and add the passive port range to `listen` and `persistence`)
 #! 10:66: services.e.ftp: `ftp: true` needs a TCP listener with a single port (expected ftp: PORT)
 #! 11:66: services.f.ftp: the services use the FTP helper on 9 ports (expected at most 8 different ports, which is the kernel's limit)
+--- # mistakes that would fail only with real clients
+cluster: a
+directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
+realservers: { web1: { rip: 10.0.0.2 }, web2: { rip: 10.0.0.3 } }
+services:
+  ftp: { listen: [10.0.0.9:21, 10.0.0.9:30000-30999], mode: dr }
+  cache: { listen: 10.0.0.9:6379, mode: dr, checks: [{ tcp: true, send: 'PING\r\n', expect: PONG }] }
+  web: { listen: 10.0.0.9:80, mode: dr, checks: [{ http: /, not_body: "" }], notify: { timeout: never } }
+  full: { listen: 10.0.0.9:81, mode: fullnat }
+#! 5:18: warning: services.ftp.listen: FTP data connections can reach another realserver than their session (expected `persistence`, for example 5m)
+#! 6:73: warning: services.cache.checks[0].send: the text ends with a backslash and a letter instead of a line break (expected double quotes, as in "PING\r\n")
+#! 7:71: services.web.checks[0].not_body: '' is not valid here (expected a regular expression that is not empty)
+#! 7:97: services.web.notify.timeout: 'never' is not valid here (expected a duration such as 250ms, 1s or 5m, from 1s to 1d, or none)
+#! 8:38: services.full.mode: 'fullnat' is not valid here (expected mode: nat with source_nat: true)

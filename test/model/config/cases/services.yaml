@@ -174,9 +174,9 @@ vrrp:
   outside: { vrid: 1, vips: [10.0.0.9], extra_vips: [10.1.0.8], prefer: [lb1, lb2] }
   inside: { vrid: 2, interface: eth2, vips: [10.1.0.9], prefer: [lb1, lb2] }
 services: { http: { listen: 10.0.0.9:80, mode: nat } }
-#! 5:36: realservers.web2.gateway: NAT replies of service http use the gateway 10.1.0.254, which is not a VIP of any VRRP instance or director (expected a gateway that stays with the VIP of the service: both in one VRRP instance, or both static VIPs of one director)
+#! 5:36: realservers.web2.gateway: NAT replies of service http use the gateway 10.1.0.254, which is not a VIP of any VRRP instance or director (expected a gateway that stays with the VIP of the service: both in one VRRP instance, or both static VIPs of one director; for a router of your own, `gateway: external`)
 #! 6:36: realservers.web3.gateway: NAT replies of service http use the gateway 10.1.0.9, which does not fail over together with 10.0.0.9 (expected a sync group that contains the instances outside and inside)
-#! 7:36: realservers.web4.gateway: NAT replies of service http use the gateway 10.1.0.1, which is not a VIP of any VRRP instance or director (expected a gateway that stays with the VIP of the service: both in one VRRP instance, or both static VIPs of one director)
+#! 7:36: realservers.web4.gateway: NAT replies of service http use the gateway 10.1.0.1, which is not a VIP of any VRRP instance or director (expected a gateway that stays with the VIP of the service: both in one VRRP instance, or both static VIPs of one director; for a router of your own, `gateway: external`)
 #! 12:19: services.http: realserver web1 has no `gateway`, but NAT replies must return through the director (expected gateway: ADDRESS under realservers.web1, where ADDRESS is a VIP that the directors have on the realserver's network; or `gateway: external` if something else routes the replies; or `source_nat: true` in the service)
 --- # NAT on a single director, with its own address as the gateway
 cluster: a

@@ -74,12 +74,12 @@ services:
   e: { listen: [], mode: dr }
   f: { listen: "[10.0.0.9]:80", mode: dr }
 #! 2:63: directors.lb1.vips[1]: '10.0.0.8/33' is not valid here (expected an address such as 192.0.2.100 or 192.0.2.100/24)
-#! 5:16: services.a.listen: '10.0.0.9' has no port (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
-#! 6:16: services.b.listen: '10.0.0.9:80/icmp' is not valid here (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
-#! 7:16: services.c.listen: '10.0.0.9:65536' is not valid here (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
-#! 8:16: services.d.listen: '2001:db8::1:80' has no port (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
-#! 9:16: services.e.listen: the list is empty (expected a list in which each item is an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
-#! 10:16: services.f.listen: '[10.0.0.9]:80' is not valid here (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp or "[2001:db8::1]:80/tcp")
+#! 5:16: services.a.listen: '10.0.0.9' has no port (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp, 192.0.2.100:30000-30999 or "[2001:db8::1]:80/tcp")
+#! 6:16: services.b.listen: '10.0.0.9:80/icmp' is not valid here (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp, 192.0.2.100:30000-30999 or "[2001:db8::1]:80/tcp")
+#! 7:16: services.c.listen: '10.0.0.9:65536' is not valid here (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp, 192.0.2.100:30000-30999 or "[2001:db8::1]:80/tcp")
+#! 8:16: services.d.listen: '2001:db8::1:80' has no port (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp, 192.0.2.100:30000-30999 or "[2001:db8::1]:80/tcp")
+#! 9:16: services.e.listen: the list is empty (expected a list in which each item is an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp, 192.0.2.100:30000-30999 or "[2001:db8::1]:80/tcp")
+#! 10:16: services.f.listen: '[10.0.0.9]:80' is not valid here (expected an address and port such as 192.0.2.100:80, 192.0.2.100:53/udp, 192.0.2.100:30000-30999 or "[2001:db8::1]:80/tcp")
 --- # invalid keywords
 cluster: a
 firewall: manged

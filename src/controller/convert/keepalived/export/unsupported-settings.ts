@@ -46,6 +46,8 @@ export class UnsupportedSettings {
   /** Like `formatLine`, for `KEYWORD "command" USER GROUP`. Returns no line if there is no command. */
   formatCommand(keyword: string, argv: Argv | null, runAs: RunAs | null, path: string): string[] {
     if (argv === null) return [];
+    const usesVariables = argv.some((word) => /\bLVS_[A-Z]/.test(word));
+    this.addIf(usesVariables, path, 'the command uses an LVS_ variable, which keepalived does not set');
     return this.formatLine(
       keyword,
       [quoteCommand(argv), ...(runAs === null ? [] : [this.formatOwner(runAs, path)])].join(' '),

@@ -1,6 +1,7 @@
 /** Exports a service as one `virtual_server` per port, because a keepalived real_server has only one port. */
 
 import { formatPorts } from '../../../../model/address.ts';
+import { listFtpPorts } from '../../../../model/config/ftp-helper.ts';
 import type { Listener } from '../../../../model/config/listen-address-schema.ts';
 import { getServiceFamily } from '../../../../model/config/listeners.ts';
 import { DEFAULT_FAIL_OPEN_SHARE } from '../../../../model/config/schema/virtual-service.ts';
@@ -162,9 +163,9 @@ function reportServiceSettings(service: ServiceConfig, unsupported: UnsupportedS
     'not exported; set net.ipv4.vs.conntrack=1 and add an SNAT rule for the connections of IPVS',
   );
   unsupported.addIf(
-    service.ftpPorts !== undefined,
+    listFtpPorts(service).length > 0,
     `${path}.ftp`,
-    'not exported; the FTP ports are a parameter of the kernel module ip_vs_ftp',
+    `keepalived does not load the FTP helper; load the module ip_vs_ftp with ports=${listFtpPorts(service).join()}`,
   );
   unsupported.addIf(
     slowStartMs > 0,

@@ -84,7 +84,7 @@ export function formatDuration(ms: number): string {
 
 /** Escapes `${`, so that the text is not parsed as a secret reference. */
 export function escapeSecretSyntax(text: string): string {
-  return text.replaceAll('${', '$${');
+  return text.replaceAll('${', () => '$${');
 }
 
 export function optionalEntry(

@@ -1,5 +1,5 @@
 /** Converts the gratuitous ARP keywords: `garp_*` in `vrrp_instance` and `vrrp_garp_*` in `global_defs`. */
-import { type Entry, entry, map, type Origin } from '../../editable-yaml-tree.ts';
+import { type Entry, entry, map, type Origin, toPlainValue } from '../../editable-yaml-tree.ts';
 import { formatDuration, type KeywordHandlers, parseInteger, parseSecondsAsMs } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { Statement } from './statement-parser.ts';
@@ -41,8 +41,13 @@ export function createGarpHandlers(
 
 export function buildGarpEntry(settings: GarpSettings): Entry[] {
   const directKeys = ['count', 'again_after', 'again', 'refresh', 'refresh_count', 'interval'];
-  // By default, keepalived does not repeat gratuitous ARP periodically.
-  const effective: GarpSettings = { refresh: entry('refresh', '0s'), ...settings };
+  // By default, keepalived does not repeat gratuitous ARP periodically. A delay of 0 turns off its second round.
+  const hasSecondRound = settings['again_after'] === undefined || toPlainValue(settings['again_after'].draft) !== '0s';
+  const effective: GarpSettings = {
+    refresh: entry('refresh', '0s'),
+    ...settings,
+    ...(!hasSecondRound && { again: entry('again', 0) }),
+  };
   const parts = directKeys.flatMap((key) => effective[key] ?? []);
   const lower = [
     ['count', 'lower_count'],

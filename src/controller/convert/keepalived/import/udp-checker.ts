@@ -34,7 +34,7 @@ function buildLengthEntries(
 ): (Entry | null)[] {
   const min = (minLine && parseInteger(minLine, notes)) ?? 0;
   const max = (maxLine && parseInteger(maxLine, notes)) ?? DEFAULT_MAX_REPLY_BYTES;
-  if (min < expectedBytes) notes.add('harmless', reply.at, formatStatement(reply), SHORT_REPLY_REASON);
+  if (min < expectedBytes) notes.add('decide', reply.at, formatStatement(reply), SHORT_REPLY_REASON);
   return [
     min > expectedBytes ? entry('min_reply_length', min, minLine?.at) : null,
     max < MAX_DATAGRAM_BYTES ? entry('max_reply_length', max, (maxLine ?? reply).at) : null,

@@ -91,7 +91,7 @@ export function parseVirtualServer(
   // IPVS accepts a service for all ports only with persistence, so keepalived turns that on.
   if (addressListeners.some(({ port }) => port === 0) && !state.parts.has('persistence'))
     parsePersistence(state, at, {}, notes);
-  if (protocol === 'udp' && !state.parts.has('one_packet') && usesInhibit(statement))
+  if (protocol === 'udp' && addressListeners.length > 0 && !state.parts.has('one_packet') && usesInhibit(statement))
     notes.add(
       'decide',
       at,

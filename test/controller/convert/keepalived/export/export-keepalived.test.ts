@@ -82,6 +82,11 @@ describe('a topology that is exported and imported', () => {
     expect(untold.filter((path) => path.endsWith('fail_open'))).toEqual(paths);
   });
 
+  it('reports a command that needs the variables of the agent', () => {
+    const { config } = loadVariants([{ place: 'services.http', change: 'checks: [{ script: "curl $LVS_ADDRESS" }]' }]);
+    expect(exportKeepalived(config, 'shown').untold.map(({ why }) => why)).toEqual([expect.stringContaining('LVS_')]);
+  });
+
   it('reports unsupported settings with their key path', () => {
     const { untold } = exportKeepalived(loadExample('full'), 'left out');
     const paths = untold.map(({ path }) => path);

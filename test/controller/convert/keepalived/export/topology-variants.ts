@@ -50,6 +50,7 @@ const CHANGES = {
     'weight: -253',
     'reverse: true',
     'run: [test, a]',
+    'run: "test -n ${HOME}"',
     'run: "test -d /run && echo $HOME > /dev/null"',
     'user: root, unconfined: true',
     'user: root',
