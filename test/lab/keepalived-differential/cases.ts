@@ -127,11 +127,8 @@ export const CASES: readonly Case[] = [
   },
   {
     name: 'alpha',
-    start: {
-      has: ['prio 100', '-r 192.0.2.21:80 ', '-r 192.0.2.22:80 ', '-r 192.0.2.23:8081'],
-      lacks: ['-r 192.0.2.23:80 '],
-    },
-    steps: [{ fault: breakApplication('192.0.2.22'), lacks: ['-r 192.0.2.22'] }],
+    start: { has: ['prio 100', '.21:80 -g -w 1', '.22:80 -g -w 1', '.23:80 -g -w 0', '.23:8081 -g -w 1'] },
+    steps: [{ fault: breakApplication('192.0.2.22'), has: ['.22:80 -g -w 0', '.22:8081 -g -w 0'] }],
   },
   {
     name: 'http-retries',

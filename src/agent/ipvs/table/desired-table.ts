@@ -198,17 +198,8 @@ function computeWeight(
   // is read from the table. Remove it only if weight 0 would not move its clients to another realserver (`isSticky`).
   if (!isAlive && shouldRemove && (overrideWeight !== 0 || isSticky)) return 'removed';
   if (isSorryActive) return quiescesRealservers(service) || overrideWeight === 0 ? 0 : 'leaving';
-  if (!isAlive) return chooseIdleWeight(service, verdict, overrideWeight === 0);
+  if (!isAlive) return 0;
   return overrideWeight ?? computeRampedWeight(weight ?? configured, servedMs(name), service.slowStartMs);
-}
-
-/** As with keepalived's `alpha`, a service that removes failed realservers does not list an unchecked one either. */
-function chooseIdleWeight(
-  { onFail }: ServiceConfig,
-  verdict: RealserverHealth['verdict'],
-  isDrained: boolean,
-): 0 | 'leaving' {
-  return verdict === 'unknown' && onFail.action === 'remove' && !isDrained ? 'leaving' : 0;
 }
 
 /**

@@ -61,12 +61,6 @@ describe('the desired table', () => {
     ]);
   });
 
-  it('does not list an unchecked realserver if failed ones are removed, and does not cut its connections', () => {
-    const config = topology('scheduler: rr, on_fail: { action: remove }');
-    const unchecked = { judgement: { verdict: 'unknown', forMs: 0 } } as const;
-    expect(firstService(config, unchecked)).toMatchObject({ destinations: [], removed: [] });
-  });
-
   it('translates the port for NAT only', () => {
     const nat = topology('scheduler: rr, realservers: [{ name: web1, port: 8080 }]', 'nat');
     expect(firstService(nat).destinations).toMatchObject([{ port: 8080, forward: 'nat', tunnel: null }]);
