@@ -11,6 +11,7 @@ interface PairSettings {
   readonly vips: readonly string[];
   readonly password: string | null;
   readonly ourPassword?: string;
+  readonly hasVirtualMac?: boolean;
 }
 
 /** The higher priority is ours. Neither side preempts. */
@@ -25,6 +26,7 @@ function createPair({ onTestFinished }: TestContext, settings: PairSettings) {
   const ours = instance({
     version: 2,
     transport,
+    virtualMac: { enabled: settings.hasVirtualMac ?? false, transmitFrom: 'virtual' },
     vips: vips.map((text) => vip(text)),
     authentication: ourPassword === null ? null : { pass: { source: 'literal', value: ourPassword }, type: 'ah' },
     speakers: [{ director: 'us', interface: 'eth1', source: address('10.9.0.1'), priority: 250 }],
@@ -47,6 +49,7 @@ const AH = { vips: ['10.9.0.100'], password: 's3cret' };
 describe.concurrent('with a real keepalived', { timeout: 90_000 }, () => {
   it.for([
     { title: 'AH over multicast', transport: 'multicast', ...AH },
+    { title: 'AH from a virtual MAC', transport: 'multicast', hasVirtualMac: true, ...AH },
     { title: 'AH over unicast', transport: 'unicast', ...AH },
     { title: 'no VIP over multicast', transport: 'multicast', vips: [], password: null },
     { title: 'no VIP over unicast', transport: 'unicast', vips: [], password: null },
