@@ -44,7 +44,7 @@ function createPair({ onTestFinished }: TestContext, settings: PairSettings) {
   return { lan, keepalived, agent, countReceived, expectKeepalivedStaysBackup };
 }
 
-const AH = { vips: ['10.9.0.100'], password: 's3cret' };
+const AH = { vips: ['10.9.0.100'], password: 'more-than-8-bytes' };
 
 describe.concurrent('with a real keepalived', { timeout: 90_000 }, () => {
   it.for([

@@ -82,7 +82,8 @@ function resolveInstanceSetup(
     neighbours: listNeighbourAddresses(config, instance, speaker),
     advertIntervalMs,
     checksum,
-    password: instance.authentication?.pass.value ?? null,
+    // Validation cannot see the value behind a secret reference. keepalived also cuts a longer password.
+    password: instance.authentication?.pass.value.slice(0, MAX_PASSWORD_BYTES) ?? null,
     ...(instance.authentication?.type === 'ah' && { usesAh: true }),
     preempt,
     preemptDelayMs,
@@ -118,6 +119,7 @@ function findLinkLocalAddress(interfaceName: string, own: readonly HostAddress[]
   );
 }
 
+const MAX_PASSWORD_BYTES = 8;
 /** The time that the supervisor may need to start a script after the VRRP process has started. */
 const SCRIPT_START_MS = 2_000;
 /** A director without a result must not leave the VIPs without a MASTER for longer than this. */

@@ -24,7 +24,7 @@ import { track } from './vrrp-track.ts';
 const authentication = record('{ pass, type }', {
   pass: required(
     secret,
-    'The VRRP version 2 password, at most 8 bytes. Use this key only for compatibility with other VRRP routers, because `hmac` protects advertisements better.',
+    'The VRRP version 2 password, at most 8 bytes. Of a longer value from a secret reference, the first 8 bytes are used, as in keepalived. Use this key only for compatibility with other VRRP routers, because `hmac` protects advertisements better.',
     '"${env:VRRP_PASS}"',
   ),
   type: defaulted(
