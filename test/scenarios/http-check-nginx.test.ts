@@ -111,13 +111,13 @@ describe('an HTTP check fails', () => {
     ['an unexpected redirect', http('/moved'), /^answered 301 Moved Permanently, expected 200–299$/],
     ['no such page', http('/none'), /^answered 404 Not Found, expected 200–299$/],
     [
-      'a truncated body',
-      http('/upstream/short'),
+      'a truncated body, if the body is checked',
+      http('/upstream/short', { body: '.' }),
       /^closed the connection in the middle of the response \(after 11 of 100 bytes of the body\)$/,
     ],
     [
-      'a reset in the middle of the page',
-      http('/upstream/torn'),
+      'a reset in the middle of a page that is checked',
+      http('/upstream/torn', { body: '.' }),
       /^closed the connection in the middle of the response \(after \d+ of 100 bytes of the body\)$/,
     ],
     [

@@ -37,11 +37,9 @@ describe('lvsctl import', () => {
     const files = ['one=lb1.conf', 'two=lb2.conf'].map((word) => word.replace('=', `=${resolve(CASES, 'much')}/`));
     const { exitCode, stderr } = await lvsctl('import', ...files);
     expect(exitCode).toBe(2);
-    expect(stderr).toMatch(
-      /Not imported:\n(?: {2}.*\n)* {2}.*lb1\.conf:7: unheard_of 1: lvsctl does not know this keyword/,
-    );
+    expect(stderr).toMatch(/Not imported:\n(?: {2}.*\n)* {2}.*lb1\.conf:63: ha_suspend: /);
     const { notes, topology } = JSON.parse((await lvsctl('import', ...files, '--json')).stdout);
-    expect(notes).toContainEqual(expect.objectContaining({ kind: 'lost', what: 'unheard_of 1' }));
+    expect(notes).toContainEqual(expect.objectContaining({ kind: 'lost', what: 'ha_suspend' }));
     expect(topology).toContain('one: { dip:');
   });
 

@@ -16,7 +16,7 @@ beforeAll(() => buildNative(), 60_000);
 
 describe('the shipped binaries', () => {
   const all = ['x64', 'arm64'].flatMap((arch) =>
-    ['rawio.node', 'stdio', 'lvs-run', 'twin'].map((name) => [arch, name]),
+    ['rawio.node', 'stdio', 'lvs-run', 'twin', 'vrrp-capture'].map((name) => [arch, name]),
   );
 
   it.each(all)('%s/%s targets that CPU and needs at most glibc 2.28', async (arch = '', name = '') => {

@@ -312,6 +312,12 @@ describe('an edited sample', () => {
       replace(/state \w+/, 'state MASTER\nnopreempt\nversion 3'),
       front({ preempt: true }),
     ],
+    [
+      'other words after a VIP',
+      'control',
+      replace(/virtual_ipaddress \{\s*\S+/, '$& // public'),
+      front({ vips: [{ address: '192.0.2.100' }] }),
+    ],
     ['no mail sender', 'mail', replace(/notification_email_from.*/, ''), { alerts: { smtp: { tls: 'none' } } }],
     ['unquoted arguments', 'script-fall', replace(/script ".*"/, 'script /bin/a b c'), script({ run: ['/bin/a'] })],
     ['ops with TCP', 'fail-open', replace('lb_algo rr', 'ops'), { services: [{ onePacket: false }] }],

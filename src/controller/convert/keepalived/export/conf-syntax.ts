@@ -35,7 +35,9 @@ export function quoteWithEscapes(text: string): string {
 export function quoteCommand(argv: readonly string[]): string {
   const quoteArgument = (text: string): string =>
     /^[^\s'"\\]+$/.test(text) ? text : `'${text.replaceAll(/['\\]/g, escapeCharacter)}'`;
-  return quoteWithEscapes(argv.map(quoteArgument).join(' '));
+  // keepalived 2.2 warns about a program without a path, and does not find it at all for a user other than root.
+  const words = argv[0]?.startsWith('/') ? argv : ['/usr/bin/env', ...argv];
+  return quoteWithEscapes(words.map(quoteArgument).join(' '));
 }
 
 /** An octal escape has at most three digits, so it never includes the next character. */

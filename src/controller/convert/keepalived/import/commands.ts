@@ -50,7 +50,10 @@ const UNQUOTED_REASON = 'keepalived ignores arguments outside the quotes, so the
  */
 function toCommand(words: readonly string[], at: Origin): Draft {
   const line = words.join(' ');
-  return /^<\s*\//.test(line) ? value(line) : values(words, at);
+  if (/^<\s*\//.test(line)) return value(line);
+  // The agent searches the PATH itself.
+  const onlySearchesPath = words[0] === '/usr/bin/env' && /^\w[\w.+-]*$/.test(words[1] ?? '');
+  return values(onlySearchesPath ? words.slice(1) : words, at);
 }
 
 /** Parses `USER [GROUP]` into an owner: an entry whose value has the keys `user` and `group`. */

@@ -28,6 +28,13 @@ export function parseVip(
   }
   const text = bits === undefined || Number(bits) === getHostPrefix(address) ? address : `${address}/${Number(bits)}`;
   const settings = parseOptions(line, notes);
+  if (/\bdev lo\b/.test(rest.join(' ')))
+    notes.add(
+      'decide',
+      line.at,
+      formatStatement(line),
+      'lvsctl sets arp_ignore=1, so a director does not answer ARP for a VIP on lo',
+    );
   if (context.interface !== undefined && !rest.includes('dev') && isInOtherSubnet(address, context))
     settings.push(entry('interface', context.interface, line.at));
   if (settings.length === 0) return { address, draft: { kind: 'value', value: text } };
@@ -41,10 +48,14 @@ function parseOptions(line: Statement, notes: ImportNotes): Entry[] {
     const key = Object.hasOwn(VIP_KEYS, word) ? VIP_KEYS[word] : undefined;
     if (key !== undefined) settings.push(entry(key, escapeSecretSyntax(rest.shift() ?? ''), line.at));
     else if (word === 'no_track') settings.push(entry(word, true, line.at));
-    else notes.add('lost', line.at, formatStatement(line), `the option ${word} is not supported by lvsctl`);
+    else if (UNSUPPORTED_OPTION.test(word))
+      notes.add('lost', line.at, formatStatement(line), `the option ${word} is not supported by lvsctl`);
+    else notes.add('decide', line.at, formatStatement(line), 'keepalived also ignores the unknown words in this line');
   }
   return settings;
 }
+
+const UNSUPPORTED_OPTION = /^(peer|home|-nodad|mngtmpaddr|noprefixroute|autojoin|preferred_lft|track_group|use_vmac)$/;
 
 /** By default, lvsctl adds a VIP to the interface whose subnet contains it. */
 function isInOtherSubnet(vip: Address, { interface: own, addresses }: VipContext): boolean {

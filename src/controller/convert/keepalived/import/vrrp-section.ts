@@ -41,7 +41,7 @@ function buildInstanceEntry(
   );
   const at = preferredSide?.instance.at ?? null;
   const priority = map(...ordered.map(({ director, instance }) => entry(director, instance.priority, instance.at)));
-  const peers = listUnmanagedPeers(router);
+  const peers = listUnmanagedPeers(router, notes);
   const parts = [
     ...shared,
     entry('priority', priority, at),
@@ -74,15 +74,18 @@ function buildInterfaceEntries({ sides }: VirtualRouter, routers: readonly Virtu
   );
 }
 
-function listUnmanagedPeers({ sides }: VirtualRouter): Address[] {
+function listUnmanagedPeers({ sides }: VirtualRouter, notes: ImportNotes): Address[] {
+  const [first] = sides;
+  if (first?.instance.transport !== 'unicast') return [];
   const own = new Set(sides.flatMap(({ instance }) => instance.source ?? []));
-  // Do not mistake a director for an unmanaged peer. If a director's file does not state its source address, assume
-  // that one of the unicast peers in the other file is that director.
-  const unknownSourceCount = sides.filter(({ instance }) => instance.source === null).length;
   const peers = [...new Set(sides.flatMap(({ instance }) => instance.peers))].filter((peer) => !own.has(peer));
-  return sides[0]?.instance.transport === 'unicast'
-    ? peers.slice(Math.min(unknownSourceCount, sides.length > 1 ? unknownSourceCount : 0))
-    : [];
+  // If a director's file does not state its source address, one of the peers in the other file is that director.
+  const count = sides.length > 1 ? sides.filter(({ instance }) => instance.source === null).length : 0;
+  if (count > 0 && peers.length > count) {
+    const reason = `${peers.slice(0, count).join(', ')} are assumed to be the directors; otherwise, correct \`peers\``;
+    notes.add('decide', first.instance.at, 'unicast_peer', reason);
+  }
+  return peers.slice(count);
 }
 
 function buildAuthenticationEntry(
@@ -101,7 +104,9 @@ function buildAuthenticationEntry(
     notes,
   );
   const comment =
-    secrets === 'text' ? null : `The auth_pass from ${formatOrigin(first.at)}. keepalived uses only its first 8 bytes.`;
+    secrets === 'text'
+      ? null
+      : `The auth_pass from ${formatOrigin(first.at)}. keepalived uses at most 8 bytes, and none from a # or ! on.`;
   const type = first.type === 'AH' ? entry('type', 'ah', first.at) : null;
   return [entry('authentication', map(entry('pass', pass, first.at), type), first.at, comment)];
 }

@@ -37,7 +37,7 @@ vrrp:
     priority: { lb1: 100, lb2: 90 }
     # DECIDE: these VRRP peers are not directors in this topology. To manage them, import their keepalived.conf too.
     peers: [198.51.100.13]
-    # The auth_pass from lb1.conf:30. keepalived uses only its first 8 bytes.
+    # The auth_pass from lb1.conf:30. keepalived uses at most 8 bytes, and none from a # or ! on.
     authentication: { pass: "${env:VRRP_PASS_V1}", type: ah }
     per_director:
       lb1:

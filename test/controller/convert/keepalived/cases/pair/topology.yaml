@@ -27,7 +27,7 @@ vrrp:
     preempt: true
     garp: { refresh: 0s }
     priority: { lb1: 110, lb2: 100 }
-    # The auth_pass from lb1.conf:18. keepalived uses only its first 8 bytes.
+    # The auth_pass from lb1.conf:18. keepalived uses at most 8 bytes, and none from a # or ! on.
     authentication: { pass: "${env:VRRP_PASS_SHOP}" }
 
 sync:
