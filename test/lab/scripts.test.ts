@@ -123,7 +123,7 @@ describe('in the sandbox', () => {
     expect(await onDirector('ls /etc/systemd/system /run/lvs-agent')).not.toContain('unconfined');
   });
 
-  it('root has three capabilities, and the events point to the key that lifts the limits', async () => {
+  it('root has only the capabilities of the agent, and the events point to the key that lifts the limits', async () => {
     await waitForJournal(/"master".*CapEff:.*0{12}35e0.*Permission denied.*Read-only file system.*`unconfined: true`/s);
     await waitForJournal(/"any".*succeeded: INSTANCE web MASTER \d+ \(the command left background processes/);
   });

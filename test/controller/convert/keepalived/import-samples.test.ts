@@ -347,6 +347,11 @@ describe('an edited sample', () => {
     ],
     ['real_server 192.0.2.22 80', 'fail-open', replace(/TCP_CHECK \{[^}]*\}/, 'TCP_CHECK')],
     [
+      'unicast_peer',
+      'director-is-realserver',
+      (text) => text.replace(/unicast_peer \{/, text.includes('110') ? '$&\n192.0.2.44' : '$&'),
+    ],
+    [
       'omega',
       'fail-open',
       (text) => text.replace('lb_algo rr', 'omega').replaceAll('TCP_CHECK', 'notify_down /bin/a\n$&'),

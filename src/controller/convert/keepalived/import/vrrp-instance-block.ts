@@ -84,6 +84,8 @@ export function parseInstance(
     groups.find(({ members }) => members.includes(name)),
     notes,
   );
+  if (state.delay !== undefined && state.isMaster && state.authentication?.type !== 'AH')
+    notes.add('harmless', state.delay.at, 'preempt_delay', 'keepalived also ignores it with `state MASTER`');
   if (dropsPacketsForVips(state, version)) notes.add('decide', at, `vrrp_instance ${name}`, STRICT_MODE_REASON);
   return {
     name,

@@ -85,7 +85,16 @@ function listUnmanagedPeers({ sides }: VirtualRouter, notes: ImportNotes): Addre
     const reason = `${peers.slice(0, count).join(', ')} are assumed to be the directors; otherwise, correct \`peers\``;
     notes.add('decide', first.instance.at, 'unicast_peer', reason);
   }
-  return peers.slice(count);
+  const unmanaged = peers.slice(count);
+  for (const { director, instance } of sides)
+    for (const peer of unmanaged.filter((address) => !instance.peers.includes(address)))
+      notes.add(
+        'lost',
+        instance.at,
+        'unicast_peer',
+        `only other directors list ${peer}; ${director} will also advertise to it`,
+      );
+  return unmanaged;
 }
 
 function buildAuthenticationEntry(
