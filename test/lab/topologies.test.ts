@@ -107,9 +107,14 @@ describe('topologies in the lab', () => {
       .filter((file) => file.endsWith('.test.ts') && file !== 'topologies.test.ts')
       .map((file) => readFileSync(join(import.meta.dirname, file), 'utf8'))
       .join();
+    // The name alone is not enough, because `'full'` is also a value of other settings.
+    const isAppliedElsewhere = (name: string): boolean =>
+      [`topologyPath('${name}')`, `apply(lab(), '${name}'`, `'apply', '${name}'`].some((use) =>
+        elsewhere.includes(use),
+      );
     const untested = readdirSync(dirname(topologyPath('dr')))
       .map((file) => basename(file, '.yaml'))
-      .filter((name) => !CASES.some((known) => known.name === name) && !elsewhere.includes(`'${name}'`));
+      .filter((name) => !CASES.some((known) => known.name === name) && !isAppliedElsewhere(name));
     expect(untested).toEqual(['full']);
   });
 
