@@ -24,8 +24,11 @@ async function copyWithoutDns(topology: string): Promise<string> {
   return path;
 }
 
-/** An apply may hand a VIP over. The old MASTER is then a lame duck for some seconds, and cannot probe through it. */
-async function waitForEndOfHandOver(lab: Lab, topology: string): Promise<void> {
+/**
+ * An apply may hand a VIP over. The old MASTER is then a lame duck, and cannot probe through the VIP. It stays one while
+ * its table has entries for the VIP, including synced ones, so call this before any traffic is sent.
+ */
+export async function waitForEndOfHandOver(lab: Lab, topology: string): Promise<void> {
   await eventually(
     async () => statusDocument.parse(JSON.parse((await lvsctl(lab, ['status', topology, '--json'])).stdout)),
     ({ directors }) =>

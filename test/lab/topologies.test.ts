@@ -9,7 +9,7 @@ import { run, tryRun } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { apply, findVipOwners, lvsctl, rebootAll, sendRequests, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
-import { expectVerifiedUnderLoad } from './repeated-verification.ts';
+import { expectVerifiedUnderLoad, waitForEndOfHandOver } from './repeated-verification.ts';
 
 interface Case {
   readonly name: string;
@@ -125,6 +125,7 @@ describe('topologies in the lab', () => {
       const planned = await lvsctl(lab(), ['plan', topologyPath(name)]);
       expect(planned.stdout + planned.stderr).toContain('Nothing to change');
       expect(planned.exitCode).toBe(0);
+      await waitForEndOfHandOver(lab(), topologyPath(name));
     });
 
     it('assigns each VIP to its preferred director only', async () => {
