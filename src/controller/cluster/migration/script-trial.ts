@@ -56,7 +56,7 @@ echo "${RESULT_MARK} $?"
 tail -c 400 <&4`;
 
 function renderTrial(script: TrialCommand, facts: HostFacts): string {
-  // `nobody` stands in for the default user until `lvsctl apply` has created it. Both own no files.
+  // The trial runs as `nobody` until `lvsctl apply` has created the default user. Neither user owns any files.
   const exists = (name: string): boolean => name !== SCRIPT_USER || facts.system.scriptUser;
   const settings = [
     `User=${exists(script.user) ? script.user : 'nobody'}`,
