@@ -8,17 +8,11 @@
  *  mark (32) | timeout in seconds (32) | addresses: client, virtual, destination
  * ```
  */
-import { type Address, addressToBytes, getFamily } from '../../model/address.ts';
+import { addressToBytes, getFamily } from '../../model/address.ts';
+import type { ConnectionEntry } from '../../model/ipvs-connection.ts';
 import { Writer } from './byte-cursor.ts';
 
-export interface SyncedConnection {
-  readonly client: Address;
-  readonly clientPort: number;
-  readonly virtual: Address;
-  readonly virtualPort: number;
-  readonly destination: Address;
-  readonly destinationPort: number;
-}
+export type SyncedConnection = Omit<ConnectionEntry, 'protocol' | 'state' | 'isSynced' | 'expiresInSeconds'>;
 
 const VERSION = 1;
 const HEADER_LENGTH = 8;
