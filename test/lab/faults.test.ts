@@ -55,7 +55,7 @@ it('disconnects one machine from one network, and reconnects it', async () => {
 it("returns a machine's own multicast to it, until the link is healed", async () => {
   const countReturned = async () => {
     const script = `timeout 4 tcpdump -Q in -lni eth1 src 10.77.1.21 and dst 224.0.0.99 2>/dev/null &
-ping -I eth1 -i 0.5 -c 6 -W 1 224.0.0.99 >/dev/null; wait`;
+ping -I eth1 -i 0.5 -c 6 -W 1 224.0.0.99 >/dev/null || :; wait`;
     return (await runScript(lab(), 'web1', script)).split('\n').filter((line) => line.includes('echo request')).length;
   };
   await reflectMulticast(lab(), 'web1', 'front');

@@ -24,18 +24,29 @@ export function requireSuccess({ exitCode, stdout, stderr }: CommandResult): str
   return `${stdout}\n${stderr}`;
 }
 
-/** Applies an example topology after `edit` has changed its text. A second plan must then be empty. */
-export async function applyEdited(lab: Lab, example: string, edit: (text: string) => string): Promise<string> {
+/** Calls `use` with the path of a temporary copy of an example topology, whose text `edit` has changed. */
+export async function withEdited<Result>(
+  example: string,
+  edit: (text: string) => string,
+  use: (path: string) => Promise<Result>,
+): Promise<Result> {
   const folder = await mkdtemp(join(tmpdir(), 'lvsctl-layout-'));
   try {
     const path = join(folder, 'topology.yaml');
     await writeFile(path, edit(await readFile(topologyPath(example), 'utf8')));
-    const printed = requireSuccess(await lvsctl(lab, ['apply', path, '--yes']));
-    expect(requireSuccess(await lvsctl(lab, ['plan', path]))).not.toMatch(/^\s+[+~-] /m);
-    return printed;
+    return await use(path);
   } finally {
     await rm(folder, { recursive: true });
   }
+}
+
+/** Applies an example topology after `edit` has changed its text. A second plan must then be empty. */
+export function applyEdited(lab: Lab, example: string, edit: (text: string) => string): Promise<string> {
+  return withEdited(example, edit, async (path) => {
+    const printed = requireSuccess(await lvsctl(lab, ['apply', path, '--yes']));
+    expect(requireSuccess(await lvsctl(lab, ['plan', path]))).not.toMatch(/^\s+[+~-] /m);
+    return printed;
+  });
 }
 
 /** Moves all VIPs to a director, and returns what the command has printed. */
@@ -74,6 +85,12 @@ export function buildServerScript(unit: string, listener: string, command: strin
 /** Returns the agent's firewall rules on a director. The lab's kernel has only iptables-legacy. */
 export function listAgentRules(lab: Lab, director: Host): Promise<string> {
   return sh(lab, director, '{ iptables-legacy-save; ip6tables-legacy-save; } | grep LVS-AGENT || :');
+}
+
+/** Like {@link listAgentRules}, without the rule that every director with connection sync has. */
+export async function listServiceRules(lab: Lab, director: Host): Promise<string> {
+  const rules = (await listAgentRules(lab, director)).split('\n');
+  return rules.filter((rule) => !rule.includes('LVS-AGENT-SYNC')).join('\n');
 }
 
 export async function printDiagnostics(lab: Lab): Promise<void> {

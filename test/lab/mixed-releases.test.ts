@@ -1,4 +1,4 @@
-/** Tests a pair in the middle of an upgrade: lb1 still runs release 0.1.0, and lb2 runs this release. */
+/** Tests a pair in the middle of an upgrade: lb1 still runs an earlier release, and lb2 runs this release. */
 import { execa } from 'execa';
 import { beforeAll, expect, it } from 'vitest';
 import { statusDocument } from '../../src/model/status/status-json-output.ts';
@@ -15,11 +15,13 @@ const REQUEST_TIMEOUT_MS = 5_000;
 const CONNECTIONS = 20;
 const path = topologyPath('dr');
 
-beforeAll(async () => {
-  const released = await buildReleasedLvsctl();
+beforeAll(() => installMixedPair('0.1.0'), 900_000);
+
+async function installMixedPair(release: '0.1.0' | '0.6.0') {
+  const released = await buildReleasedLvsctl(release);
   await execa(released, ['apply', '--yes', '-t', path, '-i', lab().paths.inventory], { stdin: 'ignore' });
   await succeed('apply', '--yes', '--limit', 'lb2');
-}, 900_000);
+}
 
 /** Runs a command that must succeed, and returns its JSON output. */
 async function succeed(...args: string[]) {
@@ -28,11 +30,11 @@ async function succeed(...args: string[]) {
   return JSON.parse(stdout);
 }
 
-it('a pair of release 0.1.0 and this release fails over both ways without losing a request or a connection', async () => {
+async function expectLosslessFailovers(release: string) {
   const { directors } = statusDocument.parse(await succeed('status'));
   expect(directors).toMatchObject([
-    { director: 'lb1', state: { version: '0.1.0' } },
-    { director: 'lb2', state: { version: expect.not.stringMatching(/^0\.1\.0$/) } },
+    { director: 'lb1', state: { version: release } },
+    { director: 'lb2', state: { version: expect.not.stringContaining(release) } },
   ]);
   expect(await findVipOwners(lab(), VIP)).toEqual(['lb1']);
   const requests = startRequests(lab(), URL, { timeoutMs: REQUEST_TIMEOUT_MS, intervalMs: 20, freshSource: true });
@@ -54,7 +56,10 @@ it('a pair of release 0.1.0 and this release fails over both ways without losing
     const [{ causes }, { cutConnections }] = await Promise.all([requests.stop(), held.stop()]);
     expect.soft({ causes, cutConnections }).toEqual({ causes: {}, cutConnections: 0 });
   }
-});
+}
+
+it('a pair of release 0.1.0 and this release fails over both ways without losing a request or a connection', () =>
+  expectLosslessFailovers('0.1.0'));
 
 it('release 0.1.0 ends a timed weight, exchanges drains beside a block, and gets the block with its upgrade', async () => {
   const split = () => sendRequests(lab(), URL, 6);
@@ -84,3 +89,15 @@ it('release 0.1.0 ends a timed weight, exchanges drains beside a block, and gets
   await expect.poll(readStates, { timeout: 10_000 }).toMatchObject([{ blocks }, { blocks }]);
   await succeed('unblock', '--all');
 });
+
+it('a pair of release 0.6.0 and this release fails over both ways, and a drain ends by the sockets', async () => {
+  await succeed('destroy', '--yes');
+  await installMixedPair('0.6.0');
+  await expectLosslessFailovers('0.6.0');
+
+  await sendRequests(lab(), URL, 6);
+  expect(await succeed('drain', 'web1', '--wait', '--timeout', '30s')).toMatchObject({
+    realservers: [{ outcome: 'empty', rules: [{ rule: 'sockets' }] }],
+  });
+  expect(await succeed('status')).toMatchObject({ alarms: [] });
+}, 900_000);

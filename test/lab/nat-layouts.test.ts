@@ -13,6 +13,7 @@ import {
   downloadByFtp,
   failOver,
   listAgentRules,
+  listServiceRules,
   printDiagnostics,
   runCommand,
   runOnAll,
@@ -71,7 +72,7 @@ it('passive and active FTP work through NAT, and the passive answer names the VI
   };
   await startFtpServers(lab(), 21);
   await runCommand(lab(), 'apply', 'ftp-nat', '--yes');
-  expect(await listAgentRules(lab(), 'lb1')).toBe('');
+  expect(await listServiceRules(lab(), 'lb1')).toBe('');
   await expectDownloads();
 
   await failOver(lab(), 'ftp-nat', 'lb2');
@@ -86,7 +87,7 @@ it('source NAT to a VIP replaces the gateway, also for passive FTP, and leaves n
   expect(await downloadByFtp(lab(), VIP, 'passive')).toMatch(/227 .*\(10,77,1,101,.*^web[12]$/ms);
 
   await runCommand(lab(), 'apply', 'ftp-nat', '--yes');
-  expect([await listAgentRules(lab(), 'lb1'), await readConntrackSysctl()]).toEqual(['', '0']);
+  expect([await listServiceRules(lab(), 'lb1'), await readConntrackSysctl()]).toEqual(['', '0']);
   expect(await request()).toEqual(BALANCED);
 });
 
