@@ -4,7 +4,7 @@
  */
 import { beforeAll, beforeEach, expect, it } from 'vitest';
 import { startSequentialRequests } from '../../vm-lab/traffic.ts';
-import { sendRequests, sh } from './cluster-commands.ts';
+import { lvsctl, sendRequests, sh } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import {
   applyEdited,
@@ -12,12 +12,13 @@ import {
   DIRECTORS,
   downloadByFtp,
   failOver,
-  listAgentRules,
+  listServiceRules,
   printDiagnostics,
   runCommand,
   runOnAll,
   startFtpServers,
   WEBS,
+  withEdited,
 } from './layout-commands.ts';
 import { buildUdpEchoScript } from './scheduler-setup.ts';
 
@@ -55,10 +56,24 @@ it('a port range serves its first and last port with one rule, and no port beyon
   const applied = await runCommand(lab(), 'apply', 'port-range', '--yes');
   expect(applied).toContain('no check tests a port in the tcp range 30000-30999');
   await runOnAll(lab(), WEBS, buildUdpEchoScript(VIP, [30_500]));
-  expect((await listAgentRules(lab(), 'lb1')).match(/--dport 30000:30999 -j MARK/g)).toHaveLength(2);
+  expect((await listServiceRules(lab(), 'lb1')).match(/--dport 30000:30999 -j MARK/g)).toHaveLength(2);
   expect([await request(`${VIP}:30000`), await request(`${VIP}:30999`)]).toEqual([BALANCED, BALANCED]);
   expect(await request(`${VIP}:31000`)).not.toHaveProperty('web1');
   await expect.poll(() => sendDatagrams(30_500), { timeout: 20_000 }).toEqual(['web1', 'web1', 'web2', 'web2']);
+});
+
+it("a drain waits for a client on a port that the operator's topology lacks", async () => {
+  const hold = `for port in 40001 40002; do sleep 15 | socat - TCP:${VIP}:30999,sourceport=$port & done; wait`;
+  const clients = sh(lab(), 'client', hold);
+  await expect.poll(() => sh(lab(), 'web1', 'ss -Htn sport 30999'), { timeout: 10_000 }).toMatch(/:4000[12]/);
+  const { exitCode, stderr } = await withEdited(
+    'port-range',
+    (text) => text.replace(/30000-30999, .*\/udp/, '30000-30500'),
+    (path) => lvsctl(lab(), ['drain', 'web1', '--wait', '--timeout', '3s', '-t', path]),
+  );
+  await runCommand(lab(), 'undrain', 'port-range', 'web1');
+  await clients;
+  expect({ exitCode, stderr }).toEqual({ exitCode: 3, stderr: expect.stringMatching(/10\.77\.1\.254:4000[12]/) });
 });
 
 it('a download from a port of the range survives a failover', async () => {
@@ -85,7 +100,7 @@ it('FTP with direct routing works in passive and active mode', async () => {
 
 it('a service on an external mark gets no rule from lvsctl, and serves the packets that another rule marks', async () => {
   expect(await runCommand(lab(), 'apply', 'external-mark', '--yes')).toContain('no firewall rule on lb1 sets mark 5');
-  expect([await listAgentRules(lab(), 'lb1'), await listAgentRules(lab(), 'lb2')]).toEqual(['', '']);
+  expect([await listServiceRules(lab(), 'lb1'), await listServiceRules(lab(), 'lb2')]).toEqual(['', '']);
   expect(await request(VIP)).not.toHaveProperty('web1');
 
   const rule = `iptables-legacy -t mangle -A PREROUTING -d ${VIP} -p tcp --dport 80 -j MARK --set-mark 5`;

@@ -36,6 +36,7 @@ export class TableReport {
   #cache = new Map<string, CachedService>();
   /** Realserver names, keyed by service and then by address. */
   #realservers = new Map<string, ReadonlyMap<string, string>>();
+  #listenersByMark = new Map<number | null, NonNullable<ServiceState['listen']>>();
 
   /**
    * Builds the reported state of the services in the kernel's IPVS table.
@@ -63,6 +64,8 @@ export class TableReport {
         new Map(realservers.map((realserver) => [realserver.address, realserver.name])),
       ]),
     );
+    const marking = config?.services.filter(({ mark, externalMark }) => mark !== null && externalMark === undefined);
+    this.#listenersByMark = new Map(marking?.map(({ mark, listen }) => [mark, [...listen]]));
   }
 
   #buildService(
@@ -79,7 +82,9 @@ export class TableReport {
       if (kernelEntry !== undefined)
         destinations.push(buildDestinationState(kernelEntry, names[index] ?? null, previous));
     }
-    const fields = { name: desired?.name ?? null, ...getServiceFields(entry) };
+    const own = getServiceFields(entry);
+    const listen = this.#listenersByMark.get(own.mark);
+    const fields = { name: desired?.name ?? null, ...own, ...(listen === undefined ? {} : { listen }) };
     const state = reuseIfUnchanged(before?.state, fields, destinations) ?? { ...fields, destinations };
     return { desired, kernelDestinations: entry.destinations, order, names, state };
   }

@@ -30,6 +30,13 @@ export const destinationState = z.object({
   rates: rates.optional(),
 });
 
+const markedListener = z.object({
+  protocol: openEnum(['tcp', 'udp', 'sctp']),
+  address: z.string(),
+  port: z.number().int(),
+  lastPort: z.number().int().optional(),
+});
+
 export const serviceState = z.object({
   /** The service name, or null for an entry that is not in the topology. */
   name: z.string().nullable(),
@@ -38,6 +45,8 @@ export const serviceState = z.object({
   address: z.string(),
   port: z.number().int(),
   mark: z.number().int().nullable(),
+  /** The packets to which the agent gives the mark. Absent for an external mark, and before release 0.7.0. */
+  listen: z.array(markedListener).optional(),
   scheduler: z.string(),
   flags: z.array(z.string()),
   /** The persistence timeout, or 0 if the service is not persistent. */

@@ -16,6 +16,8 @@ export interface ClientWatcherOptions {
   readonly openRealserver: OpenRealserver;
   /** How long an entry may be silent and still count. */
   readonly silenceMs: number;
+  /** When the drain times out, by `time`. */
+  readonly deadlineMs: number;
   readonly time: PollClock;
 }
 
@@ -54,8 +56,10 @@ export class ClientWatcher {
     const waiting = collected.filter(needsEntries);
     if (waiting.length > 0 && (waiting.some(isConfirming) || this.#options.time.now() >= this.#nextReadMs))
       await this.#readTables(collected, states);
+    const { silenceMs, deadlineMs, time } = this.#options;
+    const limits = { silenceMs, leftMs: deadlineMs - time.now() };
     const counts = collected.map((evidence): RemainingClients => {
-      const count = countClients(evidence, this.#tables, this.#options.silenceMs);
+      const count = countClients(evidence, this.#tables, limits);
       const usesOnlyCounters = !waiting.includes(evidence) && !evidence.rule.flows.some(usesSockets);
       const isEmpty = count.connections === 0 && (usesOnlyCounters || isConfirming(evidence));
       return { ...count, rules: listServiceRules(evidence.rule), isEmpty };

@@ -35,6 +35,8 @@ export interface DrainRule {
   readonly flows: readonly Flow[];
   /** The listeners through which the realserver stays in service. */
   readonly undrained: readonly Listener[];
+  /** The drained services in which only the directors' topology has the realserver. Every entry of these counts. */
+  readonly unlisted: readonly string[];
 }
 
 export interface RealserverFacts extends SocketVisibility {
@@ -53,7 +55,17 @@ export function planDrainRule(config: Config, target: DrainTarget, states: reado
   return {
     flows: drained.map((flow) => ({ ...flow, reason: flow.reason ?? findServiceReason(config, flow, others) })),
     undrained: others.flatMap(({ listener }) => listener ?? []),
+    unlisted: target.isWhole ? findUnlistedServices(target, states) : [],
   };
+}
+
+function findUnlistedServices({ realserver, services }: DrainTarget, states: readonly AgentState[]): string[] {
+  const listed = new Set(services);
+  const names = states
+    .flatMap(({ ipvs }) => ipvs.services)
+    .filter(({ destinations }) => destinations.some(({ name }) => name === realserver))
+    .flatMap(({ name }) => (name === null || listed.has(name) ? [] : name));
+  return [...new Set(names)];
 }
 
 function toKey({ service, listener, rip, local }: Flow): string {
@@ -69,20 +81,19 @@ function listFlows(config: Config, realserver: string, { director, ipvs }: Agent
     return entry.destinations
       .filter(({ name }) => name === realserver)
       .flatMap(({ address, port, forward }) =>
-        listListeners(service, entry).map((listener): Flow => {
+        listListeners(entry).map((listener): Flow => {
           const [rip, isNat] = [address as Address, forward === 'nat'];
           const ports = isNat && port !== 0 ? { port } : { port: listener?.port ?? 0, lastPort: listener?.lastPort };
           const local = { address: isNat ? rip : (listener?.address ?? rip), ...ports };
-          const reason = listener === null ? 'the topology does not say which packets have its firewall mark' : null;
+          const reason = listener === null ? `${director} does not report which packets have its firewall mark` : null;
           return { service, listener, rip, local, isNat, reason };
         }),
       );
   });
 }
 
-function listListeners(service: ServiceConfig, { protocol, address, port, mark }: ServiceState): (Listener | null)[] {
-  if (protocol !== 'fwm') return [{ protocol: protocol as Listener['protocol'], address: address as Address, port }];
-  return service.mark === mark && service.externalMark === undefined ? [...service.listen] : [null];
+function listListeners({ protocol, address, port, listen }: ServiceState): (Listener | null)[] {
+  return (protocol === 'fwm' ? (listen ?? [null]) : [{ protocol, address, port }]) as (Listener | null)[];
 }
 
 /** @param others - the realserver's flows that are not drained */
@@ -142,10 +153,14 @@ export interface ServiceRule {
 }
 
 /** A service with TCP and UDP listeners can have both rules. */
-export function listServiceRules({ flows }: DrainRule): ServiceRule[] {
-  const rules = flows.map(
+export function listServiceRules({ flows, unlisted }: DrainRule): ServiceRule[] {
+  const reasons = [
+    ...flows.map(({ service, reason }) => ({ service: service.name, reason })),
+    ...unlisted.map((service) => ({ service, reason: 'your topology does not have the host in that service' })),
+  ];
+  const rules = reasons.map(
     ({ service, reason }): ServiceRule => ({
-      service: service.name,
+      service,
       rule: reason === null ? 'sockets' : 'directors',
       reason,
     }),

@@ -90,7 +90,7 @@ export async function drain(options: DrainOptions): Promise<DrainResult> {
   );
   await waitForZeroWeight(broadcast, targets, time);
   const silenceMs = getSilenceLimit(waitMs ?? 0);
-  const watcher = new ClientWatcher({ ...options, silenceMs, time });
+  const watcher = new ClientWatcher({ ...options, silenceMs, deadlineMs: startMs + (waitMs ?? 0), time });
   const realservers = await watchClients({ ...options, time, broadcast, watcher, startMs }).finally(() =>
     watcher.close(),
   );

@@ -7,6 +7,7 @@ import { acceptsPort } from '../../../model/config/listeners.ts';
 import { isProbeSource } from '../../../model/config/via-vip-probes.ts';
 import { type ConnectionEntry, getConnectionKey } from '../../../model/ipvs-connection.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
+import { countConnections } from '../../../model/status/drain.ts';
 import type { Listing } from '../../host/facts/limited-grep.ts';
 import type { OpenSocket } from '../../host/facts/open-sockets.ts';
 import type { DrainTarget } from './drain-plan.ts';
@@ -67,16 +68,24 @@ function selectFlows({ config, target, states, rule }: Evidence): { bySockets: F
   };
 }
 
-export function countClients(evidence: Evidence, tables: EntryTables, silenceMs: number): ClientCount {
+export interface WaitLimits {
+  /** How long an entry may be silent and still count. */
+  readonly silenceMs: number;
+  /** The time until the drain times out. */
+  readonly leftMs: number;
+}
+
+export function countClients(evidence: Evidence, tables: EntryTables, limits: WaitLimits): ClientCount {
   const { bySockets, byEntries } = selectFlows(evidence);
   const isWhole = evidence.states.every(({ director }) => tables.get(director)?.isWhole);
   const first = countSockets(evidence, bySockets, isWhole ? tables : null);
-  const second = byEntries.length === 0 ? NO_CLIENTS : countEntries(evidence, byEntries, tables, silenceMs);
+  const second = byEntries.length === 0 ? NO_CLIENTS : countEntries(evidence, byEntries, tables, limits);
   const unread = isWhole ? NO_CLIENTS : countByCounters(evidence, byEntries);
+  const unlisted = countUnlisted(evidence);
   return {
-    connections: first.connections + Math.max(second.connections, unread.connections),
+    connections: first.connections + Math.max(second.connections, unread.connections) + unlisted.connections,
     clients: [...first.clients, ...second.clients].slice(0, MAX_NAMED_CLIENTS),
-    services: [...new Set([...first.services, ...second.services, ...unread.services])],
+    services: [...new Set([...first.services, ...second.services, ...unread.services, ...unlisted.services])],
     silent: isWhole ? second.silent : 0,
   };
 }
@@ -142,12 +151,39 @@ function countByCounters({ config, target, states }: Evidence, flows: readonly F
   return { ...NO_CLIENTS, connections: Math.max(0, ...totals), services };
 }
 
-function countEntries(evidence: Evidence, flows: readonly Flow[], tables: EntryTables, silenceMs: number): ClientCount {
+function countUnlisted({ target, states, rule }: Evidence): ClientCount {
+  const totals = states
+    .map((state) => countConnections(state, target.realserver, rule.unlisted))
+    .map(({ active, inactive }) => active + inactive);
+  const connections = Math.max(0, ...totals);
+  return { ...NO_CLIENTS, connections, services: connections > 0 ? rule.unlisted : [] };
+}
+
+/** The time that a drain needs to see an empty table. A persistence template outlasts its connections. */
+const EXPIRY_MARGIN_MS = { plain: 5_000, persistent: 120_000 };
+
+/**
+ * Leaves out the silent entries, unless they all expire before the timeout. Waiting for that is safer for idle clients,
+ * and leaves the empty table that `destroy --limit` needs.
+ */
+function dropSilent(entries: readonly ObservedEntry[], { silenceMs, leftMs }: WaitLimits, isPersistent: boolean) {
+  const marginMs = EXPIRY_MARGIN_MS[isPersistent ? 'persistent' : 'plain'];
+  const isHeard = ({ silentMs }: ObservedEntry): boolean => silentMs < silenceMs;
+  const canWait = entries.every((entry) => isHeard(entry) || entry.expiresInSeconds * 1000 + marginMs <= leftMs);
+  return canWait ? entries : entries.filter(isHeard);
+}
+
+function countEntries(
+  evidence: Evidence,
+  flows: readonly Flow[],
+  tables: EntryTables,
+  limits: WaitLimits,
+): ClientCount {
   const { templates = [], connections = [] } = Object.groupBy(listEntries(evidence, flows, tables), ({ clientPort }) =>
     clientPort === 0 ? 'templates' : 'connections',
   );
   const waiting = flows.filter(({ service }) => waitsForPersistentClients(service));
-  const heard = connections.filter(({ silentMs }) => silentMs < silenceMs);
+  const heard = dropSilent(connections, limits, waiting.length > 0);
   const bound = templates.filter((template) =>
     waiting.some((flow) => heard.length > 0 || !hasOutlivedClient(template, flow, connections)),
   );

@@ -35,29 +35,36 @@ const entry = (more = {}) => ({
 });
 const socket = (more = {}) => ({ address: VIP, port: 80, peer: CLIENT, peerPort: 50_000, untilMs: Infinity, ...more });
 
-/** Drains web1 in `drained`, and returns the result with the notes, the warnings and the progress. */
+/**
+ * Drains web1 in `drained`, and returns the result with the notes, the warnings and the progress. The director runs
+ * `services`, and the operator's file has `topology`.
+ */
 async function runDrain({
   services = { http: DR },
+  topology = services,
   drained = Object.keys(services),
   entries = [],
   sockets = [],
   facts = {},
   top = {},
   isWhole = true,
+  reportsMarks = true,
   ...options
 }) {
   const gateway = Object.values(services).some(({ mode, source_nat }) => mode === 'nat' && !source_nat)
     ? { gateway: '10.77.1.1' }
     : {};
-  const { config } = storedConfig(
-    JSON.stringify({
-      cluster: 'test',
-      directors: { lb1: { dip: { eth1: '10.77.1.11' }, vips: [VIP, '10.77.1.1'] } },
-      realservers: { web1: { rip: RIP, ...gateway }, web2: { rip: '10.77.1.22', ...gateway } },
-      services,
-      ...top,
-    }),
-  );
+  const resolve = (own) =>
+    storedConfig(
+      JSON.stringify({
+        cluster: 'test',
+        directors: { lb1: { dip: { eth1: '10.77.1.11' }, vips: [VIP, '10.77.1.1'] } },
+        realservers: { web1: { rip: RIP, ...gateway }, web2: { rip: '10.77.1.22', ...gateway } },
+        services: own,
+        ...top,
+      }),
+    ).config;
+  const config = resolve(services);
   let nowMs = 0;
   const listEntries = () =>
     entries
@@ -69,7 +76,7 @@ async function runDrain({
   const base = buildDrainState('lb1', { http: { web1: {} } });
   const [listed] = base.ipvs.services;
   const listServices = () =>
-    config.services.flatMap(({ name, listen, mode, mark, realservers }) =>
+    config.services.flatMap(({ name, listen, mode, mark, externalMark, realservers }) =>
       (mark === null ? listen : [{ protocol: 'fwm', address: '', port: 0 }]).map((listener) => {
         const own = listEntries().filter(
           ({ protocol, virtualPort }) =>
@@ -82,7 +89,8 @@ async function runDrain({
           forward: mode,
           port: realservers[0]!.port ?? listener.port,
         };
-        return { ...listed, ...listener, name, mark, destinations: [destination] };
+        const marked = reportsMarks && mark !== null && !externalMark ? { listen } : {};
+        return { ...listed, ...listener, ...marked, name, mark, destinations: [destination] };
       }),
     );
   const overrides = drained.map((service) => ({ realserver: 'web1', service, weight: 0, until: null }));
@@ -96,8 +104,14 @@ async function runDrain({
   });
   const [notes, progress] = [[], []];
   const { realservers, warnings } = await drain({
-    config,
-    targets: [{ realserver: 'web1', services: drained, isWhole: false }],
+    config: resolve(topology),
+    targets: [
+      {
+        realserver: 'web1',
+        services: drained.filter((name) => name in topology),
+        isWhole: drained.length === config.services.length,
+      },
+    ],
     requests: [],
     directors: new Map([['lb1', lb1]]),
     owner: 'ann',
@@ -160,6 +174,16 @@ describe('by the sockets', () => {
     expect(await runDrain({ services, sockets: [socket({ port: 85, untilMs: 7_000 })] })).toMatchObject({ seconds: 8 });
   });
 
+  it("waits on a port that the director marks, although the operator's topology lacks it", async () => {
+    const result = await runDrain({
+      services: { http: { ...DR, listen: [`${VIP}:80`, `${VIP}:443`], fwmark: 7 } },
+      topology: { http: { ...DR, fwmark: 7 } },
+      facts: { listening: [LISTENING, { ...LISTENING, port: 443 }] },
+      sockets: [socket({ port: 443, untilMs: 7_000 })],
+    });
+    expect(result).toMatchObject({ outcome: 'empty', seconds: 8, notes: [] });
+  });
+
   it('with NAT, waits only for clients that came through the drained service', async () => {
     const services = { http: NAT, other: { ...NAT, listen: `${VIP}:8081` } };
     const entries = [entry({ virtualPort: 8080 }), entry({ virtualPort: 8081, clientPort: 50_001 })];
@@ -210,6 +234,7 @@ describe("by the directors' entries", () => {
     ],
     ['conn_reuse_mode', { top: { ipvs: { sysctl: { conn_reuse_mode: 0 } } } }],
     ['firewall mark', { services: { http: { mode: 'nat', fwmark: { mark: 5, external: true } } } }],
+    ['lb1 does not report which packets', { services: { http: { ...DR, fwmark: 7 } }, reportsMarks: false }],
     [
       'look like those of other',
       { services: { http: sourceNat, other: { ...sourceNat, listen: `${VIP}:81` } }, drained: ['http'] },
@@ -217,6 +242,15 @@ describe("by the directors' entries", () => {
   ])('waits for a closed entry, and says once why: %s', async (reason, options) => {
     const result = await runDrain({ entries: [entry({ state: 'FIN_WAIT', timeoutMs: 2 * MINUTE })], ...options });
     expect(result).toMatchObject({ outcome: 'empty', seconds: 120, notes: [expect.stringContaining(reason)] });
+  });
+
+  it("waits for a service that the operator's topology lacks", async () => {
+    const result = await runDrain({
+      services: { http: DR, db: { ...DR, listen: `${VIP}:5432` } },
+      topology: { http: DR },
+      entries: [entry({ virtualPort: 5432, timeoutMs: 3 * MINUTE })],
+    });
+    expect(result).toMatchObject({ outcome: 'empty', seconds: 181, notes: [expect.stringMatching(/db.*topology/)] });
   });
 
   it('waits for the UDP entries of a service, but not for its TCP entries', async () => {
@@ -232,9 +266,10 @@ describe("by the directors' entries", () => {
 
   it.each([
     ['five minutes after its last packet', { lastPacketMs: MINUTE }, {}, { outcome: 'empty', seconds: 361, silent: 1 }],
-    ['later if the drain may take longer', {}, { waitMs: 20 * MINUTE }, { outcome: 'empty', seconds: 601 }],
+    ['later if the drain may take longer', {}, { waitMs: 14 * MINUTE }, { outcome: 'empty', seconds: 421 }],
+    ['when it expires, if that is before the timeout', {}, { waitMs: 16 * MINUTE }, { seconds: 900, silent: 0 }],
     ['not sooner if the drain timeout is short', {}, { waitMs: MINUTE }, { outcome: 'timeout' }],
-    ['not sooner if the IPVS timeout is short', { timeoutMs: 7 * MINUTE }, {}, { outcome: 'empty', seconds: 301 }],
+    ['not sooner if the IPVS timeout is short', { timeoutMs: 7 * MINUTE }, {}, { outcome: 'empty', seconds: 420 }],
     ['never while it has packets', { lastPacketMs: Infinity }, {}, { outcome: 'timeout' }],
     ['never if the table is too large to read', {}, { isWhole: false }, { outcome: 'timeout', connections: 1 }],
     [
