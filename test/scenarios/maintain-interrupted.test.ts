@@ -92,7 +92,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl maintain', () => {
   it('finishes and undrains the current host on Ctrl-C, then stops', async () => {
     const { command, number, finish } = createBlockingCommand();
     const running = lvsctl('maintain', 'web1', 'web2', '--run', command);
-    await running.waitForStderr(/web1: running the command\n/);
+    await running.waitForStderr(/web1: step 2\/4, working .*: running the command\n/);
     running.kill('SIGINT');
     await running.waitForStderr(
       /stopping after the current batch is back in service; press Ctrl-C again to stop immediately\n/,
@@ -120,7 +120,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl maintain', () => {
   it('stops immediately on the second Ctrl-C, reports the drained host, and resumes when run again', async () => {
     const { command, number, finish } = createBlockingCommand();
     const running = lvsctl('maintain', 'web1', 'web2', '--run', command);
-    await running.waitForStderr(/web1: running the command\n/);
+    await running.waitForStderr(/web1: step 2\/4, working .*: running the command\n/);
     running.kill('SIGINT');
     await running.waitForStderr(/stopping after/);
     running.kill('SIGINT');
