@@ -269,7 +269,7 @@ describe("by the directors' entries", () => {
     ['later if the drain may take longer', {}, { waitMs: 14 * MINUTE }, { outcome: 'empty', seconds: 421 }],
     ['when it expires, if that is before the timeout', {}, { waitMs: 16 * MINUTE }, { seconds: 900, silent: 0 }],
     ['not sooner if the drain timeout is short', {}, { waitMs: MINUTE }, { outcome: 'timeout' }],
-    ['not sooner if the IPVS timeout is short', { timeoutMs: 7 * MINUTE }, {}, { outcome: 'empty', seconds: 420 }],
+    ['when a short IPVS timeout ends it', { timeoutMs: 7 * MINUTE }, {}, { outcome: 'empty', seconds: 420 }],
     ['never while it has packets', { lastPacketMs: Infinity }, {}, { outcome: 'timeout' }],
     ['never if the table is too large to read', {}, { isWhole: false }, { outcome: 'timeout', connections: 1 }],
     [
