@@ -2,7 +2,7 @@
  * Applies the example topologies for an external gateway, masquerading, FTP and source NAT one after the other. Each
  * must serve real traffic before and after a failover, and must remove what the previous one has set up.
  */
-import { beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { reboot } from '../../vm-lab/faults.ts';
 import { lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
@@ -19,6 +19,7 @@ import {
   runOnAll,
   startFtpServers,
   WEBS,
+  withEdited,
 } from './layout-commands.ts';
 
 const lab = labForTests({ fresh: true });
@@ -29,6 +30,21 @@ const SOON = { timeout: 20_000, interval: 500 };
 const request = () => sendRequests(lab(), `http://${VIP}/`, 4);
 const readConntrackSysctl = async () => (await sh(lab(), 'lb1', 'sysctl -n net.ipv4.vs.conntrack')).trim();
 const readHelperPorts = async () => (await sh(lab(), 'lb2', 'cat /sys/module/ip_vs_ftp/parameters/ports')).trim();
+
+/** Requires that a drain of web1 waits for an idle client with a hidden address, and ends soon after that client. */
+async function expectDrainToWait(path: string) {
+  const hold = `for i in 1 2; do systemd-run -q --unit idle-$i -p RuntimeMaxSec=50 socat -u TCP:${VIP}:80 STDOUT; done`;
+  const listPeers = () => sh(lab(), 'web1', 'ss -Htn state established sport 80');
+  const drain = (timeout: string) => lvsctl(lab(), ['drain', 'web1', '--wait', '--timeout', timeout, '-t', path]);
+  await sh(lab(), 'client', hold);
+  await expect.poll(listPeers, SOON).toMatch(/10\.77\.2\.1[12]:/);
+  const waited = await drain('5s');
+  expect(await listPeers()).not.toContain('10.77.1.254');
+  await sh(lab(), 'client', 'systemctl stop idle-1 idle-2');
+  const ended = await drain('20s');
+  await lvsctl(lab(), ['undrain', 'web1', '-t', path]);
+  expect([waited.exitCode, ended.exitCode], waited.stderr + ended.stderr).toEqual([3, 0]);
+}
 
 beforeEach(({ onTestFailed }) => onTestFailed(() => printDiagnostics(lab())));
 
@@ -48,7 +64,21 @@ it('an external gateway fails the verification until the replies return through 
 
   await failOver(lab(), 'external-gateway', 'lb2');
   expect(await request()).toEqual(BALANCED);
-  await runOnAll(lab(), WEBS, 'ip rule del lookup 100');
+});
+
+it("a drain waits for a client behind the operator's own MASQUERADE rule", async () => {
+  const setRule = (flag: string, conntrack: number) =>
+    runOnAll(
+      lab(),
+      DIRECTORS,
+      `iptables-legacy -t nat ${flag} POSTROUTING -o eth2 -j MASQUERADE && sysctl -qw net.ipv4.vs.conntrack=${conntrack}`,
+    );
+  onTestFinished(async () => {
+    await setRule('-D', 0);
+    await runOnAll(lab(), WEBS, 'ip rule del lookup 100');
+  });
+  await setRule('-A', 1);
+  await expectDrainToWait(topologyPath('external-gateway'));
 });
 
 it('masqueraded connections of a realserver come from the VIP', async () => {
@@ -119,6 +149,13 @@ it('source NAT serves clients although the realservers have no route through the
   expect(await failOver(lab(), 'source-nat', 'lb2')).toContain('do not survive the failover');
   expect(await request()).toEqual(BALANCED);
 });
+
+it("a drain waits for a client although the operator's topology lacks source_nat", () =>
+  withEdited(
+    'source-nat',
+    (text) => text.replace(/ +source_nat.*\n/, '').replaceAll(/(rip: \S+)/g, '$1, gateway: external'),
+    expectDrainToWait,
+  ));
 
 it('the agent restores the rules and the sysctl, and they work while it is stopped', async () => {
   await sh(lab(), 'lb2', 'iptables-legacy -t nat -F && sysctl -qw net.ipv4.vs.conntrack=0');

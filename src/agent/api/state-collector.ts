@@ -1,5 +1,6 @@
 /** Collects the current state of every component for `GET /v1/state`. */
 
+import { getDrainSettings } from '../../model/config/drain-settings.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { CAPABILITIES } from '../../model/status/capabilities.ts';
 import { countDeliveredConnections } from '../ipvs/table/local-delivery-plan.ts';
@@ -72,6 +73,7 @@ export class StateCollector {
     return {
       ...state,
       ...reportExternalVips(config),
+      ...(config && { drainSettings: getDrainSettings(config) }),
       blocks: this.#components.blocks.state,
       capabilities: [...CAPABILITIES],
     };

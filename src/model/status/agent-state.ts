@@ -58,6 +58,14 @@ const exchangeState = z.object({
   ),
 });
 
+/** The fields are described in config/drain-settings.ts. */
+const drainSettingsState = z.object({
+  reusesEntries: z.boolean(),
+  sourceNat: z.array(z.string()),
+  ftp: z.array(z.string()),
+  persistent: z.array(z.object({ service: z.string(), timeoutMs: z.number(), netmask: z.number().int() })),
+});
+
 export const agentState = z.object({
   schema: z.literal(1),
   cluster: z.string(),
@@ -156,6 +164,8 @@ export const agentState = z.object({
    * effect, but only in memory. Absent if they are saved.
    */
   overridesWriteError: z.string().optional(),
+  /** Absent before release 0.7.0, and while the agent has no configuration. */
+  drainSettings: drainSettingsState.optional(),
   /** The blocked clients. Absent if the agent's release cannot block clients. */
   blocks: blocksState.optional(),
   /** The optional request fields that the agent understands (capabilities.ts). Older agents do not report it. */

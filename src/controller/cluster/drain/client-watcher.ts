@@ -5,10 +5,18 @@ import { countConnections } from '../../../model/status/drain.ts';
 import type { DirectorAgent } from '../director-agent.ts';
 import type { PollClock } from '../poll-clock.ts';
 import type { DrainTarget } from './drain-plan.ts';
-import { applyRealserverFacts, listServiceRules, planDrainRule, type ServiceRule, usesSockets } from './drain-rule.ts';
+import {
+  addRunningServices,
+  applyRealserverFacts,
+  listServiceRules,
+  planDrainRule,
+  type ServiceRule,
+  usesSockets,
+} from './drain-rule.ts';
 import { EntryHistory } from './entry-history.ts';
+import type { ClientCount, EntryTables, Evidence } from './evidence.ts';
 import type { OpenRealserver, RealserverSockets } from './realserver-sockets.ts';
-import { type ClientCount, countClients, type EntryTables, type Evidence, needsEntries } from './remaining-clients.ts';
+import { countClients, needsEntries } from './remaining-clients.ts';
 
 export interface ClientWatcherOptions {
   readonly config: Config;
@@ -51,7 +59,9 @@ export class ClientWatcher {
 
   /** Returns one count for each target, in the same order. */
   async count(targets: readonly DrainTarget[], states: readonly AgentState[]): Promise<RemainingClients[]> {
-    const collected = await Promise.all(targets.map((target) => this.#collect(target, states)));
+    const collected = await Promise.all(
+      targets.map((target) => this.#collect(addRunningServices(target, states), states)),
+    );
     const isConfirming = ({ target }: Evidence): boolean => this.#seemEmpty.has(target.realserver);
     const waiting = collected.filter(needsEntries);
     if (waiting.length > 0 && (waiting.some(isConfirming) || this.#options.time.now() >= this.#nextReadMs))

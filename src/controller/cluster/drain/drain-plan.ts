@@ -5,7 +5,6 @@
 import type { Config } from '../../../model/config/config.ts';
 import {
   findDrainObjections as findServiceObjections,
-  waitsForPersistentClients,
   withOverriddenWeights,
 } from '../../../model/config/drain-policy.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
@@ -190,11 +189,6 @@ export function continuesAfterTimeout(
   if (chosen !== null) return chosen === 'continue';
   const allowed = new Set(services.flatMap(({ name, drain }) => (drain.onTimeout === 'continue' ? name : [])));
   return busy.length > 0 && busy.every((name) => allowed.has(name));
-}
-
-/** Returns the services in which a drain waits for persistent clients (`drain.persistent: wait`). */
-export function findPersistentServices({ services }: Config): Set<string> {
-  return new Set(services.filter(waitsForPersistentClients).map(({ name }) => name));
 }
 
 /** The body of POST /v1/drain, without the field that names the user who requests the drain. */

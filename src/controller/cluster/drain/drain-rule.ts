@@ -4,12 +4,9 @@
  */
 import { type Address, formatListenAddress } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
-import { waitsForPersistentClients } from '../../../model/config/drain-policy.ts';
-import { listFtpPorts } from '../../../model/config/ftp-helper.ts';
+import { type MergedDrainSettings, mergeDrainSettings } from '../../../model/config/drain-settings.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { acceptsPort } from '../../../model/config/listeners.ts';
-import { selectDirectorConfig } from '../../../model/config/per-director.ts';
-import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState, ServiceState } from '../../../model/status/agent-state.ts';
 import type { Endpoint } from '../../host/facts/established-connections.ts';
 import { acceptsRequestsFor, type ListeningSocket } from '../../host/facts/listening-sockets.ts';
@@ -20,7 +17,7 @@ import type { DrainTarget } from './drain-plan.ts';
 
 /** The traffic from one listener of a service to the realserver. */
 export interface Flow {
-  readonly service: ServiceConfig;
+  readonly service: string;
   /** null if lvsctl does not know which packets the service gets. */
   readonly listener: Listener | null;
   readonly rip: Address;
@@ -35,8 +32,7 @@ export interface DrainRule {
   readonly flows: readonly Flow[];
   /** The listeners through which the realserver stays in service. */
   readonly undrained: readonly Listener[];
-  /** The drained services in which only the directors' topology has the realserver. Every entry of these counts. */
-  readonly unlisted: readonly string[];
+  readonly settings: MergedDrainSettings;
 }
 
 export interface RealserverFacts extends SocketVisibility {
@@ -45,39 +41,42 @@ export interface RealserverFacts extends SocketVisibility {
   readonly natTables: readonly NatTable[];
 }
 
+/** A drain of all services also covers those that have the realserver only in the directors' topology. */
+export function addRunningServices(target: DrainTarget, states: readonly AgentState[]): DrainTarget {
+  if (!target.isWhole) return target;
+  const running = states
+    .flatMap(({ ipvs }) => ipvs.services)
+    .filter(({ destinations }) => destinations.some(({ name }) => name === target.realserver))
+    .flatMap(({ name }) => name ?? []);
+  return { ...target, services: [...new Set([...target.services, ...running])] };
+}
+
 /** Returns the rule that the directors' tables allow. {@link applyRealserverFacts} completes it. */
 export function planDrainRule(config: Config, target: DrainTarget, states: readonly AgentState[]): DrainRule {
-  const listed = states.flatMap((state) => listFlows(config, target.realserver, state));
-  const all = [...new Map(listed.map((flow) => [toKey(flow), flow])).values()];
+  const settings = mergeDrainSettings(config, states);
+  const listed = states.flatMap((state) => listFlows(target.realserver, state));
+  const all = [...Map.groupBy(listed, toKey).values()].flatMap(
+    (same) => same.find((flow) => !usesSockets(flow)) ?? same.slice(0, 1),
+  );
   const { drained = [], others = [] } = Object.groupBy(all, ({ service }) =>
-    target.services.includes(service.name) ? 'drained' : 'others',
+    target.services.includes(service) ? 'drained' : 'others',
   );
   return {
-    flows: drained.map((flow) => ({ ...flow, reason: flow.reason ?? findServiceReason(config, flow, others) })),
+    flows: drained.map((flow) => ({ ...flow, reason: flow.reason ?? findServiceReason(settings, flow, others) })),
     undrained: others.flatMap(({ listener }) => listener ?? []),
-    unlisted: target.isWhole ? findUnlistedServices(target, states) : [],
+    settings,
   };
 }
 
-function findUnlistedServices({ realserver, services }: DrainTarget, states: readonly AgentState[]): string[] {
-  const listed = new Set(services);
-  const names = states
-    .flatMap(({ ipvs }) => ipvs.services)
-    .filter(({ destinations }) => destinations.some(({ name }) => name === realserver))
-    .flatMap(({ name }) => (name === null || listed.has(name) ? [] : name));
-  return [...new Set(names)];
-}
-
 function toKey({ service, listener, rip, local }: Flow): string {
-  return JSON.stringify([service.name, listener, rip, local]);
+  return JSON.stringify([service, listener, rip, local]);
 }
 
 /** Uses the kernel's table, because the operator's topology can differ from the one that the director runs. */
-function listFlows(config: Config, realserver: string, { director, ipvs }: AgentState): Flow[] {
-  const services = new Map(selectDirectorConfig(config, director).services.map((service) => [service.name, service]));
-  return ipvs.services.flatMap((entry) => {
-    const service = services.get(entry.name ?? '');
-    if (service === undefined) return [];
+function listFlows(realserver: string, state: AgentState): Flow[] {
+  return state.ipvs.services.flatMap((entry) => {
+    const service = entry.name;
+    if (service === null) return [];
     return entry.destinations
       .filter(({ name }) => name === realserver)
       .flatMap(({ address, port, forward }) =>
@@ -85,11 +84,22 @@ function listFlows(config: Config, realserver: string, { director, ipvs }: Agent
           const [rip, isNat] = [address as Address, forward === 'nat'];
           const ports = isNat && port !== 0 ? { port } : { port: listener?.port ?? 0, lastPort: listener?.lastPort };
           const local = { address: isNat ? rip : (listener?.address ?? rip), ...ports };
-          const reason = listener === null ? `${director} does not report which packets have its firewall mark` : null;
-          return { service, listener, rip, local, isNat, reason };
+          return { service, listener, rip, local, isNat, reason: findDirectorReason(state, entry, isNat) };
         }),
       );
   });
+}
+
+function findDirectorReason(
+  { director, drainSettings, version }: AgentState,
+  { protocol, listen, persistenceMs }: ServiceState,
+  isNat: boolean,
+): string | null {
+  if (drainSettings === undefined && (isNat || persistenceMs > 0 || protocol === 'fwm'))
+    return `lvs-agent ${version} on ${director} does not report the service's settings (lvsctl apply upgrades it)`;
+  return protocol === 'fwm' && listen === undefined
+    ? 'lvsctl does not know which packets have the firewall mark'
+    : null;
 }
 
 function listListeners({ protocol, address, port, listen }: ServiceState): (Listener | null)[] {
@@ -98,17 +108,17 @@ function listListeners({ protocol, address, port, listen }: ServiceState): (List
 
 /** @param others - the realserver's flows that are not drained */
 function findServiceReason(
-  { ipvs }: Config,
+  { persistent, ftp, reusesEntries, sourceNat }: MergedDrainSettings,
   { service, listener, local }: Flow,
   others: readonly Flow[],
 ): string | null {
   if (listener?.protocol !== 'tcp') return `sockets do not show ${listener?.protocol.toUpperCase()} clients`;
-  if (waitsForPersistentClients(service)) return 'persistent clients may return (drain.persistent: wait)';
-  if (listFtpPorts(service).length > 0) return 'FTP sends its data on other ports';
-  if (ipvs.sysctl['conn_reuse_mode'] === '0') return 'a reused source port may return (conn_reuse_mode: 0)';
+  if (persistent.has(service)) return 'persistent clients may return (drain.persistent: wait)';
+  if (ftp.has(service)) return 'FTP sends its data on other ports';
+  if (reusesEntries) return 'a reused source port may return (conn_reuse_mode: 0)';
   const sharing = others.find((other) => other.listener?.protocol === 'tcp' && sharePorts(other.local, local));
-  return service.sourceNat !== undefined && sharing !== undefined
-    ? `with source NAT, its clients look like those of ${sharing.service.name}`
+  return sourceNat.has(service) && sharing !== undefined
+    ? `with source NAT, its clients look like those of ${sharing.service}`
     : null;
 }
 
@@ -153,12 +163,8 @@ export interface ServiceRule {
 }
 
 /** A service with TCP and UDP listeners can have both rules. */
-export function listServiceRules({ flows, unlisted }: DrainRule): ServiceRule[] {
-  const reasons = [
-    ...flows.map(({ service, reason }) => ({ service: service.name, reason })),
-    ...unlisted.map((service) => ({ service, reason: 'your topology does not have the host in that service' })),
-  ];
-  const rules = reasons.map(
+export function listServiceRules({ flows }: DrainRule): ServiceRule[] {
+  const rules = flows.map(
     ({ service, reason }): ServiceRule => ({
       service,
       rule: reason === null ? 'sockets' : 'directors',

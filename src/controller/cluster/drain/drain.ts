@@ -11,9 +11,9 @@ import { ClientWatcher, type RemainingClients } from './client-watcher.ts';
 import { describeRules, formatDrainProgress, listDrainWarnings } from './drain-messages.ts';
 import { continuesAfterTimeout, type DrainBody, type DrainTarget, type TimeoutAction } from './drain-plan.ts';
 import type { ServiceRule } from './drain-rule.ts';
+import { getSilenceLimit } from './entry-clients.ts';
 import { getDrainProgress, isDrainedAt, type RemainingConnections } from './progress.ts';
 import type { OpenRealserver } from './realserver-sockets.ts';
-import { getSilenceLimit } from './remaining-clients.ts';
 
 /**
  * How long to wait for weight 0 to appear in the kernel. The agent updates the kernel before it responds, so any IPVS

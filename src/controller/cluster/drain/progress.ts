@@ -1,10 +1,11 @@
 /** Counts the connection entries of a draining realserver in the directors' states. Does no I/O. */
 
 import type { Config } from '../../../model/config/config.ts';
+import { type MergedDrainSettings, mergeDrainSettings } from '../../../model/config/drain-settings.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { type ConnectionCounts, countConnections, findActiveDrain } from '../../../model/status/drain.ts';
 import { findExternalVipHolders, findExternalVipInterface } from '../../../model/status/external-vips.ts';
-import { type DrainTarget, findPersistentServices } from './drain-plan.ts';
+import type { DrainTarget } from './drain-plan.ts';
 
 export interface RemainingConnections extends ConnectionCounts {
   readonly director: string;
@@ -26,8 +27,16 @@ export interface DrainProgress {
  * synced to a BACKUP also count, because the BACKUP can become MASTER at any time.
  */
 export function getDrainProgress(config: Config, target: DrainTarget, states: readonly AgentState[]): DrainProgress {
+  return countEntries(config, target, states, mergeDrainSettings(config, states));
+}
+
+function countEntries(
+  config: Config,
+  target: DrainTarget,
+  states: readonly AgentState[],
+  { persistent }: MergedDrainSettings,
+): DrainProgress {
   const { realserver, services } = target;
-  const persistent = findPersistentServices(config);
   const waiting = services.filter((name) => persistent.has(name));
   const isIdle =
     states.some((state) => isIdleLocalRealserver(state, target)) || hasOnlyStaleConnections(config, target, states);
@@ -46,19 +55,17 @@ export function getDrainProgress(config: Config, target: DrainTarget, states: re
 export function findBusyServices(config: Config, target: DrainTarget, states: readonly AgentState[]): Set<string> {
   // Each service gets only its own part of the tables, so that the cost is linear in the number of services.
   const tables = states.map((state) => ({ state, byName: Map.groupBy(state.ipvs.services, ({ name }) => name) }));
-  const drained = new Set(target.services);
-  const busy = config.services.filter((service) => {
-    const { name } = service;
+  const configured = Map.groupBy(config.services, ({ name }) => name);
+  const settings = mergeDrainSettings(config, states);
+  const busy = target.services.filter((name) => {
     const own = tables.map(({ state, byName }) => ({
       ...state,
       ipvs: { ...state.ipvs, services: byName.get(name) ?? [] },
     }));
-    return (
-      drained.has(name) &&
-      !getDrainProgress({ ...config, services: [service] }, { ...target, services: [name] }, own).isEmpty
-    );
+    const services = configured.get(name) ?? [];
+    return !countEntries({ ...config, services }, { ...target, services: [name] }, own, settings).isEmpty;
   });
-  return new Set(busy.map(({ name }) => name));
+  return new Set(busy);
 }
 
 /**
@@ -66,13 +73,18 @@ export function findBusyServices(config: Config, target: DrainTarget, states: re
  * has missed the end of a connection lists it as open until the TCP timeout, which is 15 minutes by default.
  */
 function hasOnlyStaleConnections({ services }: Config, target: DrainTarget, states: readonly AgentState[]): boolean {
-  return services
-    .filter(({ name }) => target.services.includes(name))
-    .every(({ name, listen }) =>
-      states
-        .filter((state) => countConnections(state, target.realserver, [name]).active > 0)
-        .every((state) => listen.length > 0 && listen.every(({ address }) => isStandbyFor(address, state, states))),
-    );
+  return target.services.every((name) =>
+    states
+      .filter((state) => countConnections(state, target.realserver, [name]).active > 0)
+      .every((state) => {
+        const configured = services.find((service) => service.name === name)?.listen ?? [];
+        const running = state.ipvs.services
+          .filter((service) => service.name === name)
+          .flatMap((service) => (service.protocol === 'fwm' ? (service.listen ?? []) : service));
+        const listeners = [...configured, ...running];
+        return listeners.length > 0 && listeners.every(({ address }) => isStandbyFor(address, state, states));
+      }),
+  );
 }
 
 /** Whether another director serves the VIP, and this director does not serve old connections after a hand-over. */

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { drain } from '../../../../src/controller/cluster/drain/drain.ts';
 import { parseIptablesNat } from '../../../../src/controller/host/facts/iptables-nat-rules.ts';
+import { getDrainSettings } from '../../../../src/model/config/drain-settings.ts';
 import { storedConfig } from '../../../agent/stored-config-fixture.ts';
 import { buildDrainState } from './drain-state.ts';
 
@@ -37,7 +38,7 @@ const socket = (more = {}) => ({ address: VIP, port: 80, peer: CLIENT, peerPort:
 
 /**
  * Drains web1 in `drained`, and returns the result with the notes, the warnings and the progress. The director runs
- * `services`, and the operator's file has `topology`.
+ * `services` and `top`, and the operator's file has `topology`.
  */
 async function runDrain({
   services = { http: DR },
@@ -48,23 +49,22 @@ async function runDrain({
   facts = {},
   top = {},
   isWhole = true,
-  reportsMarks = true,
+  isOldAgent = false,
   ...options
 }) {
-  const gateway = Object.values(services).some(({ mode, source_nat }) => mode === 'nat' && !source_nat)
-    ? { gateway: '10.77.1.1' }
-    : {};
-  const resolve = (own) =>
+  const getGateway = (own) =>
+    Object.values(own).some(({ mode, source_nat }) => mode === 'nat' && !source_nat) ? { gateway: '10.77.1.1' } : {};
+  const resolve = (own, more = {}) =>
     storedConfig(
       JSON.stringify({
         cluster: 'test',
         directors: { lb1: { dip: { eth1: '10.77.1.11' }, vips: [VIP, '10.77.1.1'] } },
-        realservers: { web1: { rip: RIP, ...gateway }, web2: { rip: '10.77.1.22', ...gateway } },
+        realservers: { web1: { rip: RIP, ...getGateway(own) }, web2: { rip: '10.77.1.22', ...getGateway(own) } },
         services: own,
-        ...top,
+        ...more,
       }),
     ).config;
-  const config = resolve(services);
+  const config = resolve(services, top);
   let nowMs = 0;
   const listEntries = () =>
     entries
@@ -76,7 +76,7 @@ async function runDrain({
   const base = buildDrainState('lb1', { http: { web1: {} } });
   const [listed] = base.ipvs.services;
   const listServices = () =>
-    config.services.flatMap(({ name, listen, mode, mark, externalMark, realservers }) =>
+    config.services.flatMap(({ name, listen, mode, mark, externalMark, realservers, persistence }) =>
       (mark === null ? listen : [{ protocol: 'fwm', address: '', port: 0 }]).map((listener) => {
         const own = listEntries().filter(
           ({ protocol, virtualPort }) =>
@@ -89,13 +89,22 @@ async function runDrain({
           forward: mode,
           port: realservers[0]!.port ?? listener.port,
         };
-        const marked = reportsMarks && mark !== null && !externalMark ? { listen } : {};
-        return { ...listed, ...listener, ...marked, name, mark, destinations: [destination] };
+        const marked = !isOldAgent && mark !== null && !externalMark ? { listen } : {};
+        return {
+          ...listed,
+          ...listener,
+          ...marked,
+          name,
+          mark,
+          persistenceMs: persistence?.timeoutMs ?? 0,
+          destinations: [destination],
+        };
       }),
     );
   const overrides = drained.map((service) => ({ realserver: 'web1', service, weight: 0, until: null }));
+  const drainSettings = isOldAgent ? undefined : getDrainSettings(config);
   const lb1 = {
-    state: async () => ({ ...base, overrides, ipvs: { ...base.ipvs, services: listServices() } }),
+    state: async () => ({ ...base, drainSettings, overrides, ipvs: { ...base.ipvs, services: listServices() } }),
     entries: async () => ({ items: isWhole ? listEntries() : [], isWhole }),
   };
   const read = async () => ({
@@ -187,7 +196,7 @@ describe('by the sockets', () => {
   it('with NAT, waits only for clients that came through the drained service', async () => {
     const services = { http: NAT, other: { ...NAT, listen: `${VIP}:8081` } };
     const entries = [entry({ virtualPort: 8080 }), entry({ virtualPort: 8081, clientPort: 50_001 })];
-    const sockets = [{ untilMs: 7_000 }, { peerPort: 50_001 }, { peer: '10.77.1.50' }].map((more) =>
+    const sockets = [{ untilMs: 7_000 }, { peerPort: 50_001 }, { peer: '10.77.1.50', peerPort: 40_001 }].map((more) =>
       socket({ address: RIP, ...more }),
     );
     expect(await runDrain({ services, drained: ['http'], entries, sockets })).toMatchObject({
@@ -198,12 +207,47 @@ describe('by the sockets', () => {
     expect(unread).toMatchObject({ outcome: 'timeout', connections: 2 });
   });
 
-  it('with source NAT, waits for connections from the director', async () => {
-    const sockets = [socket({ address: RIP, peer: '10.77.1.11', peerPort: 61_001, untilMs: 7_000 })];
+  it.each([
+    ['in the topology', { ...NAT, source_nat: true }],
+    ['only on the director', NAT],
+  ])('with source NAT %s, waits for an idle connection from the director', async (_title, http) => {
+    const sockets = [socket({ address: RIP, peer: '10.77.1.11', peerPort: 61_001, untilMs: 7 * MINUTE })];
     const services = { http: { ...NAT, source_nat: true } };
-    expect(await runDrain({ services, entries: [entry({ virtualPort: 8080 })], sockets })).toMatchObject({
-      seconds: 8,
+    const entries = [entry({ virtualPort: 8080 })];
+    expect(await runDrain({ services, topology: { http }, entries, sockets })).toMatchObject({ seconds: 421 });
+  });
+
+  const [DIP, ROUTER] = ['10.77.1.11', '10.77.1.50'];
+  it.each([
+    ["waits for a client behind the operator's own masquerading", { peer: DIP, peerPort: 40_001 }, {}, 31],
+    ['also if it has the port of a probe', { peer: DIP, peerPort: 61_001 }, {}, 31],
+    ['also if it is half-closed', { peer: DIP }, { state: 'CLOSE_WAIT' }, 31],
+    ['also if a router translates its address', { peer: ROUTER }, {}, 31],
+    ['does not take a direct client for a vanished one', { peer: ROUTER, peerPort: 40_001 }, {}, 1],
+    ['does not take a health check for a closed connection', { peer: DIP }, { state: 'TIME_WAIT' }, 1],
+    ['stops waiting for such a client when it is silent', { peer: DIP, untilMs: Infinity }, {}, 301],
+  ])('with NAT, %s', async (_title, ofSocket, ofEntry, seconds) => {
+    const result = await runDrain({
+      services: { http: NAT },
+      entries: [entry({ virtualPort: 8080, ...ofEntry })],
+      sockets: [socket({ address: RIP, untilMs: 30_000, ...ofSocket })],
     });
+    expect(result).toMatchObject({ outcome: 'empty', seconds, silent: seconds > 300 ? 1 : 0 });
+  });
+
+  it("waits for a service that the operator's topology lacks", async () => {
+    const result = await runDrain({
+      services: { http: DR, db: { ...NAT, listen: `${VIP}:5432` } },
+      topology: { http: DR },
+      entries: [entry({ virtualPort: 5432 })],
+      sockets: [socket({ address: RIP, untilMs: 7_000 })],
+    });
+    expect(result).toMatchObject({ outcome: 'empty', seconds: 8, notes: [] });
+  });
+
+  it('needs no settings from an older agent for direct routing', async () => {
+    const result = await runDrain({ isOldAgent: true, entries: [entry()], sockets: [socket({ untilMs: 5_000 })] });
+    expect(result).toMatchObject({ outcome: 'empty', seconds: 6, notes: [] });
   });
 
   it('changes to the entries if the realserver stops answering', async () => {
@@ -218,7 +262,9 @@ describe("by the directors' entries", () => {
     '-P PREROUTING ACCEPT',
     '-A PREROUTING -p tcp -m tcp --dport 80 -j DNAT --to-destination 172.17.0.2',
   ]);
-  const sourceNat = { ...NAT, listen: `${VIP}:80`, source_nat: true };
+  const nat = { ...NAT, listen: `${VIP}:80` };
+  const sourceNat = { ...nat, source_nat: true };
+  const waiting = { ...DR, persistence: '6m', drain: { persistent: 'wait' } };
 
   it.each([
     ['cannot log in to the host: no route to host', { openRealserver: noLogin }],
@@ -228,13 +274,13 @@ describe("by the directors' entries", () => {
     ['IPVS on the host', { facts: { hasIpvsServices: true } }],
     ['a NAT rule on the host', { facts: { natTables: dnat } }],
     ['no program on the host listens on 10.77.1.100:80', { facts: { listening: [{ ...LISTENING, address: RIP }] } }],
-    [
-      'persistent clients may return',
-      { services: { http: { ...DR, persistence: '1m', drain: { persistent: 'wait' } } } },
-    ],
+    ['persistent clients may return', { services: { http: waiting }, topology: { http: DR } }],
+    ['FTP sends', { services: { http: { ...nat, ftp: true } }, topology: { http: nat } }],
     ['conn_reuse_mode', { top: { ipvs: { sysctl: { conn_reuse_mode: 0 } } } }],
     ['firewall mark', { services: { http: { mode: 'nat', fwmark: { mark: 5, external: true } } } }],
-    ['lb1 does not report which packets', { services: { http: { ...DR, fwmark: 7 } }, reportsMarks: false }],
+    ['on lb1 does not report', { services: { http: { ...DR, fwmark: 7 } }, isOldAgent: true }],
+    ['on lb1 does not report', { services: { http: nat }, isOldAgent: true }],
+    ['on lb1 does not report', { services: { http: { ...DR, persistence: '1m' } }, isOldAgent: true }],
     [
       'look like those of other',
       { services: { http: sourceNat, other: { ...sourceNat, listen: `${VIP}:81` } }, drained: ['http'] },
@@ -242,15 +288,6 @@ describe("by the directors' entries", () => {
   ])('waits for a closed entry, and says once why: %s', async (reason, options) => {
     const result = await runDrain({ entries: [entry({ state: 'FIN_WAIT', timeoutMs: 2 * MINUTE })], ...options });
     expect(result).toMatchObject({ outcome: 'empty', seconds: 120, notes: [expect.stringContaining(reason)] });
-  });
-
-  it("waits for a service that the operator's topology lacks", async () => {
-    const result = await runDrain({
-      services: { http: DR, db: { ...DR, listen: `${VIP}:5432` } },
-      topology: { http: DR },
-      entries: [entry({ virtualPort: 5432, timeoutMs: 3 * MINUTE })],
-    });
-    expect(result).toMatchObject({ outcome: 'empty', seconds: 181, notes: [expect.stringMatching(/db.*topology/)] });
   });
 
   it('waits for the UDP entries of a service, but not for its TCP entries', async () => {
@@ -291,9 +328,11 @@ describe("by the directors' entries", () => {
     ['a vanished client keeps', { renewed: 60 }, 361],
     ['another client has', { client: '192.0.2.8', timeoutMs: 8 * MINUTE }, 481],
   ])('waits for a persistence template that %s until its persistence has expired', async (_title, more, seconds) => {
-    const services = { http: { ...DR, persistence: '6m', drain: { persistent: 'wait' } } };
     const entries = [entry(), entry({ clientPort: 0, state: 'ASSURED', ...more })];
-    expect(await runDrain({ services, entries })).toMatchObject({ outcome: 'empty', seconds });
+    expect(await runDrain({ services: { http: waiting }, topology: { http: DR }, entries })).toMatchObject({
+      outcome: 'empty',
+      seconds,
+    });
   });
 });
 

@@ -6,7 +6,6 @@ import {
   type DrainTarget,
   findDrainObjections,
   findDrainWarnings,
-  findPersistentServices,
   getDrainTimeout,
   resolveDrainTargets,
   UnknownNamesError,
@@ -129,11 +128,10 @@ describe('findDrainWarnings', () => {
   });
 });
 
-it('takes the drain timeout and the persistence policy from the services', () => {
+it('takes the drain timeout from the services', () => {
   expect([getDrainTimeout(config, targets('web1')), getDrainTimeout(config, targets('web1', 'web2'))]).toEqual([
     120_000, 180_000,
   ]);
-  expect([...findPersistentServices(config)]).toEqual(['http']);
 });
 
 describe('buildDrainBodies', () => {
