@@ -30,7 +30,8 @@ const cache = new WeakMap<Config, ConfiguredDrainSettings>();
 export function getDrainSettings(config: Config): ConfiguredDrainSettings {
   const { ipvs, services } = config;
   const settings = cache.get(config) ?? {
-    reusesEntries: ipvs.sysctl['conn_reuse_mode'] === '0',
+    // The agent accepts any value in `sysctl`, also none.
+    reusesEntries: ipvs.sysctl?.['conn_reuse_mode'] === '0',
     sourceNat: services.filter(({ sourceNat }) => sourceNat !== undefined).map(({ name }) => name),
     ftp: services.filter((service) => listFtpPorts(service).length > 0).map(({ name }) => name),
     persistent: services

@@ -1,7 +1,7 @@
 /** Tests the control socket with valid, invalid and random input. */
 import { connect } from 'node:net';
 import fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { runCtl } from '../../../src/agent/api/ctl-command.ts';
 import { parseExposition } from '../../model/status/prometheus-parser.ts';
 import { AgentFixture } from '../agent-fixture.ts';
@@ -149,6 +149,15 @@ describe('the control socket', () => {
       }),
       { numRuns: 150 },
     );
+  });
+
+  it.each([null, undefined])('reports its state if the unchecked field ipvs.sysctl is %s', async (sysctl) => {
+    const body = { ...good, config: { ...good.config, ipvs: { ...good.config.ipvs, sysctl } } };
+    const own = new AgentFixture();
+    await own.start();
+    onTestFinished(() => own.end());
+    expect((await own.request('PUT', '/v1/config', body)).status).toBe(200);
+    expect((await own.state()).drainSettings).toMatchObject({ reusesEntries: false });
   });
 
   it('streams past events and then new events as JSON lines', async () => {
