@@ -2,7 +2,9 @@
  * Applies the example topologies for an external gateway, masquerading, FTP and source NAT one after the other. Each
  * must serve real traffic before and after a failover, and must remove what the previous one has set up.
  */
+import { execa } from 'execa';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
+import { buildHostCommand } from '../../vm-lab/exec.ts';
 import { reboot } from '../../vm-lab/faults.ts';
 import { lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
@@ -33,14 +35,15 @@ const readHelperPorts = async () => (await sh(lab(), 'lb2', 'cat /sys/module/ip_
 
 /** Requires that a drain of web1 waits for an idle client with a hidden address, and ends soon after that client. */
 async function expectDrainToWait(path: string) {
-  const hold = `for i in 1 2; do systemd-run -q --unit idle-$i -p RuntimeMaxSec=50 socat -u TCP:${VIP}:80 STDOUT; done`;
   const listPeers = () => sh(lab(), 'web1', 'ss -Htn state established sport 80');
   const drain = (timeout: string) => lvsctl(lab(), ['drain', 'web1', '--wait', '--timeout', timeout, '-t', path]);
-  await sh(lab(), 'client', hold);
+  const [program, ...args] = buildHostCommand(lab(), 'client', ['socat', '-', `TCP:${VIP}:80`]);
+  const clients = WEBS.map(() => execa(program!, args, { timeout: 55_000, reject: false }));
   await expect.poll(listPeers, SOON).toMatch(/10\.77\.2\.1[12]:/);
   const waited = await drain('5s');
   expect(await listPeers()).not.toContain('10.77.1.254');
-  await sh(lab(), 'client', 'systemctl stop idle-1 idle-2');
+  for (const client of clients) client.stdin.end();
+  await Promise.all(clients);
   const ended = await drain('20s');
   await lvsctl(lab(), ['undrain', 'web1', '-t', path]);
   expect([waited.exitCode, ended.exitCode], waited.stderr + ended.stderr).toEqual([3, 0]);

@@ -27,10 +27,10 @@ export interface DrainProgress {
  * synced to a BACKUP also count, because the BACKUP can become MASTER at any time.
  */
 export function getDrainProgress(config: Config, target: DrainTarget, states: readonly AgentState[]): DrainProgress {
-  return countEntries(config, target, states, mergeDrainSettings(config, states));
+  return computeProgress(config, target, states, mergeDrainSettings(config, states));
 }
 
-function countEntries(
+function computeProgress(
   config: Config,
   target: DrainTarget,
   states: readonly AgentState[],
@@ -63,7 +63,7 @@ export function findBusyServices(config: Config, target: DrainTarget, states: re
       ipvs: { ...state.ipvs, services: byName.get(name) ?? [] },
     }));
     const services = configured.get(name) ?? [];
-    return !countEntries({ ...config, services }, { ...target, services: [name] }, own, settings).isEmpty;
+    return !computeProgress({ ...config, services }, { ...target, services: [name] }, own, settings).isEmpty;
   });
   return new Set(busy);
 }

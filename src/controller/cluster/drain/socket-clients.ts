@@ -1,5 +1,6 @@
 /** Counts the clients of a draining realserver in its sockets. Does no I/O. */
 import { formatEndpoint } from '../../../model/address.ts';
+import { listExemptAddresses } from '../../../model/config/block-policy.ts';
 import { acceptsPort } from '../../../model/config/listeners.ts';
 import { isProbeSource } from '../../../model/config/via-vip-probes.ts';
 import type { OpenSocket } from '../../host/facts/open-sockets.ts';
@@ -88,8 +89,11 @@ export function countSockets(
   };
 }
 
-/** With NAT, the director sees the realserver's FIN. In these states, it has not seen one. */
-const OPEN_STATES: ReadonlySet<string> = new Set(['ESTABLISHED', 'CLOSE_WAIT']);
+/**
+ * With NAT, the director sees both FINs. In these states, it has seen at most one. CLOSE_WAIT follows the client's FIN,
+ * and FIN_WAIT that of the realserver (ip_vs_proto_tcp.c).
+ */
+const OPEN_STATES: ReadonlySet<string> = new Set(['ESTABLISHED', 'CLOSE_WAIT', 'FIN_WAIT']);
 
 /**
  * Finds the clients that a source NAT outside the topology hides, such as the operator's own MASQUERADE rule. Such a
@@ -104,7 +108,7 @@ function findHiddenClients(
 ): Map<ObservedEntry, Flow> {
   if (tables === null || unmatched.length === 0) return new Map();
   const directors = new Set<string>([
-    ...evidence.config.directors.flatMap(({ dips }) => dips.map(({ address }) => address)),
+    ...listExemptAddresses(evidence.config),
     ...evidence.states.flatMap(({ vrrp }) => vrrp.instances.flatMap(({ vips }) => vips)),
   ]);
   const peers = new Set(all.map(({ client }) => client));

@@ -222,9 +222,13 @@ describe('by the sockets', () => {
     ["waits for a client behind the operator's own masquerading", { peer: DIP, peerPort: 40_001 }, {}, 31],
     ['also if it has the port of a probe', { peer: DIP, peerPort: 61_001 }, {}, 31],
     ['also if it is half-closed', { peer: DIP }, { state: 'CLOSE_WAIT' }, 31],
+    ['also if the application has half-closed it', { peer: DIP }, { state: 'FIN_WAIT' }, 31],
+    ['also if it gets the address of a service', { peer: VIP, peerPort: 40_001 }, {}, 31],
+    ["also if it gets the gateway's address", { peer: '10.77.1.1', peerPort: 40_001 }, {}, 31],
     ['also if a router translates its address', { peer: ROUTER }, {}, 31],
     ['does not take a direct client for a vanished one', { peer: ROUTER, peerPort: 40_001 }, {}, 1],
     ['does not take a health check for a closed connection', { peer: DIP }, { state: 'TIME_WAIT' }, 1],
+    ['waits for a health check only while it lasts', { peer: DIP, untilMs: 2_000 }, { state: 'FIN_WAIT' }, 3],
     ['stops waiting for such a client when it is silent', { peer: DIP, untilMs: Infinity }, {}, 301],
   ])('with NAT, %s', async (_title, ofSocket, ofEntry, seconds) => {
     const result = await runDrain({
