@@ -85,6 +85,7 @@ export class StateCollector {
     return [
       ...this.#components.sysctlMonitor.alarms,
       ...this.#components.blocks.alarms,
+      ...this.#components.ipvsController.alarms,
       ...journal.alarms,
       ...getSetAsideAlarms([stateFolder, runtimeFolder]),
       ...getVrrpAlarms(vrrpClient, activeConfig.stored),

@@ -257,6 +257,10 @@ export class IpvsController {
     return this.#settings.sync;
   }
 
+  get alarms(): string[] {
+    return this.#settings.alarms;
+  }
+
   /** The desired table of the last reconciliation. */
   get desiredServices(): readonly DesiredService[] {
     return this.#desiredServices;

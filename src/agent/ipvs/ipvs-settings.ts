@@ -6,13 +6,14 @@
 
 import type { Config } from '../../model/config/config.ts';
 import { KERNEL_DEFAULT_TIMEOUTS } from '../../model/config/connection-sync.ts';
+import { listUntrackedListeners } from '../../model/config/connection-tracking.ts';
 import { LOCAL_DELIVERY_MARK } from '../../model/config/local-realservers.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
-import type { Firewall, SyncChannel } from '../kernel/firewall.ts';
+import type { Firewall, ListenerMatch, SyncChannel } from '../kernel/firewall.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import { ListedRules } from '../kernel/listed-rules.ts';
 import type { IpvsTimeouts, SyncDaemon } from '../wire/ipvs.ts';
-import { SourceNatReconciler } from './source-nat-reconciler.ts';
+import type { SourceNatRule } from '../wire/source-nat-rule.ts';
 import { buildSyncDaemons, canKeepDaemon } from './sync-daemons.ts';
 import { type FwmarkRule, listFwmarkRules } from './table/fwmark-rules.ts';
 import { listSourceNatRules } from './table/source-nat-rules.ts';
@@ -23,7 +24,9 @@ type Timeouts = { readonly [Key in keyof IpvsTimeouts]: number | null };
 export class IpvsSettings {
   readonly #ipvs: Ipvs;
   readonly #firewall: Firewall;
-  readonly #sourceNat: SourceNatReconciler;
+  readonly #sourceNat: ListedRules<SourceNatRule>;
+  readonly #untracked: ListedRules<ListenerMatch>;
+  #notrackError: string | null = null;
   readonly #syncEchoes: ListedRules<SyncChannel>;
   #echoError: string | null = null;
   /** The configured timeouts at the last reconciliation. */
@@ -41,7 +44,8 @@ export class IpvsSettings {
   constructor(ipvs: Ipvs, firewall: Firewall) {
     this.#ipvs = ipvs;
     this.#firewall = firewall;
-    this.#sourceNat = new SourceNatReconciler(firewall);
+    this.#sourceNat = new ListedRules(firewall.sourceNat);
+    this.#untracked = new ListedRules(firewall.untracked);
     this.#syncEchoes = new ListedRules(firewall.syncEchoes);
   }
 
@@ -53,9 +57,14 @@ export class IpvsSettings {
     return this.#echoError;
   }
 
-  /** How many reconciliations in a row have found that rule changed. */
-  get echoRepairs(): number {
-    return this.#syncEchoes.repairs;
+  /** Why DR and TUN services could not be exempted from connection tracking, or null. They still serve clients. */
+  get notrackError(): string | null {
+    return this.#notrackError;
+  }
+
+  /** How many reconciliations in a row have found the rules for connection sync or for connection tracking changed. */
+  get otherRepairs(): number {
+    return Math.max(this.#syncEchoes.repairs, this.#untracked.repairs);
   }
 
   /**
@@ -101,20 +110,25 @@ export class IpvsSettings {
     const results = await Promise.allSettled([
       this.#reconcileAllMarks(listFwmarkRules(config), relayMarks),
       this.#sourceNat.reconcile(listSourceNatRules(config, self)),
-      this.#reconcileEchoRule(config, self),
+      this.#reconcileOptionalRules(config, self),
       hasServices ? this.#reconcileTimeouts(config) : undefined,
       hasServices || this.#sync !== null ? this.#reconcileDaemons(config, self) : undefined,
     ]);
     return results.flatMap((result) => (result.status === 'rejected' ? [(result.reason as Error).message] : []));
   }
 
-  async #reconcileEchoRule(config: Config, self: string): Promise<void> {
+  async #reconcileOptionalRules(config: Config, self: string): Promise<void> {
     const receivers = buildSyncDaemons(config, self).filter(({ role }) => role === 'backup');
     const channels = receivers.map(({ interface: device, group, port }) => ({ device, group, port }));
-    this.#echoError = await this.#syncEchoes.reconcile(channels).then(
-      () => null,
-      (error: Error) => error.message,
-    );
+    const findError = (work: Promise<unknown>): Promise<string | null> =>
+      work.then(
+        () => null,
+        (error: Error) => error.message,
+      );
+    [this.#echoError, this.#notrackError] = await Promise.all([
+      findError(this.#syncEchoes.reconcile(channels)),
+      findError(this.#untracked.reconcile(listUntrackedListeners(config))),
+    ]);
   }
 
   async #reconcileAllMarks(serviceMarks: readonly FwmarkRule[], relayMarks: readonly FwmarkRule[]): Promise<void> {

@@ -70,6 +70,11 @@ export class SettingsReconciler {
     return this.#errors;
   }
 
+  get alarms(): string[] {
+    const { notrackError } = this.#settings;
+    return notrackError === null ? [] : [`${notrackError}; clients that reuse a source port wait 1 s`];
+  }
+
   /** State of the connection sync daemons. See {@link IpvsSettings.sync}. */
   get sync(): IpvsSettings['sync'] {
     return this.#settings.sync;
@@ -84,8 +89,8 @@ export class SettingsReconciler {
    * MAX_IMMEDIATE_REPAIRS has been reached.
    */
   makeDue(): boolean {
-    const { markRepairs, natRepairs, echoRepairs } = this.#settings;
-    if (Math.max(markRepairs, natRepairs, echoRepairs) >= MAX_IMMEDIATE_REPAIRS) return false;
+    const { markRepairs, natRepairs, otherRepairs } = this.#settings;
+    if (Math.max(markRepairs, natRepairs, otherRepairs) >= MAX_IMMEDIATE_REPAIRS) return false;
     const wasRequested = this.#isCheckRequested;
     this.#isCheckRequested = true;
     return !wasRequested;

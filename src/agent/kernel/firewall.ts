@@ -1,8 +1,8 @@
 /**
  * The interface for the firewall rules that mark packets. The marks are used by fwmark services, to forward
  * connections to the previous MASTER during a hand-over, and for local delivery on a director that is also a
- * realserver. The interface also covers the rules for source NAT, for blocked clients and for connection sync. The agent
- * has its own nftables tables or iptables-legacy chains and replaces each of them atomically.
+ * realserver. The interface also covers the rules for source NAT, for blocked clients, for connection sync and for
+ * connection tracking. The agent has its own nftables tables or iptables-legacy chains and replaces each atomically.
  */
 import type { Address } from '../../model/address.ts';
 import type { BlockRules } from '../wire/block.ts';
@@ -30,6 +30,8 @@ export interface MarkRule {
   readonly inputDevice?: string;
 }
 
+export type ListenerMatch = Pick<MarkRule, 'address' | 'protocol' | 'port' | 'lastPort'>;
+
 /** Where the connection sync messages arrive. */
 export interface SyncChannel {
   readonly device: string;
@@ -50,17 +52,13 @@ export interface Firewall {
    * @throws KernelError
    */
   hasExactly(rules: readonly MarkRule[]): Promise<boolean>;
-  /** Replaces the agent's source NAT rules. An empty list removes their tables or chains. */
-  applySourceNat(rules: readonly SourceNatRule[]): Promise<KernelError | undefined>;
-  /**
-   * Returns one line for each source NAT rule that is in effect, in the notation of the firewall program.
-   * @throws KernelError
-   */
-  listSourceNat(): Promise<readonly string[]>;
+  readonly sourceNat: RuleGroup<SourceNatRule>;
   /** The rules that drop the packets of blocked clients, with one item for each address family. */
   readonly blocks: RuleGroup<BlockRules>;
   /** The rules that drop this director's own connection sync messages. */
   readonly syncEchoes: RuleGroup<SyncChannel>;
+  /** The rules that keep requests out of connection tracking. */
+  readonly untracked: RuleGroup<ListenerMatch>;
 }
 
 export function areSameRules(left: readonly (MarkRule | undefined)[], right: readonly MarkRule[]): boolean {

@@ -4,6 +4,7 @@ import { NFT_BLOCK_TABLE } from './block-scripts.ts';
 import { KernelError } from './kernel-error.ts';
 import { NFTABLES_EVENTS, watchNetlink } from './netlink-events.ts';
 import { NFT_TABLE } from './nftables-rules.ts';
+import { NFT_NOTRACK_TABLE } from './notrack-scripts.ts';
 import type { Rawio } from './rawio.ts';
 import { NFT_ECHO_TABLE } from './sync-echo-scripts.ts';
 
@@ -14,7 +15,7 @@ export type WatchMarkRules = (onDeletion: () => void) => () => void;
 const DELETIONS: readonly number[] = [0x0a02, 0x0a05, 0x0a08];
 
 /** Each of these messages has the name of the table in an attribute. */
-const TABLE_NAMES = [NFT_TABLE, NFT_BLOCK_TABLE, NFT_ECHO_TABLE].map(([, name]) => `${name}\0`);
+const TABLE_NAMES = [NFT_TABLE, NFT_BLOCK_TABLE, NFT_ECHO_TABLE, NFT_NOTRACK_TABLE].map(([, name]) => `${name}\0`);
 
 export function createMarkRuleWatcher(rawio: Rawio): WatchMarkRules {
   return (onDeletion) => {

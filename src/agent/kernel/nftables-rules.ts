@@ -9,16 +9,28 @@ import type { MarkRule } from './firewall.ts';
 export const NFT_TABLE = ['inet', 'lvs_agent'] as const;
 
 /**
- * Builds an nft script that replaces the agent's table in one transaction. The script adds the table (so that the
- * deletion cannot fail), deletes it, and then defines it again. The chain runs in prerouting at mangle priority,
- * because IPVS reads the mark later, in the input hook.
+ * Builds an nft script that replaces a table with one base chain in one transaction, or removes the table if there are
+ * no rules. The script adds the table first, so that the deletion cannot fail.
  */
-export function buildNftScript(rules: readonly MarkRule[]): string {
-  const table = `table ${NFT_TABLE.join(' ')}`;
+export function buildNftTableScript(
+  name: readonly string[],
+  { type, hook, priority }: { readonly type: string; readonly hook: string; readonly priority: number | string },
+  rules: readonly string[],
+): string {
+  const table = `table ${name.join(' ')}`;
   const removal = `add ${table}\ndelete ${table}\n`;
   if (rules.length === 0) return removal;
-  const lines = rules.map((rule) => `    ${formatNftRule(rule)}\n`).join('');
-  return `${removal}${table} {\n  chain prerouting {\n    type filter hook prerouting priority mangle; policy accept;\n${lines}  }\n}\n`;
+  const lines = rules.map((rule) => `    ${rule}\n`).join('');
+  return `${removal}${table} {\n  chain ${hook} {\n    type ${type} hook ${hook} priority ${priority}; policy accept;\n${lines}  }\n}\n`;
+}
+
+/** The chain runs in prerouting at mangle priority, because IPVS reads the mark later, in the input hook. */
+export function buildNftScript(rules: readonly MarkRule[]): string {
+  return buildNftTableScript(
+    NFT_TABLE,
+    { type: 'filter', hook: 'prerouting', priority: 'mangle' },
+    rules.map(formatNftRule),
+  );
 }
 
 function formatNftRule(rule: MarkRule): string {

@@ -6,7 +6,7 @@ import type { Family } from '../../model/address.ts';
 import { formatPorts } from '../../model/address.ts';
 import type { SourceNatRule } from '../wire/source-nat-rule.ts';
 import { buildChainScript, type IptablesChain } from './iptables-rules.ts';
-import { NFT_TABLE } from './nftables-rules.ts';
+import { buildNftTableScript, NFT_TABLE } from './nftables-rules.ts';
 
 export const IPTABLES_NAT_CHAIN: IptablesChain = { table: 'nat', hook: 'POSTROUTING', name: 'LVS-AGENT-NAT' };
 
@@ -21,11 +21,8 @@ function getNftFamily(family: Family): string {
 
 /** Builds a script that replaces the table in one transaction, or removes it if there are no rules. */
 export function buildNftNatScript(family: Family, rules: readonly SourceNatRule[]): string {
-  const table = `table ${getNftNatTable(family).join(' ')}`;
-  const removal = `add ${table}\ndelete ${table}\n`;
-  if (rules.length === 0) return removal;
-  const lines = rules.map((rule) => `    ${formatNftRule(rule)}\n`).join('');
-  return `${removal}${table} {\n  chain postrouting {\n    type nat hook postrouting priority 100; policy accept;\n${lines}  }\n}\n`;
+  const chain = { type: 'nat', hook: 'postrouting', priority: 100 };
+  return buildNftTableScript(getNftNatTable(family), chain, rules.map(formatNftRule));
 }
 
 function formatNftRule({ family, source, destination, listener, mark, isExpected, to }: SourceNatRule): string {

@@ -6,6 +6,7 @@
 import { getFamily } from '../../model/address.ts';
 import type { SyncChannel } from './firewall.ts';
 import { buildChainScript, type IptablesChain } from './iptables-rules.ts';
+import { buildNftTableScript } from './nftables-rules.ts';
 
 export const NFT_ECHO_TABLE = ['inet', 'lvs_agent_sync'] as const;
 export const IPTABLES_ECHO_CHAIN: IptablesChain = { table: 'mangle', hook: 'PREROUTING', name: 'LVS-AGENT-SYNC' };
@@ -15,15 +16,11 @@ export const IPTABLES_ECHO_CHAIN: IptablesChain = { table: 'mangle', hook: 'PRER
  * every address of the interface, because the kernel chooses the source of its messages.
  */
 export function buildNftEchoScript(channels: readonly SyncChannel[]): string {
-  const table = `table ${NFT_ECHO_TABLE.join(' ')}`;
-  const removal = `add ${table}\ndelete ${table}\n`;
-  if (channels.length === 0) return removal;
   const rules = channels.map(({ device, group, port }) => {
     const header = getFamily(group) === 4 ? `ip daddr ${group} ip ttl > 0` : `ip6 daddr ${group} ip6 hoplimit > 0`;
     return `iifname "${device}" ${header} udp dport ${port} fib saddr . iif type local drop`;
   });
-  const hook = 'type filter hook prerouting priority -150; policy accept;';
-  return `${removal}${[`${table} {`, 'chain prerouting {', hook, ...rules, '}', '}'].join('\n')}\n`;
+  return buildNftTableScript(NFT_ECHO_TABLE, { type: 'filter', hook: 'prerouting', priority: -150 }, rules);
 }
 
 /**

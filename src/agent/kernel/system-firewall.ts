@@ -25,6 +25,12 @@ import {
 import { KernelError } from './kernel-error.ts';
 import type { RuleGroup } from './listed-rules.ts';
 import { buildNftScript, NFT_TABLE, parseNftRules } from './nftables-rules.ts';
+import {
+  buildIptablesNotrackScript,
+  buildNftNotrackScript,
+  IPTABLES_NOTRACK_CHAIN,
+  NFT_NOTRACK_TABLE,
+} from './notrack-scripts.ts';
 import { type ProgramResult, runProgram } from './run-program.ts';
 import { buildIptablesNatScript, buildNftNatScript, getNftNatTable, IPTABLES_NAT_CHAIN } from './source-nat-scripts.ts';
 import {
@@ -34,7 +40,13 @@ import {
   NFT_ECHO_TABLE,
 } from './sync-echo-scripts.ts';
 
-interface Backend extends Pick<Firewall, 'applySourceNat' | 'listSourceNat' | 'blocks' | 'syncEchoes'> {
+const MARK_OPERATION = 'manage fwmark rules with';
+const NAT_OPERATION = 'manage source NAT rules with';
+const ECHO_OPERATION = 'manage the rule for connection sync with';
+const BLOCK_OPERATION = 'manage the rules for blocked clients with';
+const NOTRACK_OPERATION = 'exempt DR and TUN services from connection tracking with';
+
+interface Backend extends Pick<Firewall, 'sourceNat' | 'blocks' | 'syncEchoes' | 'untracked'> {
   apply(rules: readonly MarkRule[]): Promise<KernelError | undefined>;
   /**
    * Returns the rules in order. An undefined item stands for a rule that another program added.
@@ -53,10 +65,10 @@ export function openFirewall(): Firewall {
     apply: async (rules) => (await backend()).apply(sortByFamily(rules)),
     read: async () => (await (await backend()).read()).filter((rule) => rule !== undefined),
     hasExactly: async (rules) => areSameRules(await (await backend()).read(), sortByFamily(rules)),
-    applySourceNat: async (rules) => (await backend()).applySourceNat(rules),
-    listSourceNat: async () => (await backend()).listSourceNat(),
+    sourceNat: deferGroup(async () => (await backend()).sourceNat),
     blocks: deferGroup(async () => (await backend()).blocks),
     syncEchoes: deferGroup(async () => (await backend()).syncEchoes),
+    untracked: deferGroup(async () => (await backend()).untracked),
   };
 }
 
@@ -90,25 +102,37 @@ const nftables: Backend = {
     if (error !== undefined) throw error;
     return parseNftRules(result.stdout);
   },
-  applySourceNat: async (rules) => {
-    const script = FAMILIES.map(([family]) => buildNftNatScript(family, selectFamily(rules, family))).join('');
-    return toError('nft', await runProgram('nft', ['-f', '-'], script), NAT_OPERATION);
+  sourceNat: {
+    apply: async (rules) => {
+      const script = FAMILIES.map(([family]) => buildNftNatScript(family, selectFamily(rules, family))).join('');
+      return toError('nft', await runProgram('nft', ['-f', '-'], script), NAT_OPERATION);
+    },
+    list: async () =>
+      (await Promise.all(FAMILIES.map(([family]) => listNftRules(getNftNatTable(family), NAT_OPERATION)))).flat(),
+    count: async (rules) => rules.length,
   },
-  listSourceNat: async () =>
-    (await Promise.all(FAMILIES.map(([family]) => listNftRules(getNftNatTable(family), NAT_OPERATION)))).flat(),
   blocks: {
     apply: async (rules) =>
       toError('nft', await runProgram('nft', ['-f', '-'], buildNftBlockScript(rules)), BLOCK_OPERATION),
     list: () => listNftRules(NFT_BLOCK_TABLE, BLOCK_OPERATION),
     count: async (rules) => countNftBlockRules(rules),
   },
-  syncEchoes: {
-    apply: async (channels) =>
-      toError('nft', await runProgram('nft', ['-f', '-'], buildNftEchoScript(channels)), ECHO_OPERATION),
-    list: () => listNftRules(NFT_ECHO_TABLE, ECHO_OPERATION),
-    count: async (channels) => channels.length,
-  },
+  syncEchoes: createNftGroup(NFT_ECHO_TABLE, ECHO_OPERATION, buildNftEchoScript),
+  untracked: createNftGroup(NFT_NOTRACK_TABLE, NOTRACK_OPERATION, buildNftNotrackScript),
 };
+
+/** Returns a group that has a table of its own, with one line for each rule. */
+function createNftGroup<Rule>(
+  table: readonly string[],
+  operation: string,
+  buildScript: (rules: readonly Rule[]) => string,
+): RuleGroup<Rule> {
+  return {
+    apply: async (rules) => toError('nft', await runProgram('nft', ['-f', '-'], buildScript(rules)), operation),
+    list: () => listNftRules(table, operation),
+    count: async (rules) => rules.length,
+  };
+}
 
 async function listNftRules(table: readonly string[], operation: string): Promise<string[]> {
   const result = await runProgram('nft', ['-n', 'list', 'table', ...table]);
@@ -163,13 +187,17 @@ function openIptables(): Backend {
       }
       return found;
     },
-    applySourceNat: (rules) =>
-      rewriteTables('nat', NAT_OPERATION, (family, saved) =>
-        buildIptablesNatScript(selectFamily(rules, family), saved),
-      ),
-    listSourceNat: () => listTables('nat', NAT_OPERATION, (saved) => listWithJump(IPTABLES_NAT_CHAIN, saved)),
+    sourceNat: createIptablesGroup(IPTABLES_NAT_CHAIN, NAT_OPERATION, buildIptablesNatScript, ({ family }) => family),
     blocks: iptablesBlocks,
-    syncEchoes: iptablesEchoes,
+    syncEchoes: createIptablesGroup(IPTABLES_ECHO_CHAIN, ECHO_OPERATION, buildIptablesEchoScript, ({ group }) =>
+      getFamily(group),
+    ),
+    untracked: createIptablesGroup(
+      IPTABLES_NOTRACK_CHAIN,
+      NOTRACK_OPERATION,
+      buildIptablesNotrackScript,
+      ({ address }) => getFamily(address),
+    ),
   };
 }
 
@@ -185,17 +213,25 @@ const iptablesBlocks: Backend['blocks'] = {
   count: async (rules) => countIptablesBlockRules(rules),
 };
 
-const iptablesEchoes: Backend['syncEchoes'] = {
-  apply: (channels) =>
-    rewriteTables('mangle', ECHO_OPERATION, (family, saved) =>
-      buildIptablesEchoScript(
-        channels.filter(({ group }) => getFamily(group) === family),
-        saved,
+/** Returns a group that has a chain of its own, with one line for each rule. */
+function createIptablesGroup<Rule>(
+  chain: IptablesChain,
+  operation: string,
+  buildScript: (rules: readonly Rule[], saved: string) => string | undefined,
+  getRuleFamily: (rule: Rule) => Family,
+): RuleGroup<Rule> {
+  return {
+    apply: (rules) =>
+      rewriteTables(chain.table, operation, (family, saved) =>
+        buildScript(
+          rules.filter((rule) => getRuleFamily(rule) === family),
+          saved,
+        ),
       ),
-    ),
-  list: () => listTables('mangle', ECHO_OPERATION, (saved) => listWithJump(IPTABLES_ECHO_CHAIN, saved)),
-  count: async (channels) => channels.length,
-};
+    list: () => listTables(chain.table, operation, (saved) => listWithJump(chain, saved)),
+    count: async (rules) => rules.length,
+  };
+}
 
 /** Changes a table of both address families with the script that `build` makes from its saved content. */
 async function rewriteTables(
@@ -259,11 +295,6 @@ async function readMangleTable(program: string): Promise<string | KernelError> {
   const result = await runProgram(`${program}-save`, ['-t', 'mangle']);
   return toError(program, result) ?? result.stdout;
 }
-
-const MARK_OPERATION = 'manage fwmark rules with';
-const NAT_OPERATION = 'manage source NAT rules with';
-const ECHO_OPERATION = 'manage the rule for connection sync with';
-const BLOCK_OPERATION = 'manage the rules for blocked clients with';
 
 function toError(
   program: string,

@@ -4,9 +4,9 @@
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { SourceNatReconciler } from '../../../src/agent/ipvs/source-nat-reconciler.ts';
 import { listFwmarkRules } from '../../../src/agent/ipvs/table/fwmark-rules.ts';
 import { listSourceNatRules } from '../../../src/agent/ipvs/table/source-nat-rules.ts';
+import { ListedRules } from '../../../src/agent/kernel/listed-rules.ts';
 import { openFirewall } from '../../../src/agent/kernel/system-firewall.ts';
 import { REMOVE_AGENT_RULES_SCRIPT } from '../../../src/controller/host/operations/agent-removal.ts';
 import { storedConfig } from '../../agent/stored-config-fixture.ts';
@@ -59,7 +59,7 @@ add rule inet forwarding requests ip6 daddr fd01::100 tcp dport 7000-7012 dnat i
 nft(FORWARDING);
 
 const firewall = openFirewall();
-const reconciler = new SourceNatReconciler(firewall);
+const reconciler = new ListedRules(firewall.sourceNat);
 const rules = listSourceNatRules(config, 'lb1');
 await firewall.apply(listFwmarkRules(config));
 const areRangesReadBack = await firewall.hasExactly(listFwmarkRules(config));
@@ -78,9 +78,9 @@ for (const change of ['list tables', 'flush table ip lvs_agent', 'list tables'])
 }
 const restored = connectFromClient('10.1.1.100:7000');
 
-await new SourceNatReconciler(firewall).reconcile([]);
+await new ListedRules(firewall.sourceNat).reconcile([]);
 const tablesWithoutKeys = nft('list tables');
-await firewall.applySourceNat(rules);
+await firewall.sourceNat.apply(rules);
 execFileSync('sh', ['-c', `remove() {\n${REMOVE_AGENT_RULES_SCRIPT}\n}; remove`]);
 printResult({ areRangesReadBack, sources, repairs, restored, tablesWithoutKeys, tablesAtEnd: nft('list tables') });
 process.exit(0);

@@ -6,6 +6,7 @@ import { type Address, getFamily } from '../../../model/address.ts';
 import { FORWARDING_SYSCTLS } from '../../host/desired/director-state.ts';
 import { CAPTURE_FIX, describeCapture, findCapture } from '../../host/operations/captured-traffic.ts';
 import { assessFilter } from '../../host/operations/firewall/assess-traffic.ts';
+import { isKernelBefore } from '../../host/operations/kernel-version.ts';
 import type { HostSnapshot } from '../read-hosts.ts';
 
 type ReadHost = Extract<HostSnapshot, { readonly facts: unknown }>;
@@ -19,6 +20,7 @@ export function listPathWarnings(host: ReadHost, directors: readonly HostSnapsho
     ...notes,
     ...listCaptureWarnings(host),
     ...listPassiveFtpWarnings(host),
+    ...listPortReuseWarnings(host),
     ...listAnswerRouteWarnings(host, directors),
   ];
 }
@@ -35,6 +37,14 @@ function listCaptureWarnings({ target: { wanted }, facts }: ReadHost): string[] 
     const more = others.length === 0 ? '' : ` It also matches ${others.length} more of the listeners.`;
     return first === undefined ? [] : [`${describeCapture(first.capture, first.request)}.${more} ${CAPTURE_FIX}`];
   });
+}
+
+/** Before Linux 5.9, IPVS drops the SYN of every tracked connection that it reschedules (commit f0a5e4d7a594). */
+function listPortReuseWarnings({ target: { wanted }, facts: { system } }: ReadHost): string[] {
+  if (wanted.sysctls['net.ipv4.vs.conntrack'] !== '1' || !isKernelBefore(system, [5, 9])) return [];
+  return [
+    `on Linux ${system.kernel}, clients of every NAT service may wait 1 s when they reuse a source port, because net.ipv4.vs.conntrack=1 applies to all services. Linux 5.9 fixes this, and some distributions have added the fix to older kernels.`,
+  ];
 }
 
 /** A port from which FTP servers commonly choose their passive ports. */

@@ -167,6 +167,8 @@ export interface InboundTraffic {
    * Otherwise closed connections stay ESTABLISHED for 15 minutes, as tests have shown.
    */
   readonly halfSeen?: true;
+  /** Set if the agent exempts the traffic from connection tracking, once it runs. */
+  readonly untracked?: true;
   /** Set if the packets answer a request, so that none of them is a SYN. */
   readonly isReply?: true;
   /** The address or network of the peer that sends the traffic. Absent for traffic that anyone may send. */

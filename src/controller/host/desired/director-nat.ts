@@ -1,6 +1,7 @@
 /** Computes what a director needs for NAT: forwarding, the modules for source NAT, and the FTP helper. */
 import { type Family, getFamily } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
+import { listUntrackedListeners } from '../../../model/config/connection-tracking.ts';
 import { acceptsTcpPort, FTP_PORT, listHelperPorts, needsConntrackRule } from '../../../model/config/ftp-helper.ts';
 import { getServiceFamily } from '../../../model/config/listeners.ts';
 import { listMasqueradedAddresses } from '../../../model/config/masquerading.ts';
@@ -18,11 +19,6 @@ function listMasqueradedFamilies(config: Config): Family[] {
   return listMasqueradedAddresses(config).map(({ rip }) => getFamily(rip));
 }
 
-/** Whether IPVS keeps conntrack entries. Source NAT needs them, because the kernel stores a translation there. */
-export function keepsConntrackEntries({ ipvs, services }: Config): boolean {
-  return ipvs.sysctl['conntrack'] === '1' || services.some(({ sourceNat }) => sourceNat !== undefined);
-}
-
 function listNatRuleFamilies(config: Config): Family[] {
   const services = config.services.filter((service) => service.sourceNat !== undefined || needsConntrackRule(service));
   return [...services.map(getServiceFamily), ...listMasqueradedFamilies(config)];
@@ -31,10 +27,14 @@ function listNatRuleFamilies(config: Config): Family[] {
 /** The iptables modules are optional, because the agent uses them only if the kernel lacks nf_tables. */
 export function listNatModules(config: Config): DesiredModule[] {
   const families = listNatRuleFamilies(config);
+  const untracked = new Set(listUntrackedListeners(config).map(({ address }) => getFamily(address)));
   const iptables = [
     ...(families.includes(4) ? ['iptable_nat'] : []),
     ...(families.includes(6) ? ['ip6table_nat'] : []),
     ...(families.length > 0 ? ['xt_conntrack', 'xt_nat', 'xt_MASQUERADE'] : []),
+    ...(untracked.has(4) ? ['iptable_raw'] : []),
+    ...(untracked.has(6) ? ['ip6table_raw'] : []),
+    ...(untracked.size > 0 ? ['xt_CT'] : []),
   ];
   return [
     ...(listHelperPorts(config.services).length > 0 ? [{ name: 'ip_vs_ftp', required: true }] : []),

@@ -1,13 +1,13 @@
 /** Lists the traffic of clients and realservers that a director's firewall must accept. */
 import { type Address, getFamily } from '../../../model/address.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
+import { keepsConntrackEntries, listUntrackedListeners } from '../../../model/config/connection-tracking.ts';
 import { listFtpPorts } from '../../../model/config/ftp-helper.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { acceptsPort } from '../../../model/config/listeners.ts';
 import { listMasqueradedAddresses } from '../../../model/config/masquerading.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { InboundTraffic } from './desired-host.ts';
-import { keepsConntrackEntries } from './director-nat.ts';
 import { toTrafficPorts } from './traffic-ports.ts';
 import { findVipInterface } from './vip-health-check-settings.ts';
 import { findVirtualInterfaceForVip, type InstanceMembership, listVirtualInterfaces } from './virtual-mac.ts';
@@ -18,6 +18,7 @@ export function listClientTraffic(
   director: DirectorConfig,
 ): InboundTraffic[] {
   const tracksAll = keepsConntrackEntries(config);
+  const untracked = new Set(listUntrackedListeners(config));
   return config.services.flatMap((service) =>
     service.listen.map((listener): InboundTraffic => {
       const { protocol, address } = listener;
@@ -32,6 +33,7 @@ export function listClientTraffic(
         ...(virtualInterface === null ? {} : { interface: virtualInterface }),
         ...(usualInterface === undefined || usualInterface === 'lo' ? {} : { usualInterface }),
         ...(isTracked ? {} : { halfSeen: true }),
+        ...(untracked.has(listener) && { untracked: true }),
         purpose: `service ${service.name}`,
       };
     }),

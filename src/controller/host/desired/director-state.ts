@@ -3,6 +3,7 @@
 import { formatEndpoint } from '../../../model/address.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import { listIpvsSysctls } from '../../../model/config/connection-sync.ts';
+import { keepsConntrackEntries } from '../../../model/config/connection-tracking.ts';
 import { getHmacWindowMs } from '../../../model/config/hmac-time-window.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { getServiceFamily } from '../../../model/config/listeners.ts';
@@ -18,7 +19,7 @@ import { serializeAgentConfig } from './agent-config.ts';
 import type { DesiredDirector, DesiredInstance, DesiredModule, InboundTraffic } from './desired-host.ts';
 import { buildCommandSysctls, listDirectorCommands } from './director-commands.ts';
 import { listDirectorInboundTraffic } from './director-inbound-traffic.ts';
-import { buildNatSettings, keepsConntrackEntries, listForwardedFamilies, listNatModules } from './director-nat.ts';
+import { buildNatSettings, listForwardedFamilies, listNatModules } from './director-nat.ts';
 import { listKernelRequirements } from './kernel-requirements.ts';
 import { listLayoutNotes } from './layout-notes.ts';
 import { buildInPathSysctls } from './vip-health-check-settings.ts';

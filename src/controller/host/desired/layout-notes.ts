@@ -1,10 +1,12 @@
-/** Describes the limits of source NAT, masquerading and external marks, which every plan shows. */
+/** Describes the limits of source NAT, masquerading, external marks and host-wide settings, which every plan shows. */
 import type { Config } from '../../../model/config/config.ts';
+import { divideDirectServices } from '../../../model/config/connection-tracking.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 
 const ONLY_NEW = 'After a failover only new connections work, because IPVS does not sync the NAT state.';
 
-export function listLayoutNotes({ services, realservers }: Config): string[] {
+export function listLayoutNotes(config: Config): string[] {
+  const { services, realservers } = config;
   const notes: [subjects: readonly { readonly name: string }[], describe: (names: string) => string][] = [
     [
       services.filter(({ sourceNat }) => sourceNat !== undefined),
@@ -24,8 +26,32 @@ export function listLayoutNotes({ services, realservers }: Config): string[] {
       (names) =>
         `lvsctl adds no VIP to the realservers of service ${names}, because the service has no \`listen\`. They must accept the marked packets already.`,
     ],
+    [
+      divideDirectServices(config).tracked.filter(mayUseTcp),
+      (names) =>
+        `clients of service ${names} that reuse a source port wait 1 s, because net.ipv4.vs.conntrack=1 (for source NAT) applies to all services. A DR or TUN service is exempt unless it has an external mark, a NAT sorry server, or many ports on an address that NAT also uses.`,
+    ],
+    [
+      services.some(expiresConnections) ? services.filter(keepsRemovedConnections) : [],
+      (names) =>
+        `connections to a failed realserver of service ${names} (\`on_fail: remove\`) may be reset even if it recovers, because other services turn on net.ipv4.vs.expire_nodest_conn for the whole director when one of their realservers fails or is drained.`,
+    ],
   ];
   return notes.flatMap(([subjects, describe]) => (subjects.length === 0 ? [] : [describe(formatNames(subjects))]));
+}
+
+function mayUseTcp({ listen }: ServiceConfig): boolean {
+  return listen.length === 0 || listen.some(({ protocol }) => protocol !== 'udp');
+}
+
+/** Whether connections can continue when a realserver returns to the table, as long as the kernel keeps their entries. */
+function keepsRemovedConnections(service: ServiceConfig): boolean {
+  return service.onFail.action === 'remove' && mayUseTcp(service);
+}
+
+/** Whether a failed check makes the agent turn on expire_nodest_conn (agent/ipvs/expire-connections.ts). */
+function expiresConnections(service: ServiceConfig): boolean {
+  return !keepsRemovedConnections(service);
 }
 
 function needsForeignVips({ mode, listen }: ServiceConfig): boolean {

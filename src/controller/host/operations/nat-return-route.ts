@@ -6,11 +6,12 @@ import { toPortSelector } from '../desired/return-route.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import type { PolicyRule } from '../facts/network.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
+import { isKernelBefore } from './kernel-version.ts';
 
 const TABLE = String(RETURN_TABLE);
 
 /** The first release of Linux whose policy rules can match ports. An older kernel ignores such a selector. */
-const PORT_RULES_KERNEL = { major: 4, minor: 17 };
+const PORT_RULES_KERNEL = [4, 17] as const;
 
 /**
  * For NAT, routes the replies through the director with policy rules and a separate table. Existing routes are
@@ -103,10 +104,7 @@ function buildDeleteCommand(rule: PolicyRule): Command {
 }
 
 function canMatchPorts({ network, system }: HostFacts): boolean {
-  const [major = 0, minor = 0] = system.kernel.split('.').map((part) => Number.parseInt(part, 10));
-  const isOld =
-    major < PORT_RULES_KERNEL.major || (major === PORT_RULES_KERNEL.major && minor < PORT_RULES_KERNEL.minor);
-  return !isOld && network.lacksPortRules === undefined;
+  return !isKernelBefore(system, PORT_RULES_KERNEL) && network.lacksPortRules === undefined;
 }
 
 function findReturnGateway({ network }: HostFacts, family: Family): Address | null {

@@ -11,6 +11,7 @@ import { listFirewallProblems } from './firewall/messages.ts';
 import { findIpv6Problems } from './ipv6-preconditions.ts';
 import { KEEPALIVED_UNIT } from './keepalived-service.ts';
 import { suggestModulePackage } from './kernel-module-packages.ts';
+import { isKernelBefore } from './kernel-version.ts';
 import { findShareConflicts } from './share-conflicts.ts';
 
 /**
@@ -70,14 +71,8 @@ export function checkKernelVersion(
   requirements: readonly KernelRequirement[],
   { kernel }: HostFacts['system'],
 ): string[] {
-  const [, major = '', minor = ''] = /^(\d+)\.(\d+)/.exec(kernel ?? '') ?? [];
-  if (major === '') return [];
-  const [hostMajor, hostMinor] = [Number(major), Number(minor)];
   return requirements
-    .filter(
-      ({ atLeast: [requiredMajor, requiredMinor] }) =>
-        hostMajor < requiredMajor || (hostMajor === requiredMajor && hostMinor < requiredMinor),
-    )
+    .filter(({ atLeast }) => isKernelBefore({ kernel }, atLeast))
     .map(
       ({ what, atLeast }) =>
         `${what}, which requires Linux ${atLeast.join('.')}, but this host runs ${kernel}. Upgrade the kernel, or use \`tunnel: { type: ipip }\`.`,

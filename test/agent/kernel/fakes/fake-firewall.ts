@@ -35,6 +35,17 @@ export class FakeFirewall implements Firewall {
     count: async (channels) => channels.length,
   };
 
+  untrackedListeners: readonly unknown[] = [];
+
+  readonly untracked: Firewall['untracked'] = {
+    apply: async (listeners) => {
+      if (this.failure === undefined) this.untrackedListeners = listeners;
+      return this.failure;
+    },
+    list: async () => this.untrackedListeners.map((listener) => JSON.stringify(listener)),
+    count: async (listeners) => listeners.length,
+  };
+
   #onDeletion = () => {};
 
   get blocked(): string[] {
@@ -61,14 +72,14 @@ export class FakeFirewall implements Firewall {
     return this.failure;
   }
 
-  async applySourceNat(rules: readonly SourceNatRule[]): Promise<KernelError | undefined> {
-    if (this.failure === undefined) this.natRules = rules;
-    return this.failure;
-  }
-
-  async listSourceNat(): Promise<readonly string[]> {
-    return this.natRules.map((rule) => JSON.stringify(rule));
-  }
+  readonly sourceNat: Firewall['sourceNat'] = {
+    apply: async (rules) => {
+      if (this.failure === undefined) this.natRules = rules;
+      return this.failure;
+    },
+    list: async () => this.natRules.map((rule) => JSON.stringify(rule)),
+    count: async (rules) => rules.length,
+  };
 
   async read(): Promise<readonly MarkRule[]> {
     return this.rules;

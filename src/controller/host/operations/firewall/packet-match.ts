@@ -52,11 +52,18 @@ export function listPackets(traffic: InboundTraffic, ingress: string | undefined
     destinationType: listDestinationTypes(traffic),
     extension: [],
   };
-  return listStages(traffic).map(([state, ...tcpFlags]) => ({
+  return addUntrackedStages(traffic, listStages(traffic)).map(([state, ...tcpFlags]) => ({
     ...packet,
     names: { ...names, state: [state] },
     tcpFlags,
   }));
+}
+
+type Stage = readonly [state: string, ...flags: string[]];
+
+/** The traffic must pass both before and after the agent has exempted it from connection tracking. */
+function addUntrackedStages({ untracked }: InboundTraffic, stages: readonly Stage[]): readonly Stage[] {
+  return untracked ? [...stages, ...stages.map(([, ...flags]): Stage => ['untracked', ...flags])] : stages;
 }
 
 /**
@@ -64,12 +71,7 @@ export function listPackets(traffic: InboundTraffic, ingress: string | undefined
  * is confirmed, so conntrack judges every packet of a balanced connection as if it were the first one. An ACK is then
  * NEW, and a SYN-ACK or a FIN is INVALID (nf_conntrack_proto_tcp.c, tcp_conntracks).
  */
-function listStages({
-  protocol,
-  halfSeen,
-  isReply,
-  forwarded,
-}: InboundTraffic): (readonly [state: string, ...flags: string[]])[] {
+function listStages({ protocol, halfSeen, isReply, forwarded }: InboundTraffic): Stage[] {
   if (forwarded && isReply && !halfSeen) return [['established', 'ack']];
   if (protocol !== 'tcp') return halfSeen && protocol === 'sctp' ? [['new'], ['invalid']] : [['new']];
   if (!halfSeen) return [['new', 'syn']];
