@@ -35,6 +35,7 @@ Examples:
   lvsctl doctor --service http --json | jq -r '.findings[].mend[]'    print only the suggested fixes
   lvsctl doctor --bundle report.json                                  write a support bundle, with secrets masked
 
+The last line counts problems, warnings and what was not verified. It has a tick only if there are none.
 Exit codes: 0 no problems found; 2 problems found; 5 invalid input.`;
 
 export function doctorCommand(): Command {
@@ -103,7 +104,24 @@ function printFindings(
     const lines = hints.map((line) => `    ${style.good('fix:')} ${escapeControlChars(line)}`);
     output.text([`${style.attention('?')} not verified: ${escapeControlChars(message)}`, ...lines].join('\n'));
   }
+  output.text(formatSummary(findings, unverified.size, cluster, style));
+}
+
+/** The tick means that everything was verified and nothing needs attention. */
+function formatSummary(
+  findings: readonly Finding[],
+  unverified: number,
+  cluster: string,
+  style: Output['style'],
+): string {
+  const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`;
   const problems = findings.filter(({ severity }) => severity === 'problem').length;
-  const count = `${problems} problem${problems === 1 ? '' : 's'} found in ${cluster}`;
-  output.text(problems === 0 ? `${style.good('✓')} no problems found in ${cluster}` : count);
+  const warnings = findings.length - problems;
+  const verdict = `${problems === 0 ? 'no problems' : count(problems, 'problem')} found in ${cluster}`;
+  const doubts = [
+    ...(warnings > 0 ? [count(warnings, 'warning')] : []),
+    ...(unverified > 0 ? [`${unverified} not verified`] : []),
+  ];
+  if (doubts.length === 0) return problems === 0 ? `${style.good('✓')} ${verdict}` : verdict;
+  return `${verdict}${problems === 0 ? ', but' : ';'} ${doubts.join(' and ')}`;
 }

@@ -3,6 +3,7 @@
  * The controller itself resolves the DNS names and connects to the VIP and port of each service.
  */
 
+import { randomInt } from 'node:crypto';
 import { resolve4, resolve6 } from 'node:dns/promises';
 import { connect as dial } from 'node:net';
 import { posix } from 'node:path';
@@ -14,6 +15,7 @@ import type { VerificationFinding } from '../../../model/status/verification.ts'
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import { diagnosticsFact } from '../../host/facts/diagnostics.ts';
+import { TEST_CONNECTION_PORTS } from '../../host/facts/handshake-sample.ts';
 import { listOperationDiffs } from '../../host/operations/host-changes.ts';
 import { createAgentClient, createDialer } from '../../transport/agent-client/client.ts';
 import type { ClusterSnapshot } from '../plan/cluster-snapshot.ts';
@@ -43,7 +45,7 @@ export async function collectEvidence(
 ): Promise<ClusterEvidence> {
   const { hostSnapshots, shared } = view;
   const plans = new Map(planHosts(hostSnapshots, shared).map((plan) => [plan.host, plan]));
-  const [hosts, names, answers, verification] = await Promise.all([
+  const [hosts, names, verification] = await Promise.all([
     Promise.all(
       hostSnapshots.flatMap((snapshot) => {
         const plan = plans.get(snapshot.target.wanted.host);
@@ -51,10 +53,10 @@ export async function collectEvidence(
       }),
     ),
     resolveDnsNames(config),
-    probeListeners(config),
     verify(config, view, service),
   ]);
-  return { config, hosts, names, answers, verification };
+  // This comes last, because a NAT on the way may make the test connections look like served clients.
+  return { config, hosts, names, answers: await probeListeners(config), verification };
 }
 
 async function verify(
@@ -73,6 +75,7 @@ async function verify(
   const paths = await verifyPaths({
     connections: new Map(reachable.map(({ target, connection }) => [target.wanted.host, connection])),
     directors: views.filter(({ state }) => state !== null).map(({ director }) => director),
+    countsPastTraffic: true,
     ...(service === null ? {} : { services: [service] }),
   });
   const findings = [...verifyState(config, views), ...paths, ...(views.length === 0 ? [NO_DIRECTOR] : [])];
@@ -173,16 +176,20 @@ async function probeListeners({ services }: Config): Promise<ListenerProbe[]> {
     listeners.slice(0, MAX_PROBED_LISTENERS).map(async ({ service, address, port }) => ({
       service,
       listener: formatEndpoint(address, port),
-      ...(await tryConnect(address, port)),
+      ...(await tryConnect(address, port, TEST_CONNECTION_PORTS.first + randomInt(TEST_CONNECTION_PORTS.count))),
     })),
   );
 }
 
 const MAX_PROBED_LISTENERS = 50;
 
-function tryConnect(host: Address, port: number): Promise<Pick<ListenerProbe, 'error' | 'isRefused'>> {
+function tryConnect(
+  host: Address,
+  port: number,
+  localPort?: number,
+): Promise<Pick<ListenerProbe, 'error' | 'isRefused'>> {
   return new Promise((resolve) => {
-    const socket = dial({ host, port, timeout: 2_000 });
+    const socket = dial({ host, port, timeout: 2_000, ...(localPort && { localPort }) });
     const end =
       (error: string | null, isRefused = false) =>
       (): void => {
@@ -190,6 +197,9 @@ function tryConnect(host: Address, port: number): Promise<Pick<ListenerProbe, 'e
         resolve({ error, isRefused });
       };
     socket.on('connect', end(null)).on('timeout', end('timed out after 2 s'));
-    socket.on('error', (error: NodeJS.ErrnoException) => end(error.message, error.code === 'ECONNREFUSED')());
+    socket.on('error', ({ code, message }: NodeJS.ErrnoException) => {
+      if (localPort && (code === 'EADDRINUSE' || code === 'EADDRNOTAVAIL')) resolve(tryConnect(host, port));
+      else end(message, code === 'ECONNREFUSED')();
+    });
   });
 }

@@ -13,9 +13,9 @@ export async function findExternalGatewayFault(
   context: PathContext,
   path: RealserverPath,
 ): Promise<RouteFault | undefined> {
-  const { destination, vip, source, answer, answerPorts } = path;
+  const { destination, vip, answer, answerQuery } = path;
   // The route to the VIP is also the route to the clients on the VIP's network.
-  const near = await context.hosts.read(destination.name, routeLookupFact, { to: vip, from: source, ...answerPorts });
+  const near = await context.hosts.read(destination.name, routeLookupFact, { to: vip, ...answerQuery });
   if (answer === null) return judgeMissingRoute(context, path, near);
   const fault = await judgeNextHop(context, path, answer);
   if (fault !== undefined && fault.certainty !== 'unknown') return fault;

@@ -28,7 +28,8 @@ export type PathCode =
   | 'path.answer_bypasses_director'
   | 'path.mark_not_verified'
   | 'path.traffic_captured'
-  | 'path.handshakes_stalled';
+  | 'path.handshakes_stalled'
+  | 'path.handshakes_failed';
 
 const REALSERVER_VIP_DEVICES: readonly string[] = ['lo', 'tunl0', 'lvs-gre'] satisfies RealserverVip['device'][];
 
@@ -41,6 +42,8 @@ export interface PathContext {
   readonly services: readonly ServiceConfig[];
   /** Whether the caller has named the realservers. They must then work even if they are drained. */
   readonly areNamed: boolean;
+  /** Whether handshakes that failed before the verification began can be a failure. */
+  readonly countsPastTraffic?: boolean | undefined;
   readonly hosts: HostReader;
 }
 

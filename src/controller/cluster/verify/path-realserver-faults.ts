@@ -44,7 +44,7 @@ export async function findRealserverFault(
 async function findMissingListener(
   hosts: HostReader,
   address: Address,
-  { service, realserver, protocol, realserverPort: port }: PathProbeResult,
+  { service, realserver, rip, protocol, realserverPort: port }: PathProbeResult,
 ): Promise<RealserverFault | undefined> {
   if (port === 0 || protocol === 'sctp') return undefined;
   const [sockets, tables] = await Promise.all([
@@ -56,6 +56,12 @@ async function findMissingListener(
   const isPublished = findCapture(tables, { protocol, address, port, device: undefined }) !== undefined;
   if (isPublished || bound.some((socket) => acceptsRequestsFor(socket, address))) return undefined;
   const missing = `nothing is listening on ${address} port ${port} on ${realserver}`;
+  if (findCapture(tables, { protocol, address: rip as Address, port, device: undefined })?.isCertain)
+    return {
+      code: 'path.not_listening',
+      message: `${missing}; the port is published only on ${rip}`,
+      hints: [`publish the port of the container on ${address} too, or on all addresses`],
+    };
   return bound.length === 0
     ? {
         code: 'path.not_listening',

@@ -4,6 +4,7 @@ import type { DestinationConfig, ServiceConfig } from '../../../model/config/vir
 import type { RouteLookup } from '../../host/facts/network.ts';
 import type { RouteQuery, RoutingFacts } from '../../host/facts/route-lookup.ts';
 import type { PathProblem } from './path-finding.ts';
+import type { PublishedPort } from './path-published-ports.ts';
 
 /** One listener of a service on one realserver, with the kernel's routes for it. */
 export interface RealserverPath {
@@ -14,8 +15,10 @@ export interface RealserverPath {
   readonly client: Address;
   /** The source address of the answer: the VIP, or with NAT the RIP. */
   readonly source: Address;
-  /** The ports of the answer, if a policy rule may select it by port. */
-  readonly answerPorts: Pick<RouteQuery, 'transport'>;
+  /** What the kernel knows about an answer when it routes it. */
+  readonly answerQuery: Omit<RouteQuery, 'to'>;
+  /** Set if a NAT rule of the realserver passes the requests on. */
+  readonly published?: PublishedPort;
   /** The interface on which requests arrive, and the interface of the RIP. They differ with a tunnel. */
   readonly arrival: string;
   readonly ripDevice: string;

@@ -25,6 +25,7 @@ import {
   type PathProblem,
   rateFault,
 } from './path-finding.ts';
+import { findPublishedPort, type PublishedPort } from './path-published-ports.ts';
 import { describeRoute, type RealserverPath, type RouteFault } from './path-realserver-path.ts';
 
 interface UnverifiedPath {
@@ -79,18 +80,54 @@ async function lookUpPath(
   const tunnelDevice = service.tunnel.type === 'gre' ? 'lvs-gre' : 'tunl0';
   const arrival = service.mode === 'tun' && listDevices(vip).includes(tunnelDevice) ? tunnelDevice : ripDevice;
   const client = service.sourceNat ?? chooseClient(config, vip);
+  const ownPort = (service.mode === 'nat' && destination.port) || port || 1;
+  const published = await findPublishedPort(hosts, name, { protocol, address: source, port: ownPort, device: arrival });
+  const path = { service, destination, vip, client, source, arrival, ripDevice, routing };
+  // If a NAT rule takes only some requests, both paths must work.
+  const variants = published?.isCertain === false ? [undefined, published] : [published];
+  return Promise.all(
+    variants.map(async (variant) => ({
+      ...path,
+      ...(await lookUpRoutes(hosts, path, { protocol, port: ownPort }, variant)),
+    })),
+  );
+}
+
+async function lookUpRoutes(
+  hosts: PathContext['hosts'],
+  {
+    service,
+    destination: { name },
+    client,
+    source,
+    arrival,
+  }: Pick<RealserverPath, 'service' | 'destination' | 'client' | 'source' | 'arrival'>,
+  { protocol, port }: Pick<Listener, 'protocol' | 'port'>,
+  published: PublishedPort | undefined,
+): Promise<Pick<RealserverPath, 'answerQuery' | 'answer' | 'isAccepted' | 'published'>> {
+  const inner = published ?? { address: source, port };
   // The policy rule for NAT answers selects them by port.
-  const ownPort = destination.port || port || 1;
   const withPorts = (sourcePort: number, destinationPort: number): Pick<RouteQuery, 'transport'> =>
     service.mode === 'nat' ? { transport: { protocol, sourcePort, destinationPort } } : {};
-  const request = { to: source, from: client, arrivesOn: arrival, ...withPorts(CLIENT_PORT, ownPort) };
-  const answerPorts = withPorts(ownPort, CLIENT_PORT);
-  const [answer, accepted] = await Promise.all([
-    hosts.read(name, routeLookupFact, { to: client, from: source, ...answerPorts }),
+  const request = { to: inner.address, from: client, arrivesOn: arrival, ...withPorts(CLIENT_PORT, inner.port) };
+  const unmarked = {
+    from: inner.address,
+    ...(published?.device && { arrivesOn: published.device }),
+    ...withPorts(inner.port, CLIENT_PORT),
+  };
+  const answerQuery = { ...unmarked, ...(published?.mark && { mark: published.mark }) };
+  const [answer, first, accepted] = await Promise.all([
+    hosts.read(name, routeLookupFact, { to: client, ...answerQuery }),
+    // A local socket needs a route before its packets can get a mark.
+    published?.device ?? hosts.read(name, routeLookupFact, { to: client, ...unmarked }),
     getFamily(source) === 6 || arrival === 'lo' || hosts.read(name, routeLookupFact, request),
   ]);
-  const isAccepted = accepted !== null;
-  return [{ service, destination, vip, client, source, answerPorts, arrival, ripDevice, routing, isAccepted, answer }];
+  return {
+    answerQuery,
+    answer: first === null ? null : answer,
+    isAccepted: accepted !== null,
+    ...(published && { published }),
+  };
 }
 
 async function judgePath(
@@ -109,10 +146,12 @@ async function judgePath(
   if (fault === undefined) return [];
   if (fault.code === 'path.no_off_segment_route') return [describeNoOffSegmentRoute(path.client)];
   const rated = rateFault(context, service.name, destination);
-  const { certainty, ...problem } = fault;
+  const { certainty: own, ...problem } = fault;
+  const certainty = own === 'certain' && path.published?.isCertain === false ? 'doubtful' : own;
   return [
     {
       ...problem,
+      message: `${problem.message}${path.published ? `. A NAT rule passes its requests on (${path.published.rule})` : ''}`,
       service: service.name,
       realserver: destination.name,
       severity: ({ certain: rated, doubtful: 'warning', unknown: 'not-verified' } as const)[certainty],
@@ -129,11 +168,25 @@ function findRequestFault({
   routing,
   isAccepted,
   answer,
+  published,
 }: RealserverPath): RouteFault | undefined {
   if (isAccepted || answer === null) return undefined;
+  const certainty = hasSpecificRoutes(routing, client, arrival) ? 'doubtful' : 'certain';
+  if (published !== undefined) {
+    // The filter ignores the mark of the answers, and even its loose mode needs some route to the client.
+    const key = `net.ipv4.conf.${arrival.replaceAll('.', '/')}.rp_filter`;
+    return {
+      code: 'path.request_dropped',
+      certainty,
+      message: `${destination.name} drops client requests on ${arrival}, because rp_filter finds no route back to the clients there`,
+      hints: [
+        `set ${key}: 2 in the sysctl map of ${destination.name} in the topology, and give the host a default route`,
+      ],
+    };
+  }
   return {
     code: 'path.request_dropped',
-    certainty: hasSpecificRoutes(routing, client, arrival) ? 'doubtful' : 'certain',
+    certainty,
     ...describeStrictFilter(destination.name, arrival, answer.device),
   };
 }
@@ -155,10 +208,12 @@ async function findNatFault(context: PathContext, path: RealserverPath): Promise
   const gateway = realserver?.gateway?.via;
   if (gateway === undefined || answer?.via === gateway) return undefined;
   const actual = answer === null ? 'it has no route for them' : `it sends them ${describeRoute(answer)}`;
+  const needsDefaultRoute = answer === null && path.published !== undefined && path.published.device === undefined;
   return {
     code: 'path.answer_bypasses_director',
-    message: `the NAT answers of ${name} must return through the gateway ${gateway}, but ${actual}`,
+    message: `the return path of ${name} is broken: its NAT answers must return through the gateway ${gateway}, but ${actual}`,
     hints: [
+      ...(needsDefaultRoute ? [`give ${name} a default route, which a redirected port needs`] : []),
       `lvsctl apply --limit ${name}`,
       `ssh ${name} ip rule   # look for a rule that comes before the one of lvsctl`,
     ],

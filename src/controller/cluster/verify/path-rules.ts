@@ -4,21 +4,15 @@ import { judgeDirectorRoutes } from './path-director-routes.ts';
 import { judgeExternalMarks } from './path-external-marks.ts';
 import { findUnansweredVips } from './path-external-vips.ts';
 import { describeError, type PathContext, type PathProblem } from './path-finding.ts';
+import { findStalledHandshakes } from './path-handshakes.ts';
 import { judgeProbes, type ProbeOutcome } from './path-probe-rules.ts';
 import { judgeRealserverRoutes } from './path-realserver-routes.ts';
-import { findCapturedTraffic, findStalledHandshakes } from './path-traffic-rules.ts';
+import { findCapturedTraffic } from './path-traffic-rules.ts';
 import { describeUnverifiedSettings, explainUnmanagedFailure, omitUnmanagedRealservers } from './path-unmanaged.ts';
 
 export async function judgePaths(context: PathContext, probes: ProbeOutcome): Promise<PathProblem[]> {
   if (context.services.length === 0) return [];
-  const guard = (subject: string, rule: Promise<PathProblem[]>): Promise<PathProblem[]> =>
-    rule.catch((error: unknown) => [
-      {
-        code: 'path.not_tested',
-        severity: 'not-verified',
-        message: `${subject} of ${context.director} could not be verified: ${describeError(error)}`,
-      },
-    ]);
+  const guard = (subject: string, rule: Promise<PathProblem[]>) => guardRule(context.director, subject, rule);
   const problems = (
     await Promise.all([
       guard('the NAT rules', findCapturedTraffic(context)),
@@ -36,6 +30,17 @@ export async function judgePaths(context: PathContext, probes: ProbeOutcome): Pr
   );
 }
 
+/** Turns the error of a rule into a finding. */
+export function guardRule(director: string, subject: string, rule: Promise<PathProblem[]>): Promise<PathProblem[]> {
+  return rule.catch((error: unknown) => [
+    {
+      code: 'path.not_tested',
+      severity: 'not-verified',
+      message: `${subject} of ${director} could not be verified: ${describeError(error)}`,
+    },
+  ]);
+}
+
 /**
  * Treats a route warning as a failure if real traffic confirms it. A route that fails only for clients on other
  * networks is harmless if there are no such clients. Stalled handshakes alone may be a SYN flood. Both findings
@@ -45,7 +50,7 @@ function confirmByTraffic(problem: PathProblem, all: readonly PathProblem[]): Pa
   if (!problem.failsOffSegmentClients) return problem;
   const isConfirmed = all.some(
     ({ code, service, realserver }) =>
-      code === 'path.handshakes_stalled' &&
+      (code === 'path.handshakes_stalled' || code === 'path.handshakes_failed') &&
       service === problem.service &&
       realserver === (problem.realserver ?? realserver),
   );

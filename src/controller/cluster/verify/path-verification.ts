@@ -6,6 +6,7 @@
 import type { Config } from '../../../model/config/config.ts';
 import { omitUnusedDestinations, selectDirectorConfig } from '../../../model/config/per-director.ts';
 import { pathProbeReport } from '../../../model/status/path-probe-report.ts';
+import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { Fact } from '../../host/facts/host-fact-interface.ts';
@@ -15,9 +16,10 @@ import type { Connection } from '../../transport/ssh/connection.ts';
 import { parseAgentError } from '../agent-error.ts';
 import { createDirectorAgent } from '../director-agent.ts';
 import { describeError, type PathContext, type PathProblem, toFinding } from './path-finding.ts';
+import { findStalledHandshakes } from './path-handshakes.ts';
 import { createHostReader, type HostReader } from './path-host-reader.ts';
 import type { ProbeOutcome } from './path-probe-rules.ts';
-import { judgePaths } from './path-rules.ts';
+import { guardRule, judgePaths } from './path-rules.ts';
 
 export interface PathVerificationOptions {
   /** The open root connections to directors and realservers, by host name. */
@@ -28,6 +30,8 @@ export interface PathVerificationOptions {
   readonly services?: readonly string[];
   /** The realservers to test. A realserver that is named here must work even if it is drained. The default is all. */
   readonly realservers?: readonly string[];
+  /** Set by a command that has changed nothing, so that the handshakes of the last minute describe the present. */
+  readonly countsPastTraffic?: boolean;
   readonly signal?: AbortSignal;
 }
 
@@ -63,6 +67,34 @@ export async function verifyPaths(options: PathVerificationOptions): Promise<Ver
   return findings.flat();
 }
 
+/**
+ * Runs only the rule for the handshakes of real clients, which costs one round trip to each director.
+ * @param config - the configuration that the directors run
+ * @param skipped - the services to leave out
+ */
+export async function verifyHandshakes(
+  {
+    config,
+    connections,
+    signal,
+  }: Pick<PathVerificationOptions, 'connections'> & {
+    readonly config: Config;
+    readonly signal?: AbortSignal | undefined;
+  },
+  views: readonly DirectorView[],
+  skipped: readonly string[],
+): Promise<VerificationFinding[]> {
+  const hosts = createHostReader(connections, signal);
+  const findings = views.map(async ({ director, state }) => {
+    const own = selectDirectorConfig(config, director);
+    const services = own.services.filter(({ name }) => !skipped.includes(name));
+    if (state === null || services.length === 0) return [];
+    const rule = findStalledHandshakes({ director, config: own, state, services, areNamed: false, hosts });
+    return (await guardRule(director, 'the live connections', rule)).map((problem) => toFinding(director, problem));
+  });
+  return (await Promise.all(findings)).flat();
+}
+
 async function probeThrough(
   director: string,
   hosts: HostReader,
@@ -83,7 +115,18 @@ async function probeThrough(
     .filter(({ realservers }) => realservers.length > 0);
   const state = await createDirectorAgent(director, connection, options.signal).state();
   const probes = services.length === 0 ? [] : await requestProbes(connection, options);
-  return { context: { director, config, state, services, areNamed: options.realservers !== undefined, hosts }, probes };
+  return {
+    context: {
+      director,
+      config,
+      state,
+      services,
+      areNamed: options.realservers !== undefined,
+      countsPastTraffic: options.countsPastTraffic,
+      hosts,
+    },
+    probes,
+  };
 }
 
 /** The request uses the open root shell, because a new SSH channel with its own `sudo` takes a second on a small host. */

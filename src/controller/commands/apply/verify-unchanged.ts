@@ -1,6 +1,7 @@
 /**
  * Verifies the cluster after an apply that has nothing to change. The packet paths are tested only for services with an
- * unmanaged realserver or an external VIP, because the plan cannot see what their owners have changed.
+ * unmanaged realserver or an external VIP, because the plan cannot see what their owners have changed. The
+ * handshakes of clients are read for all services.
  */
 import { listUnmanagedRealservers } from '../../../model/config/unmanaged-realservers.ts';
 import type { ApplyVerification } from '../../cluster/apply/apply-verifier.ts';
@@ -23,7 +24,10 @@ export function verifyUnchangedCluster(
     )
     .map(({ name }) => name);
   return withMoreConnections(listConnections(hostSnapshots), excludedDirectors, connect, async (connections) => ({
-    ...(await verifyOutcome({ config, connections }, { paths: services.length > 0 && { services } })),
+    ...(await verifyOutcome(
+      { config, connections },
+      { paths: services.length > 0 && { services }, watchesAllTraffic: true },
+    )),
     restored: [],
   }));
 }

@@ -1,7 +1,7 @@
 /**
- * The idempotent script that a realserver runs at boot. It needs only POSIX sh and iproute2 or busybox. The script sets
- * the sysctls itself before it adds a VIP, because a later file in sysctl.d could override ours. Comment lines that
- * start with `#:` tell later runs what was configured.
+ * The idempotent script that a realserver runs at boot. It needs only POSIX sh and iproute2 or busybox, and a firewall
+ * program for published ports. The script sets the sysctls itself before it adds a VIP, because a later file in sysctl.d
+ * could override ours. Comment lines that start with `#:` tell later runs what was configured.
  */
 
 import { type Address, getFamily } from '../../../model/address.ts';
@@ -17,6 +17,7 @@ import {
 } from './desired-host.ts';
 import { MANAGED_PATHS, RECORD_MARK } from './managed-file.ts';
 import { listNetworkRecords } from './network-records.ts';
+import { renderMarkFunction, renderTranslatesFunction, renderUnmarkFunction } from './reply-marks.ts';
 import { toPortSelector } from './return-route.ts';
 import { isWatchedSysctl, needsRouteWatcher, WATCH_FUNCTION } from './route-watcher.ts';
 import { buildGreArguments, GRE_DEVICE, getTunnelOverhead, IPV6_DEVICE } from './tunnels.ts';
@@ -56,7 +57,7 @@ ${getTunnelOverhead(placed) > 0 ? TUNNEL_FUNCTIONS : ''}${hostWide ? renderHostR
   shift 2
   case "$(ip "$family" rule)" in *"from $*"*) ;; *) ip "$family" rule add from "$@" priority "$priority" ;; esac
 }
-${placed.returnRoute?.ports ? PORT_RULE_FUNCTION : ''}
+${placed.returnRoute?.ports ? PORT_RULE_FUNCTION : ''}${placed.returnRoute ? renderReplyMarkFunctions(placed.returnRoute) : ''}
 start() {
 ${indent(renderStartLines(placed, sysctls))}
 }
@@ -106,6 +107,11 @@ segments() { # OVERHEAD: lowers the MSS so that client packets fit through the t
   done
 }
 `;
+
+function renderReplyMarkFunctions(route: ReturnRoute): string {
+  const family = getFamily(route.rip);
+  return `${renderTranslatesFunction(family)}${renderMarkFunction(route)}${renderUnmarkFunction(family)}`;
+}
 
 function renderRecords(placed: RealserverNetwork, preexisting: RealserverNetwork): string {
   const found = listNetworkRecords(preexisting).map((record) => `found ${record}`);
@@ -163,6 +169,7 @@ function renderRouteLines({ rip, via, direct, ports, hostWide }: ReturnRoute): s
     ...(ports?.map((port) => `replies ${family} ${rip} ${toPortSelector(port).join(' ')} || ${allPorts}`) ?? [
       allPorts,
     ]),
+    "! translates || mark_replies || echo 'cannot add the rules for published ports; see lvsctl doctor' >&2",
     'tries=0',
     `until ip ${family} route replace default via ${via} table ${RETURN_TABLE} 2>/dev/null; do`,
     '  tries=$((tries + 1))',
@@ -184,6 +191,7 @@ function renderStopLines({ vips, guePorts, gre, returnRoute }: RealserverNetwork
     ...(gre ? [`ip link del ${GRE_DEVICE} 2>/dev/null`] : []),
     ...(returnRoute
       ? [
+          'unmark_replies',
           `while ip ${getFamilyOption(returnRoute.rip)} rule del priority ${RETURN_TABLE} 2>/dev/null; do :; done`,
           `while ip ${getFamilyOption(returnRoute.rip)} rule del priority ${RETURN_TABLE - 1} 2>/dev/null; do :; done`,
           `ip ${getFamilyOption(returnRoute.rip)} route flush table ${RETURN_TABLE} 2>/dev/null`,

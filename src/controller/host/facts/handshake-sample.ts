@@ -1,32 +1,58 @@
-/** Reads a sample of the TCP entries in a director's IPVS connection table (net/netfilter/ipvs/ip_vs_conn.c). */
+/** Reads the TCP handshakes in a director's IPVS connection table (net/netfilter/ipvs/ip_vs_conn.c). */
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
-/** Addresses are in the hexadecimal notation of /proc/net/ip_vs_conn. */
-export interface SampledConnection {
-  readonly client: string;
+/** Entries that agree in all other fields. Addresses are in the hexadecimal notation of /proc/net/ip_vs_conn. */
+export interface EntryGroup {
   readonly vip: string;
   readonly port: number;
   readonly realserver: string;
-  /** Whether the client's last SYN is more than a second old and the handshake is still not complete. */
-  readonly isStalled: boolean;
+  readonly state: string;
+  /** The remaining lifetime. For states other than SYN_RECV, the longest one in the group. */
+  readonly expiresSeconds: number;
+  readonly count: number;
+}
+
+export interface HandshakeQuery {
+  /** The client addresses to leave out, in the notation of the table. */
+  readonly ignored: readonly string[];
+  /** Whether to read the whole table. If that takes too long, the result is empty. */
+  readonly isComplete: boolean;
+  readonly delaySeconds?: number;
 }
 
 /**
- * The maximum number of entries that are read, because older kernels need quadratic time to list the whole table. The
- * entries are listed in hash order, so the first ones are a random sample.
+ * The number of entries in a sample, because older kernels need quadratic time to list the whole table. The entries are
+ * listed in hash order, so the first ones are a random sample.
  */
 const SAMPLE_SIZE = 2_000;
-/** The lifetime of an entry in the state SYN_RECV, which every SYN restarts (ip_vs_proto_tcp.c). */
-const SYN_RECV_TIMEOUT_SECONDS = 60;
+const COMPLETE_TIMEOUT_SECONDS = 20;
 
-export const handshakeSampleFact: Fact<null, readonly SampledConnection[]> = {
+/** The source ports of the test connections of `doctor`, which must not count as served clients. */
+export const TEST_CONNECTION_PORTS = { first: 0xf000, count: 0x100 } as const;
+
+/** NONE and ASSURED are the states of persistence templates. */
+const GROUP_ENTRIES = `$1 == "TCP" && $8 != "NONE" && $8 != "ASSURED" && $3 !~ /^F0/ && !index(ignored, " " $2 " ") {
+  key = $4 " " $5 " " $6 " " $8 " " ($8 == "SYN_RECV" ? $9 : "-")
+  count[key]++
+  if ($9 + 0 >= most[key] + 0) most[key] = $9
+}
+NR == limit { exit }
+END { for (key in count) print key, most[key], count[key] }`;
+
+export const handshakeSampleFact: Fact<HandshakeQuery, readonly EntryGroup[]> = {
   name: 'connection sample',
-  script: () => `head -n ${SAMPLE_SIZE} /proc/net/ip_vs_conn 2>/dev/null || :`,
+  script: ({ ignored, isComplete, delaySeconds }) =>
+    `${delaySeconds ? `sleep ${delaySeconds}; ` : ''}timeout ${COMPLETE_TIMEOUT_SECONDS} awk -v limit=${isComplete ? 0 : SAMPLE_SIZE} -v ignored=' ${ignored.join(' ')} ' '${GROUP_ENTRIES}' /proc/net/ip_vs_conn 2>/dev/null || :`,
   parse: (printed) =>
-    splitNonEmptyLines(printed).flatMap((line) => {
-      const [protocol, client = '', , vip = '', port = '', realserver = '', , state, expires] = line.split(/ +/);
-      if (protocol !== 'TCP' || state === 'NONE' || state === 'ASSURED') return []; // those are persistence templates
-      const isStalled = state === 'SYN_RECV' && Number(expires) < SYN_RECV_TIMEOUT_SECONDS - 1;
-      return [{ client, vip, port: Number.parseInt(port, 16), realserver, isStalled }];
+    splitNonEmptyLines(printed).map((line) => {
+      const [vip = '', port = '', realserver = '', state = '', , expires, count] = line.split(' ');
+      return {
+        vip,
+        port: Number.parseInt(port, 16),
+        realserver,
+        state,
+        expiresSeconds: Number(expires),
+        count: Number(count),
+      };
     }),
 };

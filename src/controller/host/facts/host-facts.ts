@@ -32,6 +32,7 @@ import {
   type RecordedNetwork,
   selectRecords,
 } from './parse-applied-settings.ts';
+import { type ReplyMarkFacts, replyMarksFact } from './reply-marks.ts';
 import { rootProgramsFact, type UnsafePathComponents } from './root-program-permissions.ts';
 import { type AnswerRoute, answerRoutesFact } from './route-lookup.ts';
 import { type RouteFact, routesFact } from './routes.ts';
@@ -64,6 +65,8 @@ export interface HostFacts {
   readonly answerRoutes: readonly AnswerRoute[];
   /** The rules that translate incoming packets. They are read only on directors. */
   readonly natTables: readonly NatTable[];
+  /** Absent if the host needs no return route. */
+  readonly replyMarks?: ReplyMarkFacts;
   readonly connectionTable: ConnectionTableFacts;
   /** The ports of the kernel's FTP helper. Absent if the helper is not loaded. */
   readonly ftpHelperPorts?: readonly number[];
@@ -94,6 +97,8 @@ export interface HostQuery {
   readonly agentConfigFiles: readonly string[];
   readonly units: readonly UnitQuery[];
   readonly table: number;
+  /** Absent if the host needs no return route. */
+  readonly replyMarks?: string;
   readonly destinations: readonly Address[];
   readonly answers: readonly { readonly vip: Address; readonly client: Address }[];
   readonly ipv6: NetworkQuery['ipv6'];
@@ -138,6 +143,7 @@ export function buildFactSteps(query: HostQuery): Step[] {
     step(tunnelsFact, query),
     step(routesFact, query),
     ...(query.answers.length > 0 ? [step(answerRoutesFact, query.answers)] : []),
+    ...(query.replyMarks ? [step(replyMarksFact, query.replyMarks)] : []),
     step(unitsFact, query.units),
     step(firewallFact, null),
     ...(query.rootPrograms.length > 0 ? [step(rootProgramsFact, query.rootPrograms)] : []),
@@ -182,6 +188,7 @@ export function parseFacts(results: readonly StepResult[], { paths, marks, scrip
     routes: read(routesFact),
     answerRoutes: read(answerRoutesFact),
     natTables: read(natTablesFact),
+    ...(printed.has(replyMarksFact.name) && { replyMarks: read(replyMarksFact) }),
     connectionTable: parseConnectionTable(texts),
     ...parseFtpHelperPorts(texts),
     units: read(unitsFact),

@@ -1,4 +1,5 @@
 /** Parses the output of `iptables -t nat -S` (iptables(8), iptables-extensions(8)). */
+import { parseAddress } from '../../../model/address.ts';
 import { type Option, parseOptions, parsePorts, splitWords } from './iptables-rules.ts';
 import type { NatCondition, NatMatch, NatRule, NatTable } from './nat-rule.ts';
 import { normalizeProtocol } from './packet-filter.ts';
@@ -34,12 +35,24 @@ function parseRule(text: string, options: readonly Option[], chains: ReadonlyMap
   const at = options.findIndex(({ option }) => option === '-j' || option === '-g');
   const target = options[at]?.values[0] ?? '';
   const conditions = parseIptablesConditions(options.slice(0, at));
-  if (TRANSLATING_TARGETS.has(target)) return [{ text, conditions, verdict: 'translate' }];
+  if (TRANSLATING_TARGETS.has(target))
+    return [{ text, conditions, verdict: 'translate', ...parseTarget(target, options.slice(at)) }];
   if (target === 'ACCEPT') return [{ text, conditions, verdict: 'end' }];
   if (target === 'RETURN') return [{ text, conditions, verdict: 'return' }];
   return chains.has(target)
     ? [{ text, conditions, verdict: { to: target, returns: options[at]?.option === '-j' } }]
     : [];
+}
+
+/** Of a port range, the first port stands for all. */
+function parseTarget(kind: string, options: readonly Option[]): Pick<NatRule, 'target'> {
+  const getValue = (name: string): string => options.find(({ option }) => option === name)?.values[0] ?? '';
+  const text = kind === 'REDIRECT' ? `:${getValue('--to-ports')}` : getValue('--to-destination');
+  const [, bracketed, plain, port] = /^(?:\[(.+)\]|([\d.]*))(?::(\d*)[\d/-]*)?$/.exec(text) ?? [];
+  const written = bracketed ?? plain ?? text;
+  const address = parseAddress(written);
+  if (text === '' || (written !== '' && address === undefined)) return {};
+  return { target: { ...(address && { address }), ...(port && { port: Number(port) }) } };
 }
 
 /** @param options - the options of a rule before its target */

@@ -1,5 +1,5 @@
 /** A common form of the NAT rules of iptables and nftables. */
-import type { Family } from '../../../model/address.ts';
+import type { Address, Family } from '../../../model/address.ts';
 import type { Jump, PortRange } from './packet-filter.ts';
 
 /** One base chain of type nat on the prerouting hook, with the chains that it can jump to. */
@@ -19,6 +19,8 @@ export interface NatRule {
   readonly conditions: readonly NatCondition[];
   /** `translate` is DNAT or a redirect. `end` is any other verdict that ends the base chain. */
   readonly verdict: 'translate' | 'end' | 'return' | Jump;
+  /** What a `translate` rule changes. Absent if that is not one address or the host itself. */
+  readonly target?: { readonly address?: Address; readonly port?: number };
 }
 
 export type NatMatch =

@@ -1,4 +1,5 @@
 /** Parses the NAT rules in the output of `nft -j list table` (libnftables-json(5)). */
+import { parseAddress } from '../../../model/address.ts';
 import type { NatCondition, NatMatch, NatRule, NatTable } from './nat-rule.ts';
 import {
   FAMILIES,
@@ -55,7 +56,12 @@ function parseRule(rule: Json, sets: NamedSets): NatRule[] {
           listPairs(addressMap, sets).map(([key]) => key),
         );
       return [
-        { text: `${place}${describeTranslation(statement)}`, conditions: [...conditions, ...(keys ?? [])], verdict },
+        {
+          text: `${place}${describeTranslation(statement)}`,
+          conditions: [...conditions, ...(keys ?? [])],
+          verdict,
+          ...parseTarget(statement),
+        },
       ];
     }
     if (verdictMap !== undefined)
@@ -82,6 +88,14 @@ function parseVerdict(statement: Json): NatRule['verdict'] | null {
   if ('accept' in statement || 'drop' in statement) return 'end';
   const to = (getObject(statement, 'jump') ?? getObject(statement, 'goto'))?.['target'];
   return typeof to === 'string' ? { to, returns: 'jump' in statement } : null;
+}
+
+function parseTarget(statement: Json): Pick<NatRule, 'target'> {
+  if (!('dnat' in statement || 'redirect' in statement)) return {};
+  const { addr, port } = getObject(statement, 'dnat') ?? getObject(statement, 'redirect') ?? {};
+  const address = typeof addr === 'string' ? parseAddress(addr) : undefined;
+  if (addr !== undefined && address === undefined) return {};
+  return { target: { ...(address && { address }), ...(typeof port === 'number' && { port }) } };
 }
 
 function describeTranslation(statement: Json): string {

@@ -9,6 +9,7 @@ export interface RouteQuery {
   readonly from?: Address;
   /** The interface on which the packet arrives. Without it, the host itself sends the packet. */
   readonly arrivesOn?: string;
+  readonly mark?: number;
   /** Policy rules can select a route by protocol and port. */
   readonly transport?: { readonly protocol: string; readonly sourcePort: number; readonly destinationPort: number };
 }
@@ -19,8 +20,13 @@ export interface RouteQuery {
  */
 export const routeLookupFact: Fact<RouteQuery, RouteLookup | null> = {
   name: 'route lookup',
-  script({ to, from, arrivesOn, transport }) {
-    const words = [to, ...(from ? ['from', from] : []), ...(arrivesOn ? ['iif', arrivesOn] : [])];
+  script({ to, from, arrivesOn, mark, transport }) {
+    const words = [
+      to,
+      ...(from ? ['from', from] : []),
+      ...(arrivesOn ? ['iif', arrivesOn] : []),
+      ...(mark ? ['mark', String(mark)] : []),
+    ];
     const command = `ip -${getFamily(to)} route get ${words.map(quote).join(' ')}`;
     if (transport === undefined) return `${command} 2>/dev/null || :`;
     const ports = `ipproto ${quote(transport.protocol)} sport ${transport.sourcePort} dport ${transport.destinationPort}`;

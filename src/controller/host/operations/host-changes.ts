@@ -24,6 +24,7 @@ import { addReturnRoute, removeReturnRoute } from './nat-return-route.ts';
 import { peerSyncKeyOperation } from './peer-sync-key.ts';
 import { realserverUnitOperation, stopRouteWatcher } from './realserver-systemd-unit.ts';
 import { addVips, removeVips } from './realserver-vips.ts';
+import { addReplyMarks, removeReplyMarks } from './reply-marks.ts';
 import { restoreSysctls, setSysctls } from './sysctls.ts';
 import { tunnelMssOperation } from './tunnel-mss.ts';
 import { addTunnels, removeTunnels } from './tunnels.ts';
@@ -34,6 +35,7 @@ const OPERATIONS: readonly Operation[] = [
   stopRouteWatcher,
   removeVips,
   removeTunnels,
+  removeReplyMarks,
   removeReturnRoute,
   hostRouteOperation,
   restoreSysctls,
@@ -48,6 +50,7 @@ const OPERATIONS: readonly Operation[] = [
   setSysctls,
   addVips,
   addReturnRoute,
+  addReplyMarks,
   realserverUnitOperation,
   scriptUserOperation,
   agentReleaseOperation,

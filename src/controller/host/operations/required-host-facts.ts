@@ -8,6 +8,7 @@ import { FIREWALL_UNIT } from '../desired/firewall-unit.ts';
 import { HEADER_MARK, MANAGED_PATHS, RECORD_MARK } from '../desired/managed-file.ts';
 import { chooseOffSegmentClient } from '../desired/off-segment-client.ts';
 import { REALSERVER_UNIT } from '../desired/realserver-unit.ts';
+import { renderReplyMarkQuery } from '../desired/reply-marks.ts';
 import { ROUTE_WATCHER_UNIT } from '../desired/route-watcher.ts';
 import { GRE_DEVICE, getTunnelOverhead, IPV6_DEVICE } from '../desired/tunnels.ts';
 import type { HostQuery } from '../facts/host-facts.ts';
@@ -84,6 +85,7 @@ export function buildHostQuery(desired: DesiredHost, release: string | null): Ho
       { name: UNCONFINED_UNIT, socket: null },
     ].slice(0, hasAgent ? undefined : -3),
     table: RETURN_TABLE,
+    ...(desired.placed.returnRoute && { replyMarks: renderReplyMarkQuery(getFamily(desired.placed.returnRoute.rip)) }),
     destinations: [...desired.onLink, ...listIpv6Destinations(desired)],
     answers: listAnswerQueries(desired),
     ipv6: desired.placed.returnRoute ? true : { ifFileExists: MANAGED_PATHS.realserverScript },
