@@ -59,8 +59,9 @@ function buildCheckState(
   current: ProbeState,
   { plan, nowMs, toEpochMs }: CheckSnapshot,
 ): CheckState {
-  const { verdict, sinceMs, lastError, latencyMs, weight, falls, certificateUntil } = current;
+  const { verdict, sinceMs, ranMs, lastError, latencyMs, weight, falls, certificateUntil } = current;
   const since = toEpochMs(sinceMs);
+  const ranAt = ranMs === undefined ? null : toEpochMs(ranMs);
   const spec = plan.probes.get(key);
   const isFlapping = spec !== undefined && isDamped(current, nowMs);
   const isSame =
@@ -69,6 +70,7 @@ function buildCheckState(
     before.flapping === undefined &&
     before.verdict === verdict &&
     before.since === since &&
+    before.ranAt === ranAt &&
     before.lastError === lastError &&
     before.latencyMs === latencyMs &&
     (before.weight ?? null) === weight &&
@@ -77,5 +79,5 @@ function buildCheckState(
   const weightField = weight === null ? {} : { weight };
   const flapping = isFlapping ? { flapping: { falls, rise: computeDampedRise(spec.timing, falls) } } : {};
   const certificate = certificateUntil === undefined ? {} : { certificateUntil };
-  return { ...identity, verdict, since, lastError, latencyMs, ...weightField, ...certificate, ...flapping };
+  return { ...identity, verdict, since, ranAt, lastError, latencyMs, ...weightField, ...certificate, ...flapping };
 }

@@ -1,4 +1,7 @@
-/** Runs each probe at its configured interval and keeps its check state. All probes share one timer. */
+/**
+ * Runs each probe at its configured interval and keeps its check state. A probe that hangs or throws has failed. All
+ * probes share one timer, whose schedule has the next start of an idle probe and the deadline of a running one.
+ */
 
 import { acceptsSilence } from '../../model/config/check-kinds.ts';
 import type { Clock } from '../kernel/clock.ts';
@@ -12,8 +15,9 @@ import {
   updateCheckState,
 } from './health/check-state.ts';
 import { COALESCING, canCoalesce } from './health/probe-batching.ts';
+import { getGraceMs, getProbeTimeoutMs } from './health/probe-deadline.ts';
 import { ProbeSchedule } from './health/probe-schedule.ts';
-import { NO_PROBES, type ProbePlan, type ProbeSpec } from './health/probes-from-config.ts';
+import { describeProbe, NO_PROBES, type ProbePlan, type ProbeSpec } from './health/probes-from-config.ts';
 import { createCachedClock } from './probes/cached-clock.ts';
 import type { ViaVipProbe } from './probes/via-vip-probe.ts';
 
@@ -60,8 +64,16 @@ interface ActiveProbe {
   readonly spec: ProbeSpec;
   readonly probe: ViaVipProbe;
   state: CheckState;
-  /** Aborts the current run of the probe. null while the probe is not running. */
-  aborter: AbortController | null;
+  /** null while the probe is not running. */
+  run: ProbeRun | null;
+}
+
+interface ProbeRun {
+  readonly aborter: AbortController;
+  readonly startedMs: number;
+  deadlineMs: number;
+  /** Whether the timeout has passed, so that `deadlineMs` is the end of the grace period. */
+  isOverdue: boolean;
 }
 
 export class Prober {
@@ -100,7 +112,7 @@ export class Prober {
       if (this.#probes.has(key)) continue;
       const { verdict, forMs, ...known } = initial(spec);
       const state = { ...createCheckState(verdict, spec.timing, nowMs, random()), ...known, sinceMs: nowMs - forMs };
-      this.#probes.set(key, { spec, probe: createProbe(spec), state, aborter: null });
+      this.#probes.set(key, { spec, probe: createProbe(spec), state, run: null });
       this.#schedule.set(key, state.nextMs);
     }
     this.#setTimer();
@@ -113,8 +125,7 @@ export class Prober {
   runNewProbes(): number {
     const nowMs = this.#options.clock.now();
     const waiting = [...this.#probes.values()].filter(
-      ({ state, aborter }) =>
-        state.latencyMs === null && state.lastError === null && aborter === null && state.nextMs > nowMs,
+      ({ state, run }) => state.ranMs === undefined && run === null && state.nextMs > nowMs,
     );
     for (const [index, active] of waiting.entries()) {
       active.state = { ...active.state, nextMs: Math.min(active.state.nextMs, nowMs + index * NEW_PROBE_SPACING_MS) };
@@ -158,10 +169,17 @@ export class Prober {
   }
 
   #remove(key: string): void {
-    this.#probes.get(key)?.aborter?.abort();
+    const active = this.#probes.get(key);
     this.#probes.delete(key);
     this.#schedule.delete(key);
     for (const { waiting } of Object.values(this.#pools)) waiting.delete(key);
+    if (active?.run == null) return;
+    // The slot is freed here, because a removed probe has no deadline and may ignore the signal.
+    active.run.aborter.abort();
+    active.run = null;
+    const pool = getPool(active.spec);
+    this.#pools[pool].running -= 1;
+    queueMicrotask(() => this.#runWaiting(pool));
   }
 
   #setTimer(): void {
@@ -177,7 +195,8 @@ export class Prober {
     const nowMs = this.#options.clock.now();
     for (const active of this.#takeDue(nowMs)) {
       const pool = getPool(active.spec);
-      if (this.#pools[pool].running >= MAX_CONCURRENT[pool]) this.#pools[pool].waiting.add(active.spec.key);
+      if (active.run !== null) this.#handleDeadline(active, active.run, nowMs);
+      else if (this.#pools[pool].running >= MAX_CONCURRENT[pool]) this.#pools[pool].waiting.add(active.spec.key);
       else void this.#run(active, pool, nowMs);
     }
     this.#setTimer();
@@ -191,8 +210,8 @@ export class Prober {
     // A timer can fire up to 1 ms early, so probes due within 1 ms count as due.
     const due = this.#take(nowMs + 1, Number.POSITIVE_INFINITY);
     for (const candidate of this.#take(nowMs + COALESCING.aheadMs, COALESCING.size - due.length)) {
-      if (canCoalesce(candidate.spec, candidate.state, nowMs)) due.push(candidate);
-      else this.#schedule.set(candidate.spec.key, candidate.state.nextMs);
+      if (candidate.run === null && canCoalesce(candidate.spec, candidate.state, nowMs)) due.push(candidate);
+      else this.#schedule.set(candidate.spec.key, candidate.run?.deadlineMs ?? candidate.state.nextMs);
     }
     return due;
   }
@@ -216,22 +235,54 @@ export class Prober {
     waiting.delete(key);
     const active = this.#probes.get(key);
     if (active !== undefined) void this.#run(active, pool, this.#getLoopTime());
+    this.#setTimer();
   }
 
   async #run(active: ActiveProbe, pool: ProbePool, startedMs: number): Promise<void> {
-    const { key } = active.spec;
     this.#pools[pool].running += 1;
     const aborter = this.#spareAborters.pop() ?? new AbortController();
-    active.aborter = aborter;
-    const result = await active.probe(aborter.signal);
-    active.aborter = null;
+    const run = { aborter, startedMs, deadlineMs: startedMs + getProbeTimeoutMs(active.spec), isOverdue: false };
+    active.run = run;
+    this.#schedule.set(active.spec.key, run.deadlineMs);
+    let result: ProbeResult | SkippedProbe;
+    try {
+      result = await active.probe(aborter.signal);
+    } catch (error) {
+      // The probe may still listen to its signal.
+      aborter.abort();
+      result = {
+        ok: false,
+        latencyMs: 0,
+        error: `check ${describeProbe(active.spec)} could not run: ${String(error)}`,
+      };
+    }
     if (!aborter.signal.aborted) this.#spareAborters.push(aborter);
-    this.#pools[pool].running -= 1;
-    // Use the result only if this probe is still the current one. While it ran, it may have been removed or replaced by
-    // a new probe with the same key.
-    if (this.#probes.get(key) === active) this.#finish(key, active, result, startedMs);
-    this.#runWaiting(pool);
+    this.#end(active, run, result);
     this.#setTimer();
+  }
+
+  /** The grace period starts when the timeout is noticed, so that a stall of this process fails no probe. */
+  #handleDeadline(active: ActiveProbe, run: ProbeRun, nowMs: number): void {
+    const { spec } = active;
+    if (run.isOverdue) {
+      run.aborter.abort();
+      const error = `check ${describeProbe(spec)} did not finish within ${getProbeTimeoutMs(spec)} ms`;
+      this.#end(active, run, { ok: false, latencyMs: nowMs - run.startedMs, error, isTimeout: true });
+      return;
+    }
+    run.isOverdue = true;
+    run.deadlineMs = nowMs + getGraceMs(spec, this.#plan.probes.values());
+    this.#schedule.set(spec.key, run.deadlineMs);
+  }
+
+  /** Frees the slot of a run and uses its result. Does nothing if the run has already ended. */
+  #end(active: ActiveProbe, run: ProbeRun, result: ProbeResult | SkippedProbe): void {
+    if (active.run !== run) return;
+    const [{ key }, pool] = [active.spec, getPool(active.spec)];
+    active.run = null;
+    this.#pools[pool].running -= 1;
+    this.#finish(key, active, result, run.startedMs);
+    this.#runWaiting(pool);
   }
 
   #finish(key: string, active: ActiveProbe, result: ProbeResult | SkippedProbe, startedMs: number): void {

@@ -11,6 +11,8 @@ export const checkState = z.object({
   check: z.string(),
   verdict: openEnum(['up', 'down', 'unknown']),
   since: z.number(),
+  /** When the last probe with a result started. null if none has run yet. Absent before release 0.8.0. */
+  ranAt: z.number().nullable().optional(),
   lastError: z.string().nullable(),
   /** Duration of the last successful probe. */
   latencyMs: z.number().nullable(),

@@ -15,16 +15,16 @@ class CountingClock extends FakeClock {
 }
 
 /** Starts probes with an interval of one second. They finish only when the test calls `pass`. */
-function startProber(count: number, check = '{ tcp: 80 }', random = () => 0.5) {
+function startProber(count: number, check = '{ tcp: 80 }', random = () => 0.5, probe = undefined) {
   const clock = new CountingClock();
   const open: ((result: ProbeResult) => void)[] = [];
   let started = 0;
   const prober = new Prober({
     clock,
     random,
-    createProbe: () => () => {
+    createProbe: () => (signal) => {
       started += 1;
-      return new Promise((resolve) => open.push(resolve));
+      return probe?.(signal) ?? new Promise((resolve) => open.push(resolve));
     },
     shouldDamp: () => true,
     onHealthChange: () => {},
@@ -83,7 +83,7 @@ describe('the prober', () => {
     expect(started()).toBe(100);
     await pass();
     expect(clock.nextAtMs()).toBe(1_500);
-    expect(clock.timersSet).toBe(2);
+    expect(clock.timersSet).toBe(3);
     clock.advance(999);
     expect(started()).toBe(100);
     clock.advance(1);
@@ -94,7 +94,7 @@ describe('the prober', () => {
     const { clock, started, pass } = startProber(1_500);
     clock.advance(600);
     expect(started()).toBe(1_000);
-    expect(clock.nextAtMs()).toBeUndefined();
+    expect(clock.nextAtMs(), 'only the timeout is scheduled').toBe(2_500);
     await pass();
     clock.advance(0);
     expect(started()).toBe(1_500);
@@ -125,5 +125,66 @@ describe('the prober', () => {
     prober.configure(buildProbePlan(stored.config, 'lb1'));
     clock.advance(1_000);
     expect(started()).toBe(15);
+  });
+});
+
+describe('a faulty probe', () => {
+  const CHECK = '{ tcp: 80, timeout: 800ms }';
+  const flush = () => new Promise((resolve) => setImmediate(resolve));
+  const getState = ({ prober, plan }) => prober.getState([...plan.probes.keys()][0]);
+  const fireTimer = ({ clock }) => clock.advance(clock.nextAtMs() - clock.now());
+
+  it('fails soon after its timeout if it hangs, is cancelled, and runs again', () => {
+    const signals = [];
+    const run = startProber(
+      1,
+      CHECK,
+      () => 0,
+      (signal) => void signals.push(signal),
+    );
+    fireTimer(run);
+    fireTimer(run);
+    expect(getState(run).ranMs).toBeUndefined();
+    fireTimer(run);
+    expect(run.clock.now()).toBe(1_300);
+    expect(getState(run)).toMatchObject({
+      verdict: 'down',
+      ranMs: 0,
+      lastError: expect.stringContaining('did not finish within 800 ms'),
+    });
+    expect(signals[0].aborted).toBe(true);
+    run.clock.advance(1);
+    expect(run.started()).toBe(2);
+  });
+
+  it('frees its slot for the probes that wait', () => {
+    const run = startProber(1_001, CHECK, () => 0);
+    for (let step = 0; step < 3; step++) fireTimer(run);
+    run.clock.advance(1_300);
+    expect([...run.plan.probes.keys()].filter((key) => run.prober.getState(key).verdict !== 'down')).toEqual([]);
+  });
+
+  it('is not suspected only because the process has stalled', async () => {
+    const run = startProber(1, CHECK, () => 0);
+    fireTimer(run);
+    run.clock.stall(60_000);
+    run.clock.advance(0);
+    await run.pass();
+    expect(getState(run).verdict).toBe('up');
+  });
+
+  it.each([
+    ['throws', () => JSON.parse('{')],
+    ['rejects', async () => JSON.parse('{')],
+  ])('fails if it %s, and runs again', async (_, probe) => {
+    const run = startProber(1, CHECK, () => 0, probe);
+    fireTimer(run);
+    await flush();
+    expect(getState(run)).toMatchObject({
+      verdict: 'down',
+      lastError: expect.stringContaining('could not run: SyntaxError'),
+    });
+    fireTimer(run);
+    expect(run.started()).toBe(2);
   });
 });

@@ -48,6 +48,8 @@ export interface CheckState {
    * The number of consecutive probe results that contradict the current status, such as failures while the check is up.
    */
   readonly contraryResults: number;
+  /** When the last probe with a result started. Absent until there is one. */
+  readonly ranMs?: number;
   /** When the next probe starts. */
   readonly nextMs: number;
   /** The error of the last failed probe, or null once the check is up again. */
@@ -107,7 +109,7 @@ export function updateCheckState(
   useDamping = true,
 ): CheckState {
   const regularMs = Math.max(startedMs + timing.intervalMs, endedMs);
-  const updated = { ...state, ...getResultFields(result), nextMs: regularMs };
+  const updated = { ...state, ...getResultFields(result), ranMs: startedMs, nextMs: regularMs };
   const confirmsStatus = state.verdict === (result.ok ? 'up' : 'down');
   if (confirmsStatus) return { ...updated, contraryResults: 0, lastError: result.ok ? null : result.error };
   const contraryResults = state.contraryResults + 1;

@@ -2,21 +2,18 @@
  * The UDP probe sends one datagram and checks the response. Unless the check requires a reply, the probe also passes if
  * no response arrives, because many UDP servers ignore unknown requests. Only an ICMP error then shows that nothing is
  * listening.
- *
- * Such a probe waits at least as long as the kernel needs to declare a host unreachable (three ARP or neighbour
- * discovery requests, one second apart). With a shorter wait, a dead host would never be detected.
  */
 import { acceptsSilence } from '../../../model/config/check-kinds.ts';
 import type { CheckKind } from '../../../model/config/health-check.ts';
 import type { ProbeSockets } from '../../kernel/probe-sockets.ts';
 import type { ProbeResult } from '../health/check-state.ts';
+import { getProbeTimeoutMs } from '../health/probe-deadline.ts';
 import type { ProbeSpec } from '../health/probes-from-config.ts';
 import { exchangeDatagrams } from './datagram-exchange.ts';
 import { describeTarget } from './probe-attempt.ts';
 
 type UdpCheck = Extract<CheckKind, { kind: 'udp' }>;
 
-const MIN_SILENCE_MS = 4_000;
 /** How many bytes of a response an error message shows. */
 const MAX_SHOWN_BYTES = 16;
 
@@ -27,7 +24,7 @@ export function runUdpProbe(
   signal: AbortSignal,
 ): Promise<ProbeResult> {
   const passesOnTimeout = acceptsSilence(check);
-  const timeoutMs = Math.max(spec.timing.timeoutMs, passesOnTimeout ? MIN_SILENCE_MS : 0);
+  const timeoutMs = getProbeTimeoutMs(spec);
   return exchangeDatagrams({ ...spec, timing: { ...spec.timing, timeoutMs } }, sockets, signal, {
     kind: 'udp',
     request: Buffer.from(check.sendHex, 'hex'),
