@@ -1,10 +1,6 @@
-/**
- * The set of blocks that directors replicate to each other. For each network, the newest record wins, so the order and
- * number of exchanges do not matter. The record of a block that has ended stays in the set for a while. A director that
- * was offline therefore cannot restore the block. Does no I/O.
- */
+/** The set of blocks that directors replicate to each other. Does no I/O. */
 import { MAX_BLOCKS } from '../../model/config/block-policy.ts';
-import { TOMBSTONE_TTL_MS } from '../ipvs/table/weight-override-set.ts';
+import { mergeNewest } from '../../model/newest-wins.ts';
 import type { BlockRecord } from '../wire/block.ts';
 
 /** The value of `until` for a removed block. It is in the past on every director, however their clocks differ. */
@@ -18,14 +14,11 @@ export function isActive({ until }: BlockRecord, wallMs: number): boolean {
 
 /** Returns the newest record of each network, newest first. Records that ended long ago are left out. */
 export function mergeBlocks(records: readonly BlockRecord[], wallMs: number): BlockRecord[] {
-  const newest = new Map<string, BlockRecord>();
-  for (const record of records.toSorted(compareNewestFirst))
-    if (!newest.has(record.network)) newest.set(record.network, record);
-  const all = [...newest.values()];
+  const winsTie = (record: BlockRecord, other: BlockRecord): boolean => compareNewestFirst(record, other) < 0;
+  const all = mergeNewest(records, wallMs, ({ network }) => network, winsTie).sort(compareNewestFirst);
   // A removal is kept in preference to an expired block, because the block also expires on a director that is offline.
   const ended = all
     .filter((record) => !isActive(record, wallMs))
-    .filter(({ since, until }) => Math.max(since, until ?? 0) > wallMs - TOMBSTONE_TTL_MS)
     .toSorted((a, b) => Number(b.until === REMOVED) - Number(a.until === REMOVED));
   const kept = new Set(ended.slice(0, MAX_ENDED_RECORDS));
   return all.filter((record) => isActive(record, wallMs) || kept.has(record));

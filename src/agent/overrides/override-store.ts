@@ -20,6 +20,7 @@ import {
   type OverrideSet,
   stampOverrides,
   type Tombstone,
+  toStoredOverrides,
 } from '../ipvs/table/weight-override-set.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { StateFile } from '../runtime/state-file.ts';
@@ -27,10 +28,7 @@ import { addNaming, type Naming, renameEntry, renameOverrides } from './name-his
 import { namesSchema, overridesSchema, removalsSchema, type StoredNames } from './override-schema.ts';
 
 export interface OverrideStoreOptions {
-  /**
-   * Folder of overrides.json and removals.json. Tombstones (markers for removed overrides) are stored separately in
-   * removals.json, so that older releases can still read overrides.json.
-   */
+  /** Folder of the files. Tombstones have their own file, so that release 0.1.0 can still read overrides.json. */
   readonly folder: string;
   readonly journal: Journal;
   /** Returns the current wall-clock time in epoch ms. */
@@ -40,10 +38,7 @@ export interface OverrideStoreOptions {
 export interface MergeResult {
   readonly added: readonly Override[];
   readonly removed: readonly Override[];
-  /**
-   * True if the merge changed the stored data. It is also true if the merge only added a tombstone (a marker for a
-   * removed override) for an override that this director never had.
-   */
+  /** True if the stored data has changed, even if only by a tombstone for an override that this director never had. */
   readonly hasChanged: boolean;
 }
 
@@ -105,7 +100,6 @@ export class OverrideStore {
     return this.#overridesFile.writeProblem ?? this.#removalsFile.writeProblem;
   }
 
-  /** The current overrides, together with the markers of removed overrides (tombstones). */
   get overrideSet(): OverrideSet {
     return this.#overrideSet;
   }
@@ -167,8 +161,7 @@ export class OverrideStore {
   }
 
   /**
-   * Removes drains and weight overrides. Saves a removal marker (a tombstone) for each, so that the peers remove it
-   * too.
+   * Removes drains and weight overrides. Saves a tombstone for each, so that the peers remove it too.
    * @param remoteTargets - further realserver and service pairs that get a marker. A peer may have overrides for them
    * that this director has not received.
    * @returns the removed overrides
@@ -246,10 +239,11 @@ export class OverrideStore {
 
   #save(overrideSet: OverrideSet): void {
     const isRenaming = this.#names.pending !== undefined;
-    if (isRenaming) this.#saveNames({ ...this.#names, pending: overrideSet });
+    const stored = toStoredOverrides(overrideSet);
+    if (isRenaming) this.#saveNames({ ...this.#names, pending: stored });
     if (isRenaming || overrideSet.removals.length > 0 || this.#overrideSet.removals.length > 0)
-      this.#removalsFile.write(overrideSet.removals);
-    this.#overridesFile.write(overrideSet.overrides);
+      this.#removalsFile.write(stored.removals);
+    this.#overridesFile.write(stored.overrides);
     this.#overrideSet = overrideSet;
     if (isRenaming && this.writeProblem === null) this.#saveNames({ ...this.#names, pending: undefined });
   }

@@ -1,10 +1,10 @@
 /** Tests that no output of the controller has the secret part of the webhook's URL or of the proxy's URL. */
 import { describe, expect, it } from 'vitest';
 import { formatSupportBundle } from '../../../src/controller/cluster/doctor/support-bundle.ts';
+import { createRedactor } from '../../../src/controller/cluster/find-secrets.ts';
 import { maskTopology, reconstructTopology } from '../../../src/controller/cluster/history/topology-text.ts';
 import { listClusterChanges } from '../../../src/controller/cluster/plan/cluster-changes.ts';
 import { diffAgentConfig } from '../../../src/controller/cluster/plan/config-diff.ts';
-import { createRedactor } from '../../../src/controller/cluster/redact-secrets.ts';
 import { serializeAgentConfig } from '../../../src/controller/host/desired/agent-config.ts';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
 

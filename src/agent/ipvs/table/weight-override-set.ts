@@ -1,9 +1,6 @@
-/**
- * The set of weight overrides and tombstones (markers for removed overrides) that directors replicate to each other.
- * For each realserver and service, the newest entry wins. Directors that received different commands, or were offline,
- * reach the same state by exchanging their full sets. The order and number of exchanges do not matter. Does no I/O.
- */
+/** The set of drains and weight overrides that directors replicate to each other. Does no I/O. */
 import { toCanonicalJson } from '../../../model/config/canonical-json.ts';
+import { mergeNewest, TOMBSTONE_TTL_MS } from '../../../model/newest-wins.ts';
 import { hasExpired, type Override } from './weight-override.ts';
 
 /** Records that an override was removed, so that a director that was offline does not restore it. */
@@ -17,37 +14,41 @@ export interface Tombstone {
 
 export interface OverrideSet {
   readonly overrides: readonly Override[];
+  /** An override that has expired stays here as its own tombstone, because its end decides how long it is kept. */
   readonly removals: readonly Tombstone[];
 }
-
-/**
- * How long a tombstone (the marker for a removed override) is kept: 30 days. That is long enough, because a director
- * that was offline for longer has probably been reinstalled. There is at most one tombstone per realserver and service.
- */
-export const TOMBSTONE_TTL_MS = 2_592_000_000;
 
 /** The maximum lengths of an override's owner and reason in a peer sync datagram. */
 const [MAX_OWNER_LENGTH, MAX_REASON_LENGTH] = [255, 1_000] as const;
 
 type Entry = Override | Tombstone;
 
-/**
- * Merges the local weight overrides with those of a peer, and keeps the newest entry for each realserver and service.
- * Between entries of the same age, every director chooses the same one.
- */
+/** Keeps the newest entry for each realserver and service. */
 export function mergeOverrides(local: OverrideSet, remote: OverrideSet, wallMs: number): OverrideSet {
-  const newest = new Map<string, Entry>();
-  for (const entry of [...local.overrides, ...local.removals, ...remote.overrides, ...remote.removals]) {
-    const before = newest.get(getTargetKey(entry));
-    if (before === undefined || isNewer(entry, before)) newest.set(getTargetKey(entry), entry);
-  }
-  return dropExpired([...newest.values()], wallMs);
+  const isActive = (entry: Entry): entry is Override => isOverride(entry) && !hasExpired(entry, wallMs);
+  // In a tie, an entry that has ended wins. Of those, an expired override is kept for longer.
+  const rank = (entry: Entry): string => `${isActive(entry) ? 0 : isOverride(entry) ? 2 : 1}${serializeEntry(entry)}`;
+  const entries = [...local.overrides, ...local.removals, ...remote.overrides, ...remote.removals];
+  const merged = mergeNewest(entries, wallMs, getTargetKey, (entry, other) => rank(entry) > rank(other));
+  return { overrides: merged.filter(isActive), removals: merged.filter((entry) => !isActive(entry)) };
 }
 
-/** Serializes the unexpired entries in canonical form. Directors that are in sync produce the same text. */
+/** Returns the set as overrides.json and removals.json hold it. */
+export function toStoredOverrides({ overrides, removals }: OverrideSet): OverrideSet {
+  return {
+    overrides: [...overrides, ...removals.filter(isOverride)],
+    removals: removals.filter((entry) => !isOverride(entry)),
+  };
+}
+
+/**
+ * Serializes the set in canonical form. Directors that are in sync produce the same text. A peer gets only the start of
+ * an expired override, and forgets it sooner, so older tombstones do not count.
+ */
 export function serializeOverrideSet(set: OverrideSet, wallMs: number): string {
-  const { overrides, removals } = dropExpired([...set.overrides, ...set.removals], wallMs);
-  return [...overrides, ...removals].map(serializeEntry).sort().join('\n');
+  const { overrides, removals } = mergeOverrides(set, { overrides: [], removals: [] }, wallMs);
+  const recent = removals.filter(({ since }) => since > wallMs - TOMBSTONE_TTL_MS).map(toTombstone);
+  return [...overrides, ...recent].map(serializeEntry).sort().join('\n');
 }
 
 /** Returns the part of an override that peer sync transmits: no unknown fields, and texts that fit a datagram. */
@@ -82,10 +83,7 @@ export function stampOverrides(overrides: readonly Override[], known: OverrideSe
   return overrides.map((override) => ({ ...override, since: findNextTimestamp(override, override.since, known) }));
 }
 
-/**
- * Creates a tombstone (a marker for a removed override) for each removed override. Each tombstone is newer than its
- * override.
- */
+/** Each tombstone is newer than its override. */
 export function createTombstones(removed: readonly Tombstone[], wallMs: number): Tombstone[] {
   return removed.map(({ realserver, service, since }) => ({ realserver, service, since: Math.max(wallMs, since + 1) }));
 }
@@ -95,25 +93,8 @@ function findNextTimestamp(target: Entry, since: number, { overrides, removals }
   return Math.max(since, ...known.map((removal) => removal.since + 1));
 }
 
-/**
- * Replaces expired overrides with tombstones (markers for removed overrides), so that an older entry cannot reappear.
- * Also drops tombstones that are too old.
- */
-function dropExpired(entries: readonly Entry[], wallMs: number): OverrideSet {
-  const overrides = entries.filter(isOverride).filter((entry) => !hasExpired(entry, wallMs));
-  const ended = entries.filter((entry) => !isOverride(entry) || hasExpired(entry, wallMs));
-  const removals = ended.map((entry) => (isOverride(entry) ? toTombstone(entry) : entry));
-  return { overrides, removals: removals.filter(({ since }) => since > wallMs - TOMBSTONE_TTL_MS) };
-}
-
 function isOverride(entry: Entry): entry is Override {
   return 'weight' in entry;
-}
-
-function isNewer(entry: Entry, before: Entry): boolean {
-  if (entry.since !== before.since) return entry.since > before.since;
-  if (isOverride(entry) !== isOverride(before)) return !isOverride(entry);
-  return serializeEntry(entry) > serializeEntry(before);
 }
 
 function getTargetKey({ realserver, service }: Entry): string {

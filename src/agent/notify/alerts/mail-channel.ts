@@ -7,7 +7,7 @@ import type { Alert } from '../../../model/status/alert.ts';
 import { getSystemTrustStore } from '../../checks/probes/tls-trust-store.ts';
 import { formatAlertTime } from './alert-builder.ts';
 import type { Channel, Receipt } from './channel.ts';
-import { quoteServerText } from './redact-secrets.ts';
+import { quoteServerText } from './quote-server-text.ts';
 
 type Smtp = NonNullable<AlertsConfig['smtp']>;
 

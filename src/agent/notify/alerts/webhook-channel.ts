@@ -9,7 +9,7 @@ import { createPagerDutyFormat } from './formats/pagerduty.ts';
 import { SLACK_FORMAT } from './formats/slack.ts';
 import { TEAMS_FORMAT } from './formats/teams.ts';
 import type { WebhookFormat } from './formats/webhook-format.ts';
-import { quoteServerText } from './redact-secrets.ts';
+import { quoteServerText } from './quote-server-text.ts';
 import { postToWebhook } from './webhook-request.ts';
 import { findRefusal, getRetryAfterMs, type WebhookResponse } from './webhook-response.ts';
 

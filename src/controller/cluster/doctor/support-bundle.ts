@@ -3,16 +3,9 @@
  * Does no I/O.
  */
 import { maskUrlsInText } from '../../../model/config/webhook-url.ts';
-import { findSecrets } from '../redact-secrets.ts';
+import { createRedactor } from '../find-secrets.ts';
 import type { ClusterEvidence } from './diagnostic-data.ts';
 import type { Finding } from './finding.ts';
-
-/**
- * The minimum length of a secret that is redacted. Shorter values would match ordinary words and are too short to be
- * real secrets.
- */
-const MIN_SECRET_LENGTH = 3;
-const MASK = '***';
 
 /**
  * Formats the support bundle as JSON, with secrets redacted.
@@ -42,18 +35,8 @@ export function formatSupportBundle(
       read: read === null ? null : { ...read, differences: undefined, facts: { ...read.facts, files: undefined } },
     })),
   };
-  const secrets = findSecrets(evidence.config);
+  const redactSecrets = createRedactor(evidence.config);
   // Only strings are redacted, because a numeric password would also match the digits of numbers.
-  const redact = (_key: string, value: unknown): unknown =>
-    typeof value === 'string' ? redactSecrets(value, secrets) : value;
+  const redact = (_key: string, value: unknown): unknown => (typeof value === 'string' ? redactSecrets(value) : value);
   return `${JSON.stringify(document, redact, 1)}\n`;
-}
-
-/** Redacts the secrets in both their plain and JSON-escaped forms. */
-export function redactSecrets(text: string, secrets: readonly string[]): string {
-  return secrets
-    .filter(({ length }) => length >= MIN_SECRET_LENGTH)
-    .toSorted((a, b) => b.length - a.length)
-    .flatMap((secret) => [JSON.stringify(secret).slice(1, -1), secret])
-    .reduce((before, secret) => before.replaceAll(secret, MASK), text);
 }

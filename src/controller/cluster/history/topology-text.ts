@@ -21,7 +21,7 @@ import { parseYamlDocument } from '../../../model/config/parser/yaml-document.ts
 import type { PathStep, Raw, RawScalar } from '../../../model/config/parser/yaml-node-tree.ts';
 import { topology } from '../../../model/config/schema/topology.ts';
 import { isSecretReference } from '../../../model/config/secret-source.ts';
-import { findSecrets } from '../redact-secrets.ts';
+import { findSecrets } from '../find-secrets.ts';
 
 /** A secret of at least this length is also masked inside other values. A shorter one would match ordinary words. */
 const MIN_EMBEDDED_LENGTH = 8;

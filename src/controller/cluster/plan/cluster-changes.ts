@@ -8,7 +8,7 @@ import type { Config } from '../../../model/config/config.ts';
 import { describeConfig } from '../../../model/config/describe/describe-config.ts';
 import { describeListener } from '../../../model/config/describe/describe-service.ts';
 import { isSettings, type Setting } from '../../../model/config/describe/setting.ts';
-import { createRedactor } from '../redact-secrets.ts';
+import { createRedactor } from '../find-secrets.ts';
 import { applyRenames, findRenames } from './renames.ts';
 import { diffSettings, formatSetting, type SettingDifference } from './setting-differences.ts';
 import { listTrafficWarnings } from './traffic-warnings.ts';

@@ -5,7 +5,7 @@
 import { maskUrl } from '../../../model/config/webhook-url.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { FileChange } from '../../host/operations/managed-files.ts';
-import { isSecret } from '../redact-secrets.ts';
+import { isSecret } from '../find-secrets.ts';
 
 /**
  * Returns the differences between two agent configuration files, with secrets redacted.

@@ -2,12 +2,12 @@
 
 import type { Config } from '../../../model/config/config.ts';
 import type { HostRun, Run } from '../../cluster/apply/execute-host-commands.ts';
+import { createRedactor } from '../../cluster/find-secrets.ts';
 import { acquireLock } from '../../cluster/lock.ts';
 import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
 import type { ClusterContext } from '../../cluster/plan/plan.ts';
 import type { RunEvent } from '../../cluster/progress-event.ts';
 import { type HostSnapshot, rereadHosts } from '../../cluster/read-hosts.ts';
-import { createRedactor } from '../../cluster/redact-secrets.ts';
 import { openRunHistory, type RunHistoryWriter } from '../../cluster/run-history.ts';
 import type { Output } from '../../output/output.ts';
 import { createProgress, type LiveProgressFactory } from '../../output/progress.ts';

@@ -8,8 +8,10 @@ import {
   type OverrideSet,
   serializeOverrideSet,
   stampOverrides,
-  TOMBSTONE_TTL_MS,
+  toStoredOverrides,
 } from '../../../../src/agent/ipvs/table/weight-override-set.ts';
+import { toEntries, toOverrideSet } from '../../../../src/agent/peer-sync/override-encoding.ts';
+import { TOMBSTONE_TTL_MS } from '../../../../src/model/newest-wins.ts';
 
 const EMPTY: OverrideSet = { overrides: [], removals: [] };
 const NOW = 1_000;
@@ -50,8 +52,22 @@ describe('merging overrides', () => {
 
   it('turns an expired override into a tombstone, so that an older override cannot return', () => {
     const both = mergeOverrides(setWith(drain(1)), setWith(drain(5, { until: NOW })), NOW);
-    expect(both).toEqual({ overrides: [], removals: [{ realserver: 'web1', service: null, since: 5 }] });
+    expect(both).toMatchObject({ overrides: [], removals: [{ realserver: 'web1', service: null, since: 5 }] });
     expect(weights(mergeOverrides(both, setWith(drain(1)), NOW))).toBe('');
+  });
+
+  it('keeps an expired override for 30 days after its end, also across a restart', () => {
+    const endMs = NOW + TOMBSTONE_TTL_MS + 86_400_000;
+    const stale = setWith(drain(1));
+    const expired = mergeOverrides(setWith(drain(5, { weight: 7, until: endMs })), EMPTY, endMs);
+    const reloaded = mergeOverrides(toStoredOverrides(expired), EMPTY, endMs + 1);
+    expect(weights(mergeOverrides(reloaded, stale, endMs + TOMBSTONE_TTL_MS - 1))).toBe('');
+    expect(mergeOverrides(reloaded, EMPTY, endMs + TOMBSTONE_TTL_MS)).toEqual(EMPTY);
+    const peer = mergeOverrides(stale, toOverrideSet(toEntries(reloaded)), endMs + 1);
+    expect([weights(peer), serializeOverrideSet(peer, endMs + 1)]).toEqual([
+      '',
+      serializeOverrideSet(reloaded, endMs + 1),
+    ]);
   });
 
   it('keeps a tombstone for 30 days', () => {

@@ -3,11 +3,13 @@ import { describe, expect, it } from 'vitest';
 import { healthChangeToEvent, stateChangeToEvent } from '../../../../src/agent/notify/alerts/alert-builder.ts';
 import { getRetryDelayMs } from '../../../../src/agent/notify/alerts/alert-delivery.ts';
 import { formatMail } from '../../../../src/agent/notify/alerts/mail-channel.ts';
-import { redactSecrets } from '../../../../src/agent/notify/alerts/redact-secrets.ts';
 import { listVrrpSubjects } from '../../../../src/agent/notify/instances-and-sync-groups.ts';
+import { createSecretRedactor } from '../../../../src/model/redact-secrets.ts';
 import { alert as alertSchema } from '../../../../src/model/status/alert.ts';
 import { configuration, instance } from '../../vrrp/protocol/config-fixtures.ts';
 import { alert, alertEvent } from './alert-fixture.ts';
+
+const redactSecrets = (text: string, secrets: readonly string[]) => createSecretRedactor(secrets)(text);
 
 describe('an alert', () => {
   const both = { name: 'both', members: ['public'], notify: instance().notify, alert: true };

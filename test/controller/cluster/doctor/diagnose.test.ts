@@ -8,7 +8,7 @@ import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { diagnose } from '../../../../src/controller/cluster/doctor/diagnose.ts';
 import type { ClusterEvidence, HostEvidence } from '../../../../src/controller/cluster/doctor/diagnostic-data.ts';
-import { formatSupportBundle, redactSecrets } from '../../../../src/controller/cluster/doctor/support-bundle.ts';
+import { formatSupportBundle } from '../../../../src/controller/cluster/doctor/support-bundle.ts';
 import { verifyState } from '../../../../src/controller/cluster/verify/state-verification.ts';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import { diagnosticsFact, type HostDiagnostics } from '../../../../src/controller/host/facts/diagnostics.ts';
@@ -386,5 +386,4 @@ it('redacts secrets everywhere in a support bundle', () => {
   );
   expect(JSON.parse(text)).toMatchObject({ schema: 1, topology: "password: '***'" });
   expect(text).not.toContain('w\\');
-  expect(redactSecrets('ab abc', ['ab', 'abc'])).toBe('ab ***');
 });

@@ -1,9 +1,9 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are secret references of topologies
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { findSecrets } from '../../../../src/controller/cluster/find-secrets.ts';
 import { restoreTopology } from '../../../../src/controller/cluster/history/restore-topology.ts';
 import { maskTopology, reconstructTopology } from '../../../../src/controller/cluster/history/topology-text.ts';
-import { findSecrets } from '../../../../src/controller/cluster/redact-secrets.ts';
 import { serializeConfigForHash } from '../../../../src/controller/host/desired/agent-config.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { findSecrets } from '../../../../src/controller/cluster/redact-secrets.ts';
+import { findSecrets } from '../../../../src/controller/cluster/find-secrets.ts';
 import { resolveSecrets } from '../../../../src/controller/commands/context/resolve-secrets.ts';
 import { Failure } from '../../../../src/controller/output/expected-error.ts';
 import { configuration, instance } from '../../../agent/vrrp/protocol/config-fixtures.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { failHost, type HostRun, type Run } from '../../../src/controller/cluster/apply/execute-host-commands.ts';
+import { createRedactor, findSecrets } from '../../../src/controller/cluster/find-secrets.ts';
 import { createHostFailure } from '../../../src/controller/cluster/host-failure.ts';
-import { createRedactor, findSecrets } from '../../../src/controller/cluster/redact-secrets.ts';
 
 const CONFIG = {
   alerts: { smtp: { password: { source: 'literal', value: 'pa"ss\\word' } } },
@@ -33,4 +33,9 @@ describe('redaction', () => {
     const both = ['hunter2', 'hunter22'].map((value) => ({ source: 'literal', value }));
     expect(createRedactor(both)('hunter22, hunter2')).toBe('***, ***');
   });
+});
+
+it('redacts a secret in base64 and in a URL, and leaves one that is too short', () => {
+  const redact = createRedactor(['a b/c&d', 'ab'].map((value) => ({ source: 'literal', value })));
+  expect(redact('ab YSBiL2MmZA== a%20b%2Fc%26d')).toBe('ab *** ***');
 });

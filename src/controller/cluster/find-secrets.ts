@@ -1,9 +1,8 @@
-/** Redacts topology secrets in the output of agents and other programs, which may echo their input. Does no I/O. */
+/** Finds the secrets of a topology. Does no I/O. */
 import type { SecretSource } from '../../model/config/secret-source.ts';
 import type { WebhookConfig } from '../../model/config/webhook.ts';
 import { listUrlSecrets } from '../../model/config/webhook-url.ts';
-
-const MASK = '***';
+import { createSecretRedactor } from '../../model/redact-secrets.ts';
 
 /** The minimum length of a secret that is redacted. Shorter secrets would match parts of ordinary words. */
 const MIN_SECRET_LENGTH = 3;
@@ -36,20 +35,7 @@ function findWebhookUrlSecrets(webhook: Partial<WebhookConfig> | null | undefine
   );
 }
 
-/**
- * Returns a function that redacts the secrets in a text, including their JSON-escaped forms.
- * @param value - the object that contains the secrets, such as a Config
- * @param minLength - shorter secrets are not redacted
- */
+/** @param value - the object that contains the secrets, such as a Config */
 export function createRedactor(value: unknown, minLength = MIN_SECRET_LENGTH): (text: string) => string {
-  const found = findSecrets(value).filter((secret) => secret.length >= minLength);
-  const variants = found.flatMap((secret) => [
-    secret,
-    JSON.stringify(secret).slice(1, -1),
-    ...secret.trim().split('\n'),
-  ]);
-  const secrets = [...new Set(variants)]
-    .filter((secret) => secret.length >= minLength)
-    .sort((a, b) => b.length - a.length);
-  return (text) => secrets.reduce((masked, secret) => masked.replaceAll(secret, MASK), text);
+  return createSecretRedactor(findSecrets(value), minLength);
 }
