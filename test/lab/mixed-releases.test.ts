@@ -72,7 +72,7 @@ it('release 0.1.0 ends a timed weight, exchanges drains beside a block, and gets
     stderr: expect.stringContaining('lb1: lvs-agent 0.1.0 cannot block clients'),
   });
   expect(await succeed('status')).toMatchObject({
-    alarms: [],
+    alarms: [expect.stringContaining('0.1.0 cannot block clients')],
     verification: { findings: [{ code: 'state.blocks_unsupported', director: 'lb1' }] },
   });
   await sh(lab(), 'lb2', 'lvs-agent ctl drain web1');

@@ -5,7 +5,7 @@
 import type { AgentState } from '../../model/status/agent-state.ts';
 import type { DirectorAgent } from './director-agent.ts';
 import { HostError, type HostFailure, toHostFailure } from './host-failure.ts';
-import type { PollClock } from './poll-clock.ts';
+import { type PollClock, pollUntil } from './poll-clock.ts';
 
 /**
  * How long an agent may be unresponsive before its director counts as failed. An agent restart takes much less time.
@@ -110,6 +110,17 @@ export class DirectorBroadcast {
     );
   }
 
+  /** Reads the directors again until `isDone` or the timeout. */
+  async pollUntil(intervalMs: number, timeoutMs: number, isDone: () => boolean): Promise<void> {
+    await pollUntil({
+      time: this.#time,
+      intervalMs,
+      timeoutMs,
+      isDone,
+      read: (isFirst) => (isFirst ? undefined : this.poll()),
+    });
+  }
+
   /**
    * Polls until the state of every director shows a change. Records a failure for each director that still has a
    * problem, or does not respond, when the time is up.
@@ -117,12 +128,11 @@ export class DirectorBroadcast {
    * @returns the states that show the change
    */
   async confirm(findProblem: (state: AgentState) => string | null): Promise<AgentState[]> {
-    const deadline = this.#time.now() + CONFIRMATION_TIMEOUT_MS;
-    const isDone = (): boolean => this.isComplete && this.states().every((state) => findProblem(state) === null);
-    while (!isDone() && this.#time.now() < deadline) {
-      await this.#time.pause(CONFIRMATION_POLL_MS);
-      await this.poll();
-    }
+    await this.pollUntil(
+      CONFIRMATION_POLL_MS,
+      CONFIRMATION_TIMEOUT_MS,
+      () => this.isComplete && this.states().every((state) => findProblem(state) === null),
+    );
     for (const director of this.#agents.keys()) {
       const state = this.#states.get(director);
       const problem =

@@ -4,7 +4,6 @@
  * the host dies, that shell dies too, and the next run takes over the lock. A run that finds the lock taken waits
  * briefly, because the shell of a killed or disconnected run may still be exiting.
  */
-import { setTimeout as pause } from 'node:timers/promises';
 import { LOCK_FOLDER as FOLDER } from '../host/facts/lock-paths.ts';
 import { extractErrorCause, suggestRemedy } from '../transport/shell/error-cause.ts';
 import type { Connection } from '../transport/ssh/connection.ts';
@@ -17,6 +16,7 @@ import {
   buildSweepScript,
   HOLDER_STATES,
 } from './lock-script.ts';
+import { pollUntil } from './poll-clock.ts';
 import type { HostSnapshot } from './read-hosts.ts';
 
 const DEFAULT_WAIT_MS = 20_000;
@@ -100,18 +100,20 @@ export async function acquireLock(
 async function acquireOnHost(connection: Connection, holder: LockHolder, options: LockOptions): Promise<void> {
   const { waitMs = DEFAULT_WAIT_MS, signal, onWait } = options;
   const host = connection.host.name;
-  const deadline = Date.now() + waitMs;
-  for (let first = true; ; first = false) {
-    const other = await tryAcquire(connection, holder, options);
-    if (other === null || isSharedWithUs(other)) return;
-    if (Date.now() > deadline || signal?.aborted) throw new LockHeldError(host, other);
-    if (first)
+  const other = await pollUntil({
+    signal,
+    intervalMs: POLL_MS,
+    timeoutMs: waitMs,
+    read: () => tryAcquire(connection, holder, options),
+    isDone: (owner) => owner === null || isSharedWithUs(owner),
+    onWait: (owner, isFirst) =>
+      isFirst &&
       onWait?.(
         host,
-        `waiting for the lock held by ${other.who ?? 'an unknown user'} (${other.why ?? 'no reason given'})`,
-      );
-    await pause(POLL_MS, undefined, signal ? { signal } : {}).catch(() => undefined);
-  }
+        `waiting for the lock held by ${owner?.who ?? 'an unknown user'} (${owner?.why ?? 'no reason given'})`,
+      ),
+  });
+  if (other !== null && !isSharedWithUs(other)) throw new LockHeldError(host, other);
 }
 
 function isSharedWithUs({ token }: Partial<LockHolder>): boolean {

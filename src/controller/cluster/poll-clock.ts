@@ -1,10 +1,42 @@
-/** The clock that polling loops use. Tests replace this clock to avoid real delays. */
+/** Polls with a deadline on a monotonic clock. Tests replace the clock to avoid real delays. */
 import { setTimeout as pause } from 'node:timers/promises';
 
 export interface PollClock {
   /** Monotonic time in ms. */
   now(): number;
-  pause(ms: number): Promise<void>;
+  /** Ends early if the signal aborts. */
+  pause(ms: number, signal?: AbortSignal): Promise<void>;
 }
 
-export const SYSTEM_POLL_CLOCK: PollClock = { now: () => performance.now(), pause: (ms) => pause(ms) };
+export const SYSTEM_POLL_CLOCK: PollClock = {
+  now: () => performance.now(),
+  pause: (ms, signal) => pause(ms, undefined, { signal }).catch(() => undefined),
+};
+
+export interface Poll<Value> {
+  readonly time?: PollClock | undefined;
+  readonly signal?: AbortSignal | undefined;
+  readonly intervalMs: number;
+  readonly timeoutMs: number;
+  readonly read: (isFirst: boolean) => Value | Promise<Value>;
+  /** By default, the poll ends with the first value that is not null. */
+  readonly isDone?: (value: Value) => boolean;
+  /** Called before each pause. */
+  readonly onWait?: (value: Value, isFirst: boolean) => void;
+}
+
+/**
+ * Reads a value until it is done, the time is up or the signal aborts. It reads at least once.
+ * @returns the last value, from which the caller tells how the poll has ended
+ */
+export async function pollUntil<Value>(poll: Poll<Value>): Promise<Value> {
+  const { time = SYSTEM_POLL_CLOCK, signal, intervalMs, timeoutMs, read, isDone = (value) => value !== null } = poll;
+  const deadline = time.now() + timeoutMs;
+  for (let isFirst = true; ; isFirst = false) {
+    const value = await read(isFirst);
+    if (isDone(value) || signal?.aborted || time.now() >= deadline) return value;
+    poll.onWait?.(value, isFirst);
+    await time.pause(intervalMs, signal);
+    if (signal?.aborted) return value;
+  }
+}

@@ -15,7 +15,7 @@ export interface UnmanagedDirector {
  * Finds an agent that currently receives the advertisements of this keepalived director. Returns the instance state
  * that the agent reports, or undefined if there is no such agent.
  */
-export function findAdvertReceiver(
+function findAdvertReceiver(
   name: string,
   { addresses }: UnmanagedDirector,
   states: readonly (AgentState | null)[],

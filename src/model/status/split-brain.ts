@@ -2,7 +2,7 @@
  * Explains a split brain (several MASTERs of one VRRP instance). The explanation says which MASTERs receive each
  * other's advertisements, and what the operator should check.
  */
-import type { AgentState, InstanceState } from './agent-state.ts';
+import type { InstanceState } from './agent-state.ts';
 
 /** A director that is MASTER. */
 export interface Master {
@@ -10,11 +10,6 @@ export interface Master {
   /** When the director reported this state, according to its own clock. */
   readonly at: number;
   readonly instance: InstanceState;
-}
-
-export function findMasterInstance(name: string, director: string, state: AgentState | null): Master[] {
-  const instance = state?.vrrp.instances.find((candidate) => candidate.name === name && candidate.state === 'MASTER');
-  return state === null || instance === undefined ? [] : [{ director, at: state.at, instance }];
 }
 
 /**

@@ -1,12 +1,8 @@
-/** Builds the tables and alarms of `lvsctl status`. The IPVS table uses the familiar format of `ipvsadm -Ln`. */
+/** Builds the tables of `lvsctl status`. The IPVS table uses the familiar format of `ipvsadm -Ln`. */
 
 import { formatEndpoint } from '../address.ts';
 import type { AgentState, DestinationState, InstanceState, ServiceState } from './agent-state.ts';
-import { formatStaleDrainAlarm } from './drain.ts';
-import { buildUnmanagedRow, findAdvertReceiver, type UnmanagedDirector } from './keepalived-director-status.ts';
-import { formatHoldAlarm } from './master-role-blocked-alarm.ts';
-import { findMasterInstance, formatSplitBrainAlarm } from './split-brain.ts';
-import { formatSilentPeer } from './unresponsive-peer-alarm.ts';
+import { buildUnmanagedRow, type UnmanagedDirector } from './keepalived-director-status.ts';
 import { describeHmacState } from './vrrp-hmac-status.ts';
 import { describePriorityAdjustments } from './vrrp-tracker-status.ts';
 
@@ -110,59 +106,4 @@ function formatRole(
   const relays = views.flatMap((view) => view.state?.relays ?? []).filter((relay) => relay.instance === name);
   const count = relays.reduce((sum, { connections }) => sum + connections, 0);
   return `${state} (lame duck${relays.length === 0 ? '' : `, ${count} connection${count === 1 ? '' : 's'}`})`;
-}
-
-/** Returns the cluster-wide alarms and the alarms of each agent. */
-export function collectClusterAlarms(views: readonly DirectorView[]): string[] {
-  const unresponsive = views.flatMap(({ director, silence }) =>
-    silence === null ? [] : [prefixWithHost(director, silence)],
-  );
-  const names = [...new Set(views.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []))];
-  const instances = names.flatMap((name) => findMasterAlarm(name, views));
-  // Hide the alarms about a missing peer agent if that peer runs keepalived, since it has no agent that could respond.
-  // Alarms are plain strings, so they are matched by their wording, which is the same in all agent releases.
-  const expectedAlarms = views.flatMap(({ director, foreign }) =>
-    foreign ? [`: ${formatSilentPeer(director)} `] : [],
-  );
-  const own = views
-    .flatMap(({ director, state }) => (state ? collectDirectorAlarms(director, state) : []))
-    .filter((alarm) => !expectedAlarms.some((text) => alarm.includes(text)));
-  return [...unresponsive, ...instances, ...own];
-}
-
-function findMasterAlarm(name: string, views: readonly DirectorView[]): string[] {
-  const all = views.flatMap(({ director, state }) => findMasterInstance(name, director, state));
-  // During a planned failover, the old MASTER keeps serving until the new MASTER advertises. This is not a split brain,
-  // so do not count the old MASTER.
-  const staying = all.filter(({ instance }) => instance.handingOver === undefined);
-  const masters = staying.length > 0 ? staying : all;
-  if (masters.length > 1) return [formatSplitBrainAlarm(name, masters)];
-  const isForeign = views.some(
-    ({ foreign }) => foreign && findAdvertReceiver(name, foreign, listStates(views)) !== undefined,
-  );
-  return masters.length === 0 && !isForeign ? [`${name} has no MASTER among the reachable directors`] : [];
-}
-
-function collectDirectorAlarms(
-  director: string,
-  { at, alarms, config, vrrp, ipvs, holds = [], overrides }: AgentState,
-): string[] {
-  const found = [
-    ...alarms,
-    ...holds.flatMap(formatHoldAlarm),
-    ...overrides.flatMap((override) => formatStaleDrainAlarm(override, at)),
-    ...(config.error === null ? [] : [config.error]),
-    ...(vrrp.alive ? [] : ['the VRRP process is not responding']),
-    ...(ipvs.error === null ? [] : [ipvs.error]),
-    ...(ipvs.leaving.length === 0 ? [] : [`removed realservers are still draining: ${ipvs.leaving.join(', ')}`]),
-  ];
-  return [...new Set(found)].map((alarm) => `${director}: ${alarm}`);
-}
-
-/**
- * Adds the host name to the start of a sentence, unless the sentence already starts with that name. For example, SSH
- * connection errors already start with it.
- */
-function prefixWithHost(host: string, sentence: string): string {
-  return sentence.startsWith(`${host}:`) || sentence.startsWith(`${host} (`) ? sentence : `${host}: ${sentence}`;
 }

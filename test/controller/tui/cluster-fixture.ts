@@ -1,8 +1,10 @@
 /** Builds agent states, models and stores for a test cluster of any size. */
 
+import { findProblems } from '../../../src/controller/commands/top/cluster-verifier.ts';
 import {
   createLiveCluster,
   type LiveCluster,
+  toDirectorViews,
   updateCluster,
 } from '../../../src/controller/tui/data/live-cluster-state.ts';
 import { createTheme } from '../../../src/controller/tui/layout/theme.ts';
@@ -10,6 +12,7 @@ import type { Model } from '../../../src/controller/tui/state/screen-model.ts';
 import { Store } from '../../../src/controller/tui/state/store.ts';
 import { createUiState, DEFAULT_PREFERENCES, type Preferences } from '../../../src/controller/tui/state/ui-state.ts';
 import type { AgentState, DestinationState, ServiceState } from '../../../src/model/status/agent-state.ts';
+import { loadConfig } from '../cluster/verify/director-views.ts';
 import { agentState, instanceState } from '../host/facts/agent-state-fixture.ts';
 
 export interface Size {
@@ -88,14 +91,19 @@ export function createCluster(size: Size, seconds = 1): LiveCluster {
   return cluster;
 }
 
+/** Judges the reports of the directors without a topology. */
+const EMPTY_CONFIG = { ...loadConfig(), instances: [], services: [] };
+const findFixtureProblems = (views) => findProblems(EMPTY_CONFIG, views);
+
 export function createModel(
   cluster: LiveCluster,
   change: Partial<Model> = {},
   kept: Preferences = DEFAULT_PREFERENCES,
 ): Model {
   const updatedMs = Math.max(...cluster.directors.map((director) => director.updatedMs));
+  const views = toDirectorViews(cluster, change.nowMs ?? updatedMs, kept.everyMs);
   return {
-    cluster,
+    cluster: { ...cluster, findings: cluster.findings && findFixtureProblems(views) },
     ui: createUiState(kept),
     nowMs: updatedMs,
     connections: null,
@@ -109,9 +117,5 @@ export function createModel(
 /** Creates a store with a frozen clock. */
 export function createStore(cluster: LiveCluster, change: Partial<Model> = {}): Store {
   const model = createModel(cluster, change);
-  return new Store(
-    model,
-    () => model.nowMs,
-    () => [],
-  );
+  return new Store(model, () => model.nowMs, findFixtureProblems);
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { agentState as agentStateSchema, type InstanceState } from '../../../src/model/status/agent-state.ts';
-import { collectClusterAlarms } from '../../../src/model/status/status-tables.ts';
 import { agentState, instanceState } from '../../controller/host/facts/agent-state-fixture.ts';
+import { collectClusterAlarms } from './cluster-alarms.ts';
 
 const [LB1, LB2] = ['10.77.1.11', '10.77.1.12'];
 const { at } = agentState();

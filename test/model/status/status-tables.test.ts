@@ -1,12 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { AgentState, InstanceState, ServiceState } from '../../../src/model/status/agent-state.ts';
-import {
-  buildVrrpRows,
-  collectClusterAlarms,
-  type DirectorView,
-  formatIpvsTable,
-} from '../../../src/model/status/status-tables.ts';
+import { buildVrrpRows, type DirectorView, formatIpvsTable } from '../../../src/model/status/status-tables.ts';
 import { agentState, instanceState } from '../../controller/host/facts/agent-state-fixture.ts';
+import { collectClusterAlarms } from './cluster-alarms.ts';
 
 const destination = {
   name: 'web1',
@@ -168,7 +164,9 @@ describe('a director that still runs keepalived', () => {
     ['after a priority-0 advertisement', receivingView(900, 0)],
   ])('is not shown as MASTER %s', (_title, view) => {
     expect(buildVrrpRows([view, unmanaged])[2]?.[3]).toBe('no adverts');
-    expect(collectClusterAlarms([view, unmanaged])).toEqual(['public has no MASTER among the reachable directors']);
+    expect(collectClusterAlarms([view, unmanaged])).toEqual([
+      'public has no MASTER, so no director answers for its VIPs (lb1 is BACKUP)',
+    ]);
   });
 });
 
@@ -183,7 +181,7 @@ describe('alarms', () => {
     );
     expect(collectClusterAlarms([view('lb1', 'BACKUP'), view('lb2', null)])).toEqual([
       'lb2 (10.0.0.1:22): cannot be reached',
-      'public has no MASTER among the reachable directors',
+      'public has no MASTER, so no director answers for its VIPs (lb1 is BACKUP)',
     ]);
   });
 

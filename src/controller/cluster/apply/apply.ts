@@ -23,13 +23,14 @@ import { retireRemovedDirectors } from '../removed-hosts/retire-directors.ts';
 import type { ApplyVerifier } from './apply-verifier.ts';
 import { switchDefaultRoute } from './default-route.ts';
 import { withExchangeKey } from './distribute-peer-sync-key.ts';
-import { convergeHost, failHost, type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
+import { convergeHost, failHost, type HostRun, type Run } from './execute-host-commands.ts';
 import { pinBackups, unpinBackups } from './force-backup-state.ts';
 import { prepareJoins } from './join-instances.ts';
 import { findNewInstances, moveToPreferredDirectors } from './move-to-preferred-master.ts';
 import { prepareRealserver } from './prepare-realservers.ts';
-import { applyDirector, refreshAgent, sortDirectorsForApply } from './update-directors.ts';
+import { applyDirector, sortDirectorsForApply } from './update-directors.ts';
 import { stageReleases } from './upload-agent-release.ts';
+import { waitForAgents } from './wait-for-agents.ts';
 
 /** How long to wait for the connections of removed realservers to end: the default `drain.timeout`, and a margin. */
 const REMOVAL_DRAIN_TIMEOUT_MS = 630_000;
@@ -193,19 +194,14 @@ function removesActiveResource(wanted: RealserverNetwork, placed: RealserverNetw
  * connections.
  */
 async function waitForRemovedRealservers(run: Run, directors: readonly HostRun[], time: PollClock): Promise<boolean> {
-  const deadline = time.now() + REMOVAL_DRAIN_TIMEOUT_MS;
-  for (;;) {
-    for (const host of directors) if (run.stopping() || !(await refreshAgent(run, host))) return false;
-    const leaving = directors.filter(({ facts }) => (facts.agent?.state?.ipvs.leaving.length ?? 0) > 0);
-    const [first] = leaving;
-    if (first === undefined) return true;
-    if (time.now() > deadline) {
-      const message = `removed realservers still have connections, so their old settings were kept: ${first.facts.agent?.state?.ipvs.leaving.join(', ')}`;
-      const hint = 'run lvsctl apply again when lvsctl status no longer shows them as draining';
-      return failHost(run, first, createHostFailure(first.target.wanted.host, message, [hint]));
-    }
-    for (const host of leaving)
-      reportActivity(run, host, `draining removed realservers: ${host.facts.agent?.state?.ipvs.leaving.join(', ')}`);
-    await time.pause(POLL_MS);
-  }
+  const findObstacle = ({ facts }: HostRun): string | null => {
+    const { leaving = [] } = facts.agent?.state?.ipvs ?? {};
+    return leaving.length === 0 ? null : `draining removed realservers: ${leaving.join(', ')}`;
+  };
+  const wait = { intervalMs: POLL_MS, timeoutMs: REMOVAL_DRAIN_TIMEOUT_MS, isStale: true, canStop: true, time };
+  const end = await waitForAgents(run, directors, { ...wait, findObstacle });
+  if (typeof end === 'boolean') return end;
+  const message = `removed realservers still have connections, so their old settings were kept: ${end.host.facts.agent?.state?.ipvs.leaving.join(', ')}`;
+  const hint = 'run lvsctl apply again when lvsctl status no longer shows them as draining';
+  return failHost(run, end.host, createHostFailure(end.host.target.wanted.host, message, [hint]));
 }

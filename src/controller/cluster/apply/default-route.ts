@@ -2,7 +2,6 @@
  * Routes all of a realserver's off-link traffic through the directors, without losing SSH access to the realserver. The
  * realserver tries the new route for a limited time. It keeps the route only if a new SSH connection succeeds.
  */
-import { setTimeout as pause } from 'node:timers/promises';
 import { ROUTE_TRIAL_SECONDS } from '../../host/desired/default-route-script.ts';
 import { MANAGED_PATHS } from '../../host/desired/managed-file.ts';
 import { findPendingHostRoute, HOST_ROUTE_LABEL } from '../../host/operations/default-route.ts';
@@ -11,6 +10,7 @@ import type { Command } from '../../transport/shell/command.ts';
 import { extractErrorCause } from '../../transport/shell/error-cause.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
 import { createHostFailure, type HostFailure, toHostFailure } from '../host-failure.ts';
+import { pollUntil } from '../poll-clock.ts';
 import { failHost, type HostRun, type Run, reportActivity, runSteps } from './execute-host-commands.ts';
 
 const UNIT = 'lvs-default-route';
@@ -76,8 +76,7 @@ async function startTrial(
 }
 
 async function confirmRoute(run: Run, host: HostRun): Promise<boolean> {
-  const deadline = Date.now() + CONFIRM_TIMEOUT_MS;
-  while (Date.now() < deadline && !run.signal?.aborted) {
+  const read = async (): Promise<boolean> => {
     const newConnection = await run
       .connect?.(host.target.connection, { connectTimeoutMs: RESPONSE_TIMEOUT_MS })
       .catch(() => undefined);
@@ -89,10 +88,12 @@ async function confirmRoute(run: Run, host: HostRun): Promise<boolean> {
       (await runTrialCommand(newConnection, 'begun')) &&
       (await runTrialCommand(newConnection, 'confirm'));
     await newConnection?.close().catch(() => undefined);
-    if (isAccepted) return true;
-    await pause(POLL_MS);
-  }
-  return false;
+    return isAccepted;
+  };
+  return (
+    !run.signal?.aborted &&
+    pollUntil({ signal: run.signal, intervalMs: POLL_MS, timeoutMs: CONFIRM_TIMEOUT_MS, read, isDone: Boolean })
+  );
 }
 
 async function runTrialCommand(connection: Connection, subcommand: 'begun' | 'confirm'): Promise<boolean> {

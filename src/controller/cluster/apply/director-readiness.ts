@@ -2,10 +2,13 @@
 
 import { PEER_SYNC_PORT } from '../../../model/config/peer-sync-settings.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
+import type { VerificationFinding } from '../../../model/status/verification.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { AgentFacts } from '../../host/facts/agent-status.ts';
 import type { OperationContext } from '../../host/operations/host-operation-interface.ts';
-import { ALLOW_VRRP_HINT } from '../verify/vrrp-state.ts';
+import { verifyTable } from '../verify/service-state.ts';
+import { hasCode } from '../verify/state-finding.ts';
+import { ALLOW_VRRP_HINT, verifyMember } from '../verify/vrrp-state.ts';
 import { listJoiningInstances } from './join-instances.ts';
 
 export type Readiness =
@@ -30,7 +33,7 @@ export function checkReadiness(
   const { configHash, release } = context;
   const state = agent?.state;
   if (!state) return notReady(`the agent is not responding: ${agent?.silence ?? 'it is not running'}`);
-  const { config, ipvs } = state;
+  const { config } = state;
   if (config.error !== null && config.hash !== configHash) {
     return {
       ready: false,
@@ -41,8 +44,8 @@ export function checkReadiness(
   if (config.hash !== configHash) return notReady('the agent has not loaded the new configuration yet');
   if (release !== null && state.release !== release)
     return notReady(`the agent still runs release ${state.release.slice(0, 12)}`);
-  if (wanted.director?.usesIpvs && !ipvs.inSync)
-    return notReady(`the IPVS table is not up to date yet${ipvs.error ? `: ${ipvs.error}` : ''}`);
+  const [table] = wanted.director?.usesIpvs ? verifyTable(wanted.host, state) : [];
+  if (table !== undefined) return notReady(omitHost(table));
   const old = findOutdatedVrrpRelease(state, agent, context);
   if (old !== null) return notReady(`the VRRP process still runs release ${old.slice(0, 12)}`);
   const vrrp = checkVrrpReadiness(wanted, state, pinned, faulty);
@@ -78,18 +81,6 @@ function checkFirstResults({ checks, at }: AgentState): Readiness {
  * address detection every few seconds. A temporary conflict therefore clears within this time.
  */
 const ADDRESS_CONFLICT_TIMEOUT_MS = 10_000;
-const ADDRESS_CONFLICT_HINT =
-  'remove the address from the host with that MAC address; the director retries every few seconds and recovers once the address is free';
-
-/**
- * Reports the director as not ready if another host uses one of its VIPs. The director cannot serve traffic until the
- * conflict is fixed, and the update of the next director would fail too.
- */
-function checkAddressConflict({ name, state, cause, since, owners = [] }: InstanceState, at: number): Readiness | null {
-  if (state !== 'FAULT' || owners.length === 0) return null;
-  const why = `VRRP instance ${name} is in FAULT: ${cause}`;
-  return { ready: false, why, final: at - since >= ADDRESS_CONFLICT_TIMEOUT_MS, hints: [ADDRESS_CONFLICT_HINT] };
-}
 
 /** How long a joining director may take to hear the MASTER, in addition to the master-down interval. */
 const JOIN_TIMEOUT_MS = 10_000;
@@ -119,26 +110,37 @@ function checkVrrpReadiness(
   for (const { name, groupMembers = [] } of instances) {
     const instance = state.vrrp.instances.find((candidate) => candidate.name === name);
     if (instance === undefined || instance.state === 'INIT') return notReady(`VRRP instance ${name} has not started`);
+    if (faulty.includes(name)) continue;
     // A new member of a sync group gets its MASTER only when the MASTER of the group has the new configuration too.
     const followsGroup = state.vrrp.instances.some(
       (other) => groupMembers.includes(other.name) && other.state === 'BACKUP' && other.master !== null,
     );
-    const problem = faulty.includes(name)
-      ? null
-      : checkInstance(instance, state, { isPinned: pinned.includes(name), followsGroup });
+    const problem = checkInstance(instance, state, { isPinned: pinned.includes(name), followsGroup });
     if (problem !== null) return problem;
   }
   return { ready: true };
 }
 
+/** Of the instance's findings, only an address conflict stops the apply here, because it would hit the next director too. */
 function checkInstance(
   instance: InstanceState,
-  state: AgentState,
+  agent: AgentState,
   { isPinned, followsGroup }: { readonly isPinned: boolean; readonly followsGroup: boolean },
 ): Readiness | null {
-  if (isPinned) return checkAddressConflict(instance, state.at);
-  const problem = checkJoin(instance, state) ?? checkAddressConflict(instance, state.at);
-  if (problem !== null || instance.state !== 'BACKUP' || instance.master !== null || followsGroup) return problem;
+  const { director, at } = agent;
+  const joining = isPinned ? null : checkJoin(instance, agent);
+  if (joining !== null) return joining;
+  const conflict = verifyMember(instance.name, { director, at, instance }, []).find((finding) =>
+    hasCode(finding, 'state.address_conflict'),
+  );
+  if (conflict !== undefined && instance.state === 'FAULT')
+    return {
+      ready: false,
+      why: omitHost(conflict),
+      final: at - instance.since >= ADDRESS_CONFLICT_TIMEOUT_MS,
+      hints: conflict.hints,
+    };
+  if (isPinned || instance.state !== 'BACKUP' || instance.master !== null || followsGroup) return null;
   const gate = instance.waitingFor ? ` and is waiting for ${instance.waitingFor}` : '';
   return notReady(`VRRP instance ${instance.name} receives no advertisements from a MASTER${gate}`);
 }
@@ -154,6 +156,11 @@ export function listFaultyInstances(agent: AgentFacts | null): string[] {
   return state.vrrp.instances.flatMap(({ name, owners = [] }) =>
     joining.includes(name) || owners.length > 0 ? [name] : [],
   );
+}
+
+/** The apply puts the host name before every message itself. */
+function omitHost({ director, message }: VerificationFinding): string {
+  return message.replace(`${director} `, '');
 }
 
 function notReady(why: string): Readiness {

@@ -8,7 +8,6 @@
  * resumes the rollout.
  */
 
-import { setTimeout as pause } from 'node:timers/promises';
 import { listRouterIds } from '../../../model/config/vrrp-router-ids.ts';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
@@ -24,7 +23,7 @@ import { createHostFailure } from '../host-failure.ts';
 import { findInstancesSharingVips, type Pin } from '../plan/incompatible-vrrp.ts';
 import { ALLOW_VRRP_HINT } from '../verify/vrrp-state.ts';
 import { failHost, type HostRun, type Run, reportActivity, runSteps } from './execute-host-commands.ts';
-import { refreshAgent } from './update-directors.ts';
+import { refreshAgent, waitForAgents } from './wait-for-agents.ts';
 
 /**
  * How long to wait for an advertisement from the updated MASTER. The MASTER advertises immediately after its update,
@@ -138,24 +137,15 @@ function isMaster(host: HostRun, instance: string): boolean {
  * @param withMaster - the instances that have a MASTER; no advertisements are expected for the other instances
  */
 async function waitForAdverts(run: Run, host: HostRun, withMaster: readonly string[]): Promise<boolean> {
-  const deadline = Date.now() + ADVERT_TIMEOUT_MS;
-  for (;;) {
+  const findObstacle = (): string | null => {
     const waiting = getRunningInstances(host).find(
       ({ name, state, master }) => withMaster.includes(name) && state === 'BACKUP' && master === null,
     );
-    if (waiting === undefined) return true;
-    const why = `no advertisements from the MASTER of ${waiting.name} since the update`;
-    if (Date.now() > deadline || run.signal?.aborted) {
-      return failHost(
-        run,
-        host,
-        createHostFailure(host.target.wanted.host, `${why}; this director is still forced to stay BACKUP.`, [
-          `${ALLOW_VRRP_HINT}, and check the VRRP interface on both; then apply again`,
-        ]),
-      );
-    }
-    reportActivity(run, host, why);
-    await pause(POLL_MS);
-    if (!(await refreshAgent(run, host))) return false;
-  }
+    return waiting ? `no advertisements from the MASTER of ${waiting.name} since the update` : null;
+  };
+  const end = await waitForAgents(run, [host], { intervalMs: POLL_MS, timeoutMs: ADVERT_TIMEOUT_MS, findObstacle });
+  if (typeof end === 'boolean') return end;
+  const message = `${end.why}; this director is still forced to stay BACKUP.`;
+  const hint = `${ALLOW_VRRP_HINT}, and check the VRRP interface on both; then apply again`;
+  return failHost(run, host, createHostFailure(host.target.wanted.host, message, [hint]));
 }

@@ -9,7 +9,7 @@ import { createDirectorAgent } from '../director-agent.ts';
 import { handOver } from '../failover/failover.ts';
 import { createHostFailure, toHostFailure } from '../host-failure.ts';
 import { failHost, type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
-import { refreshAgent } from './update-directors.ts';
+import { refreshAgent } from './wait-for-agents.ts';
 
 /**
  * Lists the VRRP instances that no director ran before this apply. An instance also counts as new if a running instance

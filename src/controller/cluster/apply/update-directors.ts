@@ -3,18 +3,17 @@
  * director must be ready before the update of the next one starts.
  */
 
-import { setTimeout as pause } from 'node:timers/promises';
 import { countServingRoles } from '../../../model/status/external-vips.ts';
 import { AGENT_UNIT, VRRP_UNIT } from '../../host/desired/agent-units.ts';
-import { agentFact, getAgentCore } from '../../host/facts/agent-status.ts';
+import { getAgentCore } from '../../host/facts/agent-status.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
 import { keepDirectorSettingsInUse } from '../../host/operations/realserver-update-phases.ts';
-import { AGENT_QUERY } from '../../host/operations/required-host-facts.ts';
-import { createHostFailure, toHostFailure } from '../host-failure.ts';
+import { createHostFailure } from '../host-failure.ts';
 import { buildHostContext } from '../plan/plan.ts';
 import { checkReadiness, listFaultyInstances } from './director-readiness.ts';
-import { convergeHost, failHost, type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
+import { convergeHost, failHost, type HostRun, type Run } from './execute-host-commands.ts';
 import { quoteJournal } from './unit-journal.ts';
+import { waitForAgents } from './wait-for-agents.ts';
 
 /**
  * How long an agent may take to become ready after it starts. The agent waits at most 10 s for its first health check
@@ -54,24 +53,19 @@ export async function applyDirector(run: Run, host: HostRun): Promise<boolean> {
  */
 export async function waitUntilReady(run: Run, host: HostRun, faulty: readonly string[] = []): Promise<boolean> {
   const { wanted } = host.target;
-  const deadline = Date.now() + READY_TIMEOUT_MS;
-  for (;;) {
-    const pinned = run.shared.pins.map(({ instance }) => instance);
-    const state = checkReadiness(wanted, host.facts.agent, buildHostContext(host.facts, run.shared), pinned, faulty);
-    if (state.ready) return true;
-    if (run.signal?.aborted)
-      return failHost(run, host, {
-        ...createHostFailure(wanted.host, `interrupted before the director was ready: ${state.why}`),
-        kind: 'interrupted',
-      });
-    if (state.final || Date.now() > deadline) {
-      const hints = [...(state.hints ?? []), ...(await listJournalHints(host))];
-      return failHost(run, host, createHostFailure(wanted.host, `${state.why}.`, hints));
-    }
-    reportActivity(run, host, state.why);
-    await pause(POLL_MS);
-    if (!(await refreshAgent(run, host))) return false;
-  }
+  const pinned = run.shared.pins.map(({ instance }) => instance);
+  const check = () =>
+    checkReadiness(wanted, host.facts.agent, buildHostContext(host.facts, run.shared), pinned, faulty);
+  const findObstacle = (): string | null => {
+    const state = check();
+    return state.ready || state.final ? null : state.why;
+  };
+  if (!(await waitForAgents(run, [host], { intervalMs: POLL_MS, timeoutMs: READY_TIMEOUT_MS, findObstacle })))
+    return false;
+  const state = check();
+  if (state.ready) return true;
+  const hints = [...(state.hints ?? []), ...(await listJournalHints(host))];
+  return failHost(run, host, createHostFailure(wanted.host, `${state.why}.`, hints));
 }
 
 /**
@@ -81,19 +75,4 @@ export async function waitUntilReady(run: Run, host: HostRun, faulty: readonly s
 async function listJournalHints({ connection, facts }: HostRun): Promise<string[]> {
   const state = facts.agent?.state;
   return state?.vrrp.alive ? [JOURNAL_HINT] : quoteJournal(connection, [state ? VRRP_UNIT : AGENT_UNIT]);
-}
-
-/**
- * Reads the current state of the host's agent again, but no other information about the host. Returns false if the
- * connection is lost.
- */
-export async function refreshAgent(run: Run, host: HostRun): Promise<boolean> {
-  try {
-    const step = { name: agentFact.name, text: agentFact.script(AGENT_QUERY) };
-    const { steps } = await host.connection.runScript([step], run.signal ? { signal: run.signal } : {});
-    host.facts = { ...host.facts, agent: agentFact.parse(steps[0]?.stdout ?? '') };
-    return true;
-  } catch (error) {
-    return failHost(run, host, toHostFailure(host.target.wanted.host, error));
-  }
 }

@@ -26,7 +26,7 @@ import {
   reportActivity,
   runSteps,
 } from '../apply/execute-host-commands.ts';
-import { refreshAgent } from '../apply/update-directors.ts';
+import { refreshAgent } from '../apply/wait-for-agents.ts';
 import { readRecords } from '../history/director-records.ts';
 import { HOST_LOG } from '../host-change-log.ts';
 import { toHostFailure } from '../host-failure.ts';

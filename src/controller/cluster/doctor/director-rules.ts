@@ -163,7 +163,7 @@ function isExternalChange({ kind, code, message }: AgentEvent): boolean {
   return kind === 'ipvs' && message.includes(LEGACY_EXTERNAL_CHANGE_TEXT);
 }
 
-/** Reports agents that do not respond, their alarms, and changes to the IPVS table made by other programs. */
+/** Reports agents that do not respond, and changes to the IPVS table made by other programs. */
 export function diagnoseAgents(evidence: ClusterEvidence): Finding[] {
   return listReachableDirectors(evidence).flatMap(({ host, plan, read }): Finding[] => {
     if (plan.unmanaged) return [];
@@ -182,27 +182,14 @@ export function diagnoseAgents(evidence: ClusterEvidence): Finding[] {
       ];
     }
     const externalChange = read.events.findLast(isExternalChange);
+    if (externalChange === undefined) return [];
     return [
-      ...agent.state.alarms.map(
-        (alarm): Finding => ({
-          ...base,
-          step: 'host',
-          severity: 'remark',
-          what: `${host}: ${alarm}`,
-          seen: 'an alarm of the agent',
-          mend: [],
-        }),
-      ),
-      ...(externalChange === undefined
-        ? []
-        : [
-            {
-              ...base,
-              what: `another program changed the IPVS table on ${host}; lvs-agent has restored it`,
-              seen: `${new Date(externalChange.at).toISOString().slice(11, 19)} UTC: ${externalChange.message}`,
-              mend: ['stop the program that changes IPVS on this host, such as a script, a cron job or ldirectord'],
-            },
-          ]),
+      {
+        ...base,
+        what: `another program changed the IPVS table on ${host}; lvs-agent has restored it`,
+        seen: `${new Date(externalChange.at).toISOString().slice(11, 19)} UTC: ${externalChange.message}`,
+        mend: ['stop the program that changes IPVS on this host, such as a script, a cron job or ldirectord'],
+      },
     ];
   });
 }

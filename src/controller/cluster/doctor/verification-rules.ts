@@ -1,5 +1,6 @@
 /** Presents the failures and warnings of the cluster verification as findings of `lvsctl doctor`. Does no I/O. */
 import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { isNotice } from '../verify/state-finding.ts';
 import type { ClusterEvidence } from './diagnostic-data.ts';
 import type { Finding } from './finding.ts';
 
@@ -20,6 +21,7 @@ const STEPS: Readonly<Record<string, Finding['step']>> = {
   'path.answer_dropped': 'answer',
   'path.answer_bypasses_director': 'answer',
   'path.handshakes_stalled': 'answer',
+  'path.handshakes_failed': 'answer',
 };
 
 /** A broken realserver that gets no traffic does not stop a change. It is still a problem that an operator must fix. */
@@ -52,7 +54,7 @@ function toDoctorFinding(finding: VerificationFinding, directors: readonly strin
   const events = realserver === null ? [] : [`lvsctl events --realserver ${realserver}`];
   return {
     code,
-    step: STEPS[code] ?? (isPath ? 'realserver' : 'owner'),
+    step: STEPS[code] ?? (isPath ? 'realserver' : isNotice(finding) ? 'host' : 'owner'),
     severity: severity === 'failure' || BROKEN_REALSERVER.has(code) ? 'problem' : 'remark',
     host: realserver ?? director,
     service,

@@ -6,7 +6,7 @@ import { countConnections } from '../../../model/status/drain.ts';
 import type { DirectorAgent } from '../director-agent.ts';
 import { DirectorBroadcast, type DirectorFailure } from '../director-broadcast.ts';
 import { HostError } from '../host-failure.ts';
-import { type PollClock, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
+import { type PollClock, pollUntil, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import { ClientWatcher, type RemainingClients } from './client-watcher.ts';
 import { describeRules, formatDrainProgress, listDrainWarnings } from './drain-messages.ts';
 import { continuesAfterTimeout, type DrainBody, type DrainTarget, type TimeoutAction } from './drain-plan.ts';
@@ -88,7 +88,7 @@ export async function drain(options: DrainOptions): Promise<DrainResult> {
     '/v1/drain',
     requests.map((order) => ({ ...order, owner })),
   );
-  await waitForZeroWeight(broadcast, targets, time);
+  await waitForZeroWeight(broadcast, targets);
   const silenceMs = getSilenceLimit(waitMs ?? 0);
   const watcher = new ClientWatcher({ ...options, silenceMs, deadlineMs: startMs + (waitMs ?? 0), time });
   const realservers = await watchClients({ ...options, time, broadcast, watcher, startMs }).finally(() =>
@@ -109,7 +109,9 @@ async function watchClients(run: RunningDrain): Promise<RealserverDrainResult[]>
   const { config, broadcast, watcher, waitMs, time } = run;
   const done: RealserverDrainResult[] = [];
   const noted = new Set<string>();
-  for (let pending = run.targets; ; await broadcast.poll()) {
+  let pending = run.targets;
+  const read = async (isFirst: boolean): Promise<void> => {
+    if (!isFirst) await broadcast.poll();
     const states = broadcast.states();
     const counts = waitMs === null || broadcast.isEmpty ? [] : await watcher.count(pending, states);
     const elapsedMs = time.now() - run.startMs;
@@ -131,9 +133,10 @@ async function watchClients(run: RunningDrain): Promise<RealserverDrainResult[]>
       run.doing(realserver, formatDrainProgress(remaining, (waitMs ?? 0) - elapsedMs, absent));
       return true;
     });
-    if (pending.length === 0) return done;
-    await time.pause(POLL_MS);
-  }
+  };
+  // getOutcome ends the wait of each realserver.
+  await pollUntil({ time, intervalMs: POLL_MS, timeoutMs: Infinity, read, isDone: () => pending.length === 0 });
+  return done;
 }
 
 /** How long a drain may outlast its timeout to confirm that no client is left. */
@@ -171,12 +174,7 @@ function getsNoNewClients(broadcast: DirectorBroadcast, { realserver, services }
  * Waits until the drained realservers have weight 0 in the kernel of every director. If this takes too long on a
  * director, a failure is recorded, but that director is still polled.
  */
-async function waitForZeroWeight(
-  broadcast: DirectorBroadcast,
-  drainTargets: readonly DrainTarget[],
-  time: PollClock,
-): Promise<void> {
-  const deadline = time.now() + ZERO_WEIGHT_TIMEOUT_MS;
+async function waitForZeroWeight(broadcast: DirectorBroadcast, drainTargets: readonly DrainTarget[]): Promise<void> {
   const describeNonZeroWeights = (state: AgentState): string[] =>
     drainTargets
       .filter((target) => isDrainedAt(state, target))
@@ -184,17 +182,11 @@ async function waitForZeroWeight(
         const { weight } = countConnections(state, realserver, services);
         return weight > 0 ? [`${realserver} still has weight ${weight}`] : [];
       });
-  while (broadcast.states().some((state) => describeNonZeroWeights(state).length > 0)) {
-    if (time.now() < deadline) {
-      await time.pause(POLL_MS);
-      await broadcast.poll();
-      continue;
-    }
-    for (const state of broadcast.states()) {
-      const found = describeNonZeroWeights(state);
-      const why = state.ipvs.error === null ? '' : `: ${state.ipvs.error}`;
-      if (found.length > 0) broadcast.fail(state.director, new HostError(state.director, `${found.join(', ')}${why}`));
-    }
-    return;
+  const isDone = (): boolean => broadcast.states().every((state) => describeNonZeroWeights(state).length === 0);
+  await broadcast.pollUntil(POLL_MS, ZERO_WEIGHT_TIMEOUT_MS, isDone);
+  for (const state of broadcast.states()) {
+    const found = describeNonZeroWeights(state);
+    const why = state.ipvs.error === null ? '' : `: ${state.ipvs.error}`;
+    if (found.length > 0) broadcast.fail(state.director, new HostError(state.director, `${found.join(', ')}${why}`));
   }
 }

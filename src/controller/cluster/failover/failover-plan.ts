@@ -210,7 +210,8 @@ function findMaster(group: InstanceGroup, states: ReadonlyMap<string, AgentState
   );
   for (const [index, found] of masters.entries()) {
     const name = group[index]?.name ?? '';
-    if (found.length === 0) throw new FailoverRefusedError(`${name} has no MASTER, so there is nothing to hand over`);
+    if (found.length === 0)
+      throw new FailoverRefusedError(`no director is MASTER of ${name}, so there is nothing to hand over`);
     if (found.length > 1)
       throw new FailoverRefusedError(`${name} has ${found.length} MASTERs: ${found.join(' and ')}`, [
         "they do not receive each other's advertisements; check the network between them",
@@ -276,7 +277,7 @@ function buildHoldHints(state: AgentState | undefined, director: string, name: s
 }
 
 /** Returns why director `to` cannot become MASTER of the instance, or null if it can. */
-export function findTakeoverBlocker(
+function findTakeoverBlocker(
   instance: InstanceConfig,
   states: ReadonlyMap<string, AgentState>,
   from: string,

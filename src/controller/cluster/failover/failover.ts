@@ -19,7 +19,7 @@ import {
 } from '../../host/facts/established-connections.ts';
 import type { DirectorAgent } from '../director-agent.ts';
 import { HostError } from '../host-failure.ts';
-import { type PollClock, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
+import { type PollClock, pollUntil, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import type { FailoverMove } from './failover-plan.ts';
 
 /**
@@ -33,6 +33,8 @@ const HOLD_MS = 30_000;
  * later lifts only its own restrictions.
  */
 const HOLD_OWNER = 'lvsctl failover';
+/** The agents end a hand-over themselves much sooner. */
+const MAX_HAND_OVER_MS = 3_600_000;
 const POLL_MS = 200;
 /**
  * How long to wait for IPVS connection sync to catch up. A director that has just started learns a busy connection
@@ -102,25 +104,26 @@ export async function handOver(options: HandOverOptions): Promise<HandOverResult
  * realservers send their replies to the gateway address, which also moves to the next MASTER.
  * @returns the number of connections that are still not synced
  */
-async function waitForConnectionSync({
-  move,
-  directors,
-  doing,
-  time = SYSTEM_POLL_CLOCK,
-}: HandOverOptions): Promise<number> {
+function waitForConnectionSync({ move, directors, doing, time }: HandOverOptions): Promise<number> {
   const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
-  const deadline = time.now() + SYNC_TIMEOUT_MS;
-  for (;;) {
+  const read = async (): Promise<number> => {
     const [onOldMaster, onSuccessor] = await listConnectionsOnBoth(old, successor, move.translated);
     // If a connection list is truncated or unreadable, the two directors cannot be compared. Then assume that none of
     // the old MASTER's connections has been synced.
-    const count = onOldMaster.isWhole
+    return onOldMaster.isWhole
       ? findUnsyncedConnections(onSuccessor.isWhole ? onSuccessor : NO_CONNECTIONS, onOldMaster, []).length
       : Math.max(onOldMaster.connections.size, countNatConnections(await old.state()));
-    if (count === 0 || time.now() > deadline) return count;
+  };
+  const onWait = (count: number) =>
     doing(move.to, `waiting for ${formatConnectionCount(count)} to sync from ${move.from}`);
-    await time.pause(SYNC_POLL_MS);
-  }
+  return pollUntil({
+    time,
+    intervalMs: SYNC_POLL_MS,
+    timeoutMs: SYNC_TIMEOUT_MS,
+    read,
+    isDone: (count) => count === 0,
+    onWait,
+  });
 }
 
 /** Counts the established connections of all NAT services, from the counters of the IPVS table. */
@@ -162,7 +165,7 @@ async function transferRole(options: HandOverOptions): Promise<TransferResult> {
   await old.post('/v1/yield', { instance: first });
   const startMs = time.now();
   let progress = NEW_HAND_OVER;
-  for (;;) {
+  const read = async (): Promise<TransferResult | null> => {
     const [before, after] = await Promise.all([old.state(), successor.state()]);
     const elapsedMs = time.now() - startMs;
     if (move.instances.every((name) => getRole(after, name) === 'MASTER'))
@@ -175,8 +178,10 @@ async function transferRole(options: HandOverOptions): Promise<TransferResult> {
       );
     if (elapsedMs > TAKEOVER_TIMEOUT_MS && instance?.handingOver === undefined)
       return toFailedResult(`${move.to} did not become MASTER of ${first}: ${describeSuccessorState(after, first)}`);
-    await time.pause(POLL_MS);
-  }
+    return null;
+  };
+  const result = await pollUntil({ time, intervalMs: POLL_MS, timeoutMs: MAX_HAND_OVER_MS, read });
+  return result ?? toFailedResult(`${move.from} is still handing ${first} over; see lvsctl status`);
 }
 
 function describeSuccessorState(state: AgentState, name: string): string {
@@ -195,9 +200,8 @@ async function waitForRelayedConnections(options: HandOverOptions): Promise<numb
   const { move, directors, oldAddresses, waitMs, doing, stopping, time = SYSTEM_POLL_CLOCK } = options;
   const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
   if (move.relayed.length > 0) await time.pause(SYNC_FLUSH_MS);
-  const deadline = time.now() + waitMs;
   let unsyncedConnections: readonly string[] | undefined;
-  for (;;) {
+  const read = async (): Promise<number | null> => {
     const [onOldMaster, onSuccessor] =
       move.relayed.length === 0
         ? [NO_CONNECTIONS, NO_CONNECTIONS]
@@ -207,15 +211,16 @@ async function waitForRelayedConnections(options: HandOverOptions): Promise<numb
       findUnsyncedConnections(onSuccessor, onOldMaster, oldAddresses),
       unsyncedConnections,
     );
-    const left = unsyncedConnections.length;
-    if (left === 0) await endRelay(options);
-    if (left === 0 || time.now() > deadline || stopping()) return left;
+    if (unsyncedConnections.length === 0) await endRelay(options);
+    return unsyncedConnections.length;
+  };
+  const onWait = (left: number | null): void =>
     doing(
       move.to,
-      `relaying ${formatConnectionCount(left)} to ${move.from} until ${left === 1 ? 'it is' : 'they are'} synced`,
+      `relaying ${formatConnectionCount(left ?? 0)} to ${move.from} until ${left === 1 ? 'it is' : 'they are'} synced`,
     );
-    await time.pause(CONNECTIONS_POLL_MS);
-  }
+  const isDone = (left: number | null): boolean => !left || stopping();
+  return pollUntil({ time, intervalMs: CONNECTIONS_POLL_MS, timeoutMs: waitMs, read, isDone, onWait });
 }
 
 /**

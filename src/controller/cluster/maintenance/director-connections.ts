@@ -10,7 +10,7 @@ import type { Connect, Connection } from '../../transport/ssh/connection.ts';
 import { createDirectorAgent, type DirectorAgent } from '../director-agent.ts';
 import { FatalHostError, HostError } from '../host-failure.ts';
 import { acquireLock, type Lock, type LockHolder, type LockOptions } from '../lock.ts';
-import type { PollClock } from '../poll-clock.ts';
+import { type PollClock, pollUntil } from '../poll-clock.ts';
 import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../poll-directors.ts';
 import type { Target } from '../read-hosts.ts';
 
@@ -35,22 +35,20 @@ export async function fetchAllStates(directors: DirectorConnections, time: PollC
  * maintenance
  */
 export async function fetchAllViews(directors: DirectorConnections, time: PollClock): Promise<DirectorView[]> {
-  const deadline = time.now() + DIRECTOR_TIMEOUT_MS;
-  for (;;) {
-    const views = await directors.views();
-    const unresponsive = views.find(({ state }) => state === null);
-    if (unresponsive === undefined) return views;
-    if (time.now() > deadline) {
-      const why =
-        unresponsive.foreign === undefined ? unresponsive.silence : `it still runs ${unresponsive.foreign.program}`;
-      throw new HostError(
-        unresponsive.director,
-        `maintenance requires all directors, but this one is not responding: ${why}`,
-        ['to continue without it, run lvsctl drain REALSERVER --wait, do the work, then run lvsctl undrain REALSERVER'],
-      );
-    }
-    await time.pause(POLL_MS);
-  }
+  const isDone = (views: readonly DirectorView[]): boolean => views.every(({ state }) => state !== null);
+  const views = await pollUntil({
+    time,
+    intervalMs: POLL_MS,
+    timeoutMs: DIRECTOR_TIMEOUT_MS,
+    read: () => directors.views(),
+    isDone,
+  });
+  const silent = views.find(({ state }) => state === null);
+  if (silent === undefined) return views;
+  const why = silent.foreign === undefined ? silent.silence : `it still runs ${silent.foreign.program}`;
+  throw new HostError(silent.director, `maintenance requires all directors, but this one is not responding: ${why}`, [
+    'to continue without it, run lvsctl drain REALSERVER --wait, do the work, then run lvsctl undrain REALSERVER',
+  ]);
 }
 
 export class SshDirectorConnections implements DirectorConnections {

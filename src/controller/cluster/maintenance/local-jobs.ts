@@ -21,7 +21,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import type { PollClock } from '../poll-clock.ts';
+import { type PollClock, pollUntil } from '../poll-clock.ts';
 
 const storedJob = z.object({
   /** Identifies the command, so that a resumed run accepts only results of the same command. */
@@ -134,12 +134,9 @@ export function readJobState(job: LocalJob): JobState {
 export async function stopJob(job: LocalJob, time: PollClock): Promise<void> {
   if (readJobState(job).kind !== 'running') return;
   const send = (signal: NodeJS.Signals | 0): boolean => attempt(() => process.kill(-job.pid, signal)) ?? false;
-  const deadline = time.now() + STOP_GRACE_MS;
   send('SIGTERM');
-  while (send(0)) {
-    if (time.now() > deadline) return void send('SIGKILL');
-    await time.pause(STOP_POLL_MS);
-  }
+  const wait = { intervalMs: STOP_POLL_MS, timeoutMs: STOP_GRACE_MS, read: () => !send(0), isDone: Boolean };
+  if (!(await pollUntil({ time, ...wait }))) send('SIGKILL');
 }
 
 function readJob(folder: string): LocalJob | null {

@@ -1,18 +1,12 @@
-/**
- * Prepares a director for maintenance by moving its MASTER roles to other directors. After the maintenance, checks that
- * the director can become MASTER again.
- */
+/** Prepares a director for maintenance by moving its MASTER roles to other directors. */
 
 import type { Config } from '../../../model/config/config.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { formatConnectionCount, handOver } from '../failover/failover.ts';
-import {
-  type FailoverMove,
-  FailoverRefusedError,
-  findTakeoverBlocker,
-  planFailover,
-} from '../failover/failover-plan.ts';
+import { type FailoverMove, FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
 import type { PollClock } from '../poll-clock.ts';
+import { hasCode } from '../verify/state-finding.ts';
+import { verifyState } from '../verify/state-verification.ts';
 import { type DirectorConnections, fetchAllStates, fetchAllViews } from './director-connections.ts';
 import { findExternalVipRisks } from './external-vip-holders.ts';
 import { type HostProblem, type MaintenanceVerifier, summarizeFailures } from './maintenance-verifier.ts';
@@ -38,7 +32,7 @@ export interface EvacuationOptions {
  */
 export async function evacuateDirector(options: EvacuationOptions): Promise<HostProblem | null> {
   const { config, connections, director, time } = options;
-  if (config.directors.length === 1)
+  if (!hasSuccessor(config))
     return { why: `${director} is the only director, so maintenance would cause an outage`, hints: [] };
   const blocker = await checkExternalVips(options);
   if (blocker !== null) return blocker;
@@ -102,32 +96,21 @@ function listMasterInstances(views: readonly DirectorView[], director: string): 
   return instances.filter(({ state }) => state === 'MASTER').map(({ name }) => name);
 }
 
-function findInstanceWithoutMaster(config: Config, views: readonly DirectorView[], director: string) {
-  const served = new Set(
-    views.flatMap((view) => (view.director === director ? [] : listMasterInstances(views, view.director))),
+/** The MASTER may be another director or an unmanaged peer. */
+function findInstanceWithoutMaster(
+  config: Config,
+  views: readonly DirectorView[],
+  director: string,
+): HostProblem | null {
+  const orphan = verifyState(config, views).find((finding) =>
+    hasCode(finding, 'state.no_master', 'state.master_unknown'),
   );
-  const orphan = config.instances.find(({ name }) => !served.has(name));
-  return orphan === undefined
-    ? null
-    : { why: `cannot take ${director} out of service: no other director is MASTER of ${orphan.name}`, hints: [] };
+  return orphan === undefined ? null : { why: `cannot take ${director} out of service: ${orphan.message}`, hints: [] };
 }
 
-/**
- * Checks that the director is able to become MASTER of all its instances after maintenance. Returns null if so,
- * otherwise a description of the problem.
- */
-export function findDirectorProblem(config: Config, views: readonly DirectorView[], director: string): string | null {
-  const states = new Map(views.flatMap((view) => (view.state === null ? [] : [[view.director, view.state] as const])));
-  const view = views.find((directorView) => directorView.director === director);
-  if (view?.state == null) return view?.silence ?? 'its agent is not responding';
-  for (const instance of config.instances) {
-    if (!instance.speakers.some((speaker) => speaker.director === director)) continue;
-    const master = [...states.keys()].find((name) => listMasterInstances(views, name).includes(instance.name));
-    // With preemption, the director may already be MASTER again.
-    if (master === director) continue;
-    if (master === undefined) return `${instance.name} has no MASTER`;
-    const why = findTakeoverBlocker(instance, states, master, director);
-    if (why !== null) return why;
-  }
-  return view.state.ipvs.inSync ? null : 'its IPVS table is not up to date yet';
+/** Whether there is another director, or unmanaged peers that can hold every VIP. */
+function hasSuccessor({ instances, directors, externalVips = [] }: Config): boolean {
+  if (directors.length > 1) return true;
+  const hasOtherVips = externalVips.length > 0 || directors.some(({ vips }) => vips.length > 0);
+  return !hasOtherVips && instances.length > 0 && instances.every(({ foreignPeers }) => foreignPeers.length > 0);
 }

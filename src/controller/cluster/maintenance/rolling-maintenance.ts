@@ -14,7 +14,7 @@ import type { TimeoutAction } from '../drain/drain-plan.ts';
 import { getDrainOwnership } from '../drain/maintenance-drains.ts';
 import type { OpenRealserver } from '../drain/realserver-sockets.ts';
 import { createHostFailure, type HostFailure, toHostFailure } from '../host-failure.ts';
-import type { PollClock } from '../poll-clock.ts';
+import { type PollClock, pollUntil } from '../poll-clock.ts';
 import { chooseNextBatch, listDrainTargets, type MaintainedHost, sortForMaintenance } from './batches.ts';
 import { type DirectorConnections, fetchAllStates } from './director-connections.ts';
 import { drainForMaintenance, undrainAfterMaintenance } from './drain-realservers.ts';
@@ -204,15 +204,18 @@ function createPolicyStop(why: string, hints: readonly string[] = []): StopReaso
  * Chooses the next batch of hosts. If no host can be taken out of service yet, retries for a while, because a host that
  * has just returned to service may not have its weight back yet.
  */
-async function waitForNextBatch(run: MaintenanceOptions, waiting: readonly MaintainedHost[], size: number) {
-  const deadline = run.time.now() + QUORUM_TIMEOUT_MS;
-  for (;;) {
-    const states = await fetchAllStates(run.connections, run.time);
-    const next = chooseNextBatch(run.config, states, sortForMaintenance(waiting, states), size);
-    if (next.hosts.length > 0 || run.stopping() || run.time.now() > deadline) return next;
-    run.reporter.doing(waiting[0]?.name ?? '', `waiting: ${next.objections.join('; ')}`);
-    await run.time.pause(POLL_MS);
-  }
+function waitForNextBatch(run: MaintenanceOptions, waiting: readonly MaintainedHost[], size: number) {
+  return pollUntil({
+    time: run.time,
+    intervalMs: POLL_MS,
+    timeoutMs: QUORUM_TIMEOUT_MS,
+    read: async () => {
+      const states = await fetchAllStates(run.connections, run.time);
+      return chooseNextBatch(run.config, states, sortForMaintenance(waiting, states), size);
+    },
+    isDone: (next) => next.hosts.length > 0 || run.stopping(),
+    onWait: (next) => run.reporter.doing(waiting[0]?.name ?? '', `waiting: ${next.objections.join('; ')}`),
+  });
 }
 
 /**

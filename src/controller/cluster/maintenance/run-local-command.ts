@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
 import { StringDecoder } from 'node:string_decoder';
 import { createHostFailure, HostError } from '../host-failure.ts';
+import { pollUntil } from '../poll-clock.ts';
 import { LineBuffer } from './line-buffer.ts';
 import { getOutputPath, type JobState, type LocalJob, type LocalJobs, readJobState, stopJob } from './local-jobs.ts';
 import type { MaintenanceWork, WorkContext, WorkResult } from './maintenance-task.ts';
@@ -116,19 +117,21 @@ async function waitForEarlierJobs(
   hosts: readonly string[],
   { time, timeoutMs, signal, doing }: WorkContext,
 ): Promise<BatchResult | null> {
-  const deadline = time.now() + timeoutMs;
-  for (let isFirst = true; ; isFirst = false) {
-    if (signal.aborted) return () => ({ outcome: 'left', note: 'interrupted before the work started' });
-    const job = jobs.find(hosts).find((candidate) => readJobState(candidate).kind === 'running');
-    if (job === undefined) return null;
-    if (time.now() > deadline)
-      return fail(
-        'an earlier maintenance command is still running on the controller',
-        `its output is in ${getOutputPath(job)}; to end it, run: kill -- -${job.pid}`,
-      );
-    if (isFirst) for (const host of hosts) doing(host, 'waiting for an earlier command on the controller to finish');
-    await time.pause(POLL_MS);
-  }
+  const job = await pollUntil({
+    time,
+    signal,
+    intervalMs: POLL_MS,
+    timeoutMs,
+    read: () => jobs.find(hosts).find((candidate) => readJobState(candidate).kind === 'running'),
+    isDone: (running) => running === undefined,
+    onWait: (_, isFirst) => {
+      if (isFirst) for (const host of hosts) doing(host, 'waiting for an earlier command on the controller to finish');
+    },
+  });
+  if (signal.aborted) return () => ({ outcome: 'left', note: 'interrupted before the work started' });
+  if (job === undefined) return null;
+  const hint = `its output is in ${getOutputPath(job)}; to end it, run: kill -- -${job.pid}`;
+  return fail('an earlier maintenance command is still running on the controller', hint);
 }
 
 /** Passes on the output of a job until the job ends. After a timeout or abort, the job is stopped. */
@@ -154,15 +157,23 @@ async function followJob(
     }
   };
   try {
-    for (;;) {
-      const state = readJobState(job);
+    const read = async () => {
+      const current = readJobState(job);
       await readOutput();
-      if (state.kind !== 'running' || isOver()) lines.flush();
-      if (state.kind !== 'running') return toBatchResult(state, lines.last, hint);
-      if (signal.aborted) return () => ({ outcome: 'left', note: 'the command was stopped before it finished' });
-      if (isOver()) return fail(`the command did not finish within ${Math.round(timeoutMs / 1000)} s`, hint);
-      await time.pause(POLL_MS);
-    }
+      return current;
+    };
+    const state = await pollUntil({
+      time,
+      signal,
+      intervalMs: POLL_MS,
+      timeoutMs,
+      read,
+      isDone: ({ kind }) => kind !== 'running',
+    });
+    lines.flush();
+    if (state.kind !== 'running') return toBatchResult(state, lines.last, hint);
+    if (signal.aborted) return () => ({ outcome: 'left', note: 'the command was stopped before it finished' });
+    return fail(`the command did not finish within ${Math.round(timeoutMs / 1000)} s`, hint);
   } finally {
     await stopJob(job, time);
     await file.close();

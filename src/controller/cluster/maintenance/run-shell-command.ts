@@ -1,6 +1,7 @@
 /** Runs a shell command on a drained host as the maintenance work. The command may reboot the host. */
 
 import { HostError, toHostFailure } from '../host-failure.ts';
+import { pollUntil } from '../poll-clock.ts';
 import {
   type CommandState,
   type CommandStatus,
@@ -29,16 +30,18 @@ async function runOnHost(session: HostSession, command: string, context: WorkCon
   const { time, timeoutMs, doing } = context;
   const deadline = time.now() + timeoutMs;
   try {
-    for (;;) {
-      const output = await session.run(START_SCRIPT, command, getEpochSeconds());
-      const [status = '', ...other] = output.trimEnd().split('\n');
-      if (status === 'done') return { outcome: 'done', note: 'the command already succeeded in an earlier run' };
-      if (status !== 'busy') break;
-      if (context.signal.aborted || time.now() > deadline)
-        throw new HostError(session.host, `an earlier maintenance command is still running: ${other.join(' ')}`);
-      doing(session.host, `waiting for an earlier command to finish: ${other.join(' ')}`);
-      await time.pause(POLL_MS);
-    }
+    const [status, ...other] = await pollUntil({
+      time,
+      signal: context.signal,
+      intervalMs: POLL_MS,
+      timeoutMs,
+      read: async () => (await session.run(START_SCRIPT, command, getEpochSeconds())).trimEnd().split('\n'),
+      isDone: ([word]) => word !== 'busy',
+      onWait: ([, ...earlier]) => doing(session.host, `waiting for an earlier command to finish: ${earlier.join(' ')}`),
+    });
+    if (status === 'done') return { outcome: 'done', note: 'the command already succeeded in an earlier run' };
+    if (status === 'busy')
+      throw new HostError(session.host, `an earlier maintenance command is still running: ${other.join(' ')}`);
     return await waitForCommand(session, context, deadline);
   } catch (error) {
     return { outcome: 'failed', failure: toHostFailure(session.host, error) };
@@ -60,22 +63,27 @@ async function waitForCommand(
   const lineBuffer = new LineBuffer((text) => onOutput(host, text));
   let position = 0;
   let bootId: string | undefined;
-  for (;;) {
+  const read = async () => {
     const status = await pollCommand(session, position);
-    if (status === null && signal.aborted) return ABANDONED;
-    if (status !== null) {
-      bootId ??= status.bootId;
-      position = status.position;
-      lineBuffer.append(status.output);
-      const state = classifyCommandStatus(status, bootId);
-      const end = toWorkResult(host, state, lineBuffer.last);
-      if (end !== null) return end;
-      doing(host, state.kind === 'rebooting' ? 'shutting down' : 'running the command');
-    } else doing(host, 'not responding: the host is rebooting or unreachable');
-    if (signal.aborted) return ABANDONED;
-    if (time.now() > deadline) throw createTimeoutError(host, status, timeoutMs);
-    await time.pause(POLL_MS);
-  }
+    if (status === null) return { status, end: null, activity: 'not responding: the host is rebooting or unreachable' };
+    bootId ??= status.bootId;
+    position = status.position;
+    lineBuffer.append(status.output);
+    const state = classifyCommandStatus(status, bootId);
+    const activity = state.kind === 'rebooting' ? 'shutting down' : 'running the command';
+    return { status, end: toWorkResult(host, state, lineBuffer.last), activity };
+  };
+  const last = await pollUntil({
+    time,
+    signal,
+    intervalMs: POLL_MS,
+    timeoutMs: deadline - time.now(),
+    read,
+    isDone: ({ end }) => end !== null,
+    onWait: ({ activity }) => doing(host, activity),
+  });
+  if (last.end === null && !signal.aborted) throw createTimeoutError(host, last.status, timeoutMs);
+  return last.end ?? ABANDONED;
 }
 
 function createTimeoutError(host: string, status: CommandStatus | null, timeoutMs: number): HostError {

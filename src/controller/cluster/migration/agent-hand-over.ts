@@ -4,7 +4,7 @@
  */
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { failHost, type HostRun, reportActivity } from '../apply/execute-host-commands.ts';
-import { refreshAgent } from '../apply/update-directors.ts';
+import { refreshAgent } from '../apply/wait-for-agents.ts';
 import { createDirectorAgent } from '../director-agent.ts';
 import { handOver } from '../failover/failover.ts';
 import { FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';

@@ -2,7 +2,6 @@
  * The state that all stages of a migration between keepalived and lvs-agent share, and functions that check which
  * director has the VIPs.
  */
-import { setTimeout as pause } from 'node:timers/promises';
 import type { Config } from '../../../model/config/config.ts';
 import {
   renderAgentConfigFile,
@@ -15,6 +14,7 @@ import { AGENT_STEP, buildAgentRequest } from '../../host/operations/agent-servi
 import type { Step } from '../../transport/shell/script-step-types.ts';
 import { failHost, type HostRun, type Run } from '../apply/execute-host-commands.ts';
 import { toHostFailure } from '../host-failure.ts';
+import { pollUntil } from '../poll-clock.ts';
 import { findHeldInstances } from './director-state.ts';
 import type { MigrationPlan } from './plan.ts';
 
@@ -91,13 +91,12 @@ export async function waitForAddresses(
   condition: () => boolean,
 ): Promise<boolean> {
   const { run } = context;
-  const deadline = Date.now() + (context.waitMs ?? getTakeoverTimeoutMs(context.config));
-  for (;;) {
+  const read = async (): Promise<boolean | null> => {
     for (const host of hosts) if (!(await refreshAddresses(run, host))) return false;
-    if (condition()) return true;
-    if (Date.now() > deadline || run.signal?.aborted) return false;
-    await pause(POLL_MS);
-  }
+    return condition() || null;
+  };
+  const timeoutMs = context.waitMs ?? getTakeoverTimeoutMs(context.config);
+  return (await pollUntil({ signal: run.signal, intervalMs: POLL_MS, timeoutMs, read })) ?? false;
 }
 
 /**

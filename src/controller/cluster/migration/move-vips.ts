@@ -121,9 +121,9 @@ export async function verifySingleMaster(context: MigrationContext): Promise<boo
     config.instances.find(
       (instance) => listMasterAddresses(instance).length > 0 && !isRight(owners(instance.name).length),
     )?.name;
-  const conflictDeadline = Date.now() + getConflictTimeoutMs(config);
+  const conflictDeadline = performance.now() + getConflictTimeoutMs(config);
   const isConflict = (): boolean =>
-    Date.now() > conflictDeadline && config.instances.some(({ name }) => owners(name).length > 1);
+    performance.now() > conflictDeadline && config.instances.some(({ name }) => owners(name).length > 1);
   const isRead = await waitForAddresses(context, all, () => findInvalidInstance() === undefined || isConflict());
   const instance = findInvalidInstance();
   if (instance === undefined) return isRead;

@@ -1,9 +1,8 @@
 /** Detects a new agent that cannot replace keepalived, and prepares the return to keepalived. */
-import { setTimeout as pause } from 'node:timers/promises';
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
-import { failHost, reportActivity, runSteps } from '../apply/execute-host-commands.ts';
-import { refreshAgent } from '../apply/update-directors.ts';
+import { failHost, runSteps } from '../apply/execute-host-commands.ts';
+import { waitForAgents } from '../apply/wait-for-agents.ts';
 import { createHostFailure } from '../host-failure.ts';
 import { buildClusterSnapshot } from '../plan/cluster-snapshot.ts';
 import { getHostName, type MigrationContext } from './migration-state.ts';
@@ -22,15 +21,13 @@ const FAULT_HINTS = [
 /** Waits until every tracked script has a result, and fails if an instance is in FAULT then. */
 export async function verifyNoFault({ config, run, host, waitMs, allowsFault }: MigrationContext): Promise<boolean> {
   if (allowsFault) return true;
-  const deadline = Date.now() + (waitMs ?? getTrackerWaitMs(config));
   const listInstances = () => host.facts.agent?.state?.vrrp.instances ?? [];
   const isUnsettled = ({ state, trackers }: InstanceState): boolean =>
     state === 'FAULT' || trackers.some((tracker) => tracker.state === 'unknown');
-  while (listInstances().some(isUnsettled) && Date.now() < deadline) {
-    reportActivity(run, host, 'waiting for the trackers');
-    await pause(POLL_MS);
-    if (run.stopping() || !(await refreshAgent(run, host))) return false;
-  }
+  const findObstacle = () => (listInstances().some(isUnsettled) ? 'waiting for the trackers' : null);
+  const timeoutMs = waitMs ?? getTrackerWaitMs(config);
+  if (!(await waitForAgents(run, [host], { intervalMs: POLL_MS, timeoutMs, canStop: true, findObstacle })))
+    return false;
   const fault = listInstances().find(({ state }) => state === 'FAULT');
   if (fault === undefined) return true;
   const failure = `VRRP instance ${fault.name} is in FAULT: ${fault.cause}.`;

@@ -1,5 +1,4 @@
 /** Migration stages that replace keepalived with lvs-agent on a director, or the reverse. */
-import { setTimeout as pause } from 'node:timers/promises';
 import type { Config } from '../../../model/config/config.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import { buildDesiredHosts } from '../../host/desired/compute-desired-state.ts';
@@ -15,7 +14,8 @@ import {
   type TableRetention,
 } from '../../host/operations/keepalived-service.ts';
 import { failHost, reportActivity, runSteps } from '../apply/execute-host-commands.ts';
-import { applyDirector, refreshAgent, waitUntilReady } from '../apply/update-directors.ts';
+import { applyDirector, waitUntilReady } from '../apply/update-directors.ts';
+import { refreshAgent, waitForAgents } from '../apply/wait-for-agents.ts';
 import { createHostFailure } from '../host-failure.ts';
 import { buildHostContext } from '../plan/plan.ts';
 import { buildShutdownConfig } from './agent-shutdown-config.ts';
@@ -106,14 +106,13 @@ export async function startAgent(context: MigrationContext): Promise<boolean> {
  * checks.
  */
 export async function waitForFirstCheckResults({ run, host }: MigrationContext): Promise<boolean> {
-  const deadline = Date.now() + FIRST_RESULTS_TIMEOUT_MS;
-  for (;;) {
+  const findObstacle = (): string | null => {
     const pending = host.facts.agent?.state?.checks.find(({ verdict }) => verdict === 'unknown');
-    if (pending === undefined || Date.now() > deadline || run.stopping()) return true;
-    reportActivity(run, host, `check ${pending.check} has no result yet`);
-    await pause(POLL_MS);
-    if (!(await refreshAgent(run, host))) return false;
-  }
+    return pending === undefined || run.stopping() ? null : `check ${pending.check} has no result yet`;
+  };
+  return Boolean(
+    await waitForAgents(run, [host], { intervalMs: POLL_MS, timeoutMs: FIRST_RESULTS_TIMEOUT_MS, findObstacle }),
+  );
 }
 
 /** Gives the other agents their final configuration: the updated peer list and their normal priority. */

@@ -2,9 +2,8 @@
  * The last stage of an apply: cleans up the realservers that have left the topology, after their connections have
  * ended. A realserver that cannot be cleaned up does not fail the apply, but is reported as left over.
  */
-import { setTimeout as pause } from 'node:timers/promises';
 import { type HostRun, type Run, reportActivity } from '../apply/execute-host-commands.ts';
-import { refreshAgent } from '../apply/update-directors.ts';
+import { waitForAgents } from '../apply/wait-for-agents.ts';
 import { destroyHost, planDestroy } from '../destroy/destroy-host.ts';
 import { hasDrainingDestination } from '../destroy/hosts-in-use.ts';
 import { type ClusterMember, isStillMember } from './removed-host-records.ts';
@@ -26,7 +25,7 @@ export async function cleanUpRemovedRealservers(run: Run, directors: readonly Ho
     run.emit({ type: 'warning', message });
     return true;
   }
-  const deadline = Date.now() + DRAIN_TIMEOUT_MS;
+  const deadline = performance.now() + DRAIN_TIMEOUT_MS;
   return withRemovedHosts(run, pending, async (sessions) => {
     for (const session of sessions) {
       const cause = await cleanUpRealserver(run, directors, session, { members, deadline });
@@ -65,14 +64,17 @@ async function cleanUpRealserver(
 async function waitUntilDrained(
   run: Run,
   directors: readonly HostRun[],
-  { addresses }: RemovedHost,
+  { name, addresses }: RemovedHost,
   deadline: number,
 ): Promise<boolean> {
-  for (;;) {
-    for (const director of directors) if (run.stopping() || !(await refreshAgent(run, director))) return false;
-    const states = directors.map(({ facts }) => facts.agent?.state);
-    if (states.every((state) => state && !hasDrainingDestination(state, addresses))) return true;
-    if (Date.now() > deadline) return false;
-    await pause(POLL_MS, undefined, run.signal ? { signal: run.signal } : {}).catch(() => undefined);
-  }
+  const findObstacle = ({ facts: { agent } }: HostRun): string | null =>
+    agent?.state && !hasDrainingDestination(agent.state, addresses) ? null : `draining the removed host ${name}`;
+  const wait = {
+    intervalMs: POLL_MS,
+    timeoutMs: deadline - performance.now(),
+    isStale: true,
+    canStop: true,
+    findObstacle,
+  };
+  return (await waitForAgents(run, directors, wait)) === true;
 }

@@ -2,7 +2,7 @@
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
 import { failHost, type HostRun, type Run, reportActivity } from '../apply/execute-host-commands.ts';
-import { refreshAgent } from '../apply/update-directors.ts';
+import { refreshAgent } from '../apply/wait-for-agents.ts';
 import { createDirectorAgent } from '../director-agent.ts';
 import { handOver } from '../failover/failover.ts';
 import { type FailoverMove, FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';

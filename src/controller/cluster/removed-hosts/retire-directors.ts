@@ -4,11 +4,10 @@
  * would become a second MASTER.
  */
 
-import { setTimeout as pause } from 'node:timers/promises';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { listHeldExternalVips } from '../../../model/status/external-vips.ts';
 import { failHost, type HostRun, type Run } from '../apply/execute-host-commands.ts';
-import { refreshAgent } from '../apply/update-directors.ts';
+import { waitForAgents } from '../apply/wait-for-agents.ts';
 import { destroyDirector, uninstallAgent } from '../destroy/destroy-host.ts';
 import { createHostFailure, type HostFailure } from '../host-failure.ts';
 import { findExternalVipRisks } from '../maintenance/external-vip-holders.ts';
@@ -90,19 +89,15 @@ async function requireSilence(
   removed: RemovedHost,
   { message }: HostFailure,
 ): Promise<boolean> {
-  const deadline = Date.now() + SILENCE_TIMEOUT_MS;
-  for (;;) {
-    for (const director of directors) if (run.stopping() || !(await refreshAgent(run, director))) return false;
-    const listener = directors.find(({ facts }) => facts.agent?.state && hearsDirector(facts.agent.state, removed));
-    if (listener === undefined) return true;
-    if (Date.now() > deadline) {
-      const { name } = removed;
-      const why = `cannot remove director ${name}: it still runs and would become a second MASTER, but SSH cannot reach it (${message})`;
-      const hint = `add ${name} to the inventory, or stop lvs-agent on it, or switch it off; then apply again`;
-      return failHost(run, listener, createHostFailure(listener.target.wanted.host, why, [hint]));
-    }
-    await pause(POLL_MS);
-  }
+  const { name } = removed;
+  const findObstacle = ({ facts: { agent } }: HostRun): string | null =>
+    agent?.state && hearsDirector(agent.state, removed) ? `still hears the removed director ${name}` : null;
+  const wait = { intervalMs: POLL_MS, timeoutMs: SILENCE_TIMEOUT_MS, isStale: true, canStop: true, findObstacle };
+  const end = await waitForAgents(run, directors, wait);
+  if (typeof end === 'boolean') return end;
+  const why = `cannot remove director ${name}: it still runs and would become a second MASTER, but SSH cannot reach it (${message})`;
+  const hint = `add ${name} to the inventory, or stop lvs-agent on it, or switch it off; then apply again`;
+  return failHost(run, end.host, createHostFailure(end.host.target.wanted.host, why, [hint]));
 }
 
 function hearsDirector({ at, exchange, vrrp }: AgentState, { name, addresses }: RemovedHost): boolean {

@@ -11,8 +11,6 @@ import { createStateFinding } from './state-finding.ts';
 const MAX_QUOTED_CAUSES = 3;
 
 export function verifyServices(config: Config, director: string, state: AgentState): VerificationFinding[] {
-  if (config.services.length === 0) return [];
-  const { inSync, error } = state.ipvs;
   const checks = Map.groupBy(state.checks, ({ service }) => service);
   const entries = Map.groupBy(state.ipvs.services, ({ name }) => name);
   const policies = new Map(state.policies?.map((policy) => [policy.name, policy]));
@@ -25,12 +23,21 @@ export function verifyServices(config: Config, director: string, state: AgentSta
       policy: policies.get(service.name),
     }),
   );
-  if (inSync) return services;
-  const message = `${director} could not program its IPVS table: ${error ?? 'the agent gives no cause'}`;
+  const listed = new Set(config.services.map(({ name }) => name));
+  const unlisted = state.checks.filter((check) => !listed.has(check.service) && isFailing(check));
+  const hasTable = listed.size > 0 || state.ipvs.error !== null;
   return [
-    createStateFinding('state.table_not_programmed', { director }, message, [formatJournalHint(director)]),
+    ...(hasTable ? verifyTable(director, state) : []),
     ...services,
+    ...unlisted.map((check) => describeFailingCheck(director, check)),
   ];
+}
+
+export function verifyTable(director: string, { ipvs: { inSync, error } }: AgentState): VerificationFinding[] {
+  const message = `${director} could not program its IPVS table: ${error ?? 'the agent gives no cause'}`;
+  return inSync
+    ? []
+    : [createStateFinding('state.table_not_programmed', { director }, message, [formatJournalHint(director)])];
 }
 
 /** The name under which an agent reports a sorry server. No realserver can have this name. */
@@ -89,22 +96,14 @@ function verifyHealth(
   fallback: string,
 ): VerificationFinding[] {
   const { director, service } = subject;
-  const failing = pickOnePerRealserver(
-    checks.filter(({ verdict, lastError }) => verdict === 'down' && lastError !== null),
-  );
+  const failing = pickOnePerRealserver(checks.filter(isFailing));
   const isServed = [...weighted].some((name) => !failing.has(name));
   // A check that has passed but has not yet reached `rise` is pending only if nothing else serves the service.
   const pending = pickOnePerRealserver(
     checks.filter((check) => isPending(check) && (!isServed || check.latencyMs === null)),
   );
   const findings = [
-    ...[...failing.values()].map((check) =>
-      createStateFinding(
-        'state.realserver_down',
-        { ...subject, realserver: check.realserver },
-        `${formatDestinationLabel(check)} fails its check for service ${service} on ${director}: ${describeCause(check)}`,
-      ),
-    ),
+    ...[...failing.values()].map((check) => describeFailingCheck(director, check)),
     ...[...pending.values()]
       .filter((check) => !failing.has(formatDestinationLabel(check)))
       .map(({ realserver, check }) =>
@@ -124,12 +123,23 @@ function verifyHealth(
   return [createStateFinding('state.no_healthy_realserver', subject, message), ...findings];
 }
 
+function isFailing({ verdict, lastError }: CheckState): boolean {
+  return verdict === 'down' && lastError !== null;
+}
+
+function describeFailingCheck(director: string, check: CheckState): VerificationFinding {
+  const { service, realserver } = check;
+  const message = `${formatDestinationLabel(check)} fails its check for service ${service} on ${director}: ${describeCause(check)}`;
+  return createStateFinding('state.realserver_down', { director, service, realserver }, message);
+}
+
 /**
  * Whether the verdict is not yet a result of this check. After a change of the configuration or a restart, a check
  * starts with the verdict that its realserver had before. It has a latency once it has passed, and an error once it has
  * failed.
  */
-function isPending({ verdict, latencyMs, lastError }: CheckState): boolean {
+function isPending({ verdict, ranAt, latencyMs, lastError }: CheckState): boolean {
+  if (ranAt === null) return true;
   return verdict === 'down' ? lastError === null : verdict !== 'up' || latencyMs === null;
 }
 

@@ -1,7 +1,20 @@
 /** The codes of the state verification, and the constructor of its findings. */
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 
+/** Conditions that a change causes for a moment, or that it cannot affect. Its verification leaves them out. */
+const NOTICE_SEVERITIES = {
+  'state.agent_alarm': 'warning',
+  'state.held': 'warning',
+  'state.stale_drain': 'warning',
+  'state.removal_pending': 'warning',
+  'state.config_outdated': 'warning',
+  'state.sync_off': 'warning',
+  'state.unlisted_instance': 'warning',
+  'state.takeover_pending': 'not-verified',
+} as const;
+
 const SEVERITIES = {
+  ...NOTICE_SEVERITIES,
   'state.agent_unreadable': 'not-verified',
   'state.not_applied': 'warning',
   'state.vrrp_not_running': 'failure',
@@ -44,4 +57,8 @@ export function createStateFinding(
 
 export function hasCode(finding: VerificationFinding, ...codes: readonly StateCode[]): boolean {
   return codes.some((code) => code === finding.code);
+}
+
+export function isNotice({ code }: VerificationFinding): boolean {
+  return code in NOTICE_SEVERITIES;
 }

@@ -1,6 +1,6 @@
 /**
- * The state part of the cluster verification. It judges what the agents report against what each director should hold
- * in its role. Does no I/O.
+ * The state part of the cluster verification, and the only judge of a cluster's health. It compares what the agents
+ * report with what each director should hold in its role. Every command selects from its findings. Does no I/O.
  */
 
 import type { Config } from '../../../model/config/config.ts';
@@ -10,10 +10,11 @@ import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { verifyBlocks } from './block-state.ts';
+import { describeUnreadable, verifyDirector } from './director-state.ts';
 import { verifyExternalVips } from './external-vip-state.ts';
 import { verifyServices } from './service-state.ts';
 import { createStateFinding } from './state-finding.ts';
-import { verifyInstance } from './vrrp-state.ts';
+import { verifyInstance, verifyUnlistedInstances } from './vrrp-state.ts';
 
 /** A peer counts as lost after this time, as it does in the agents. Agents send a peer sync message every second. */
 const PEER_TIMEOUT_MS = 10_000;
@@ -27,17 +28,18 @@ export interface Verification {
 /** @param views - the directors that were asked; a director of `config` that is missing here is not judged */
 export function verifyState(config: Config, views: readonly DirectorView[]): VerificationFinding[] {
   return [
+    ...views.filter(({ state }) => state === null).map(describeUnreadable),
     ...config.instances.flatMap((instance) => verifyInstance(instance, views)),
+    ...verifyUnlistedInstances(config, views),
     ...verifyExternalVips(config, views),
     ...verifyBlocks(config, views),
-    ...views.flatMap(({ director, state, silence, foreign }) => {
-      if (state !== null)
-        return [
-          ...verifyPeerSync(director, state, views),
-          ...verifyServices(selectDirectorConfig(config, director), director, state),
-        ];
-      const cause = foreign === undefined ? (silence ?? 'its agent does not respond') : `it runs ${foreign.program}`;
-      return [createStateFinding('state.agent_unreadable', { director }, `${director} was not verified: ${cause}`)];
+    ...views.flatMap(({ director, state }) => {
+      if (state === null) return [];
+      return [
+        ...verifyPeerSync(director, state, views),
+        ...verifyServices(selectDirectorConfig(config, director), director, state),
+        ...verifyDirector(director, state, views),
+      ];
     }),
   ];
 }

@@ -9,10 +9,10 @@ import type { VerificationFinding, VerificationReport } from '../../../model/sta
 import type { Connection } from '../../transport/ssh/connection.ts';
 import { createDirectorAgent } from '../director-agent.ts';
 import { toHostFailure } from '../host-failure.ts';
-import { type PollClock, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
-import { type PathVerificationOptions, verifyPaths } from './path-verification.ts';
+import { type PollClock, pollUntil, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
+import { type PathVerificationOptions, verifyHandshakes, verifyPaths } from './path-verification.ts';
 import { createSettleTimes } from './settle-times.ts';
-import { hasCode } from './state-finding.ts';
+import { hasCode, isNotice } from './state-finding.ts';
 import { type Verification, verifyState } from './state-verification.ts';
 import { type ChangeHistory, isWorthWaitingFor, judgeVerification } from './verdict.ts';
 
@@ -32,6 +32,8 @@ export interface ClusterAccess {
 export interface VerificationOptions {
   /** The paths to test, or false for the state part only. The default is all paths through all responding directors. */
   readonly paths?: false | Partial<Pick<PathVerificationOptions, 'directors' | 'services' | 'realservers'>>;
+  /** Whether to look at the handshakes of clients also in the services that `paths` leaves out. */
+  readonly watchesAllTraffic?: boolean;
   /** Selects the findings that are worth waiting for. The default is all failures and pending results. */
   readonly isAwaited?: (finding: VerificationFinding, state: Verification) => boolean;
   /** Whether to wait until failed checks have had time to recover, because a realserver has just been repaired. */
@@ -41,13 +43,14 @@ export interface VerificationOptions {
 
 /** Verifies the cluster. A host that cannot be read gives a `not-verified` finding. Throws only if `signal` aborts. */
 export async function verifyCluster(access: ClusterAccess, options: VerificationOptions = {}): Promise<Verification> {
+  const { paths = {}, watchesAllTraffic } = options;
   const { findings, views } = await waitUntilSettled(access, options);
-  if (options.paths === false) return { findings, views };
   const responding = views.flatMap(({ director, state }) => (state === null ? [] : [director]));
-  return {
-    findings: [...findings, ...(await verifyClusterPaths(access, { directors: responding, ...options.paths }))],
-    views,
-  };
+  const more = await Promise.all([
+    paths ? verifyClusterPaths(access, { directors: responding, ...paths }) : [],
+    watchesAllTraffic ? verifyHandshakes(access, views, paths === false ? [] : (paths.services ?? [])) : [],
+  ]);
+  return { findings: [...findings, ...more.flat()], views };
 }
 
 /** Verifies the cluster at the end of a command, and decides whether the command may report success. */
@@ -77,10 +80,10 @@ async function waitUntilSettled(access: ClusterAccess, options: VerificationOpti
   const getSettleMs = createSettleTimes(config, awaitsRecovery);
   const firstSeenMs = new Map<string, number>();
   const hurried = new Set<string>();
-  for (;;) {
+  const read = async () => {
     const views = await readDirectors(access);
     signal?.throwIfAborted();
-    const state = { findings: verifyState(config, views), views };
+    const state = { findings: verifyState(config, views).filter((finding) => !isNotice(finding)), views };
     // Each finding code has its own timeout, because one finding can follow another: a failed check, then a FAULT.
     const unsettled = state.findings.filter((finding) => {
       const sinceMs = firstSeenMs.get(finding.code) ?? time.now();
@@ -88,17 +91,18 @@ async function waitUntilSettled(access: ClusterAccess, options: VerificationOpti
       firstSeenMs.set(finding.code, sinceMs);
       return true;
     });
-    const [first] = unsettled;
-    if (first === undefined) return state;
-    onWait?.(first);
+    if (unsettled[0] !== undefined) onWait?.(unsettled[0]);
     for (const finding of unsettled) {
       if (!hasCode(finding, 'state.check_pending') || finding.director === null || hurried.has(finding.director))
         continue;
       hurried.add(finding.director);
       await runNewChecks(access, finding.director);
     }
-    await time.pause(POLL_MS);
-  }
+    return { state, isSettled: unsettled.length === 0 };
+  };
+  return (
+    await pollUntil({ time, intervalMs: POLL_MS, timeoutMs: Infinity, read, isDone: ({ isSettled }) => isSettled })
+  ).state;
 }
 
 /** Reads the state of every director in the configuration. */

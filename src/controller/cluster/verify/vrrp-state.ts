@@ -1,5 +1,6 @@
 /** Verifies that a VRRP instance has exactly one MASTER, and that its BACKUPs hear that MASTER. Does no I/O. */
 
+import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import { listInstanceIds, listRouterIds } from '../../../model/config/vrrp-router-ids.ts';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
@@ -15,6 +16,7 @@ export const ALLOW_VRRP_HINT =
 
 /** One director's report of the instance, in any role. */
 type Member = Master;
+type Election = Pick<InstanceConfig, 'name' | 'foreignPeers'>;
 
 export function verifyInstance(config: InstanceConfig, views: readonly DirectorView[]): VerificationFinding[] {
   const speakers = views.filter((view) => config.speakers.some(({ director }) => director === view.director));
@@ -23,12 +25,29 @@ export function verifyInstance(config: InstanceConfig, views: readonly DirectorV
   const masters = findMasters(members);
   const notRunning = missing.flatMap((view) => describeMissingMember(config.name, view));
   const isApplied = members.length > 0 || notRunning.some(({ severity }) => severity === 'failure');
+  const isAllRead = speakers.filter(({ state }) => state !== null).length === config.speakers.length;
   return [
-    ...(isApplied ? verifyMasterCount(config, members, masters, speakers) : []),
+    ...(isApplied ? verifyMasterCount(config, members, masters, isAllRead) : []),
     ...notRunning,
     ...members.flatMap((member) => findUnknownMasters(config.name, member)),
     ...members.flatMap((member) => verifyMember(config.name, member, masters)),
   ];
+}
+
+/** Reports the election of an instance that the directors run but the topology lacks, as before an apply. */
+export function verifyUnlistedInstances({ instances }: Config, views: readonly DirectorView[]): VerificationFinding[] {
+  const names = new Set(instances.map(({ name }) => name));
+  const ids = new Set(instances.flatMap(listInstanceIds));
+  const running = views.flatMap(({ director, state }) =>
+    (state?.vrrp.instances ?? [])
+      .filter((instance) => !names.has(instance.name) && !listRouterIds(instance).some((id) => ids.has(id)))
+      .map((instance) => ({ director, at: state?.at ?? 0, instance })),
+  );
+  return [...Map.groupBy(running, ({ instance }) => instance.name)].flatMap(([name, members]) =>
+    verifyMasterCount({ name, foreignPeers: [] }, members, findMasters(members), true).map(({ message }) =>
+      createStateFinding('state.unlisted_instance', { instance: name }, message),
+    ),
+  );
 }
 
 /**
@@ -72,10 +91,10 @@ function describeMissingMember(instance: string, { director, state }: DirectorVi
 }
 
 function verifyMasterCount(
-  config: InstanceConfig,
+  config: Election,
   members: readonly Member[],
   masters: readonly Member[],
-  speakers: readonly DirectorView[],
+  isAllRead: boolean,
 ): VerificationFinding[] {
   const subject = { instance: config.name };
   if (masters.length > 1)
@@ -83,9 +102,12 @@ function verifyMasterCount(
   const [master] = masters;
   if (master !== undefined) return findUnmanagedRival(config, master);
   // The MASTER may be an unmanaged peer, or a director that could not be read.
-  if (members.some((member) => member.instance.state === 'BACKUP' && hearsMaster(member))) return [];
+  const [outsider] = members.flatMap((member) => findOutsider(member, members) ?? []);
+  if (outsider !== undefined)
+    return members
+      .filter((member) => member.instance.state === 'BACKUP' && !hearsMaster(member))
+      .map((member) => describeDeafMember(config.name, member, outsider, outsider));
   const roles = members.map(({ director, instance }) => `${director} is ${instance.state}`).join(', ');
-  const isAllRead = speakers.filter(({ state }) => state !== null).length === config.speakers.length;
   const isListening = members.some(({ instance }) => instance.state === 'BACKUP');
   if (!isListening && (!isAllRead || config.foreignPeers.length > 0)) {
     const message = `the MASTER of ${config.name} is unknown, because not all of its routers were read`;
@@ -97,8 +119,15 @@ function verifyMasterCount(
   ];
 }
 
+/** Returns the address of the MASTER that a BACKUP hears, unless that is a member which has since given up the role. */
+function findOutsider(member: Member, members: readonly Member[]): string | undefined {
+  const { state, master, lastAdvert } = member.instance;
+  const heard = state === 'BACKUP' && hearsMaster(member) ? (master ?? lastAdvert?.source) : undefined;
+  return members.some(({ instance }) => instance.source === heard) ? undefined : heard;
+}
+
 /** Only a MASTER advertises. An unmanaged peer that still does so long after our takeover is a second MASTER. */
-function findUnmanagedRival({ name, foreignPeers }: InstanceConfig, master: Member): VerificationFinding[] {
+function findUnmanagedRival({ name, foreignPeers }: Election, master: Member): VerificationFinding[] {
   const { lastAdvert, since, advertIntervalMs } = master.instance;
   if (lastAdvert == null || !foreignPeers.some((peer) => peer === lastAdvert.source)) return [];
   if (!hasRecentAdvert(master) || lastAdvert.at - since < 4 * advertIntervalMs) return [];
@@ -106,20 +135,22 @@ function findUnmanagedRival({ name, foreignPeers }: InstanceConfig, master: Memb
   return [createStateFinding('state.multiple_masters', { instance: name }, message, [ALLOW_VRRP_HINT])];
 }
 
-function verifyMember(name: string, member: Member, masters: readonly Member[]): VerificationFinding[] {
+export function verifyMember(name: string, member: Member, masters: readonly Member[]): VerificationFinding[] {
   const { director, instance } = member;
   const { state, cause, owners = [], probingVips = [] } = instance;
   const subject = { director, instance: name };
   const [master] = masters;
   // A starting director that does not hear the MASTER detects an address conflict with it, and goes to FAULT.
   const isListening = state === 'BACKUP' || (state === 'FAULT' && owners.length > 0 && probingVips.length === 0);
-  if (isListening && master !== undefined && !hearsMaster(member)) return [describeDeafMember(name, member, master)];
+  if (isListening && master !== undefined && !hearsMaster(member))
+    return [describeDeafMember(name, member, master.director, master.instance.source)];
   if (owners.length > 0) {
     const uses = owners.map(
       ({ address, mac }) => `${address} is in use by ${mac ?? 'a host with an unknown MAC address'}`,
     );
     const message = `${director} cannot take a VIP of ${name}: ${uses.join(', ')}`;
-    const hint = 'remove the address from the host with that MAC address, or choose another VIP';
+    const hint =
+      'remove the address from the host with that MAC address, or choose another VIP; the director retries every few seconds';
     return [createStateFinding('state.address_conflict', subject, message, [hint])];
   }
   if (state === 'FAULT')
@@ -145,7 +176,7 @@ function listMissingRoutes(name: string, { director, instance }: Member): Verifi
 
 /** Reports the tests whose result may still put the instance into FAULT or keep it from using a VIP. */
 function listPendingResults(name: string, { director, instance }: Member): VerificationFinding[] {
-  const { trackers, probingVips = [] } = instance;
+  const { state, waitingFor, trackers, probingVips = [] } = instance;
   const subject = { director, instance: name };
   const pending = trackers.filter(
     ({ kind, state }) => (kind === 'script' || kind === 'process') && state === 'unknown',
@@ -161,19 +192,33 @@ function listPendingResults(name: string, { director, instance }: Member): Verif
     ...probingVips.map((vip) =>
       createStateFinding('state.vip_pending', subject, `${director} is still testing whether another host uses ${vip}`),
     ),
+    ...(state === 'BACKUP' && waitingFor !== null
+      ? [
+          createStateFinding(
+            'state.takeover_pending',
+            subject,
+            `${director} is waiting for ${waitingFor} before it may become MASTER of ${name}`,
+          ),
+        ]
+      : []),
   ];
 }
 
-function describeDeafMember(name: string, member: Member, master: Member): VerificationFinding {
+function describeDeafMember(
+  name: string,
+  member: Member,
+  master: string,
+  address: string | undefined,
+): VerificationFinding {
   const { director, instance } = member;
   const dropped = Object.entries(instance.lastDropped ?? {})
-    .filter(([, { source, at }]) => source === master.instance.source && isRecent(member, at))
+    .filter(([, { source, at }]) => source === address && isRecent(member, at))
     .map(([reason]) => reason);
   const [problem, hint] =
     dropped.length > 0
       ? [`drops the VRRP advertisements (${dropped.join(', ')})`, 'compare their configurations with lvsctl plan']
       : ['receives no VRRP advertisements (IP protocol 112)', ALLOW_VRRP_HINT];
-  const message = `${director} ${problem} from ${master.director}, the MASTER of ${name}`;
+  const message = `${director} ${problem} from ${master}, the MASTER of ${name}`;
   return createStateFinding('state.master_not_heard', { director, instance: name }, message, [hint]);
 }
 

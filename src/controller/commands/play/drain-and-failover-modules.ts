@@ -3,7 +3,6 @@
  * lvsctl commands of the same name.
  */
 
-import { setTimeout as pause } from 'node:timers/promises';
 import type { Config } from '../../../model/config/config.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { createDirectorAgent } from '../../cluster/director-agent.ts';
@@ -17,6 +16,8 @@ import { type FailoverMove, planFailover } from '../../cluster/failover/failover
 import { requireWorkingPaths, verifyFailover } from '../../cluster/failover/verify-failover.ts';
 import { HostError } from '../../cluster/host-failure.ts';
 import { acquireLock } from '../../cluster/lock.ts';
+import { findHostProblem, toHealthSubject } from '../../cluster/maintenance/host-health.ts';
+import { pollUntil } from '../../cluster/poll-clock.ts';
 import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../../cluster/poll-directors.ts';
 import type { ClusterAccess } from '../../cluster/verify/verify-cluster.ts';
 import type {
@@ -25,7 +26,6 @@ import type {
   ResultsByHost,
 } from '../../playbook/definition/cluster-operations.ts';
 import type { ModuleResult } from '../../playbook/definition/module-result.ts';
-import { findHostHealthProblem } from '../../playbook/host-health.ts';
 import { type DirectorSession, requireDrainTargets, withDirectors } from '../context/director-session.ts';
 import { type ClusterOptions, type LoadedCluster, openCluster } from '../context/load-cluster.ts';
 import { toLockFailure } from '../context/lock-failure.ts';
@@ -264,22 +264,23 @@ export async function waitUntilHealthy(
   hosts: readonly string[],
   timeoutMs: number,
 ): Promise<ReadonlyMap<string, string>> {
-  const deadline = performance.now() + timeoutMs;
   const fromMs = new Map<string, number>();
-  for (;;) {
-    const unhealthy = await withDirectorConnections(context, async (config, polledDirectors) => {
-      const views = await pollDirectors(polledDirectors);
-      for (const { director, state } of views)
-        if (state !== null) fromMs.set(director, fromMs.get(director) ?? state.at);
-      return new Map(hosts.flatMap((host) => toEntry(host, findHostHealthProblem(config, views, host, fromMs))));
-    });
-    if (unhealthy.size === 0 || performance.now() > deadline) return unhealthy;
-    if (context.stopping()) throw new HostError(hosts.join(', '), 'interrupted while waiting for health checks');
-    for (const [host, why] of unhealthy) context.doing(host, why);
-    await pause(HEALTH_POLL_INTERVAL_MS, undefined, { signal: context.signal });
-  }
-}
-
-function toEntry(host: string, why: string | null): [string, string][] {
-  return why === null ? [] : [[host, why]];
+  const unhealthy = await pollUntil({
+    signal: context.signal,
+    intervalMs: HEALTH_POLL_INTERVAL_MS,
+    timeoutMs,
+    read: () =>
+      withDirectorConnections(context, async (config, polledDirectors) => {
+        const views = await pollDirectors(polledDirectors);
+        const problems = hosts.map(
+          (name) => [name, findHostProblem(config, views, toHealthSubject(config, name), fromMs)] as const,
+        );
+        return new Map(problems.flatMap(([name, why]) => (why === null ? [] : [[name, why]])));
+      }),
+    isDone: ({ size }) => size === 0 || context.stopping(),
+    onWait: (problems) => problems.forEach((why, host) => void context.doing(host, why)),
+  });
+  if (unhealthy.size > 0 && (context.stopping() || context.signal?.aborted))
+    throw new HostError(hosts.join(', '), 'interrupted while waiting for health checks');
+  return unhealthy;
 }

@@ -12,15 +12,10 @@ import {
 } from '../../../model/status/ineffective-overrides.ts';
 import { formatPolicyNotes } from '../../../model/status/quorum-and-fallback-alarms.ts';
 import type { StatusDocument } from '../../../model/status/status-json-output.ts';
-import {
-  buildVrrpRows,
-  collectClusterAlarms,
-  type DirectorView,
-  formatIpvsTable,
-} from '../../../model/status/status-tables.ts';
+import { buildVrrpRows, type DirectorView, formatIpvsTable } from '../../../model/status/status-tables.ts';
 import { formatRates, type RatedService } from '../../../model/status/traffic-rates.ts';
 import type { VerificationReport } from '../../../model/status/verification.ts';
-import { hasCode } from '../../cluster/verify/state-finding.ts';
+import { listAlarms } from '../../cluster/verify/select-findings.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import type { Output } from '../../output/output.ts';
 import { formatTable } from '../../output/table.ts';
@@ -48,7 +43,7 @@ export function buildStatusDocument(
         ...(rates === undefined ? {} : { rates: rates.map(toRatesDocument) }),
       };
     }),
-    alarms: collectClusterAlarms(views),
+    alarms: listAlarms(verification.findings, views),
     ineffectiveOverrides: findIneffectiveOverrides(views.flatMap(({ state }) => state ?? [])),
     blocks: collectBlocks(views.flatMap(({ state }) => state ?? [])),
     verification,
@@ -70,7 +65,7 @@ export function formatStatus(
   const ineffective = findIneffectiveOverrides(views.flatMap(({ state }) => state ?? [])).map(
     formatIneffectiveOverride,
   );
-  const alarms = [...new Set([...collectClusterAlarms(views), ...listFindingAlarms(verification)])];
+  const alarms = listAlarms(verification.findings, views);
   // Print no table for a director whose state could not be read. That director is listed in the alarms instead.
   const tables = views.flatMap(({ director, state }) => {
     if (state === null) return [];
@@ -104,14 +99,6 @@ function formatBlocks(views: readonly DirectorView[]): string[] {
   const rows = buildBlockRows(blocks.slice(-MAX_SHOWN_BLOCKS), views.length).map((row) => row.map(sanitize));
   const hidden = blocks.length - MAX_SHOWN_BLOCKS;
   return [`${formatTable(rows)}${hidden > 0 ? `\nand ${hidden} older; see lvsctl block --list` : ''}`];
-}
-
-/** Leaves out the findings that the tables and the other alarms already show, and the results that are pending. */
-function listFindingAlarms({ findings }: VerificationReport): string[] {
-  return findings
-    .filter((finding) => finding.severity !== 'not-verified' || hasCode(finding, 'state.external_vip_unknown'))
-    .filter((finding) => !hasCode(finding, 'state.realserver_down', 'state.block_rules_failed'))
-    .map(({ message }) => message);
 }
 
 /**

@@ -1,21 +1,51 @@
-/** Runs the state verification of `lvsctl status` for the health line of `lvsctl top`. Does no I/O. */
+/** Presents the state findings in the health line of `lvsctl top`. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { hasCode } from '../../cluster/verify/state-finding.ts';
 import { verifyState } from '../../cluster/verify/state-verification.ts';
 import { servesClients } from '../../cluster/verify/verdict.ts';
-import type { Problem } from '../../tui/data/live-cluster-state.ts';
+import { CONNECTING, type Problem } from '../../tui/data/live-cluster-state.ts';
 
 export function findProblems(config: Config, views: readonly DirectorView[]): Problem[] {
-  const findings = verifyState(config, views)
-    // top reports these two itself, with one line per director or realserver.
-    .filter((finding) => !hasCode(finding, 'state.agent_unreadable', 'state.realserver_down'));
+  const findings = verifyState(config, views);
   // After a start, every check is pending at once. The first one stands for all.
   const pending = findings.find((finding) => hasCode(finding, 'state.check_pending'));
-  return findings
-    .filter((finding) => finding === pending || !hasCode(finding, 'state.check_pending'))
-    .map((finding) => ({ severity: getSeverity(config, finding, views), text: finding.message }));
+  const others = findings.filter(
+    (finding) =>
+      finding === pending ||
+      !hasCode(finding, 'state.check_pending', 'state.agent_unreadable', 'state.realserver_down'),
+  );
+  return [
+    // A silent director comes first, because it is often the cause of the other problems.
+    ...findings
+      .filter((finding) => hasCode(finding, 'state.agent_unreadable'))
+      .map((finding) => describeUnread(finding, views)),
+    ...summarizeDownRealservers(findings, views),
+    ...others.map((finding) => ({ severity: getSeverity(config, finding, views), text: finding.message })),
+  ];
+}
+
+function describeUnread({ director, message }: VerificationFinding, views: readonly DirectorView[]): Problem {
+  const view = views.find((candidate) => candidate.director === director);
+  if (view?.silence === CONNECTING) return { severity: 'unknown', text: `connecting to ${director}` };
+  return { severity: view?.foreign ? 'unknown' : 'degraded', text: message };
+}
+
+/** Returns one sentence per realserver, however many services and directors see it fail. */
+function summarizeDownRealservers(findings: readonly VerificationFinding[], views: readonly DirectorView[]): Problem[] {
+  const down = findings.filter((finding) => hasCode(finding, 'state.realserver_down'));
+  return [...Map.groupBy(down, ({ message }) => message.split(' ', 1)[0])].map(([label, own]) => {
+    const services = [...new Set(own.map(({ service }) => service))];
+    const directors = [...new Set(own.map(({ director }) => director))];
+    const where = services.length > 2 ? `${services.length} services` : services.join(' and ');
+    const seenBy =
+      directors.length < views.filter(({ state }) => state !== null).length ? ` on ${directors.join(', ')}` : '';
+    return {
+      severity: 'degraded',
+      text: `${label} is down in ${where}${seenBy}${own[0]?.message.replace(/^.*?(?=: )/, '')}`,
+    };
+  });
 }
 
 function getSeverity(

@@ -1,4 +1,5 @@
 /** The `reboot` module reboots the host and waits until it responds with a new boot ID. */
+import { pollUntil } from '../../cluster/poll-clock.ts';
 import { sh } from '../../transport/shell/sh-template.ts';
 import { type ConnectionContext, defineConnectionModule } from '../definition/module.ts';
 
@@ -23,21 +24,20 @@ export const reboot = defineConnectionModule({
     await host.run(sh`setsid sh -c ${command} >/dev/null 2>&1 </dev/null &`);
     host.reportProgress('rebooting');
     await host.pause((2 + args.pre_reboot_delay) * 1000);
-    for (let lastError = ''; ; await host.pause(1000)) {
-      try {
-        await host.reconnect({ timeoutMs: args.connect_timeout * 1000 });
-        lastError = 'the host has not shut down yet';
-        if ((await readBootId(host)) !== before) break;
-      } catch (error) {
-        lastError = error instanceof Error ? error.message : String(error);
-      }
-      if (elapsed() > args.reboot_timeout)
-        return {
-          changed: true,
-          failed: true,
-          elapsed: elapsed(),
-          msg: `the host did not finish rebooting within ${elapsed()} s: ${lastError}`,
-        };
+    const read = async (): Promise<string | null> => {
+      await host.reconnect({ timeoutMs: args.connect_timeout * 1000 });
+      return (await readBootId(host)) === before ? 'the host has not shut down yet' : null;
+    };
+    const obstacle = await pollUntil({
+      time: { now: host.nowMs, pause: host.pause },
+      intervalMs: 1000,
+      timeoutMs: startMs + args.reboot_timeout * 1000 - host.nowMs(),
+      read: () => read().catch((error: unknown) => (error instanceof Error ? error.message : String(error))),
+      isDone: (why) => why === null,
+    });
+    if (obstacle !== null) {
+      const msg = `the host did not finish rebooting within ${elapsed()} s: ${obstacle}`;
+      return { changed: true, failed: true, elapsed: elapsed(), msg };
     }
     await host.pause(args.post_reboot_delay * 1000);
     const { exitCode, stderr } = await host.run(sh`sh -c ${args.test_command}`);

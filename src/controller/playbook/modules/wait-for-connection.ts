@@ -1,4 +1,5 @@
 /** The `wait_for_connection` module waits until a new connection to the host succeeds. */
+import { pollUntil } from '../../cluster/poll-clock.ts';
 import { defineConnectionModule } from '../definition/module.ts';
 
 export const waitForConnection = defineConnectionModule({
@@ -14,21 +15,16 @@ export const waitForConnection = defineConnectionModule({
     const startMs = nowMs();
     const elapsed = () => Math.floor((nowMs() - startMs) / 1000);
     await pause(args.delay * 1000);
-    for (;;) {
-      try {
-        await reconnect({ timeoutMs: args.connect_timeout * 1000 });
-        return { changed: false, elapsed: elapsed() };
-      } catch (error) {
-        if (elapsed() >= args.timeout) {
-          return {
-            changed: false,
-            failed: true,
-            elapsed: elapsed(),
-            msg: `cannot connect to the host within ${args.timeout} s: ${error}`,
-          };
-        }
-        await pause(args.sleep * 1000);
-      }
-    }
+    const error = await pollUntil({
+      time: { now: nowMs, pause },
+      intervalMs: args.sleep * 1000,
+      timeoutMs: startMs + args.timeout * 1000 - nowMs(),
+      read: () => reconnect({ timeoutMs: args.connect_timeout * 1000 }).then(() => null, String),
+      isDone: (failure) => failure === null,
+    });
+    const result = { changed: false, elapsed: elapsed() };
+    return error === null
+      ? result
+      : { ...result, failed: true, msg: `cannot connect to the host within ${args.timeout} s: ${error}` };
   },
 });

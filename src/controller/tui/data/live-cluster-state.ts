@@ -4,7 +4,7 @@ import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { ConnectionCounts } from '../../../model/status/drain.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
 import { findExternalVipHolders, listExternalVips } from '../../../model/status/external-vips.ts';
-import { collectClusterAlarms, type DirectorView } from '../../../model/status/status-tables.ts';
+import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import { advanceHistory, cloneHistory, type RateHistory } from './rate-history.ts';
 import { appendSample, NO_TRAFFIC_HISTORY, sumTraffic, type TrafficHistory } from './traffic-history.ts';
@@ -49,7 +49,7 @@ export type ClusterUpdate =
   | { readonly type: 'event'; readonly event: AgentEvent };
 
 /** The status text of a director that has not sent its first state yet. */
-const CONNECTING = 'connecting';
+export const CONNECTING = 'connecting';
 
 const MAX_EVENTS = 2_000;
 
@@ -193,21 +193,6 @@ export function toDirectorViews({ directors }: LiveCluster, nowMs: number, every
     if (age === null) return { director, state, silence: null };
     return { director, state: null, silence: silence ?? (state === null ? CONNECTING : 'no response') };
   });
-}
-
-/**
- * Lists the cluster's alarms, starting with the alarms about stale data. No alarm is raised for a director while the
- * first connection to it is still being opened.
- */
-export function listClusterAlarms(cluster: LiveCluster, nowMs: number, everyMs: number): string[] {
-  const views = toDirectorViews(cluster, nowMs, everyMs);
-  if (views.every(({ state, foreign }) => state === null && foreign === undefined))
-    return views.flatMap(({ director, silence }) =>
-      silence === null || silence === CONNECTING
-        ? []
-        : [silence.startsWith(director) ? silence : `${director}: ${silence}`],
-    );
-  return collectClusterAlarms(views).filter((alarm) => !alarm.endsWith(`: ${CONNECTING}`));
 }
 
 /** Formats counts as `3 active, 12 inactive connections`. */

@@ -1,6 +1,5 @@
 /** Builds the lines that show the VRRP roles, external VIPs and connection sync above a table. Does no I/O. */
 import { findExternalVipHolders, listExternalVips } from '../../../model/status/external-vips.ts';
-import { formatSyncState } from '../data/cluster-health.ts';
 import { getStaleAge } from '../data/live-cluster-state.ts';
 import { limitLines, type Segment } from '../layout/panel.ts';
 import { getTextWidth, truncate } from '../layout/text-width.ts';
@@ -82,4 +81,9 @@ export function buildSyncLine(
     };
   });
   return [[{ text: 'sync', tone: 'plain' }, { text: isShort ? '' : interfaces, tone: 'plain' }, ...segments]];
+}
+
+function formatSyncState({ sends, hears }: { readonly sends: boolean; readonly hears: boolean }): string {
+  if (sends && hears) return 'sends and receives';
+  return sends ? 'only sends' : hears ? 'only receives' : 'off';
 }

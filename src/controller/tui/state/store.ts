@@ -96,7 +96,7 @@ export class Store {
   tick(): void {
     const { cluster, nowMs, ui } = this.#model;
     const now = this.#now();
-    const hasChanged = getStaleFlags(cluster, now, ui.everyMs) !== getStaleFlags(cluster, nowMs, ui.everyMs);
+    const hasChanged = getStaleFlags(cluster, now, ui.everyMs) !== this.#verified.staleFlags;
     if (now - nowMs >= AGE_REFRESH_MS || hasChanged) this.set({});
   }
 

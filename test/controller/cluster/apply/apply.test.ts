@@ -192,7 +192,7 @@ describe('apply', { timeout: 60_000 }, () => {
     expect(hosts.find(({ failure }) => failure)?.failure).toEqual({
       host: 'lb1',
       kind: 'failed',
-      message: 'lb1: VRRP instance public is in FAULT: 10.77.1.100 is in use by 02:00:00:00:00:99.',
+      message: 'lb1: cannot take a VIP of public: 10.77.1.100 is in use by 02:00:00:00:00:99.',
       hints: [expect.stringContaining('remove the address from'), expect.stringContaining('journalctl')],
     });
   });

@@ -35,7 +35,7 @@ describe('a director is ready', () => {
     ['has not loaded the new configuration', agentState({ config: { hash: 'old', generation: 2, error: null } })],
     ['still runs release aa', agentState({ release: 'aa' })],
     [
-      'the IPVS table is not up to date yet: no ip_vs',
+      'could not program its IPVS table: no ip_vs',
       agentState({ ipvs: { ...agentState().ipvs, inSync: false, error: 'no ip_vs' } }),
     ],
     ['the VRRP process is not responding', agentState({ vrrp: { ...agentState().vrrp, alive: false } })],
@@ -55,7 +55,7 @@ describe('a director is ready', () => {
   const inUse = (sinceMs: number) => vrrp({ state: 'FAULT', cause, owners, since: agentState().at - sinceMs });
 
   it('not while another host uses the VIP, which becomes final after 10 s', () => {
-    const why = `VRRP instance public is in FAULT: ${cause}`;
+    const why = 'cannot take a VIP of public: 10.77.1.100 is in use by 02:00:00:00:00:99';
     const hints = [expect.stringContaining('remove the address from the host with that MAC')];
     expect(check(inUse(9_999))).toEqual({ ready: false, final: false, why, hints });
     expect(check(inUse(10_000))).toEqual({ ready: false, final: true, why, hints });

@@ -129,7 +129,7 @@ describe('refused failovers', () => {
     ['an unknown instance', { instance: 'x' }, undefined, 'unknown VRRP instance x', true],
     ['an unknown director', { to: 'lb9' }, undefined, 'unknown director lb9', true],
     ['a director that does not run the instance', { instance: 'second', to: 'lb3' }, undefined, 'lb3 cannot become MASTER of second: it is not a member of this instance', false],
-    ['no MASTER', { instance: 'public' }, views({}), 'public has no MASTER, so there is nothing to hand over', false],
+    ['no MASTER', { instance: 'public' }, views({}), 'no director is MASTER of public, so there is nothing to hand over', false],
     ['two MASTERs', { instance: 'public' }, views(AT_LB1, { public: MASTER }), 'public has 2 MASTERs: lb1 and lb2', false],
     ['a sync group with two MASTERs', { instance: 'outside' }, views({ outside: MASTER }, { inside: MASTER }), 'outside and inside are in one sync group but currently have different MASTERs', false],
     ['a director that is waiting at the start gate', { instance: 'public', to: 'lb2' }, lb2({}, { public: { waitingFor: 'the first check results' } }), 'lb2 cannot become MASTER of public: it is waiting for the first check results', false],

@@ -152,7 +152,10 @@ export class FakeMaintenanceCluster {
       { http: table },
       {
         at: START + this.nowMs,
-        vrrp: { ...agentState().vrrp, instances: [instanceState({ state })] },
+        vrrp: {
+          ...agentState().vrrp,
+          instances: [instanceState({ state, master: state === 'BACKUP' ? '10.77.1.1' : null })],
+        },
         checks,
         overrides: this.overrides,
       },

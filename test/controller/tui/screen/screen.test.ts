@@ -65,11 +65,11 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
       { type: 'state', director: 'lb2', state: createAgentState('lb2', SMALL, 6) },
       late.nowMs,
     );
-    const text = renderText({ ...late, cluster: alive }, 140, 40);
+    const text = renderText(createModel(alive, { nowMs: late.nowMs }), 140, 40);
     expect(text).toContain('lb1 ✗ data 5s old  lb2 ● live');
     expect(text).toContain('lb1 ? MASTER? 110  lb2 ○ BACKUP 100');
     expect(text).toContain('▲ lb1: no response');
-    expect(text).toContain('▲ public has no MASTER among the reachable directors');
+    expect(text).toContain('▲ public has no MASTER');
   });
 
   it("shows each director's connection sync state, only if sync is configured", () => {

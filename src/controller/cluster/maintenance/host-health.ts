@@ -1,0 +1,70 @@
+/** Decides whether a host is healthy, for `maintain` and the module `wait_healthy`. Does no I/O. */
+import type { Config } from '../../../model/config/config.ts';
+import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import type { AgentState } from '../../../model/status/agent-state.ts';
+import type { DirectorView } from '../../../model/status/status-tables.ts';
+import { findDirectorProblem } from '../verify/select-findings.ts';
+
+export interface HealthSubject {
+  readonly name: string;
+  readonly isDirector: boolean;
+  /** The services in which the host must pass its checks. */
+  readonly drainTarget: { readonly services: readonly string[] } | null;
+}
+
+/** Returns the subject for all roles of a host. */
+export function toHealthSubject({ directors, services }: Config, name: string): HealthSubject {
+  const serving = services.filter(({ realservers }) => realservers.some((realserver) => realserver.name === name));
+  return {
+    name,
+    isDirector: directors.some((director) => director.name === name),
+    drainTarget: { services: serving.map((service) => service.name) },
+  };
+}
+
+/**
+ * Returns why the host is not healthy yet, or null. A realserver must have passed all its checks since the wait began.
+ * @param fromMs - when each director was first read, on its own clock; this function adds missing directors
+ */
+export function findHostProblem(
+  config: Config,
+  views: readonly DirectorView[],
+  { name, isDirector, drainTarget }: HealthSubject,
+  fromMs: Map<string, number>,
+): string | null {
+  const problems = views.flatMap(({ director, state, silence, foreign }) => {
+    if (state === null) return foreign ? [] : [`${director} is not responding: ${silence}`];
+    const sinceMs = fromMs.get(director) ?? state.at;
+    fromMs.set(director, sinceMs);
+    return config.services
+      .filter((service) => drainTarget?.services.includes(service.name) && !state.waiting?.includes(service.name))
+      .flatMap((service) => findServiceHealthProblem(service, state, name, sinceMs) ?? []);
+  });
+  return (isDirector ? findDirectorProblem(config, views, name) : null) ?? problems[0] ?? null;
+}
+
+function findServiceHealthProblem(
+  service: ServiceConfig,
+  state: AgentState,
+  realserver: string,
+  backAtMs: number,
+): string | null {
+  const checks = service.realservers
+    .filter(({ name }) => name === realserver)
+    .flatMap((destination) => destination.checks);
+  const probeMs = Math.max(0, ...checks.map(({ timing }) => timing.intervalMs + timing.timeoutMs));
+  const found = state.checks.filter((check) => check.service === service.name && check.realserver === realserver);
+  if (found.length < checks.length) return `${state.director} has not started checking it yet`;
+  const bad = found.find(({ verdict, lastError }) => verdict !== 'up' || lastError !== null);
+  if (bad !== undefined) {
+    const how = bad.lastError === null ? `is ${bad.verdict}` : `is failing (${bad.lastError})`;
+    return `check ${bad.check} ${how} on ${state.director}`;
+  }
+  // Without `ranAt` (agents before 0.8.0), a result is new after one more interval and timeout. The same wait applies
+  // to a lame duck, which skips its `via: vip` probes.
+  const isLameDuck = state.vrrp.instances.some(({ lameDuckUntil }) => lameDuckUntil !== undefined);
+  const isStale = found.some(({ ranAt, since }) =>
+    ranAt === undefined || isLameDuck ? since < backAtMs && state.at < backAtMs + probeMs : (ranAt ?? 0) < backAtMs,
+  );
+  return isStale ? `${state.director} has no new check result yet` : null;
+}
