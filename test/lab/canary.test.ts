@@ -51,7 +51,9 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 it('undoes a wrong check path on the BACKUP and quotes the 404', async () => {
   expect(await expectRefused(WRONG_CHECK)).toContain('404');
-  expect((await readStatus()).verification).toEqual({ passed: true, findings: [] });
+  // The alarms of the restored director last until its checks have passed again.
+  const readVerification = async () => (await readStatus()).verification;
+  await expect.poll(readVerification, { timeout: 30_000 }).toEqual({ passed: true, findings: [] });
 });
 
 it('undoes a wrong check path that an unfinished apply has left on the BACKUP', async () => {
