@@ -1,5 +1,8 @@
 /** Tests a cluster whose directors have different scripts and realservers. */
-import { describe, expect, it } from 'vitest';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { apply, findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
@@ -41,6 +44,17 @@ describe('values per director', () => {
     const { exitCode, output } = await run('drain', 'web2');
     expect(exitCode, output).not.toBe(0);
     expect(output).toContain('on lb2');
+  });
+
+  it('finds a realserver healthy that only one director checks', async () => {
+    const folder = await mkdtemp(join(tmpdir(), 'lvsctl-per-director-'));
+    onTestFinished(() => rm(folder, { recursive: true, force: true }));
+    const playbook = join(folder, 'wait.yml');
+    await writeFile(
+      playbook,
+      '- hosts: web1,web2\n  gather_facts: false\n  tasks: [{ wait_healthy: { timeout: 20 } }]\n',
+    );
+    await expectExitCode(0, 'play', playbook);
   });
 
   it('serves through the other realserver after a planned failover', async () => {

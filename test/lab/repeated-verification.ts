@@ -12,11 +12,8 @@ import { eventually } from './lab-for-tests.ts';
 
 const ROUNDS = inject('soak') ? 10 : 3;
 const REQUEST_TIMEOUT_MS = 5_000;
-/**
- * The lab's machines have no default route, so the path of clients on other networks cannot be verified. The realservers
- * of the previous test's topology may still be draining.
- */
-const EXPECTED_IN_LAB = ['path.no_off_segment_route', 'state.removal_pending'];
+/** The lab's machines have no default route, so the path of clients on other networks cannot be verified. */
+const UNVERIFIABLE_IN_LAB = 'path.no_off_segment_route';
 
 /** Copies a topology without its `dns` section, whose names `doctor` would look up outside the lab. */
 async function copyWithoutDns(topology: string): Promise<string> {
@@ -55,7 +52,7 @@ export async function expectVerifiedUnderLoad(lab: Lab, topology: string, urls: 
       const { stdout, stderr } = await lvsctl(lab, ['doctor', path, '--json']);
       expect(stdout, stderr).not.toBe('');
       const findings = verificationFinding.array().parse(JSON.parse(stdout).verification);
-      const unexpected = findings.filter(({ code }) => !EXPECTED_IN_LAB.includes(code));
+      const unexpected = findings.filter(({ code }) => code !== UNVERIFIABLE_IN_LAB);
       expect(unexpected, `verification ${round} of ${ROUNDS}: ${JSON.stringify(unexpected)}`).toEqual([]);
     }
   } finally {

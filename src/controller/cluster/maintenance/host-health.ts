@@ -1,5 +1,6 @@
 /** Decides whether a host is healthy, for `maintain` and the module `wait_healthy`. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
+import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
@@ -36,7 +37,8 @@ export function findHostProblem(
     if (state === null) return foreign ? [] : [`${director} is not responding: ${silence}`];
     const sinceMs = fromMs.get(director) ?? state.at;
     fromMs.set(director, sinceMs);
-    return config.services
+    const { services } = selectDirectorConfig(config, director);
+    return services
       .filter((service) => drainTarget?.services.includes(service.name) && !state.waiting?.includes(service.name))
       .flatMap((service) => findServiceHealthProblem(service, state, name, sinceMs) ?? []);
   });

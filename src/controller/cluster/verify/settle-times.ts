@@ -1,5 +1,6 @@
 /** Decides how long a state finding may last after a change before it counts. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
+import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { hasCode } from './state-finding.ts';
 
@@ -16,7 +17,8 @@ const MAX_SETTLE_MS = 60_000;
  */
 export function createSettleTimes(config: Config, awaitsRecovery: boolean): (finding: VerificationFinding) => number {
   const electionMs = 4 * findMax(config.instances.map(({ advertIntervalMs }) => advertIntervalMs)) + PEER_DELAY_MS;
-  const checkMs = findMax(listCheckDelays(config)) + REPORT_DELAY_MS;
+  const variants = new Set(config.directors.map(({ name }) => selectDirectorConfig(config, name)));
+  const checkMs = findMax([...variants].flatMap(listCheckDelays)) + REPORT_DELAY_MS;
   const getSettleMs = (finding: VerificationFinding): number => {
     if (hasCode(finding, 'state.check_pending', 'state.tracker_pending')) return checkMs;
     if (hasCode(finding, 'state.vip_pending')) return electionMs;

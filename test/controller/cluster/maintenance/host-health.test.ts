@@ -42,3 +42,17 @@ it('takes the time of the last run from an agent that reports it', () => {
 it('does not wait for the probes that a lame duck skips', () => {
   expect(problemAfter(8_000, [{ ranAt: 99_900 }], { state: 'BACKUP', lameDuckUntil: 900_000 })).toBeNull();
 });
+
+it('expects from each director only the checks of its own variant of a service', () => {
+  const config = loadExampleTopology('per-director');
+  const ask = (host: string, lb2Checks: readonly string[]) => {
+    const views = Object.entries({ lb1: ['web1'], lb2: lb2Checks }).map(([director, realservers]) => {
+      const passed = { service: 'http', verdict: 'up', since: 0, ranAt: 100_000, lastError: null };
+      const checks = realservers.map((realserver) => ({ ...passed, realserver }) as CheckState);
+      return { director, state: agentState({ director, at: 100_000, checks }), silence: null };
+    });
+    return findHostProblem(config, views, toHealthSubject(config, host), new Map());
+  };
+  expect([ask('web1', ['web2']), ask('web2', ['web2'])]).toEqual([null, null]);
+  expect(ask('web2', [])).toBe('lb2 has not started checking it yet');
+});
