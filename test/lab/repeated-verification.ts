@@ -24,13 +24,26 @@ async function copyWithoutDns(topology: string): Promise<string> {
   return path;
 }
 
+async function readStatus(lab: Lab, topology: string) {
+  return statusDocument.parse(JSON.parse((await lvsctl(lab, ['status', topology, '--json'])).stdout));
+}
+
+/** A NAT realserver of the previous topology drains for two minutes, and `doctor` warns about it until then. */
+async function waitForEndOfRemovals(lab: Lab, topology: string): Promise<void> {
+  await eventually(
+    async () => (await readStatus(lab, topology)).directors.flatMap(({ state }) => state?.ipvs.leaving ?? []),
+    (leaving) => leaving.length === 0,
+    180_000,
+  );
+}
+
 /**
  * An apply may hand a VIP over. The old MASTER is then a lame duck, and cannot probe through the VIP. It stays one while
  * its table has entries for the VIP, including synced ones, so call this before any traffic is sent.
  */
 export async function waitForEndOfHandOver(lab: Lab, topology: string): Promise<void> {
   await eventually(
-    async () => statusDocument.parse(JSON.parse((await lvsctl(lab, ['status', topology, '--json'])).stdout)),
+    () => readStatus(lab, topology),
     ({ directors }) =>
       directors.every(({ state }) => state?.vrrp.instances.every(({ lameDuckUntil }) => lameDuckUntil === undefined)),
     60_000,
@@ -44,6 +57,7 @@ export async function waitForEndOfHandOver(lab: Lab, topology: string): Promise<
 export async function expectVerifiedUnderLoad(lab: Lab, topology: string, urls: readonly string[]): Promise<void> {
   const path = await copyWithoutDns(topology);
   await waitForEndOfHandOver(lab, path);
+  await waitForEndOfRemovals(lab, path);
   const plan = { intervalMs: 50, timeoutMs: REQUEST_TIMEOUT_MS, freshSource: true };
   const loads = urls.map((url) => startRequests(lab, url, plan));
   try {
