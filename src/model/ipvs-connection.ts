@@ -19,6 +19,9 @@ export interface ConnectionEntry {
   readonly expiresInSeconds: number;
 }
 
+/** The states of a TCP entry after a FIN or a reset. */
+export const CLOSED_TCP_STATES: readonly string[] = ['FIN_WAIT', 'TIME_WAIT', 'CLOSE', 'CLOSE_WAIT', 'LAST_ACK'];
+
 const ENDPOINT = '([0-9A-F]{8}|[0-9a-f:]{39}) ([0-9A-F]{4})';
 const ENTRY = new RegExp(String.raw`^(\w+) +${ENDPOINT} ${ENDPOINT} ${ENDPOINT} (\S+) +(?:(LOCAL|SYNC) +)?(\d+)`);
 

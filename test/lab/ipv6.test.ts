@@ -37,8 +37,13 @@ afterAll(() => rm(folder, { recursive: true, force: true }));
  * lvsctl removes a service only after its connection entries have expired. By default, a closed connection takes two
  * minutes.
  */
-async function shortenFinTimeout(): Promise<void> {
-  for (const machine of ['lb1', 'lb2'] as const) await tryRun(lab(), machine, ['ipvsadm', '--set', '0', '2', '0']);
+function shortenFinTimeout(): Promise<void> {
+  return setFinTimeout(2);
+}
+
+async function setFinTimeout(seconds: number): Promise<void> {
+  for (const machine of ['lb1', 'lb2'] as const)
+    await tryRun(lab(), machine, ['ipvsadm', '--set', '0', String(seconds), '0']);
 }
 
 async function waitForMaster(): Promise<Machine> {
@@ -166,16 +171,24 @@ describe('IPv6 services', () => {
   });
 });
 
+/** Lists the client address and port of each established connection. */
+async function listClients(director: Machine): Promise<string[]> {
+  const printed = await sh(lab(), director, `awk '$8 == "ESTABLISHED" { print $2, $3 }' /proc/net/ip_vs_conn`);
+  return printed.split('\n').filter(Boolean);
+}
+
 /**
- * Waits until the BACKUP has as many established connections as the MASTER. The kernel holds a partly filled sync
- * message for two seconds.
+ * Waits until the BACKUP has each of the MASTER's 40 new connections. The kernel holds a partly filled sync message for
+ * two seconds.
  */
-async function waitForSync(owner: Machine): Promise<void> {
-  const count = async (machine: Machine) =>
-    Number(await sh(lab(), machine, "grep -c ' ESTABLISHED ' /proc/net/ip_vs_conn || :"));
+async function waitForSync(owner: Machine, earlier: readonly string[]): Promise<void> {
   await eventually(
-    () => Promise.all([count(owner), count(owner === 'lb1' ? 'lb2' : 'lb1')]),
-    ([here = 0, there = 0]) => here >= 40 && there >= here,
+    async () => {
+      const [here, there] = await Promise.all([listClients(owner), listClients(owner === 'lb1' ? 'lb2' : 'lb1')]);
+      const opened = here.filter((client) => !earlier.includes(client));
+      return { opened: opened.length, missing: opened.filter((client) => !there.includes(client)) };
+    },
+    ({ opened, missing }) => opened >= 40 && missing.length === 0,
     60_000,
   );
 }
@@ -196,6 +209,9 @@ async function readJournals(): Promise<string> {
 }
 
 describe('IPv6 directors', () => {
+  // `failover` reads the entries of closed connections, so it needs the default timeout.
+  beforeAll(() => setFinTimeout(120));
+
   it('fail over and back without losing DR requests or connections', async () => {
     const owner = await waitForMaster();
     const other = owner === 'lb1' ? 'lb2' : 'lb1';
@@ -226,6 +242,7 @@ describe('IPv6 directors', () => {
 
   it('keep the connections of a MASTER that loses power', async () => {
     const owner = await waitForMaster();
+    const earlier = await listClients(owner);
     const held = [DR, NAT].map((url) =>
       startLongLivedConnections(lab(), url, {
         connections: 20,
@@ -237,7 +254,7 @@ describe('IPv6 directors', () => {
     );
     try {
       await Promise.all(held.map((traffic) => traffic.until(({ held: all }) => all.length === 20, 60_000)));
-      await waitForSync(owner);
+      await waitForSync(owner, earlier);
       await powerOff(lab(), owner);
       await eventually(
         () => findVipOwners(lab(), VIP, ['lb1', 'lb2'].filter((candidate) => candidate !== owner) as Machine[]),

@@ -7,7 +7,7 @@
 import { createSocket } from 'node:dgram';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Address, getFamily } from '../../model/address.ts';
-import { parseKernelAddress, toKernelAddress } from '../../model/ipvs-connection.ts';
+import { CLOSED_TCP_STATES, parseKernelAddress, toKernelAddress } from '../../model/ipvs-connection.ts';
 import type { BlockRules } from '../wire/block.ts';
 import { encodeExpiryMessages, type SyncedConnection } from '../wire/ipvs-sync.ts';
 import { createClientFilter, isDropped } from './blocked-connections.ts';
@@ -70,8 +70,6 @@ async function readConnections(parse: LineParser, maxMs: number): Promise<Synced
   return (await readConnectionTable('ip_vs_conn', parse, maxMs)).found;
 }
 
-const CLOSED_STATES = /^(FIN_WAIT|TIME_WAIT|CLOSE|CLOSE_WAIT|LAST_ACK)$/;
-
 /**
  * Parses one line of /proc/net/ip_vs_conn.
  * @param listeners - the VIPs to look for, formatted as in that file
@@ -80,7 +78,9 @@ const CLOSED_STATES = /^(FIN_WAIT|TIME_WAIT|CLOSE|CLOSE_WAIT|LAST_ACK)$/;
 export function parseClosedConnection(line: string, listeners: ReadonlySet<string>): SyncedConnection | undefined {
   const fields = line.trimStart().split(/\s+/);
   const [protocol, , , virtual = '', , , , state = ''] = fields;
-  return protocol === 'TCP' && listeners.has(virtual) && CLOSED_STATES.test(state) ? toConnection(fields) : undefined;
+  return protocol === 'TCP' && listeners.has(virtual) && CLOSED_TCP_STATES.includes(state)
+    ? toConnection(fields)
+    : undefined;
 }
 
 /** Returns a parser for the TCP connections that the rules drop. Persistence templates, with client port 0, stay. */

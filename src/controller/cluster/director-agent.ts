@@ -4,7 +4,11 @@ import type { Address } from '../../model/address.ts';
 import type { ConnectionEntry } from '../../model/ipvs-connection.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { agentFact } from '../host/facts/agent-status.ts';
-import { type Endpoint, type EstablishedConnections, establishedFact } from '../host/facts/established-connections.ts';
+import {
+  type EstablishedConnections,
+  type EstablishedQuery,
+  establishedFact,
+} from '../host/facts/established-connections.ts';
 import type { Listing } from '../host/facts/limited-grep.ts';
 import { realserverEntriesFact } from '../host/facts/realserver-entries.ts';
 import { AGENT_STEP, buildAgentRequest } from '../host/operations/agent-service.ts';
@@ -19,7 +23,7 @@ export interface DirectorAgent {
   readonly name: string;
   state(): Promise<AgentState>;
   post(path: string, body: object): Promise<void>;
-  established(listeners: readonly Endpoint[]): Promise<EstablishedConnections>;
+  established(query: EstablishedQuery): Promise<EstablishedConnections>;
   /** Lists the IPVS connection entries that lead to these realserver addresses. */
   entries(realservers: readonly Address[]): Promise<Listing<ConnectionEntry>>;
 }
@@ -48,8 +52,8 @@ export function createDirectorAgent(name: string, connection: Connection, signal
       const refusal = parseAgentError(await run({ name: AGENT_STEP, commands: [request] }));
       if (refusal !== null) throw new HostError(name, `the agent request failed: ${refusal}`);
     },
-    async established(listeners) {
-      const text = establishedFact.script({ listeners });
+    async established(query) {
+      const text = establishedFact.script(query);
       return establishedFact.parse(await run({ name: establishedFact.name, text }));
     },
     async entries(realservers) {

@@ -45,6 +45,8 @@ const SYNC_POLL_MS = 500;
 /** Time for the last buffered sync messages of the old MASTER to reach the successor. */
 const SYNC_FLUSH_MS = 2_500;
 const CONNECTIONS_POLL_MS = 1_000;
+/** Keeps the pattern that searches the connection table short. */
+const MAX_SUSPECTS = 100;
 
 export interface HandOverOptions {
   readonly move: FailoverMove;
@@ -205,7 +207,7 @@ async function waitForRelayedConnections(options: HandOverOptions): Promise<numb
     const [onOldMaster, onSuccessor] =
       move.relayed.length === 0
         ? [NO_CONNECTIONS, NO_CONNECTIONS]
-        : await listConnectionsOnBoth(old, successor, move.relayed);
+        : await listConnectionsOnBoth(old, successor, move.relayed, unsyncedConnections);
     if (!onOldMaster.isWhole || !onSuccessor.isWhole) return null;
     unsyncedConnections = intersectWithPrevious(
       findUnsyncedConnections(onSuccessor, onOldMaster, oldAddresses),
@@ -252,12 +254,23 @@ function ignoreHostError(error: unknown): void {
   if (!(error instanceof HostError)) throw error;
 }
 
-function listConnectionsOnBoth(old: DirectorAgent, successor: DirectorAgent, listeners: readonly Endpoint[]) {
+/**
+ * @param suspects - connections that count as synced even if they are closed on the successor. If a connection closes
+ * during the hand-over, the sync messages of the two directors can cross. The old MASTER then lists it as established
+ * for the whole TCP timeout.
+ */
+async function listConnectionsOnBoth(
+  old: DirectorAgent,
+  successor: DirectorAgent,
+  listeners: readonly Endpoint[],
+  suspects: readonly string[] = [],
+) {
   // List the connections of the old MASTER first, and then those of the new MASTER. In the reverse order, a connection
   // that starts between the two queries would wrongly count as unsynced.
-  return old
-    .established(listeners)
-    .then(async (onOldMaster) => [onOldMaster, await successor.established(listeners)] as const);
+  const onOldMaster = await old.established({ listeners });
+  const named = new Set(suspects.slice(0, MAX_SUSPECTS));
+  const evenIfClosed = new Map([...onOldMaster.connections].filter(([key]) => named.has(key)));
+  return [onOldMaster, await successor.established({ listeners, evenIfClosed })] as const;
 }
 
 export function formatConnectionCount(count: number): string {

@@ -2,7 +2,7 @@
  * Reads a director's established TCP connections to the given VIPs and ports from /proc/net/ip_vs_conn (ip_vs_conn.c).
  */
 import type { Address } from '../../../model/address.ts';
-import { toKernelAddress } from '../../../model/ipvs-connection.ts';
+import { CLOSED_TCP_STATES, toKernelAddress } from '../../../model/ipvs-connection.ts';
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
 export interface EstablishedConnections {
@@ -30,6 +30,8 @@ export interface Endpoint {
 export interface EstablishedQuery {
   /** The addresses and ports whose connections are read. The list must not be empty. */
   readonly listeners: readonly Endpoint[];
+  /** Entries of another director's result. They are listed too if they are closed here and have the same destination. */
+  readonly evenIfClosed?: EstablishedConnections['connections'] | undefined;
 }
 
 /**
@@ -38,8 +40,10 @@ export interface EstablishedQuery {
  */
 export const establishedFact: Fact<EstablishedQuery, EstablishedConnections> = {
   name: 'connections',
-  script({ listeners }) {
-    const pattern = `^TCP +[0-9A-Fa-f:]+ [0-9A-F]+ (${listeners.map(toKernelEndpointPattern).join('|')}) .* ESTABLISHED `;
+  script({ listeners, evenIfClosed = [] }) {
+    const established = `[0-9A-Fa-f:]+ [0-9A-F]+ (${listeners.map(toKernelEndpointPattern).join('|')}) .* ESTABLISHED`;
+    const named = [...evenIfClosed].map((entry) => entry.join(' ')).join('|');
+    const pattern = `^TCP +(${established}${named && `|(${named}) [0-9A-F]+ (${CLOSED_TCP_STATES.join('|')})`}) `;
     // The file is missing if IPVS is not loaded. grep exits with 1 if no line matches, and with 2 if it cannot read.
     return `if [ ! -e /proc/net/ip_vs_conn ] || grep -E '${pattern}' /proc/net/ip_vs_conn || [ $? = 1 ]; then echo end; fi`;
   },

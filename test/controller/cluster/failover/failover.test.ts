@@ -19,6 +19,7 @@ class FakeAgent implements DirectorAgent {
   instance: Partial<InstanceState>;
   /** One response per call. The last one repeats. */
   connections: Record<string, string>[] = [{}];
+  closed: Record<string, string> = {};
   onPost: (path: string) => void = () => {};
 
   constructor(name: string, log: string[], instance: Partial<InstanceState>) {
@@ -37,10 +38,11 @@ class FakeAgent implements DirectorAgent {
     this.onPost(path);
   }
 
-  async established(): Promise<EstablishedConnections> {
+  async established({ evenIfClosed }): Promise<EstablishedConnections> {
     const [now = {}, ...later] = this.connections;
     if (later.length > 0) this.connections = later;
-    return { connections: new Map(Object.entries(now)), isWhole: !('truncated' in now) };
+    const closed = Object.entries(this.closed).filter(([key, destination]) => evenIfClosed?.get(key) === destination);
+    return { connections: new Map([...Object.entries(now), ...closed]), isWhole: !('truncated' in now) };
   }
 }
 
@@ -120,6 +122,19 @@ describe('DR hand-over', () => {
     expect(await run(DR)).toMatchObject({ outcome: 'done', left: 0, lost: 0 });
     expect(log).toContain('lb1 /v1/lame-duck/end');
   });
+
+  it.each([
+    [0, '0A4D0115'],
+    [1, '0A4D0116'],
+  ])(
+    'counts %i unsynced if an entry stays on the old MASTER, and the successor has a closed one to %s',
+    async (left, to) => {
+      const { lb1, lb2, run } = cluster();
+      lb1.connections = [{ a: '0A4D0115' }];
+      lb2.closed = { a: to };
+      expect(await run(DR)).toMatchObject({ outcome: 'done', left });
+    },
+  );
 
   it('leaves completion to the agents if waitMs is 0', async () => {
     const { log, lb1, run } = cluster();

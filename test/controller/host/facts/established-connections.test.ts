@@ -36,11 +36,13 @@ function endpoint(text: string): Endpoint {
 }
 
 /** Runs the fact script against the given connection table and returns its output. */
-function runFactScript(listeners: readonly Endpoint[], table = TABLE): string {
+function runFactScript(listeners: readonly Endpoint[], table = TABLE, evenIfClosed = undefined): string {
   const folder = mkdtempSync(join(tmpdir(), 'conns-'));
   try {
     writeFileSync(join(folder, 'table'), table);
-    const script = establishedFact.script({ listeners }).replaceAll('/proc/net/ip_vs_conn', join(folder, 'table'));
+    const script = establishedFact
+      .script({ listeners, evenIfClosed })
+      .replaceAll('/proc/net/ip_vs_conn', join(folder, 'table'));
     return execFileSync('/bin/sh', ['-c', script], { encoding: 'utf8' });
   } finally {
     rmSync(folder, { recursive: true });
@@ -62,6 +64,17 @@ describe('established connections', () => {
     // A VIP may use DR on one port and NAT on another.
     expect(keys(['10.77.1.100/443', '10.77.1.101/81'])).toEqual(['0A4D01FE 8F3E 0A4D0164 01BB']);
     expect(keys(['10.77.1.100'], '')).toEqual([]);
+  });
+
+  it('include a named closed entry only if it has the same destination', () => {
+    const key = '0A4D01FE 8F3D 0A4D0164 0050';
+    const lists = (destination: string, table = TABLE) => {
+      const printed = runFactScript([endpoint('10.77.1.100')], table, new Map([[key, destination]]));
+      return [...establishedFact.parse(printed).connections.keys()].filter((found) => !/ 8F3[CE] /.test(found));
+    };
+    expect(lists('0A4D0115')).toEqual([key]);
+    expect(lists('0A4D0116')).toEqual([]);
+    expect(lists('0A4D0115', TABLE.replace('FIN_WAIT', 'SYN_RECV'))).toEqual([]);
   });
 
   it('are marked incomplete if the output was truncated', () => {
