@@ -4,15 +4,16 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { startLongLivedConnections } from '../../vm-lab/traffic.ts';
 import { leaveVanishedClients } from '../../vm-lab/vanished-clients.ts';
-import { apply, lvsctl, sh, topologyPath } from './cluster-commands.ts';
+import { apply, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 import { withoutFailedRequests } from './steady-load.ts';
 
 const lab = labForTests({ fresh: true, machines: ['lb1', 'lb2', 'web1', 'web2'] });
-const URL = 'http://10.77.1.100/';
+const VIP = '10.77.1.100';
+const URL = `http://${VIP}/`;
 
 async function handOverUntilEnd(from: 'lb1' | 'lb2', topology = topologyPath('dr')) {
-  const hasVip = async () => (await sh(lab(), from, 'sleep 1; ip address show dev lo')).includes('10.77.1.100');
+  const hasVip = async () => (await sh(lab(), from, 'sleep 1; ip address show dev lo')).includes(VIP);
   const { exitCode, stderr } = await lvsctl(lab(), ['failover', '--no-wait', '-t', topology]);
   expect(exitCode, stderr).toBe(0);
   const startMs = Date.now();
@@ -43,5 +44,32 @@ it('ends with default timeouts, despite vanished clients and open connections', 
     await withoutFailedRequests(lab(), [URL], () => handOverUntilEnd('lb2'));
   } finally {
     expect.soft((await held.stop()).cutConnections).toBe(0);
+  }
+});
+
+it('failover does not wait for connections whose close the old MASTER has missed', async () => {
+  await apply(lab(), 'dr');
+  const [old = 'lb1'] = await findVipOwners(lab(), VIP);
+  const successor = old === 'lb1' ? 'lb2' : 'lb1';
+  const held = startLongLivedConnections(lab(), URL, { connections: 3, freshSource: true });
+  const countOpen = async (director) => Number(await sh(lab(), director, 'grep -c ESTAB /proc/net/ip_vs_conn || :'));
+  // Lost sync messages leave the same entries as two that cross, which a test cannot time.
+  const dropSync = (action) => sh(lab(), old, `iptables-legacy ${action} INPUT -p udp --dport 8848 -j DROP`);
+  await dropSync('-I');
+  try {
+    await held.until((report) => report.held.length === 3, 30_000);
+    const failover = lvsctl(lab(), ['failover', '--json', '--timeout', '10s', '-t', topologyPath('dr')]);
+    await eventually(
+      () => findVipOwners(lab(), VIP, [successor]),
+      (owners) => owners.length === 1,
+      60_000,
+    );
+    await held.stop();
+    const { exitCode, stdout } = await failover;
+    expect([exitCode, JSON.parse(stdout).moves[0].left]).toEqual([0, 0]);
+    expect((await countOpen(old)) - (await countOpen(successor))).toBeGreaterThanOrEqual(3);
+  } finally {
+    await held.stop();
+    await dropSync('-D');
   }
 });
