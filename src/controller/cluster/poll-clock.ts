@@ -26,7 +26,8 @@ export interface Poll<Value> {
 }
 
 /**
- * Reads a value until it is done, the time is up or the signal aborts. It reads at least once.
+ * Reads a value until it is done, the time is up or the signal aborts. It reads at least once, and after every
+ * pause, so that a read that takes the signal reports the abort itself.
  * @returns the last value, from which the caller tells how the poll has ended
  */
 export async function pollUntil<Value>(poll: Poll<Value>): Promise<Value> {
@@ -37,6 +38,5 @@ export async function pollUntil<Value>(poll: Poll<Value>): Promise<Value> {
     if (isDone(value) || signal?.aborted || time.now() >= deadline) return value;
     poll.onWait?.(value, isFirst);
     await time.pause(intervalMs, signal);
-    if (signal?.aborted) return value;
   }
 }

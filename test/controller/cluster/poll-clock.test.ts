@@ -36,3 +36,15 @@ it('ends its pause when the signal aborts', async () => {
   };
   expect(await pollUntil({ ...poll, signal: aborter.signal })).toBeNull();
 });
+
+it('lets the read report an abort that came during the pause', async () => {
+  const aborter = new AbortController();
+  const poll = pollUntil({
+    signal: aborter.signal,
+    intervalMs: 3_600_000,
+    timeoutMs: 7_200_000,
+    read: () => aborter.signal.throwIfAborted() ?? null,
+    onWait: () => aborter.abort(new Error('interrupted')),
+  });
+  await expect(poll).rejects.toThrow('interrupted');
+});

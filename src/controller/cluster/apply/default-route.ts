@@ -77,6 +77,7 @@ async function startTrial(
 
 async function confirmRoute(run: Run, host: HostRun): Promise<boolean> {
   const read = async (): Promise<boolean> => {
+    if (run.signal?.aborted) return false;
     const newConnection = await run
       .connect?.(host.target.connection, { connectTimeoutMs: RESPONSE_TIMEOUT_MS })
       .catch(() => undefined);
@@ -90,10 +91,7 @@ async function confirmRoute(run: Run, host: HostRun): Promise<boolean> {
     await newConnection?.close().catch(() => undefined);
     return isAccepted;
   };
-  return (
-    !run.signal?.aborted &&
-    pollUntil({ signal: run.signal, intervalMs: POLL_MS, timeoutMs: CONFIRM_TIMEOUT_MS, read, isDone: Boolean })
-  );
+  return pollUntil({ signal: run.signal, intervalMs: POLL_MS, timeoutMs: CONFIRM_TIMEOUT_MS, read, isDone: Boolean });
 }
 
 async function runTrialCommand(connection: Connection, subcommand: 'begun' | 'confirm'): Promise<boolean> {
