@@ -67,6 +67,7 @@ export const QEMU_RECIPE: ImageRecipe = {
     'initramfs-tools',
     'zstd',
     'firewalld',
+    'ufw',
     'network-manager',
     'selinux-policy-default',
     'selinux-utils',
