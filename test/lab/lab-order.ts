@@ -10,6 +10,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['maintain'],
   ['trust'],
   ['stock-hosts'],
+  ['stock-firewalls'],
   ['selinux'],
   ['machines', 'faults', 'lifetime', 'kernel-ipvs', 'agent', 'reconcile', 'drain', 'schedulers', 'failover'],
   ['drain-rules'],

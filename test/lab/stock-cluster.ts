@@ -1,5 +1,8 @@
 /** Support for the tests on Debian's own kernel. They run under emulation, so they assert no timing. */
-import { expect } from 'vitest';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished } from 'vitest';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import type { Lab } from '../../vm-lab/open-running-lab.ts';
 import { lvsctl, sh } from './cluster-commands.ts';
@@ -13,13 +16,21 @@ export const STOCK_URLS = {
   marked: 'http://10.77.1.105/',
 };
 
-const FAR_CLIENT = '198.51.100.7';
+export const FAR_CLIENT = '198.51.100.7';
 const SETTLE_TIMEOUT_MS = 180_000;
 
 export async function succeed(lab: Lab, ...args: string[]): Promise<string> {
   const { exitCode, stdout, stderr } = await lvsctl(lab, args);
   expect(exitCode, stdout + stderr).toBe(0);
   return stdout + stderr;
+}
+
+/** Returns the path of a copy of the topology with more lines. The copy lasts until the end of the test. */
+export function writeVariant(topology: string, lines: string): string {
+  const folder = mkdtempSync(join(tmpdir(), 'lvsctl-stock-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, 'topology.yaml'), readFileSync(topology, 'utf8') + lines);
+  return join(folder, 'topology.yaml');
 }
 
 /** Waits until web1 answers a client on another network in every mode. A director's own nginx would name the director. */

@@ -27,7 +27,7 @@ const REQUIRED_TRAFFIC: readonly InboundTraffic[] = [
 
 /** Loads the ruleset in a new network namespace, runs the commands, and returns the output of the fact script. */
 function runFactScript(ruleset: string, commands: readonly string[] = []): string {
-  const text = `nft -f - <<'END'\n${ruleset}\nEND\n${commands.join('\n')}\n${firewallFact.script(null)}`;
+  const text = `nft -f - <<'END'\n${ruleset}\nEND\n${commands.join('\n')}\n${firewallFact.script(['filter'])}`;
   return execFileSync('unshare', ['-n', 'sh', '-euc', text], { encoding: 'utf8', timeout: 20_000 });
 }
 
@@ -55,11 +55,12 @@ describe('nftables', () => {
     ['ip6', ['protocol 112 (VRRP)', 'ICMPv6 type 135 (neighbours)']],
   ])('finds and opens blocked traffic in a table of family %s', (family, expected) => {
     const ruleset = buildClosedRuleset(family);
-    const [filter, ...others] = firewallFact.parse(runFactScript(ruleset)).filters;
+    const [filter, ...others] = firewallFact.parse(runFactScript(ruleset)).firewall.filters;
     expect(others).toEqual([]);
     const blocked = findTraffic('blocked', filter, REQUIRED_TRAFFIC);
     expect([...new Set(blocked.map(({ traffic }) => describeTraffic(traffic)))]).toEqual(expected);
-    const opened = firewallFact.parse(runFactScript(ruleset, listAcceptCommands(filter, REQUIRED_TRAFFIC))).filters;
+    const opened = firewallFact.parse(runFactScript(ruleset, listAcceptCommands(filter, REQUIRED_TRAFFIC))).firewall
+      .filters;
     expect(opened.flatMap((packetFilter) => findTraffic('blocked', packetFilter, REQUIRED_TRAFFIC))).toEqual([]);
   });
 
@@ -81,13 +82,13 @@ table ip nat {
 }`;
     const [lb1] = buildDesiredHosts(loadExampleTopology('nat'));
     const wanted = { ...lb1!, opens: true };
-    const before = freshFacts({ firewall: firewallFact.parse(runFactScript(ruleset)) });
+    const before = freshFacts(firewallFact.parse(runFactScript(ruleset)));
     const acceptRules = listAcceptRules(wanted, before);
     expect(acceptRules.map(({ base }) => base)).toEqual(expect.arrayContaining(['in', 'through']));
     const path = join(folder, 'firewall');
     writeFileSync(path, renderFirewallScript(acceptRules), { mode: 0o755 });
     const after = freshFacts({
-      firewall: firewallFact.parse(runFactScript(ruleset, [`${path} start`, `${path} start`])),
+      firewall: firewallFact.parse(runFactScript(ruleset, [`${path} start`, `${path} start`])).firewall,
     });
     expect(after.firewall.filters.flatMap((filter) => findTraffic('blocked', filter, wanted.inbound))).toEqual([]);
     expect(listAcceptRules(wanted, after)).toEqual(acceptRules);

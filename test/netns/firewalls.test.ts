@@ -15,7 +15,7 @@ import {
   STOP_FIREWALLD,
   startFirewalledDirector,
 } from './firewall/firewalled-director.ts';
-import { findDroppedTraffic, LB1 } from './firewall/real-packets.ts';
+import { findDroppedTraffic, LB1, SHARING_LB1 } from './firewall/real-packets.ts';
 import { FIREWALLD_RULE_SETS, PLAIN_RULE_SETS, UFW_RULE_SETS } from './firewall/rule-sets.ts';
 
 const SETUP_TIMEOUT_MS = 300_000;
@@ -39,6 +39,11 @@ async function expectTrueVerdicts(director: FirewalledDirector, doubts?: RegExp)
     ];
     expect.soft(allowed, `IPv${traffic.family} ${describeTraffic(traffic)}`).toContain(verdict);
   }
+}
+
+/** Runs the commands of messages as an operator would, who pastes them all and does not stop at an error. */
+function paste(director: FirewalledDirector, messages: readonly string[]) {
+  return director.sh(messages.flatMap((message) => message.split('\n').slice(1)).join('\n'), '-c');
 }
 
 async function startDirector() {
@@ -81,13 +86,10 @@ describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_
     let director: FirewalledDirector;
     beforeAll(async () => {
       director = await startFirewalledDirector();
-      await director.sh(
-        'ufw --force enable; cp /etc/ufw/user*.rules /run; iptables-save >/run/4; ip6tables-save >/run/6',
-      );
+      await director.sh('ufw --force enable; cp /etc/ufw/*.rules /run; iptables-save >/run/4; ip6tables-save >/run/6');
     }, SETUP_TIMEOUT_MS);
     afterAll(() => director.stop());
-    const reset = () =>
-      director.sh('cp /run/user*.rules /etc/ufw; iptables-restore </run/4; ip6tables-restore </run/6');
+    const reset = () => director.sh('cp /run/*.rules /etc/ufw; iptables-restore </run/4; ip6tables-restore </run/6');
 
     it.each(UFW_RULE_SETS)('with $title gets true verdicts', async ({ commands, doubts }) => {
       onTestFinished(reset);
@@ -104,6 +106,32 @@ describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_
       const facts = await director.readFacts({ opened: rules });
       expect(listAcceptRules(LB1, facts)).toEqual(rules);
       expect(listFirewallProblems(CHECKED, facts).join()).toContain('protocol 112 from 10.77.1.12 (VRRP)');
+    });
+
+    it('is opened by the commands that check prints, also after ufw has loaded its files again', async () => {
+      onTestFinished(reset);
+      await director.sh('ufw allow 80/tcp');
+      const problems = listFirewallProblems(CHECKED, await director.readFacts());
+      expect(problems[0]).toContain('the firewall (ufw, IPv4)');
+      await paste(director, problems);
+      expect(await findDroppedTraffic(director)).toEqual([]);
+      await director.sh('ufw disable; ufw --force enable');
+      expect(await findDroppedTraffic(director)).toEqual([]);
+      const facts = await director.readFacts();
+      expect([listFirewallProblems(CHECKED, facts), listFirewallWarnings(CHECKED, facts)]).toEqual([[], []]);
+    });
+
+    it('only gets a warning from check if it drops nothing but ICMP errors', async () => {
+      onTestFinished(reset);
+      const [errors, others] = [true, false].map((is) => LB1.inbound.filter(({ icmpError }) => !!icmpError === is));
+      await paste(director, listFirewallProblems({ ...CHECKED, inbound: others }, await director.readFacts()));
+      expect(await findDroppedTraffic(director)).toEqual(errors);
+      const facts = await director.readFacts();
+      expect(listFirewallProblems(CHECKED, facts)).toEqual([]);
+      const warnings = listFirewallWarnings(CHECKED, facts);
+      expect(warnings).toEqual(['ICMP type 3', 'ICMPv6 type 2'].map((text) => expect.stringContaining(text)));
+      await paste(director, warnings);
+      expect(await findDroppedTraffic(director)).toEqual([]);
     });
 
     it('is read without nft, and keeps the rules if no program can read it', async () => {
@@ -162,13 +190,38 @@ describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_
       await director.sh('firewall-cmd --reload');
     });
 
+    it('keeps tracking the ICMP errors of source NAT on a VIP that DR shares', async () => {
+      const inbound = SHARING_LB1.inbound.filter(({ icmpError, destination }) => icmpError?.quotedPorts && destination);
+      const { rules } = await converge({ ...SHARING_LB1, inbound });
+      onTestFinished(() => converge(CHECKED, rules));
+      expect(inbound.map(({ family }) => family)).toEqual([4, 4, 6]);
+      expect(await findDroppedTraffic(director, inbound)).toEqual([]);
+      expect((await converge({ ...SHARING_LB1, inbound }, rules)).commands).toEqual([]);
+      // These errors have no conntrack entry here, so firewalld drops them if they are still tracked.
+      const ofNat = inbound.map((traffic) => ({ ...traffic, icmpError: { quotedPorts: [81, 81] } }));
+      expect(await findDroppedTraffic(director, ofNat)).toEqual(ofNat);
+    });
+
+    it('gets no permanent rule that cannot be loaded, from manage or from the commands of check', async () => {
+      const inbound = LB1.inbound.filter(({ purpose }) => purpose === 'service dr');
+      await director.sh('mkdir /run/away; mv /usr/lib/*/xtables/libxt_CT.so /run/away');
+      onTestFinished(async () => {
+        await director.sh('mv /run/away/* /usr/lib/*/xtables/; rm /run/lvsctl-firewalld.pending');
+        await converge(CHECKED, rules);
+      });
+      const rules = listAcceptRules({ ...LB1, inbound }, await director.readFacts());
+      await paste(director, listFirewallProblems({ ...CHECKED, inbound }, await director.readFacts())).catch(() => {});
+      await expect(converge({ ...LB1, inbound })).rejects.toThrow('COMMAND_FAILED');
+      expect(await director.sh('cat /etc/firewalld/direct.xml || :')).not.toContain('notrack');
+    });
+
     it.runIf(inject('soak'))(
       'is opened by the commands that check prints, and keeps or loses its rules while it is stopped',
       async () => {
         const rules = listAcceptRules(LB1, await director.readFacts());
         const problems = listFirewallProblems(CHECKED, await director.readFacts());
         expect(problems[0]).toContain('the firewall (firewalld');
-        await director.sh(problems.flatMap((problem) => problem.split('\n').slice(1)).join('\n'));
+        await paste(director, problems);
         expect(await findDroppedTraffic(director)).toEqual([]);
         expect(listFirewallProblems(CHECKED, await director.readFacts())).toEqual([]);
         await director.sh(STOP_FIREWALLD);

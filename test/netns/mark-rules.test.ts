@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { ImportNotes } from '../../src/controller/convert/keepalived/import/import-notes.ts';
 import { addMarkedListeners } from '../../src/controller/convert/keepalived/import/marked-listeners.ts';
-import { markRulesFact } from '../../src/controller/host/facts/mark-rules.ts';
+import { ALL_RULES, firewallFact } from '../../src/controller/host/facts/firewall.ts';
 
 function importListeners(rules) {
   const script = `nft -f - <<'END'
@@ -18,11 +18,11 @@ table inet own {
   }
 }
 END
-${markRulesFact.script(null)}`;
+${firewallFact.script(ALL_RULES)}`;
   const printed = execFileSync('unshare', ['-n', 'sh', '-euc', script], { encoding: 'utf8', timeout: 20_000 });
   const notes = new ImportNotes();
   const service = { at: { file: 'conf', line: 1 }, mark: 6, listen: [] };
-  const { listen } = addMarkedListeners(service, markRulesFact.parse(printed), notes);
+  const { listen } = addMarkedListeners(service, firewallFact.parse(printed).markRules, notes);
   return { listen, isExact: notes.all.every(({ kind }) => kind === 'harmless') };
 }
 

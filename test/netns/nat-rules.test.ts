@@ -1,7 +1,7 @@
 /** Tests against real nftables rulesets which rules take the requests for a VIP before IPVS sees them. */
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { natTablesFact } from '../../src/controller/host/facts/nat-tables.ts';
+import { ALL_RULES, firewallFact } from '../../src/controller/host/facts/firewall.ts';
 import { findCapture } from '../../src/controller/host/operations/captured-traffic.ts';
 import { address } from '../controller/host/operations/host-facts-fixture.ts';
 
@@ -18,9 +18,9 @@ table inet own {
   }
 }
 END
-${natTablesFact.script(null)}`;
+${firewallFact.script(ALL_RULES)}`;
   const printed = execFileSync('unshare', ['-n', 'sh', '-euc', script], { encoding: 'utf8', timeout: 20_000 });
-  return findCapture(natTablesFact.parse(printed), REQUEST);
+  return findCapture(firewallFact.parse(printed).natTables, REQUEST);
 }
 
 it.each([

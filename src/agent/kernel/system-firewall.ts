@@ -168,7 +168,7 @@ function openIptables(): Backend {
       for (const [family, program] of FAMILIES) {
         const desiredRules = filterByFamily(rules, family);
         if (desiredRules.length === 0 && clean.has(family)) continue;
-        const error = await replaceRules(program, desiredRules);
+        const error = await replaceRules(family, program, desiredRules);
         if (error !== undefined) return error;
         trackClean(family, desiredRules);
       }
@@ -178,7 +178,7 @@ function openIptables(): Backend {
       const found: (MarkRule | undefined)[] = [];
       for (const [family, program] of FAMILIES) {
         if (clean.has(family)) continue;
-        const saved = await readMangleTable(program);
+        const saved = await readUsedTable(family, program, 'mangle', MARK_OPERATION);
         if (!(saved instanceof KernelError)) {
           const rules = parseIptablesRules(saved);
           trackClean(family, rules);
@@ -274,12 +274,13 @@ async function readUsedTable(
   return toError(program, result, operation) ?? result.stdout;
 }
 
-async function replaceRules(program: string, desiredRules: readonly MarkRule[]): Promise<KernelError | undefined> {
-  const saved = await readMangleTable(program);
-  // A host without IPv6 has no IPv6 table, so reading that table fails. Ignore the failure if no rules are needed for
-  // this address family.
-  if (saved instanceof KernelError) return desiredRules.length === 0 ? undefined : saved;
-  return restore(program, buildIptablesScript(desiredRules, saved), MARK_OPERATION);
+async function replaceRules(
+  family: Family,
+  program: string,
+  rules: readonly MarkRule[],
+): Promise<KernelError | undefined> {
+  const saved = await readUsedTable(family, program, 'mangle', MARK_OPERATION);
+  return saved instanceof KernelError ? saved : restore(program, buildIptablesScript(rules, saved), MARK_OPERATION);
 }
 
 async function restore(
@@ -289,11 +290,6 @@ async function restore(
 ): Promise<KernelError | undefined> {
   if (script === undefined) return undefined;
   return toError(program, await runProgram(`${program}-restore`, ['--noflush', '-w', '5'], script), operation);
-}
-
-async function readMangleTable(program: string): Promise<string | KernelError> {
-  const result = await runProgram(`${program}-save`, ['-t', 'mangle']);
-  return toError(program, result) ?? result.stdout;
 }
 
 function toError(

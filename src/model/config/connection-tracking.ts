@@ -17,11 +17,7 @@ export function keepsConntrackEntries({ ipvs, services }: Config): boolean {
 /** Divides the DR and TUN services of a director that keeps conntrack entries. Both lists are empty on other directors. */
 export function divideDirectServices(config: Config): Record<'untracked' | 'tracked', ServiceConfig[]> {
   if (!keepsConntrackEntries(config)) return { untracked: [], tracked: [] };
-  const translated = new Set([
-    ...config.services.filter(usesNat).flatMap(({ listen }) => listen.map(({ address }) => address)),
-    ...config.services.map(({ sourceNat }) => sourceNat),
-    ...listMasqueradedAddresses({ realservers: config.realservers ?? [] }).map(({ to }) => to),
-  ]);
+  const translated = listTranslatedAddresses(config);
   // A rule for many ports would also match the NAT packets of that address. Another program's marks may need conntrack.
   const canExempt = (service: ServiceConfig): boolean =>
     !usesNat(service) &&
@@ -29,6 +25,19 @@ export function divideDirectServices(config: Config): Record<'untracked' | 'trac
     !service.listen.some((listener) => hasSeveralPorts(listener) && translated.has(listener.address));
   const direct = config.services.filter(({ mode }) => mode !== 'nat');
   return { untracked: direct.filter(canExempt), tracked: direct.filter((service) => !canExempt(service)) };
+}
+
+/** Lists the addresses that receive packets of NAT connections whose conntrack entry is in use. */
+export function listTranslatedAddresses(config: Config): ReadonlySet<string> {
+  const tracked = keepsConntrackEntries(config) ? config.services.filter(usesNat) : [];
+  const sources = [
+    ...config.services.map(({ sourceNat }) => sourceNat),
+    ...listMasqueradedAddresses({ realservers: config.realservers ?? [] }).map(({ to }) => to),
+  ];
+  return new Set([
+    ...tracked.flatMap(({ listen }) => listen.map(({ address }) => address)),
+    ...sources.filter((source) => typeof source === 'string'),
+  ]);
 }
 
 export function listUntrackedListeners(config: Config): Listener[] {

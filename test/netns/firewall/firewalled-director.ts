@@ -99,7 +99,7 @@ export async function startFirewalledDirector() {
   }
 
   async function readFacts(more = {}) {
-    const firewall = firewallFact.parse(await sh(firewallFact.script(null), '-c'));
+    const { firewall } = firewallFact.parse(await sh(firewallFact.script(['filter']), '-c'));
     const { addresses } = routingFact.parse(await sh(routingFact.script(null), '-c'));
     const facts = freshFacts({ firewall, ...more });
     return { ...facts, network: { ...facts.network, addresses } };

@@ -4,8 +4,7 @@ import { addressToBytes } from '../../../src/model/address.ts';
 import { storedConfig } from '../../agent/stored-config-fixture.ts';
 import type { FirewalledDirector } from './firewalled-director.ts';
 
-export const [LB1] = buildDesiredHosts(
-  storedConfig(`
+const TOPOLOGY = `
 cluster: shop
 firewall: manage
 directors:
@@ -23,11 +22,19 @@ services:
   dns: { listen: 10.77.1.100:53/udp, mode: dr, realservers: [web2] }
   six: { listen: '[fd77:1::100]:443', mode: dr, realservers: [web2] }
   nat: { listen: 10.77.1.101:8080, mode: nat, realservers: [{ name: web1, port: 81 }] }
+`;
+
+export const [LB1] = buildDesiredHosts(storedConfig(TOPOLOGY).config);
+
+/** Has services with source NAT on the VIPs of the DR services. */
+export const [SHARING_LB1] = buildDesiredHosts(
+  storedConfig(`${TOPOLOGY}  four: { listen: 10.77.1.100:81, mode: nat, source_nat: true, realservers: [web2] }
+  nat6: { listen: '[fd77:1::100]:81', mode: nat, source_nat: true, realservers: [web2] }
 `).config,
 );
 
 const CLIENT = { 4: '198.51.100.7', 6: '2001:db8::7' };
-const PROTOCOL_NUMBERS = { tcp: 6, udp: 17, icmpv6: 58, vrrp: 112 };
+const PROTOCOL_NUMBERS = { icmp: 1, tcp: 6, udp: 17, icmpv6: 58, vrrp: 112 };
 const [FIN, SYN, ACK] = [1, 2, 16];
 const CLIENT_PORT = 40_000;
 
@@ -58,13 +65,30 @@ function buildSegment({ protocol, from, to, ports, flags }) {
     0,
     segment.length,
   ];
-  const sum = [...pseudoHeader, ...segment].reduce((total, byte, index) => total + (index % 2 ? byte : byte << 8), 0);
-  segment.writeUInt16BE(0xffff - (sum % 0xffff), protocol === 'tcp' ? 16 : 6);
+  segment.writeUInt16BE(computeChecksum([...pseudoHeader, ...segment]), protocol === 'tcp' ? 16 : 6);
   return segment;
+}
+
+function computeChecksum(bytes) {
+  return 0xffff - (bytes.reduce((total, byte, index) => total + (index % 2 ? byte : byte << 8), 0) % 0xffff);
+}
+
+/** Builds a router's "too big" message about an answer from the VIP. The kernel sets the checksum of ICMPv6. */
+function buildIcmpError({ family, icmpError }, client, vip) {
+  const ports = [icmpError.quotedPorts?.[0] ?? 80, CLIENT_PORT];
+  const header = family === 4 ? [0x45, 0, 0, 40, 0, 0, 0x40, 0, 64, 6, 0, 0] : [0x60, 0, 0, 0, 0, 20, 6, 64];
+  const message = Buffer.from([
+    ...(family === 4 ? [3, 4] : [2, 0]),
+    ...[0, 0, 0, 0, 5, 0, ...header, ...addressToBytes(vip), ...addressToBytes(client)],
+    ...buildSegment({ protocol: 'tcp', from: vip, to: client, ports, flags: ACK }),
+  ]);
+  if (family === 4) message.writeUInt16BE(computeChecksum([...message]), 2);
+  return message;
 }
 
 function listPayloads(traffic, from, to) {
   const { protocol, port, forwarded } = traffic;
+  if (traffic.icmpError) return [buildIcmpError(traffic, from, to)];
   if (protocol === 'vrrp') return [Buffer.alloc(12, 0x31)];
   if (protocol === 'icmpv6') return [Buffer.from([port, 0, 0, 0, 0, 0, 0, 0, ...addressToBytes(to)])];
   const ports = forwarded ? [port, CLIENT_PORT] : [CLIENT_PORT, port];
@@ -74,7 +98,8 @@ function listPayloads(traffic, from, to) {
 
 function listPackets(traffic) {
   const { family, protocol, forwarded } = traffic;
-  const from = traffic.source ?? forwarded?.from ?? (protocol === 'icmpv6' ? 'fd77:1::12' : CLIENT[family]);
+  const from =
+    traffic.source ?? forwarded?.from ?? (protocol === 'icmpv6' && !traffic.icmpError ? 'fd77:1::12' : CLIENT[family]);
   const to = traffic.destination ?? (forwarded ? CLIENT[family] : 'fd77:1::100');
   return listPayloads(traffic, from, to).map((payload) => ({ traffic, from, to, payload }));
 }

@@ -6,7 +6,7 @@ interface RuleSet {
   readonly doubts?: RegExp;
 }
 
-const CLIENTS = /service|neighbour/;
+const CLIENTS = /service|neighbour|MTU/;
 
 export const FIREWALLD_RULE_SETS: readonly RuleSet[] = [
   { title: 'its defaults', commands: ':' },
@@ -24,6 +24,7 @@ export const FIREWALLD_RULE_SETS: readonly RuleSet[] = [
     commands: 'firewall-cmd --zone=trusted --add-source=10.77.1.0/24',
     doubts: CLIENTS,
   },
+  { title: 'an ICMP block', commands: 'firewall-cmd --add-icmp-block=destination-unreachable' },
   { title: 'the front interface in the trusted zone', commands: 'firewall-cmd --zone=trusted --add-interface=eth1' },
   {
     title: 'another interface in the trusted zone',
@@ -52,7 +53,7 @@ export const PLAIN_RULE_SETS: readonly RuleSet[] = [
       'policy drop; tcp dport @web accept; ip saddr @peers accept',
       'set web { type inet_service; elements = { 80, 443 } }\nset peers { type ipv4_addr; flags interval; elements = { 10.77.1.8-10.77.1.13 } }',
     ),
-    doubts: /dns|nat/,
+    doubts: /dns|nat|MTU/,
   },
   {
     title: 'nft: a map of interfaces',
@@ -60,6 +61,17 @@ export const PLAIN_RULE_SETS: readonly RuleSet[] = [
       'policy drop; iifname vmap { "eth1" : jump front, "lo" : accept }',
       'chain front { udp dport != 53 accept; meta l4proto 112 accept; }',
     ),
+  },
+  {
+    title: 'nft: single ICMP types and codes',
+    commands: nft(
+      'policy drop; icmp type destination-unreachable icmp code frag-needed accept; icmpv6 type destination-unreachable accept',
+    ),
+  },
+  {
+    title: 'iptables: single ICMP types and codes',
+    commands: `iptables -A INPUT -p icmp --icmp-type port-unreachable -j ACCEPT; iptables -A INPUT -p icmp --icmp-type any -j DROP
+      ip6tables -A INPUT -p icmpv6 --icmpv6-type packet-too-big -j ACCEPT; ip6tables -A INPUT -p icmpv6 -j DROP`,
   },
   { title: 'nft: a block list', commands: nft('ip saddr { 192.0.2.0/24, 10.77.1.12 } drop') },
   {

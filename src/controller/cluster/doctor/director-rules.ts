@@ -82,7 +82,9 @@ export function diagnoseAddressConflicts({ config, hosts }: ClusterEvidence): Fi
             service: null,
             what: `the VIP ${address} is also an address of ${host}, so two hosts claim it`,
             seen: `${host} has ${address} on ${own.device} (MAC address ${read?.vitals.interfaces[own.device]?.mac ?? 'unknown'})`,
-            mend: [`choose another VIP, or remove ${address} from ${own.device} on ${host}`],
+            mend: [
+              `choose another VIP, or remove ${address} from ${own.device} in the network configuration of ${host}, unless SSH uses it`,
+            ],
           },
         ];
       }),
@@ -137,9 +139,10 @@ function suggestOwnerScript(realserver: string): string {
 
 /** `arp_ignore` helps only if the host has the VIP on another interface than the one that receives the request. */
 function suggestArpFix(responder: HostEvidence | undefined, vip: string, mac: string): string {
-  if (responder === undefined) return `find the host with MAC address ${mac} and remove ${vip} from it`;
+  if (responder === undefined)
+    return `find the host with MAC address ${mac} and remove ${vip} from it and from its network configuration`;
   return responder.read?.facts.network.addresses.some(({ address }) => address === vip)
-    ? `ssh ${responder.host} sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2`
+    ? `ssh ${responder.host} sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2   # to keep both after a reboot, set them in the sysctl map of ${responder.host} in the topology`
     : `look for proxy ARP on ${responder.host}: ip neigh show proxy; sysctl -a -r proxy_arp`;
 }
 
@@ -188,7 +191,7 @@ export function diagnoseAgents(evidence: ClusterEvidence): Finding[] {
         ...base,
         what: `another program changed the IPVS table on ${host}; lvs-agent has restored it`,
         seen: `${new Date(externalChange.at).toISOString().slice(11, 19)} UTC: ${externalChange.message}`,
-        mend: ['stop the program that changes IPVS on this host, such as a script, a cron job or ldirectord'],
+        mend: ['disable the program that changes IPVS on this host, such as a script, a cron job or ldirectord'],
       },
     ];
   });

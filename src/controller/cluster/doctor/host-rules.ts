@@ -1,6 +1,7 @@
 /** Diagnostic rules for individual hosts: reachability, drift from the topology, capacity, firewall and MTU. Does no I/O. */
 
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
+import { LARGE_ANSWERS_HANG } from '../../host/operations/firewall/messages.ts';
 import type { OperationDiff } from '../../host/operations/host-changes.ts';
 import type { Change } from '../../host/operations/host-operation-interface.ts';
 import { describeDriftedSysctls } from '../../host/operations/sysctl-conflicts.ts';
@@ -38,11 +39,28 @@ function diagnosePlanProblems({ host, wanted, plan }: HostEvidence): Finding[] {
     (text: string): Finding => {
       const [sentence = '', ...commands] = text.split('\n').map((line) => line.trim());
       const [, what = sentence, fix = ''] = /^(.*?)(?:; |\. (?=[A-Z]|lvsctl ))(.*)$/.exec(sentence) ?? [];
-      const mend = commands.length > 0 ? commands.map((command) => `ssh ${host} ${command}`) : [fix].filter(Boolean);
-      return { step, severity, host, service: null, what: `${host}: ${what}`, seen: 'also shown by lvsctl plan', mend };
+      const mend = [fix, ...commands.map((command) => toSshCommand(host, command))].filter(Boolean);
+      return {
+        step,
+        severity: what.endsWith(LARGE_ANSWERS_HANG) ? 'problem' : severity,
+        host,
+        service: null,
+        what: `${host}: ${what}`,
+        seen: 'also shown by lvsctl plan',
+        mend,
+      };
     };
   return [...plan.problems.map(toFinding('problem')), ...plan.warnings.map(toFinding('remark'))];
 }
+
+/** ssh joins its arguments and passes them to a second shell, so a command with shell syntax needs another quoting. */
+function toSshCommand(host: string, line: string): string {
+  const [command = '', ...remark] = line.split(REMARK);
+  const quoted = /^[^"$`\\!]*'[^"$`\\!]*$/.test(command) ? `"${command}"` : quote(command);
+  return [`ssh ${host} ${/^[\w @%+=:,./-]*$/.test(command) ? command : quoted}`, ...remark].join(REMARK);
+}
+
+const REMARK = '   # ';
 
 /**
  * The kinds of host settings that affect clients immediately if they differ from the topology. Differences in other
@@ -97,7 +115,7 @@ function describeChange({ sign, what, why }: Change): string {
 function listFixCommands(host: string, { commands }: OperationDiff): string[] {
   const plain = commands
     .filter(({ kind }) => kind === 'run')
-    .map((command) => `ssh ${host} ${renderForDisplay(command)}`);
+    .map((command) => toSshCommand(host, renderForDisplay(command)));
   return plain.length <= 3 && plain.length === commands.length ? plain : [];
 }
 
@@ -134,7 +152,10 @@ function diagnoseCapacity({ host, wanted, read }: HostEvidence): Finding[] {
             ...base,
             what: `the conntrack table on ${host} is nearly full`,
             seen: `nf_conntrack_count is ${tracked.count} of ${tracked.most}`,
-            mend: [`ssh ${host} sysctl -w net.netfilter.nf_conntrack_max=${tracked.most * 2}`],
+            mend: [
+              `ssh ${host} sysctl -w net.netfilter.nf_conntrack_max=${tracked.most * 2}`,
+              `to keep it after a reboot, add nf_conntrack to a file in /etc/modules-load.d and set the value in the sysctl map of ${host} in the topology`,
+            ],
           },
         ]
       : []),
@@ -142,7 +163,10 @@ function diagnoseCapacity({ host, wanted, read }: HostEvidence): Finding[] {
       ...base,
       what: `${name} on ${host} merges incoming packets (LRO), which makes them too large to forward`,
       seen: 'ethtool -k: large-receive-offload is on',
-      mend: [`ssh ${host} ethtool -K ${name} lro off`],
+      mend: [
+        `ssh ${host} ethtool -K ${name} lro off`,
+        `to keep it after a reboot, turn LRO off in the network configuration of ${host}`,
+      ],
     })),
     ...diagnoseHashTableSize(host, read),
   ];
@@ -195,7 +219,8 @@ function diagnoseMtu(hosts: readonly HostEvidence[]): Finding[] {
         service: null,
         what: `${small.host} has a smaller MTU than other hosts on ${small.network}`,
         seen: `the MTU of ${small.device} is ${small.mtu}, but other hosts use ${largestMtu}`,
-        mend: [`ssh ${small.host} ip link set ${small.device} mtu ${largestMtu}`],
+        // A larger MTU than the switch supports would make SSH hang, so the fix is never a command.
+        mend: [`set the MTU that the switch supports in the network configuration of every host on ${small.network}`],
       },
     ];
   });

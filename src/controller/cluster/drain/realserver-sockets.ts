@@ -1,8 +1,8 @@
 /** Logs in to a draining realserver and reads its sockets. */
 import type { Endpoint } from '../../host/facts/established-connections.ts';
+import { ALL_RULES, firewallFact } from '../../host/facts/firewall.ts';
 import type { Listing } from '../../host/facts/limited-grep.ts';
 import { listeningSocketsFact } from '../../host/facts/listening-sockets.ts';
-import { natTablesFact } from '../../host/facts/nat-tables.ts';
 import { type OpenSocket, openSocketsFact, socketVisibilityFact } from '../../host/facts/open-sockets.ts';
 import { routingFact } from '../../host/facts/route-lookup.ts';
 import type { Connect, Connection } from '../../transport/ssh/connection.ts';
@@ -49,11 +49,11 @@ export function createRealserverOpener(
 export async function inspectRealserver(connection: Connection, signal?: AbortSignal): Promise<RealserverSockets> {
   const { name } = connection.host;
   const reader = createHostReader(new Map([[name, connection]]), signal);
-  const [visibility, { addresses }, listening, natTables] = await Promise.all([
+  const [visibility, { addresses }, listening, { natTables }] = await Promise.all([
     reader.read(name, socketVisibilityFact, null),
     reader.read(name, routingFact, null),
     reader.read(name, listeningSocketsFact, null),
-    reader.read(name, natTablesFact, null),
+    reader.read(name, firewallFact, ALL_RULES),
   ]);
   return {
     facts: { ...visibility, addresses: addresses.map(({ address }) => address), listening, natTables },

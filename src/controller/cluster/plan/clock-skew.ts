@@ -39,7 +39,7 @@ export function findClockSkewProblems(snapshots: readonly HostSnapshot[]): Reado
       const direction = sample.minOffsetMs > other.maxOffsetMs ? 'ahead of' : 'behind';
       problems.set(
         sample.host,
-        `its clock is at least ${Math.round(skewMs / 100) / 10} s ${direction} that of ${other.host}, and ${messages} are rejected if the clocks differ by more than ${windowMs / 1000} s; synchronise both clocks (timedatectl set-ntp true, or chronyc makestep) and apply again.`,
+        `its clock is at least ${Math.round(skewMs / 100) / 10} s ${direction} that of ${other.host}, and ${messages} are rejected if the clocks differ by more than ${windowMs / 1000} s; synchronise both clocks (timedatectl set-ntp true; with chrony, also chronyc makestep) and apply again.`,
       );
     }
   }

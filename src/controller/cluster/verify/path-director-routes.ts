@@ -51,7 +51,9 @@ export function describeStrictFilter(
   const key = `net.ipv4.conf.${arrival.replaceAll('.', '/')}.rp_filter`;
   return {
     message: `${host} drops client requests because they arrive on ${arrival} but replies would leave through ${departure}, and rp_filter is strict`,
-    hints: [`ssh ${host} sysctl -w ${key}=2   # also set it in the sysctl map of ${host} in the topology`],
+    hints: [
+      `ssh ${host} sysctl -w ${key}=2   # to keep it after a reboot, set it in the sysctl map of ${host} in the topology`,
+    ],
   };
 }
 
@@ -136,7 +138,7 @@ async function judgeMissingRoute(
     severity: hasSpecificRoutes(routing, client, device) ? 'warning' : 'failure',
     service: service.name,
     message: `${director} cannot serve clients on other networks because it has no default route, unlike ${routed}`,
-    hints: [`add a default route on ${director}`],
+    hints: [`add a default route to the network configuration of ${director}`],
   };
 }
 

@@ -3,13 +3,13 @@
  * it does not test that program's rules.
  */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
-import { markRulesFact } from '../../host/facts/mark-rules.ts';
+import { ALL_RULES, firewallFact } from '../../host/facts/firewall.ts';
 import type { PathContext, PathProblem } from './path-finding.ts';
 
 export async function judgeExternalMarks({ director, services, hosts }: PathContext): Promise<PathProblem[]> {
   const external = services.filter(({ externalMark }) => externalMark !== undefined);
   if (external.length === 0) return [];
-  const marks = new Set((await hosts.read(director, markRulesFact, null)).map(({ mark }) => mark));
+  const marks = new Set((await hosts.read(director, firewallFact, ALL_RULES)).markRules.map(({ mark }) => mark));
   return external.flatMap((service) => [
     describeMarkRule(director, service, service.mark !== null && marks.has(service.mark)),
     ...(service.listen.length === 0 ? [describeMissingListeners(service)] : []),
@@ -27,7 +27,9 @@ function describeMarkRule(director: string, { name, mark }: ServiceConfig, hasRu
     ...subject,
     severity: 'warning',
     message: `no firewall rule on ${director} sets mark ${mark}. Unless something else sets it, service ${name} gets no requests there`,
-    hints: [`add the rule on ${director}, or remove \`external\` from services.${name}.fwmark`],
+    hints: [
+      `add the rule to the firewall configuration of ${director}, or remove \`external\` from services.${name}.fwmark`,
+    ],
   };
 }
 

@@ -4,7 +4,7 @@ import { PROBE_PORTS } from '../../../model/config/via-vip-probes.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { PathProbeResult } from '../../../model/status/path-probe-report.ts';
 import { describeProbeReplies } from '../../host/desired/vip-health-check-settings.ts';
-import { firewallFact } from '../../host/facts/firewall.ts';
+import { ALL_RULES, firewallFact } from '../../host/facts/firewall.ts';
 import { routeLookupFact, routingFact } from '../../host/facts/route-lookup.ts';
 import { assessFilter } from '../../host/operations/firewall/assess-traffic.ts';
 import { formatNames, type PathContext, type PathProblem, rateFault } from './path-finding.ts';
@@ -138,8 +138,8 @@ async function findProbeObstacle(
     return { message: 'a router between them may drop packets from the VIP that are sent to the director' };
   if (answered.some(({ protocol, vip }) => protocol === result.protocol && getFamily(vip as Address) === family))
     return undefined;
-  const [firewall, network] = await Promise.all([
-    hosts.read(director, firewallFact, null),
+  const [{ firewall }, network] = await Promise.all([
+    hosts.read(director, firewallFact, ALL_RULES),
     hosts.read(director, routingFact, null),
   ]);
   const answers = [describeProbeReplies(family, result.protocol === 'udp' ? 'udp' : 'tcp')];
@@ -148,6 +148,6 @@ async function findProbeObstacle(
   const ports = `${result.protocol} ports ${PROBE_PORTS.first} to ${PROBE_PORTS.last}`;
   return {
     message: `the firewall of ${director} may drop the answers to probes`,
-    hints: [`on ${director}, accept ${ports} before any rule that drops INVALID packets`],
+    hints: [`in the firewall configuration of ${director}, accept ${ports} before any rule that drops INVALID packets`],
   };
 }

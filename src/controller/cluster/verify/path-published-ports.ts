@@ -4,7 +4,7 @@
  */
 import { type Address, getFamily } from '../../../model/address.ts';
 import { REPLY_MARK, renderReplyMarkQuery } from '../../host/desired/reply-marks.ts';
-import { natTablesFact } from '../../host/facts/nat-tables.ts';
+import { ALL_RULES, firewallFact } from '../../host/facts/firewall.ts';
 import { replyMarksFact } from '../../host/facts/reply-marks.ts';
 import { routeLookupFact } from '../../host/facts/route-lookup.ts';
 import { findCapture, type IncomingRequest } from '../../host/operations/captured-traffic.ts';
@@ -30,7 +30,7 @@ export async function findPublishedPort(
   host: string,
   request: IncomingRequest,
 ): Promise<PublishedPort | undefined> {
-  const capture = findCapture(await hosts.read(host, natTablesFact, null), request);
+  const capture = findCapture((await hosts.read(host, firewallFact, ALL_RULES)).natTables, request);
   if (capture === undefined) return undefined;
   const { text, target } = capture.rule;
   const rule = `${capture.table.program}: ${text}`;

@@ -2,8 +2,8 @@
 import type { Address } from '../../../model/address.ts';
 import type { Mode } from '../../../model/config/virtual-service.ts';
 import type { PathProbeResult } from '../../../model/status/path-probe-report.ts';
+import { ALL_RULES, firewallFact } from '../../host/facts/firewall.ts';
 import { acceptsRequestsFor, type ListeningSocket, listeningSocketsFact } from '../../host/facts/listening-sockets.ts';
-import { natTablesFact } from '../../host/facts/nat-tables.ts';
 import { routingFact } from '../../host/facts/route-lookup.ts';
 import { findCapture } from '../../host/operations/captured-traffic.ts';
 import { formatNames, type PathCode } from './path-finding.ts';
@@ -47,9 +47,9 @@ async function findMissingListener(
   { service, realserver, rip, protocol, realserverPort: port }: PathProbeResult,
 ): Promise<RealserverFault | undefined> {
   if (port === 0 || protocol === 'sctp') return undefined;
-  const [sockets, tables] = await Promise.all([
+  const [sockets, { natTables: tables }] = await Promise.all([
     hosts.read(realserver, listeningSocketsFact, null),
-    hosts.read(realserver, natTablesFact, null),
+    hosts.read(realserver, firewallFact, ALL_RULES),
   ]);
   const bound = sockets.filter((socket) => socket.protocol === protocol && socket.port === port);
   // A container with a published port gets its requests through a NAT rule, and needs no socket on the host.

@@ -180,7 +180,7 @@ function findRequestFault({
       certainty,
       message: `${destination.name} drops client requests on ${arrival}, because rp_filter finds no route back to the clients there`,
       hints: [
-        `set ${key}: 2 in the sysctl map of ${destination.name} in the topology, and give the host a default route`,
+        `set ${key}: 2 in the sysctl map of ${destination.name} in the topology, and add a default route to the host's network configuration`,
       ],
     };
   }
@@ -213,7 +213,9 @@ async function findNatFault(context: PathContext, path: RealserverPath): Promise
     code: 'path.answer_bypasses_director',
     message: `the return path of ${name} is broken: its NAT answers must return through the gateway ${gateway}, but ${actual}`,
     hints: [
-      ...(needsDefaultRoute ? [`give ${name} a default route, which a redirected port needs`] : []),
+      ...(needsDefaultRoute
+        ? [`add a default route to the network configuration of ${name}, because a redirected port needs one`]
+        : []),
       `lvsctl apply --limit ${name}`,
       `ssh ${name} ip rule   # look for a rule that comes before the one of lvsctl`,
     ],
@@ -240,7 +242,9 @@ async function findDirectFault(
   return {
     code: 'path.answer_dropped',
     message: `${destination.name} cannot answer clients on other networks because it has no default route, unlike ${routed ?? context.director}`,
-    hints: [`add a default route on ${destination.name}, through a router that is not a director`],
+    hints: [
+      `add a default route to the network configuration of ${destination.name}, through a router that is not a director`,
+    ],
     certainty: isDoubtful ? 'doubtful' : 'certain',
   };
 }
@@ -289,7 +293,9 @@ async function findDroppingDirector(
   return {
     code: 'path.answer_dropped',
     message: `${destination.name} routes its answers from ${source} to clients on other networks ${describeRoute(answer)}. That is the director ${name}, ${effect}`,
-    hints: [`ssh ${destination.name} ip route replace default via ROUTER   # a router that is not a director`],
+    hints: [
+      `change the default route in the network configuration of ${destination.name} to a router that is not a director; SSH may use that route`,
+    ],
     certainty: 'certain',
   };
 }

@@ -1,13 +1,13 @@
 /** The rule of the path verification that finds NAT rules in front of IPVS on a director. */
-import { natTablesFact } from '../../host/facts/nat-tables.ts';
+import { ALL_RULES, firewallFact } from '../../host/facts/firewall.ts';
 import { routingFact } from '../../host/facts/route-lookup.ts';
 import { CAPTURE_FIX, describeCapture, findCapture } from '../../host/operations/captured-traffic.ts';
 import { findAddressOnLink, findHeldVip, type PathContext, type PathProblem } from './path-finding.ts';
 
 /** Reports NAT rules that take a service's requests. A probe cannot find them, because it starts on the director. */
 export async function findCapturedTraffic({ director, services, hosts }: PathContext): Promise<PathProblem[]> {
-  const [tables, { addresses }] = await Promise.all([
-    hosts.read(director, natTablesFact, null),
+  const [{ natTables: tables }, { addresses }] = await Promise.all([
+    hosts.read(director, firewallFact, ALL_RULES),
     hosts.read(director, routingFact, null),
   ]);
   return services.flatMap(({ name, listen }) =>

@@ -150,7 +150,7 @@ export function verifyMember(name: string, member: Member, masters: readonly Mem
     );
     const message = `${director} cannot take a VIP of ${name}: ${uses.join(', ')}`;
     const hint =
-      'remove the address from the host with that MAC address, or choose another VIP; the director retries every few seconds';
+      'remove the address from the host with that MAC address and from its network configuration, or choose another VIP; the director retries every few seconds';
     return [createStateFinding('state.address_conflict', subject, message, [hint])];
   }
   if (state === 'FAULT')

@@ -9,10 +9,10 @@ import { listCommandPaths } from '../../convert/keepalived/import/keepalived-con
 import type { IncludeResolver, SourceFile } from '../../convert/keepalived/import/preprocessor.ts';
 import { parseStatements, type Statement } from '../../convert/keepalived/import/statement-parser.ts';
 import { RETURN_TABLE } from '../../host/desired/desired-host.ts';
+import { ALL_RULES, firewallFact } from '../../host/facts/firewall.ts';
 import type { Fact } from '../../host/facts/host-fact-interface.ts';
 import { ipvsRulesFact } from '../../host/facts/ipvs-rules.ts';
 import { keepalivedFact, matchingFilesFact, scriptLinesFact } from '../../host/facts/keepalived.ts';
-import { markRulesFact } from '../../host/facts/mark-rules.ts';
 import { networkFact } from '../../host/facts/network.ts';
 import { extractErrorCause } from '../../transport/shell/error-cause.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
@@ -36,7 +36,7 @@ export async function readKeepalivedDirector(connection: Connection): Promise<Ke
     include: files.include,
     addresses: (await readFact(connection, networkFact, network)).addresses,
     ipvs: await readFact(connection, ipvsRulesFact, null),
-    markRules: await readFact(connection, markRulesFact, null),
+    markRules: (await readFact(connection, firewallFact, ALL_RULES)).markRules,
     scriptLines: await readFact(connection, scriptLinesFact, {
       paths: listCommandPaths(statements),
       pattern: 'keepalived',

@@ -153,11 +153,11 @@ export const RETURN_TABLE = 0x4c56;
 export interface InboundTraffic {
   readonly family: Family;
   /**
-   * The protocol of the traffic: tcp, udp, sctp, or one of the IP protocols vrrp (112), ipip (4), ipv6 (41), gre (47)
-   * and icmpv6 (58).
+   * The protocol of the traffic: tcp, udp, sctp, or one of the IP protocols vrrp (112), ipip (4), ipv6 (41), gre (47),
+   * icmp (1) and icmpv6 (58).
    */
-  readonly protocol: 'tcp' | 'udp' | 'sctp' | 'ipv6' | 'vrrp' | 'ah' | 'ipip' | 'gre' | 'icmpv6';
-  /** The port, or the message type for ICMPv6. null means all ports, or that the protocol has no ports. */
+  readonly protocol: 'tcp' | 'udp' | 'sctp' | 'ipv6' | 'vrrp' | 'ah' | 'ipip' | 'gre' | 'icmp' | 'icmpv6';
+  /** The port, or the message type for ICMP. null means all ports, or that the protocol has no ports. */
   readonly port: number | null;
   /** The end of a port range that starts at `port`. */
   readonly lastPort?: number;
@@ -169,6 +169,11 @@ export interface InboundTraffic {
   readonly halfSeen?: true;
   /** Set if the agent exempts the traffic from connection tracking, once it runs. */
   readonly untracked?: true;
+  /**
+   * Set for ICMP errors about the answers of a service. With `quotedPorts`, only errors about answers from these ports
+   * may be exempt from connection tracking, because NAT needs it for the other errors to the same address.
+   */
+  readonly icmpError?: { readonly quotedPorts?: readonly [first: number, last: number] };
   /** Set if the packets answer a request, so that none of them is a SYN. */
   readonly isReply?: true;
   /** The address or network of the peer that sends the traffic. Absent for traffic that anyone may send. */

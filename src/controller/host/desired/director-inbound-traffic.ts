@@ -3,10 +3,12 @@
 import { getFamily } from '../../../model/address.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import { getSyncInterface } from '../../../model/config/connection-sync.ts';
+import { listTranslatedAddresses } from '../../../model/config/connection-tracking.ts';
 import { getMetricsEndpoint } from '../../../model/config/metrics-endpoint.ts';
 import { listPeerSyncEndpoints, PEER_SYNC_PORT } from '../../../model/config/peer-sync-settings.ts';
 import type { InboundTraffic } from './desired-host.ts';
 import { listClientTraffic, listForwardedTraffic } from './director-service-traffic.ts';
+import { listIcmpErrorTraffic } from './icmp-error-traffic.ts';
 import { listInPathReplyTraffic } from './vip-health-check-settings.ts';
 import type { InstanceMembership } from './virtual-mac.ts';
 
@@ -31,17 +33,19 @@ export function listDirectorInboundTraffic(
     director.vips.some(({ address }) => getFamily(address) === 6) ||
     (config.externalVips ?? []).some((address) => getFamily(address) === 6);
   const neighbours = holdsIpv6 ? [NEIGHBOUR_SOLICITATION, NEIGHBOUR_ADVERTISEMENT] : [];
+  const requests = listClientTraffic(config, memberships, director);
   return [
     ...memberships.flatMap((membership) => listVrrpTraffic(membership, director)),
     ...neighbours.map(
       (port): InboundTraffic => ({ family: 6, protocol: 'icmpv6', port, purpose: 'IPv6 neighbour discovery' }),
     ),
-    ...listClientTraffic(config, memberships, director),
+    ...requests,
     ...listForwardedTraffic(config, memberships, director),
     ...listMetricsTraffic(config, director),
     ...listConnectionSyncTraffic(config, director),
     ...listInPathReplyTraffic(config),
     ...listPeerSyncTraffic(config, director),
+    ...listIcmpErrorTraffic(requests, listTranslatedAddresses(config)),
   ];
 }
 

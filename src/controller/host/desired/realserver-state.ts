@@ -16,6 +16,7 @@ import type {
   RealserverVip,
   ServedListener,
 } from './desired-host.ts';
+import { listIcmpErrorTraffic } from './icmp-error-traffic.ts';
 import { buildReturnRoute } from './return-route.ts';
 import { toTrafficPorts } from './traffic-ports.ts';
 import {
@@ -54,13 +55,14 @@ export function buildRealserverRequirements(config: Config, realserver: Realserv
     services.filter(({ mode }) => mode === 'tun'),
     realserver.rips,
   );
+  const requests = listInboundTraffic(services, realserver);
   const needsArpSuppression = vips.some(({ address }) => getFamily(address) === 4);
   return {
     modules: listTunnelModules(tunnels),
     sysctls: { ...(needsArpSuppression ? ARP_SUPPRESSION : {}), ...buildTunnelSysctls(tunnels), ...realserver.sysctl },
     placed: { vips, ...tunnels, returnRoute: buildReturnRoute(config, realserver, services) },
     serves: listServedListeners(services, realserver),
-    inbound: listInboundTraffic(services, realserver),
+    inbound: [...requests, ...listIcmpErrorTraffic(requests)],
   };
 }
 

@@ -10,6 +10,7 @@ import { type ConflictFacts, conflictsFact } from './conflicting-services.ts';
 import { directorOwnerFact } from './director-owner.ts';
 import { type FileContents, fileContentsFact } from './file-contents.ts';
 import { type FirewallFacts, firewallFact } from './firewall.ts';
+import { type FirewallSupport, firewallSupportFact } from './firewall-support.ts';
 import { FTP_HELPER_PORTS_PATH, parseFtpHelperPorts } from './ftp-helper-ports.ts';
 import type { Fact } from './host-fact-interface.ts';
 import {
@@ -21,7 +22,6 @@ import { type ModuleState, modulesFact } from './kernel-modules.ts';
 import { LOCK_SHELL_FILE } from './lock-paths.ts';
 import { extractRecords, type FileFacts, type FileMarkers, parseManagedFiles } from './managed-files.ts';
 import type { NatTable } from './nat-rule.ts';
-import { natTablesFact } from './nat-tables.ts';
 import { type NetworkFacts, type NetworkQuery, networkFact } from './network.ts';
 import { type SystemFacts, systemFact } from './os-and-architecture.ts';
 import {
@@ -72,6 +72,8 @@ export interface HostFacts {
   readonly ftpHelperPorts?: readonly number[];
   readonly units: Readonly<Record<string, UnitFacts>>;
   readonly firewall: FirewallFacts;
+  /** Absent in the doctor bundles of release 0.8.0 and older. */
+  readonly firewallSupport?: FirewallSupport;
   readonly opened: readonly RecordedAcceptRule[];
   /** Other software that manages addresses or IPVS services on this host. null if the host is not a director. */
   readonly rivals: ConflictFacts | null;
@@ -145,13 +147,13 @@ export function buildFactSteps(query: HostQuery): Step[] {
     ...(query.answers.length > 0 ? [step(answerRoutesFact, query.answers)] : []),
     ...(query.replyMarks ? [step(replyMarksFact, query.replyMarks)] : []),
     step(unitsFact, query.units),
-    step(firewallFact, null),
+    step(firewallFact, agent ? ['filter', 'nat'] : ['filter']),
+    step(firewallSupportFact, { isDirector: agent !== null }),
     ...(query.rootPrograms.length > 0 ? [step(rootProgramsFact, query.rootPrograms)] : []),
     ...(query.commandRequirements ? [step(missingRequirementsFact, query.commandRequirements)] : []),
     ...(agent
       ? [
           step(conflictsFact, { interfaces: query.interfaces, socket: agent.socket }),
-          step(natTablesFact, null),
           step(agentFact, agent),
           step(clockFact, null),
         ]
@@ -172,6 +174,7 @@ export function parseFacts(results: readonly StepResult[], { paths, marks, scrip
   const texts = read(fileContentsFact);
   const files = parseManagedFiles(texts, paths, marks);
   const records = extractRecords(files, marks);
+  const { firewall, natTables } = read(firewallFact);
   return {
     system: { ...read(systemFact), scriptUser: `\n${texts[PASSWD] ?? ''}`.includes(`\n${scriptUser}:`) },
     modules: read(modulesFact),
@@ -187,12 +190,13 @@ export function parseFacts(results: readonly StepResult[], { paths, marks, scrip
     tunnels: read(tunnelsFact),
     routes: read(routesFact),
     answerRoutes: read(answerRoutesFact),
-    natTables: read(natTablesFact),
+    natTables,
     ...(printed.has(replyMarksFact.name) && { replyMarks: read(replyMarksFact) }),
     connectionTable: parseConnectionTable(texts),
     ...parseFtpHelperPorts(texts),
     units: read(unitsFact),
-    firewall: read(firewallFact),
+    firewall,
+    firewallSupport: read(firewallSupportFact),
     opened: parseFirewallRecords(records),
     changeable: read(rootProgramsFact),
     ...(printed.has(missingRequirementsFact.name) && { missingForCommands: read(missingRequirementsFact) }),

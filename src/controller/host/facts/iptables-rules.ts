@@ -8,6 +8,7 @@ import {
   normalizeProtocol,
   type PacketFilter,
   type PortRange,
+  QUOTED_PORT_EXPRESSIONS,
   requireAll,
   UNKNOWN_CONDITION,
 } from './packet-filter.ts';
@@ -17,7 +18,8 @@ const NON_TERMINATING_TARGETS = /^(LOG|NFLOG|ULOG|(CONN)?(SEC)?MARK|CT|SET|TCPMS
 const DROP_TARGETS = new Set(['DROP', 'REJECT', 'TARPIT']);
 
 /** Match extensions that restrict nothing by themselves; only their options do. */
-const NEUTRAL_MATCHES = /^(tcp|udp|sctp|icmp6?|multiport|conntrack|state|comment|addrtype|pkttype|iprange|set|hl|ttl)$/;
+const NEUTRAL_MATCHES =
+  /^(tcp|udp|sctp|icmp6?|multiport|conntrack|state|comment|addrtype|pkttype|iprange|set|hl|ttl|u32)$/;
 
 const HOOKS = { PREROUTING: 'raw', INPUT: 'input', FORWARD: 'forward' } as const;
 
@@ -66,6 +68,7 @@ function parseRule(options: readonly Option[]): FilterRule[] {
   const verdict = targetIndex < 0 ? null : parseVerdict(options.slice(targetIndex));
   if (verdict === null) return [];
   const conditions = options.slice(0, targetIndex).flatMap((option) => {
+    if (option.option === '--icmp-type' || option.option === '--icmpv6-type') return parseIcmpType(option);
     const condition = parseCondition(option);
     return condition === null ? [] : [{ ...condition, isNegated: option.isNegated }];
   });
@@ -111,8 +114,8 @@ function parseCondition({ option, values: [value = '', second = ''] }: Option): 
     case '--dport':
     case '--dports':
       return { field: 'destinationPort', values: parsePorts(value) };
-    case '--icmpv6-type':
-      return { field: 'icmpType', values: parsePorts(value.replace(/\/0$/, '')) };
+    case '--u32':
+      return parseQuotedPort(value);
     case '--hl-eq':
     case '--ttl-eq':
       return { field: 'hopLimit', values: parsePorts(value) };
@@ -127,6 +130,20 @@ function parseCondition({ option, values: [value = '', second = ''] }: Option): 
     default:
       return UNKNOWN_CONDITION;
   }
+}
+
+/** Parses `any`, `TYPE` or `TYPE/CODE`. */
+function parseIcmpType({ values: [value = ''], isNegated }: Option): Condition[] {
+  const [type = '', code] = value.replace('any', '0:255').split('/');
+  const typeCondition: Condition = { field: 'icmpType', values: parsePorts(type), isNegated };
+  if (code === undefined) return [typeCondition];
+  return isNegated ? [UNKNOWN_CONDITION] : [typeCondition, { field: 'icmpCode', values: parsePorts(code) }];
+}
+
+function parseQuotedPort(text: string): Condition {
+  const [, expression, ports = ''] = /^"?([^=]*)=([^=]*?)"?$/.exec(text) ?? [];
+  const isKnown = Object.values(QUOTED_PORT_EXPRESSIONS).some((known) => known === expression);
+  return isKnown ? { field: 'quotedPort', values: parsePorts(ports) } : UNKNOWN_CONDITION;
 }
 
 export interface Option {

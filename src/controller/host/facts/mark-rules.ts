@@ -1,10 +1,9 @@
-/** Reads the firewall rules that mark incoming packets, which select the traffic of an IPVS service on a mark. */
-import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
+/** Parses the firewall rules that mark incoming packets, which select the traffic of an IPVS service on a mark. */
 import { parseIptablesConditions } from './iptables-nat-rules.ts';
 import { parseOptions, splitWords } from './iptables-rules.ts';
 import type { NatCondition } from './nat-rule.ts';
 import { getObject, isObject, type Json, parseItems, toObjectList } from './nftables-json.ts';
-import { parseNftablesConditions } from './nftables-nat-rules.ts';
+import { listNamedSets, type NamedSets, parseNftablesConditions } from './nftables-nat-rules.ts';
 
 export interface MarkRule {
   /** Identifies the rule in messages. */
@@ -13,36 +12,6 @@ export interface MarkRule {
   /** The conditions of the rule, and of the jumps that lead to it. */
   readonly conditions: readonly NatCondition[];
 }
-
-/** A program runs only if its kernel part is in use or built in, because running it would load that part. */
-export const markRulesFact: Fact<null, readonly MarkRule[]> = {
-  name: 'marks',
-  script: () => `for n in ip ip6; do
-  if grep -qsx mangle "/proc/net/\${n}_tables_names"; then
-    p=\${n}tables
-    ! command -v "$p-legacy" >/dev/null || p=$p-legacy
-    echo "rules $p"
-    "$p" -t mangle -S 2>/dev/null
-  fi
-done
-read -r v </proc/sys/kernel/osrelease
-if [ -d /sys/module/nf_tables ] || [ ! -d "/lib/modules/$v/kernel/net/netfilter" ]; then
-  for p in iptables ip6tables; do
-    ! command -v "$p-nft" >/dev/null || p=$p-nft
-    case $("$p" -V 2>/dev/null) in *nf_tables*) echo "rules $p"; "$p" -t mangle -S 2>/dev/null ;; esac
-  done
-  ! command -v nft >/dev/null || { echo 'rules nft'; nft -j list ruleset 2>/dev/null; }
-fi
-:`,
-  parse: (printed) =>
-    printed
-      .split(/^rules /m)
-      .slice(1)
-      .flatMap((section) => {
-        const [program = '', ...lines] = splitNonEmptyLines(section);
-        return program === 'nft' ? parseNftables(lines.join('\n')) : parseIptables(lines);
-      }),
-};
 
 interface ChainRule {
   readonly chain: string;
@@ -73,7 +42,8 @@ function collectMarks(
     });
 }
 
-function parseIptables(lines: readonly string[]): MarkRule[] {
+/** @param lines - the output of `iptables -t mangle -S` */
+export function parseIptablesMarks(lines: readonly string[]): MarkRule[] {
   const rules = lines.flatMap((text): ChainRule[] => {
     const [command, chain = '', ...words] = splitWords(text);
     const options = parseOptions(words);
@@ -87,26 +57,18 @@ function parseIptables(lines: readonly string[]): MarkRule[] {
   return ['PREROUTING', 'INPUT'].flatMap((chain) => collectMarks(rules, chain));
 }
 
-function parseNftables(text: string): MarkRule[] {
+/** @param text - the output of `nft -j list table` */
+export function parseNftablesMarks(text: string, hasElements: boolean): MarkRule[] {
   const items = parseItems(text);
   const list = (kind: string): Json[] => items.map((item) => getObject(item, kind)).filter(isObject);
+  const sets = listNamedSets(items, hasElements);
+  const rules = list('rule').flatMap((rule) => parseNftablesRule(rule, sets));
   return list('chain')
     .filter((chain) => HOOKS.includes(chain['hook']))
-    .flatMap((chain) => {
-      const isInTable = (item: Json): boolean => item['family'] === chain['family'] && item['table'] === chain['table'];
-      const sets = new Map(
-        list('set')
-          .filter(isInTable)
-          .map((set) => [`@${set['name']}`, set['elem'] ?? []]),
-      );
-      const rules = list('rule')
-        .filter(isInTable)
-        .flatMap((rule) => parseNftablesRule(rule, sets));
-      return collectMarks(rules, String(chain['name']));
-    });
+    .flatMap((chain) => collectMarks(rules, String(chain['name'])));
 }
 
-function parseNftablesRule(rule: Json, sets: ReadonlyMap<string, unknown>): ChainRule[] {
+function parseNftablesRule(rule: Json, sets: NamedSets): ChainRule[] {
   const chain = String(rule['chain']);
   const text = `table ${rule['family']} ${rule['table']}, chain ${chain}, handle ${rule['handle']}`;
   const statements = toObjectList(rule['expr']);

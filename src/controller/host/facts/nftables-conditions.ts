@@ -17,11 +17,13 @@ const TRANSPORTS = new Set(['tcp', 'udp', 'udplite', 'sctp', 'dccp', 'icmp', 'ic
 const FAMILY_NAMES: Readonly<Record<string, string>> = { ip: 'ipv4', ip6: 'ipv6' };
 const TCP_FLAGS = ['fin', 'syn', 'rst', 'psh', 'ack', 'urg', 'ecn', 'cwr'];
 
-/**
- * nft's names for the ICMPv6 types of neighbour discovery (RFC 4861 section 4). The other types are omitted, because
- * the traffic that lvsctl checks does not use them.
- */
-const ICMPV6_TYPES: Readonly<Record<string, number>> = { 'nd-neighbor-solicit': 135, 'nd-neighbor-advert': 136 };
+/** nft's names for ICMP types and codes. The others are omitted, because the traffic that lvsctl checks has none. */
+const ICMP_NAMES: Readonly<Record<string, Readonly<Record<string, number>>>> = {
+  'icmp type': { 'destination-unreachable': 3 },
+  'icmp code': { 'frag-needed': 4 },
+  'icmpv6 type': { 'packet-too-big': 2, 'nd-neighbor-solicit': 135, 'nd-neighbor-advert': 136 },
+  'icmpv6 code': { 'no-route': 0 },
+};
 
 const NAME_FIELDS: Readonly<Record<string, NameField>> = {
   'meta iif': 'inInterface',
@@ -77,8 +79,13 @@ function listImpliedConditions(header: string): Condition[] {
 function parseComparison(key: string, elements: Elements): Condition {
   const rangeField = RANGE_FIELDS[key.replace(/^(tcp|udp|sctp) /, 'th ')];
   if (rangeField !== undefined) return { field: rangeField, values: elements && parseRanges(elements) };
-  if (key === 'icmpv6 type')
-    return { field: 'icmpType', values: elements && parseRanges(elements.flatMap(toIcmpType)) };
+  const icmpNames = ICMP_NAMES[key];
+  if (icmpNames !== undefined) {
+    const numbers = elements?.flatMap((element) =>
+      typeof element === 'string' ? (icmpNames[element] ?? []) : element,
+    );
+    return { field: key.endsWith('type') ? 'icmpType' : 'icmpCode', values: numbers ? parseRanges(numbers) : null };
+  }
   if (!/^ip6? [sd]addr$/.test(key)) return parseNameComparison(key, elements);
   const values = elements && requireAll(elements.map(parseAddressElement));
   return { field: key.endsWith('saddr') ? 'source' : 'destination', values };
@@ -92,10 +99,6 @@ function parseNameComparison(key: string, elements: Elements): Condition {
   if (key === 'ct status' && names?.every((name) => /^[ds]nat$/.test(name))) return { field: 'state', values: names };
   if (key === 'meta pkttype' && !names?.includes('host')) return { field: 'destinationType', values: names };
   return UNKNOWN_CONDITION;
-}
-
-function toIcmpType(element: unknown): unknown {
-  return typeof element === 'string' ? (ICMPV6_TYPES[element] ?? []) : element;
 }
 
 function parseAddressElement(element: unknown): AddressRange | undefined {

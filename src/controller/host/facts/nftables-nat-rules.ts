@@ -14,16 +14,25 @@ import {
 import { normalizeProtocol } from './packet-filter.ts';
 
 /** The elements of the table's named sets and maps, by reference such as `@ports`. */
-type NamedSets = ReadonlyMap<unknown, unknown>;
+export type NamedSets = ReadonlyMap<unknown, unknown>;
 
 const UNKNOWN: NatCondition = { field: 'unknown', isNegated: false };
 /** Statements other than comparisons that restrict a rule to some packets. `xt` is a match of iptables-nft. */
 const LIMITING_STATEMENTS = ['limit', 'quota', 'meter', 'xt'];
 
-export function parseNftablesNat(text: string): NatTable[] {
+/** Stands for elements that were not listed. It compares as unknown, and as a map it may translate. */
+const UNKNOWN_ELEMENTS = [[null, { dnat: { addr: {} } }]];
+
+/** @param hasElements - false for the output of `nft --terse`, which omits the elements of sets */
+export function listNamedSets(items: readonly Json[], hasElements: boolean): NamedSets {
+  const sets = toObjectList(items.map((item) => item['set'] ?? item['map']));
+  return new Map(sets.map((set) => [`@${set['name']}`, hasElements ? (set['elem'] ?? []) : UNKNOWN_ELEMENTS]));
+}
+
+export function parseNftablesNat(text: string, hasElements: boolean): NatTable[] {
   const items = parseItems(text);
   const list = (kind: string): Json[] => items.map((item) => getObject(item, kind)).filter(isObject);
-  const sets = new Map([...list('set'), ...list('map')].map((set) => [`@${set['name']}`, set['elem'] ?? []]));
+  const sets = listNamedSets(items, hasElements);
   const rules = Map.groupBy(list('rule'), (rule) => String(rule['chain']));
   const chains = Object.fromEntries(
     [...rules].map(([name, own]) => [name, own.flatMap((rule) => parseRule(rule, sets))]),
@@ -118,7 +127,8 @@ function parseComparison(left: unknown, operator: unknown, elements: readonly un
   if (Array.isArray(concatenated) && operator !== '!=') {
     // Each field of a concatenation is compared separately. If the set has several elements, this also accepts
     // combinations of values that are not in the set, so an unknown condition is added.
-    const column = (index: number) => elements.map((element) => (element as { concat?: unknown[] }).concat?.[index]);
+    const column = (index: number) =>
+      elements.map((element) => (element as { concat?: unknown[] } | null)?.concat?.[index]);
     const fields = concatenated.flatMap((field, index) => parseComparison(field, '==', column(index)));
     return elements.length > 1 ? [...fields, UNKNOWN] : fields;
   }

@@ -51,7 +51,8 @@ export type NameField =
   | 'destinationType'
   | 'extension';
 
-export type RangeField = 'sourcePort' | 'destinationPort' | 'icmpType' | 'hopLimit';
+/** `quotedPort` is the source port of the packet that an ICMP error is about. */
+export type RangeField = 'sourcePort' | 'destinationPort' | 'icmpType' | 'icmpCode' | 'quotedPort' | 'hopLimit';
 
 export type PortRange = readonly [first: number, last: number];
 
@@ -64,10 +65,20 @@ export interface Jump {
   readonly returns: boolean;
 }
 
+/**
+ * Expressions of the iptables match `u32` that give the source port of the packet in an ICMP error. They are written
+ * as iptables prints them.
+ */
+export const QUOTED_PORT_EXPRESSIONS = {
+  4: '0x0>>0x16&0x3c@0x8>>0x16&0x3c@0x8>>0x10',
+  6: '0x58>>0x10',
+} as const;
+
 export const UNKNOWN_CONDITION: Condition = { field: 'unknown', values: null };
 
 /** Maps protocol numbers and aliases (protocols(5)) to the names used here. */
 const PROTOCOLS: Readonly<Record<string, string>> = {
+  '1': 'icmp',
   '4': 'ipip',
   '6': 'tcp',
   '17': 'udp',

@@ -130,4 +130,4 @@ export function describeCapture({ table, rule, isCertain }: Capture, request: In
 }
 
 export const CAPTURE_FIX =
-  "Delete the rule, or limit it to the director's own address. For a container, publish the port on that address only.";
+  "Delete the rule, or limit it to the director's own address, also in the configuration that loads it at boot. For a container, publish the port on that address only.";

@@ -33,11 +33,11 @@ export function listConflictWarnings({ director }: DesiredHost, { rivals, units,
     ),
     ...(isRunning('NetworkManager') ? rivals.networkManager : []).map(
       (name) =>
-        `NetworkManager removes the VIPs from ${name} whenever it reactivates the connection. The agent restores them within 100 ms. To prevent this, add ${name} to NetworkManager's unmanaged-devices.`,
+        `NetworkManager removes the VIPs from ${name} whenever it reactivates the connection. The agent restores them within 100 ms. Make another director MASTER (lvsctl failover) before you reactivate it.`,
     ),
     ...(rivals.dhcpcd
       ? [
-          "dhcpcd is running. VRRP uses the director's own address, which must not change. Give the director a static address.",
+          "dhcpcd is running. VRRP uses the director's own address, which must not change. If that address comes from DHCP, reserve it on the DHCP server.",
         ]
       : []),
     ...(rivals.kubeProxy && director.endpoints.length > 0 ? [describeKubeProxy(director)] : []),
@@ -47,7 +47,7 @@ export function listConflictWarnings({ director }: DesiredHost, { rivals, units,
     ...(foreign.length === 0
       ? []
       : [
-          `IPVS has services that are not in the topology (${formatShortList(foreign)}). lvsctl does not change them. If another program created them, stop it, because it may also change lvsctl's services. Delete unused services with ipvsadm -D.`,
+          `IPVS has services that are not in the topology (${formatShortList(foreign)}). lvsctl does not change them. If another program created them, disable it, because it may also change lvsctl's services. Delete unused services with ipvsadm -D, and from the rules that ipvsadm.service loads at boot.`,
         ]),
   ];
 }

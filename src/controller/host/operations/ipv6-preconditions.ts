@@ -38,8 +38,8 @@ function checkIpv6Enabled({ placed }: DesiredHost, { sysctls }: HostFacts): stri
   if (vip === undefined || disabled === '0') return [];
   return [
     disabled === undefined
-      ? `cannot add VIP ${vip.address}: IPv6 is not available in the kernel. Boot without ipv6.disable=1, or load the ipv6 module.`
-      : `cannot add VIP ${vip.address}: IPv6 is disabled on lo. Set ${DISABLED_ON_LO}=0.`,
+      ? `cannot add VIP ${vip.address}: IPv6 is not available in the kernel. Boot without ipv6.disable=1, and let the ipv6 module load at boot.`
+      : `cannot add VIP ${vip.address}: IPv6 is disabled on lo. Set ${DISABLED_ON_LO} to 0 with sysctl -w, and in the file under /etc/sysctl.d that disables IPv6 at boot.`,
   ];
 }
 
@@ -53,7 +53,7 @@ function checkAdvertisedDefaultRoute(desired: DesiredHost, { sysctls, network }:
   const key = getAcceptRaKey(route.device);
   if (sysctls[key] !== '1' || desired.sysctls[key] === '2') return [];
   return [
-    `NAT requires IPv6 forwarding, which would remove the default route on ${route.device} because it comes from router advertisements. Set \`sysctl: { ${key}: 2 }\` for this director, or add a static route.`,
+    `NAT requires IPv6 forwarding, which would remove the default route on ${route.device} because it comes from router advertisements. Set \`sysctl: { ${key}: 2 }\` for this director, or add a static route to its network configuration.`,
   ];
 }
 

@@ -60,7 +60,7 @@ function checkDirector(desired: DesiredHost, { system, units, network, agent }: 
       network.addresses.some((hostAddress) => hostAddress.device === name && hostAddress.address === address)
         ? []
         : [
-            `the topology expects ${address} on ${name}, but the interface does not have that address. Correct \`dip\` in the topology, or configure the interface.`,
+            `the topology expects ${address} on ${name}, but the interface does not have that address. Correct \`dip\` in the topology, or add the address to the host's network configuration.`,
           ],
     ),
   ];
@@ -108,7 +108,7 @@ function checkLinkLocalAddresses({ instances, vips }: DesiredDirector, { address
     )
     .map(
       ({ name, interface: device }) =>
-        `VRRP instance ${name} needs an IPv6 link-local address on ${device}, but there is none. Enable IPv6 on the interface (sysctl net.ipv6.conf.${device.replaceAll('.', '/')}.disable_ipv6=0), or set \`transport: unicast\`.`,
+        `VRRP instance ${name} needs an IPv6 link-local address on ${device}, but there is none. Enable IPv6 for the interface in the host's network configuration and in /etc/sysctl.d (disable_ipv6), or set \`transport: unicast\`.`,
     );
 }
 

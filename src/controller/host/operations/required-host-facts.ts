@@ -14,6 +14,7 @@ import { GRE_DEVICE, getTunnelOverhead, IPV6_DEVICE } from '../desired/tunnels.t
 import type { HostQuery } from '../facts/host-facts.ts';
 import { buildCommandQuery } from './command-preconditions.ts';
 import { CLOUD_AGENT_UNITS } from './conflict-warnings.ts';
+import { FIREWALL_LOADERS } from './firewall/advice.ts';
 import { listIpv6Destinations, listIpv6SysctlKeys } from './ipv6-preconditions.ts';
 
 /** The sysctls that decide whether a host answers ARP for a VIP. They are read on every host. */
@@ -73,6 +74,7 @@ export function buildHostQuery(desired: DesiredHost, release: string | null): Ho
         ROUTE_WATCHER_UNIT,
         FIREWALL_UNIT,
         'firewalld.service',
+        ...FIREWALL_LOADERS,
         'systemd-networkd.service',
         'NetworkManager.service',
         ...CONFLICTING_UNITS,

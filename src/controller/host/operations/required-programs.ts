@@ -1,74 +1,65 @@
-/** Finds the programs that an apply would run but the host lacks, and gives the command that installs them. */
+/** Finds the programs and firewall modules that an apply or the agent would need but the host lacks. */
 import type { DesiredHost } from '../desired/desired-host.ts';
-import { isFirewalldRule } from '../desired/firewall-script.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import type { Program } from '../facts/os-and-architecture.ts';
 import { listAcceptRules } from './firewall/accept-rules.ts';
+import { findMissingSupport } from './firewall/direct-rule-support.ts';
+import { listInstallCommands, listPackages } from './install-commands.ts';
+import { suggestModulePackage } from './kernel-module-packages.ts';
 
-interface Distribution {
-  /** An ID or ID_LIKE value from os-release(5). */
-  readonly ids: readonly string[];
-  readonly install: string;
-  /** The packages whose name differs from {@link PACKAGES}. */
-  readonly packages: Partial<Record<Program, string>>;
-}
+const DIRECT_RULE_PURPOSE = 'let firewalld exempt balanced connections from connection tracking';
 
-const PACKAGES: Readonly<Record<Program, string>> = {
-  ip: 'iproute2',
-  sysctl: 'procps',
-  modprobe: 'kmod',
-  gzip: 'gzip',
-  useradd: 'shadow',
-  nft: 'nftables',
-  iptables: 'iptables',
-};
-
-const DISTRIBUTIONS: readonly Distribution[] = [
-  { ids: ['debian', 'ubuntu'], install: 'apt-get install', packages: { useradd: 'passwd' } },
-  {
-    ids: ['rhel', 'fedora', 'centos'],
-    install: 'dnf install',
-    // The package of iptables is called iptables in RHEL 8 and iptables-nft in RHEL 9. Both provide this name.
-    packages: { ip: 'iproute', sysctl: 'procps-ng', useradd: 'shadow-utils' },
-  },
-  { ids: ['suse', 'opensuse'], install: 'zypper install', packages: {} },
-  { ids: ['arch'], install: 'pacman -S', packages: { sysctl: 'procps-ng' } },
-];
+type Need = readonly [Program, purpose: string];
 
 /** @param release - the hash of the agent release that a director should run */
 export function checkPrograms(desired: DesiredHost, facts: HostFacts, release: string | null): string[] {
-  const { missingPrograms, distribution } = facts.system;
-  const missing = listNeeds(desired, facts, release).filter(([program]) => missingPrograms.includes(program));
-  if (missing.length === 0) return [];
-  const list = missing.map(([program, purpose]) => `${program} (to ${purpose})`).join(', ');
-  const own = DISTRIBUTIONS.find(({ ids }) => ids.some((id) => distribution.includes(id)));
-  const packages = missing.map(([program]) => own?.packages[program] ?? PACKAGES[program]).join(' ');
-  const fix =
-    own === undefined ? `Install the packages ${packages}.` : `Install the packages:\n    ${own.install} ${packages}`;
-  return [`required programs are missing: ${list}. ${fix}`];
+  const { system } = facts;
+  const { programs, modules } = findMissingSupport(listAcceptRules(desired, facts), facts);
+  const missing = [
+    ...listNeeds(desired, facts, release).filter(([program]) => system.missingPrograms.includes(program)),
+    ...programs.map((program): Need => [program, DIRECT_RULE_PURPOSE]),
+  ];
+  const moduleProblem = `kernel modules are missing: ${modules.join(', ')} (to ${DIRECT_RULE_PURPOSE}); ${suggestModulePackage(system)}.`;
+  return [
+    ...(missing.length > 0 ? [describeMissing(missing, facts)] : []),
+    ...(modules.length > 0 ? [moduleProblem] : []),
+  ];
 }
 
-function listNeeds(desired: DesiredHost, facts: HostFacts, release: string | null): [Program, purpose: string][] {
+function describeMissing(missing: readonly Need[], { system }: HostFacts): string {
+  const list = missing.map(([program, purpose]) => `${program} (to ${purpose})`).join(', ');
+  const programs = missing.map(([program]) => program);
+  const [command] = listInstallCommands(programs, [], system);
+  const fix = command === undefined ? ` ${listPackages(programs, system)}.` : `:\n    ${command}`;
+  return `required programs are missing: ${list}. Install the packages${fix}`;
+}
+
+function listNeeds(desired: DesiredHost, facts: HostFacts, release: string | null): Need[] {
   const { director, sysctls, modules } = desired;
   const uploads = director !== null && release !== null && !facts.agent?.releases.includes(release);
-  const hasMarks = director?.listeners.some((listener) => listener.startsWith('fwm ')) ?? false;
-  const hasNatRules = director?.hasNatRules ?? false;
   const needs: [isNeeded: boolean, Program, purpose: string][] = [
     [true, 'ip', 'read and set addresses and routes'],
     [Object.keys(sysctls).length > 0, 'sysctl', 'set kernel parameters'],
     [modules.some(({ name }) => facts.modules[name] !== 'loaded'), 'modprobe', 'load kernel modules'],
     [uploads, 'gzip', 'unpack the agent'],
     [director !== null && !facts.system.scriptUser, 'useradd', 'create the user for scripts'],
-    [
-      (hasMarks || hasNatRules) && facts.system.missingPrograms.includes('iptables'),
-      'nft',
-      hasMarks ? 'mark packets' : 'set up NAT',
-    ],
-    [
-      listAcceptRules(desired, facts).some((rule) => isFirewalldRule(rule) && rule.table === 'direct'),
-      'iptables',
-      'let firewalld exempt balanced connections from connection tracking',
-    ],
   ];
-  return needs.flatMap(([isNeeded, program, purpose]) => (isNeeded ? [[program, purpose]] : []));
+  return [
+    ...needs.flatMap(([isNeeded, program, purpose]): Need[] => (isNeeded ? [[program, purpose]] : [])),
+    ...listAgentFirewallNeeds(desired, facts),
+  ];
+}
+
+/** The agent writes its rules with nft or with iptables-legacy. It cannot use the nftables variant of iptables. */
+function listAgentFirewallNeeds({ director }: DesiredHost, { system, firewallSupport }: HostFacts): Need[] {
+  if (director === null || (director.listeners.length === 0 && !director.hasNatRules)) return [];
+  if (!system.missingPrograms.includes('iptables-legacy-restore')) return [];
+  const purposes = [
+    ...(director.listeners.some((listener) => listener.startsWith('fwm ')) ? ['mark packets'] : []),
+    ...(director.hasNatRules ? ['set up NAT'] : []),
+    'block clients and keep connections in a planned failover',
+  ];
+  return [
+    [firewallSupport?.absentModules.includes('nf_tables') ? 'iptables-legacy-restore' : 'nft', purposes.join(', ')],
+  ];
 }

@@ -231,6 +231,6 @@ FWM  00000006 wlc persistent 360 FFFFFFFF
     });
     expect(modulesFact.parse(run(modulesFact.script(['no_such_module'])))).toEqual({ no_such_module: 'absent' });
     expect(unitsFact.parse(run(unitsFact.script([{ name: 'no-such.service', socket: nowhere }])))).toEqual({});
-    expect(run(firewallFact.script(null))).toBeTypeOf('string');
+    expect(run(firewallFact.script(['filter']))).toBeTypeOf('string');
   });
 });

@@ -19,10 +19,11 @@ describe('the firewall fact', () => {
       'table ip6tables filter',
       '-P INPUT ACCEPT',
       'chain inet own in',
+      'json inet own',
       `{"nftables": [{"metainfo": {}}, ${CHAIN}, ${THROUGH}, ${RULE}]}`,
       'chain inet own through',
     ].join('\n');
-    const { filters } = firewallFact.parse(printed);
+    const { filters } = firewallFact.parse(printed).firewall;
     expect(
       filters.map(({ hook, families, program, table, base, drops }) => [hook, families, program, table, base, drops]),
     ).toEqual([
@@ -45,8 +46,11 @@ describe('the firewall fact', () => {
   it.each([
     ['', []],
     ['table iptables filter', [{ program: 'iptables', table: 'filter' }]],
-    ['chain inet own in\nError: syntax\nchain inet own through', [{ program: 'nft', table: 'inet own' }]],
+    [
+      'chain inet own in\njson inet own\nError: syntax\nchain inet own through',
+      [{ program: 'nft', table: 'inet own' }],
+    ],
   ])('names the tables that could not be listed in %j', (printed, unreadable) => {
-    expect(firewallFact.parse(printed)).toEqual({ filters: [], unreadable });
+    expect(firewallFact.parse(printed).firewall).toEqual({ filters: [], unreadable });
   });
 });

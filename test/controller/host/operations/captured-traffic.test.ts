@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { listPathWarnings } from '../../../../src/controller/cluster/plan/path-warnings.ts';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
-import { natTablesFact } from '../../../../src/controller/host/facts/nat-tables.ts';
+import { firewallFact } from '../../../../src/controller/host/facts/firewall.ts';
 import { findCapture } from '../../../../src/controller/host/operations/captured-traffic.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { address, freshFacts } from './host-facts-fixture.ts';
 
 /** Printed by iptables 1.8.9, after the heading of the fact. iptables-nft prints the same. */
-const natTables = natTablesFact.parse(`table iptables-legacy
+const { natTables } = firewallFact.parse(`table iptables-legacy nat
 -P PREROUTING ACCEPT
 -P INPUT ACCEPT
 -P OUTPUT ACCEPT

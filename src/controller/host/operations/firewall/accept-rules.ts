@@ -8,6 +8,7 @@ import { getAcceptChainName, isFirewalldRule } from '../../desired/firewall-scri
 import type { HostFacts } from '../../facts/host-facts.ts';
 import type { PacketFilter } from '../../facts/packet-filter.ts';
 import { type Assessment, assessFilter, needsRule } from './assess-traffic.ts';
+import { canLoad } from './direct-rule-support.ts';
 import { isFirewalld, listFirewalldRules } from './firewalld-rules.ts';
 import { formatAcceptRule } from './rule-text.ts';
 
@@ -24,6 +25,7 @@ export function listAcceptRules(desired: DesiredHost, facts: HostFacts): Firewal
 /** Returns the rules that one kind of traffic needs in a filter. An existing rule stays unless the verdict is `open`. */
 export function listRules(filter: PacketFilter, assessment: Assessment, facts: HostFacts): FirewallAcceptRule[] {
   const { traffic, verdict } = assessment;
+  if (!canOpen(filter, traffic, facts)) return [];
   if (isFirewalld(filter)) {
     return listFirewalldRules(filter, traffic, facts).flatMap(({ rule, isNeeded }) =>
       isNeeded || includesRule(facts.opened, rule) ? [rule] : [],
@@ -32,6 +34,16 @@ export function listRules(filter: PacketFilter, assessment: Assessment, facts: H
   const { program, table, base } = filter;
   const rule = { program, table, base, rule: formatAcceptRule(program, traffic) };
   return needsRule(assessment) || (verdict !== 'open' && includesRule(facts.opened, rule)) ? [rule] : [];
+}
+
+/** A host that cannot load the rule for ICMP errors gets a warning instead, because its cluster may already be in use. */
+export function canOpen(filter: PacketFilter, traffic: InboundTraffic, facts: HostFacts): boolean {
+  if (!traffic.icmpError || !isFirewalld(filter)) return true;
+  const rules = listFirewalldRules(filter, traffic, facts).map(({ rule }) => rule);
+  return canLoad(
+    rules.filter((rule) => !includesRule(facts.opened, rule)),
+    facts,
+  );
 }
 
 /**

@@ -2,26 +2,39 @@
 import type { Command } from '../../../transport/shell/command.ts';
 import type { FirewallAcceptRule } from '../../desired/desired-host.ts';
 import { FIREWALLD_PROGRAM } from '../../desired/firewall-script.ts';
+import { FIREWALLD_PENDING_FILE } from '../../facts/firewall-support.ts';
 import { FIREWALLD_POLICY } from './firewalld-rules.ts';
 
 /** Exit codes of firewall-cmd (firewall/errors.py) and of the shell. */
 const EXIT = { nameConflict: 26, invalidZone: 112, invalidPolicy: 140, notInstalled: 127 } as const;
 
 /**
- * Returns the commands that add rules, first to the permanent configuration and then to the active one. lvsctl reads
- * only the active rules, so after an interruption the next run repeats both steps.
- * @param hasPolicy - whether lvsctl's firewalld policy is active. firewalld activates a new policy only on a reload.
+ * Returns the commands that add rules. lvsctl reads only the active rules, so a file tells the next run to repeat the
+ * commands if they were interrupted.
  */
 export function buildAddCommands(rules: readonly FirewallAcceptRule[], hasPolicy: boolean): Command[] {
-  const lists = listArguments(rules, 'add');
-  if (!needsReload(rules, hasPolicy)) return [...lists.map(toPermanent), ...lists.map(toRuntime)];
-  const policy = `--policy=${FIREWALLD_POLICY}`;
+  if (rules.length === 0) return [];
   return [
-    toCommand([FIREWALLD_PROGRAM, '--permanent', `--new-policy=${FIREWALLD_POLICY}`], [0, EXIT.nameConflict]),
-    toPermanent([policy, '--add-ingress-zone=ANY']),
-    toPermanent([policy, '--add-egress-zone=ANY']),
-    ...lists.map(toPermanent),
-    toRuntime(['--reload']),
+    { kind: 'write', path: FIREWALLD_PENDING_FILE, content: '', mode: 0o600 },
+    ...listAdditions(rules, hasPolicy).flat(),
+    { kind: 'remove', path: FIREWALLD_PENDING_FILE },
+  ];
+}
+
+/**
+ * Returns groups of commands, each of which must stop at its first failure. A rule becomes permanent only after it has
+ * loaded, because firewalld starts without the host's zones if a permanent rule fails.
+ * @param hasPolicy - whether lvsctl's firewalld policy is active. firewalld activates a new policy only on a reload.
+ */
+export function listAdditions(rules: readonly FirewallAcceptRule[], hasPolicy: boolean): Command[][] {
+  const policy = [
+    [toCommand([FIREWALLD_PROGRAM, '--permanent', `--new-policy=${FIREWALLD_POLICY}`], [0, EXIT.nameConflict])],
+    ...['ingress', 'egress'].map((side) => [toPermanent([`--policy=${FIREWALLD_POLICY}`, `--add-${side}-zone=ANY`])]),
+    [toRuntime(['--reload'])],
+  ];
+  return [
+    ...(needsReload(rules, hasPolicy) ? policy : []),
+    ...listArguments(rules, 'add').map((list) => [toRuntime(list), toPermanent(list)]),
   ];
 }
 

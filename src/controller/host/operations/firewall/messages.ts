@@ -1,14 +1,13 @@
 /** Tells the operator which required traffic a firewall drops or may drop, with the commands that allow it. */
 import { getFamily } from '../../../../model/address.ts';
-import { renderForDisplay } from '../../../transport/shell/render-command.ts';
-import type { DesiredHost, FirewallAcceptRule } from '../../desired/desired-host.ts';
+import type { DesiredHost } from '../../desired/desired-host.ts';
 import type { HostFacts } from '../../facts/host-facts.ts';
 import type { PacketFilter } from '../../facts/packet-filter.ts';
-import { assessWithoutManagedRules, includesRule, listRules, removeDuplicates } from './accept-rules.ts';
+import { assessWithoutManagedRules, canOpen, includesRule, listRules } from './accept-rules.ts';
+import { type Advice, adviseAllowing, findUfwChain } from './advice.ts';
 import type { Assessment } from './assess-traffic.ts';
-import { buildAddCommands } from './firewalld-commands.ts';
-import { hasFirewalldPolicy, isFirewalld, listFirewalldRules } from './firewalld-rules.ts';
-import { describeTraffic, formatAcceptRule } from './rule-text.ts';
+import { isFirewalld, listFirewalldRules } from './firewalld-rules.ts';
+import { describeTraffic } from './rule-text.ts';
 
 /**
  * Lists the problems to report with `firewall: check`. Rules that were added with `firewall: manage` do not count,
@@ -16,13 +15,38 @@ import { describeTraffic, formatAcceptRule } from './rule-text.ts';
  */
 export function listFirewallProblems({ inbound }: DesiredHost, facts: HostFacts): string[] {
   const problems = facts.firewall.filters.flatMap((filter) => {
-    const blocked = assessWithoutManagedRules(filter, inbound, facts).filter(({ verdict }) => verdict === 'blocked');
-    if (blocked.length === 0) return [];
-    const saving = isFirewalld(filter) ? '' : ', and save the rules for the next boot';
-    const message = `the firewall (${formatFilterName(filter)}) blocks required traffic. Allow ${describeAll(blocked)}${saving}. Alternatively, set \`firewall: manage\` to let lvsctl add the rules, or \`firewall: ignore\` if the traffic is not really blocked.`;
-    return [[message, ...buildAcceptCommands(filter, blocked, facts)].join('\n    ')];
+    const blocked = listBlocked(filter, inbound, facts);
+    if (blocked.every(({ traffic }) => traffic.icmpError)) return [];
+    const problem = `the firewall (${formatFilterName(filter)}) blocks required traffic: ${describeAll(blocked)}. Set \`firewall: manage\` to let lvsctl add the rules, or \`firewall: ignore\` if the traffic is not really blocked.`;
+    return [withAdvice(problem, adviseAllowing(filter, blocked, facts))];
   });
   return [...problems, ...listManagedFirewalldProblems(inbound, facts)];
+}
+
+/** The words by which `doctor` recognizes a warning that makes clients fail. */
+export const LARGE_ANSWERS_HANG = 'so large answers hang for clients on a path with a small MTU';
+
+/** Dropped ICMP errors are only a warning, because they must not stop an urgent change to a cluster that is in use. */
+function listIcmpWarnings({ inbound, opens }: DesiredHost, facts: HostFacts): string[] {
+  return facts.firewall.filters.flatMap((filter) => {
+    const blocked = listBlocked(filter, inbound, facts).filter(
+      ({ traffic }) => !(opens && canOpen(filter, traffic, facts)),
+    );
+    if (blocked.length === 0 || !blocked.every(({ traffic }) => traffic.icmpError)) return [];
+    const fix = opens
+      ? 'Install what the rules need, and apply again.'
+      : 'Set `firewall: manage` to let lvsctl add the rules.';
+    const problem = `the firewall (${formatFilterName(filter)}) blocks ${describeAll(blocked)}, ${LARGE_ANSWERS_HANG}. ${fix}`;
+    return [withAdvice(problem, adviseAllowing(filter, blocked, facts))];
+  });
+}
+
+function listBlocked(filter: PacketFilter, inbound: DesiredHost['inbound'], facts: HostFacts): Assessment[] {
+  return assessWithoutManagedRules(filter, inbound, facts).filter(({ verdict }) => verdict === 'blocked');
+}
+
+function withAdvice(problem: string, { text, commands }: Advice): string {
+  return [`${problem} ${text}`, ...commands].join('\n    ');
 }
 
 /**
@@ -54,10 +78,10 @@ export function listFirewallWarnings(desired: DesiredHost, facts: HostFacts): st
         assessment.verdict === 'unknown' && !(desired.opens && listRules(filter, assessment, facts).length > 0),
     );
     if (unknown.length === 0) return [];
-    const message = `the firewall (${formatFilterName(filter)}) may block ${describeAll(unknown)}. It accepts this traffic only from some sources or interfaces, or it has a rule that lvsctl does not understand. If that is intended, set \`firewall: ignore\`. To allow the traffic in any case, run:`;
-    return [[message, ...buildAcceptCommands(filter, unknown, facts)].join('\n    ')];
+    const message = `the firewall (${formatFilterName(filter)}) may block ${describeAll(unknown)}. It accepts this traffic only from some sources or interfaces, or it has a rule that lvsctl does not understand. If that is intended, set \`firewall: ignore\`.`;
+    return [withAdvice(message, adviseAllowing(filter, unknown, facts))];
   });
-  return [...unreadable, ...doubts, ...listSyncSourceWarnings(desired, facts)];
+  return [...unreadable, ...listIcmpWarnings(desired, facts), ...doubts, ...listSyncSourceWarnings(desired, facts)];
 }
 
 /**
@@ -78,32 +102,14 @@ function listSyncSourceWarnings({ director, inbound, opens }: DesiredHost, { net
 
 function describeAll(assessments: readonly Assessment[]): string {
   const texts = assessments.map(({ traffic, asInvalid }) =>
-    asInvalid ? `${describeTraffic(traffic)} before the rule that drops INVALID` : describeTraffic(traffic),
+    asInvalid ? `${describeTraffic(traffic)} as INVALID` : describeTraffic(traffic),
   );
   return [...new Set(texts)].join(', ');
-}
-
-/** Returns commands that an operator can paste. Rules for iptables and nftables go before any drop rule. */
-export function buildAcceptCommands(
-  filter: PacketFilter,
-  assessments: readonly Assessment[],
-  facts: HostFacts,
-): string[] {
-  const { program, table, base } = filter;
-  if (isFirewalld(filter)) {
-    const rules = assessments.flatMap(({ traffic }): FirewallAcceptRule[] => {
-      const candidates = listFirewalldRules(filter, traffic, facts);
-      const needed = candidates.filter(({ isNeeded }) => isNeeded);
-      return (needed.length > 0 ? needed : candidates).map(({ rule }) => rule);
-    });
-    return buildAddCommands(removeDuplicates(rules), hasFirewalldPolicy(facts.firewall.filters)).map(renderForDisplay);
-  }
-  const insert = program === 'nft' ? `nft insert rule ${table} ${base}` : `${program} -I ${base}`;
-  return [...new Set(assessments.map(({ traffic }) => `${insert} ${formatAcceptRule(program, traffic)}`))];
 }
 
 function formatFilterName(filter: PacketFilter): string {
   const { program, table, base, hook } = filter;
   if (isFirewalld(filter)) return hook === 'forward' ? 'firewalld, forwarding' : 'firewalld';
+  if (findUfwChain(filter)) return `ufw, IPv${filter.families[0]}${hook === 'forward' ? ', forwarding' : ''}`;
   return program === 'nft' ? `nftables, table ${table}, chain ${base}` : `${program}, chain ${base}`;
 }

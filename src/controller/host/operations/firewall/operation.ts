@@ -11,7 +11,7 @@ import { MANAGED_PATHS } from '../../desired/managed-file.ts';
 import type { HostFacts } from '../../facts/host-facts.ts';
 import type { PacketFilter } from '../../facts/packet-filter.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from '../host-operation-interface.ts';
-import { includesRule, listAcceptRules } from './accept-rules.ts';
+import { canOpen, includesRule, listAcceptRules } from './accept-rules.ts';
 import { assessFilter } from './assess-traffic.ts';
 import { buildAddCommands, buildRemoveCommands, needsReload } from './firewalld-commands.ts';
 import { hasFirewalldPolicy, isFirewalld } from './firewalld-rules.ts';
@@ -50,7 +50,8 @@ export const addFirewalldRules: Operation = {
   name: 'firewalld',
   decide(desired, facts) {
     const { rules, missing } = compareRules(desired, facts, isFirewalldRule);
-    const isIncomplete = hasLostRules(desired, facts, isFirewalld);
+    const isPending = facts.firewallSupport?.isFirewalldPending && facts.firewall.filters.some(isFirewalld);
+    const isIncomplete = rules.length > 0 && (isPending === true || hasLostRules(desired, facts, isFirewalld));
     const added = isIncomplete ? rules : missing;
     const hasPolicy = hasFirewalldPolicy(facts.firewall.filters);
     const reload: Change = {
@@ -90,7 +91,9 @@ function hasLostRules(
 ): boolean {
   const filters = opens ? facts.firewall.filters.filter(isSelected) : [];
   return filters.some((filter) =>
-    assessFilter(filter, inbound, facts).some(({ isProbablyBlocked }) => isProbablyBlocked),
+    assessFilter(filter, inbound, facts).some(
+      ({ traffic, isProbablyBlocked }) => isProbablyBlocked && canOpen(filter, traffic, facts),
+    ),
   );
 }
 

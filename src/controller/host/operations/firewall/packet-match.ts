@@ -24,6 +24,7 @@ export interface Packet {
 export type Match = boolean | undefined;
 
 const ALL_PORTS: PortRange = [1, 65_535];
+const FRAGMENTATION_NEEDED: PortRange = [4, 4];
 const EPHEMERAL_PORTS: PortRange = [32_768, 65_535];
 
 /**
@@ -31,16 +32,10 @@ const EPHEMERAL_PORTS: PortRange = [32_768, 65_535];
  * @param ingress - the interface on which the traffic usually arrives, if that is known
  */
 export function listPackets(traffic: InboundTraffic, ingress: string | undefined): Packet[] {
-  const { family, protocol, port, lastPort, forwarded, destination } = traffic;
-  const ports: PortRange = port === null ? ALL_PORTS : [port, lastPort ?? port];
+  const { family, protocol, forwarded, destination } = traffic;
   const source = traffic.source ?? forwarded?.from;
   const packet = {
-    ranges: {
-      sourcePort: forwarded ? ports : traffic.isReply ? ALL_PORTS : EPHEMERAL_PORTS,
-      destinationPort: forwarded ? EPHEMERAL_PORTS : ports,
-      icmpType: ports,
-      hopLimit: protocol === 'vrrp' || protocol === 'ah' || protocol === 'icmpv6' ? ([255, 255] as const) : null,
-    },
+    ranges: listRanges(traffic),
     source: source === undefined ? ('stranger' as const) : (parseAddressRange(source) ?? null),
     destination: destination === undefined ? null : { network: destination, prefixLength: getHostPrefix(destination) },
   };
@@ -59,6 +54,19 @@ export function listPackets(traffic: InboundTraffic, ingress: string | undefined
   }));
 }
 
+function listRanges({ protocol, port, lastPort, forwarded, isReply, icmpError }: InboundTraffic): Packet['ranges'] {
+  const ports: PortRange = port === null ? ALL_PORTS : [port, lastPort ?? port];
+  const isLinkOnly = protocol === 'vrrp' || protocol === 'ah' || (protocol === 'icmpv6' && !icmpError);
+  return {
+    sourcePort: forwarded ? ports : isReply ? ALL_PORTS : EPHEMERAL_PORTS,
+    destinationPort: forwarded ? EPHEMERAL_PORTS : ports,
+    icmpType: ports,
+    icmpCode: protocol === 'icmp' ? FRAGMENTATION_NEEDED : [0, 0],
+    quotedPort: icmpError?.quotedPorts ?? null,
+    hopLimit: isLinkOnly ? [255, 255] : null,
+  };
+}
+
 type Stage = readonly [state: string, ...flags: string[]];
 
 /** The traffic must pass both before and after the agent has exempted it from connection tracking. */
@@ -69,18 +77,20 @@ function addUntrackedStages({ untracked }: InboundTraffic, stages: readonly Stag
 /**
  * Returns the conntrack state and the TCP flags of each kind of packet. IPVS takes a packet before its conntrack entry
  * is confirmed, so conntrack judges every packet of a balanced connection as if it were the first one. An ACK is then
- * NEW, and a SYN-ACK or a FIN is INVALID (nf_conntrack_proto_tcp.c, tcp_conntracks).
+ * NEW, and a SYN-ACK or a FIN is INVALID (nf_conntrack_proto_tcp.c, tcp_conntracks). So is an ICMP error, because it
+ * refers to no entry.
  */
-function listStages({ protocol, halfSeen, isReply, forwarded }: InboundTraffic): Stage[] {
+function listStages({ protocol, halfSeen, isReply, forwarded, icmpError }: InboundTraffic): Stage[] {
+  if (icmpError) return [[halfSeen ? 'invalid' : 'related']];
   if (forwarded && isReply && !halfSeen) return [['established', 'ack']];
   if (protocol !== 'tcp') return halfSeen && protocol === 'sctp' ? [['new'], ['invalid']] : [['new']];
   if (!halfSeen) return [['new', 'syn']];
   return [isReply ? ['invalid', 'syn', 'ack'] : ['new', 'syn'], ['new', 'ack'], ['invalid', 'fin', 'ack']];
 }
 
-function listDestinationTypes({ protocol, forwarded, destination }: InboundTraffic): string[] {
+function listDestinationTypes({ protocol, forwarded, destination, icmpError }: InboundTraffic): string[] {
   if (forwarded) return ['unicast'];
-  if (protocol === 'icmpv6') return ['local', 'multicast'];
+  if (protocol === 'icmpv6' && !icmpError) return ['local', 'multicast'];
   return destination !== undefined && isMulticast(destination) ? ['multicast'] : ['local'];
 }
 
@@ -103,6 +113,8 @@ function matchValues(condition: Condition, packet: Packet): Match {
     case 'sourcePort':
     case 'destinationPort':
     case 'icmpType':
+    case 'icmpCode':
+    case 'quotedPort':
     case 'hopLimit':
       return matchRanges(condition.values, packet.ranges[condition.field]);
     case 'tcpFlags':

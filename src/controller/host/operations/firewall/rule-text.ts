@@ -1,10 +1,12 @@
 /** Writes the required traffic as text for an operator, and as rules for iptables, nftables and firewalld. */
 import type { InboundTraffic } from '../../desired/desired-host.ts';
+import { QUOTED_PORT_EXPRESSIONS } from '../../facts/packet-filter.ts';
 
 const PROTOCOL_NUMBERS: Readonly<Record<string, string>> = { vrrp: '112', ah: '51', ipip: '4', ipv6: '41', gre: '47' };
 
 export function describeTraffic(traffic: InboundTraffic): string {
   const { protocol, port, lastPort, source, interface: ingress, forwarded, purpose } = traffic;
+  if (protocol === 'icmp') return `ICMP type ${port} (${purpose})`;
   if (protocol === 'icmpv6') return `ICMPv6 type ${port} (${purpose})`;
   const number = PROTOCOL_NUMBERS[protocol];
   const ports = port === null ? protocol : `${protocol} port ${formatRange(port, lastPort, '–')}`;
@@ -26,6 +28,7 @@ function formatIptablesMatch({
   forwarded,
   source = forwarded?.from,
 }: InboundTraffic): string {
+  if (protocol === 'icmp') return `-p icmp --icmp-type ${port}`;
   if (protocol === 'icmpv6') return `-p ipv6-icmp --icmpv6-type ${port}`;
   const ports = port === null ? '' : ` ${forwarded ? '--sport' : '--dport'} ${formatRange(port, lastPort, ':')}`;
   return `${source === undefined ? '' : `-s ${source} `}-p ${PROTOCOL_NUMBERS[protocol] ?? protocol}${ports}`;
@@ -33,7 +36,7 @@ function formatIptablesMatch({
 
 function formatNftMatch(traffic: InboundTraffic): string {
   const { family, protocol, port, lastPort, forwarded, source = forwarded?.from } = traffic;
-  if (protocol === 'icmpv6') return `icmpv6 type ${port}`;
+  if (protocol === 'icmp' || protocol === 'icmpv6') return `${protocol} type ${port}`;
   const what =
     port === null
       ? `meta l4proto ${PROTOCOL_NUMBERS[protocol] ?? protocol}`
@@ -41,7 +44,10 @@ function formatNftMatch(traffic: InboundTraffic): string {
   return `${source === undefined ? '' : `${family === 6 ? 'ip6' : 'ip'} saddr ${source} `}${what}`;
 }
 
-const ICMPV6_NAMES: Readonly<Record<number, string>> = {
+/** firewalld's names. Type 3 is the only one of IPv4. */
+const ICMP_NAMES: Readonly<Record<number, string>> = {
+  2: 'packet-too-big',
+  3: 'destination-unreachable',
   135: 'neighbour-solicitation',
   136: 'neighbour-advertisement',
 };
@@ -53,10 +59,11 @@ export function formatRichRule(traffic: InboundTraffic): string {
   const what =
     port === null
       ? `protocol value=${PROTOCOL_NUMBERS[protocol] ?? protocol}`
-      : protocol === 'icmpv6'
-        ? `icmp-type name=${ICMPV6_NAMES[port]}`
+      : protocol === 'icmp' || protocol === 'icmpv6'
+        ? `icmp-type name=${ICMP_NAMES[port]}`
         : `${forwarded ? 'source-port' : 'port'} port=${formatRange(port, lastPort)} protocol=${protocol}`;
-  return `rule family=ipv${family}${from} ${what} accept`;
+  // Without a priority, the rule would come after the ICMP blocks of the zone.
+  return `rule${traffic.icmpError ? ' priority=-1' : ''} family=ipv${family}${from} ${what} accept`;
 }
 
 /**
@@ -66,7 +73,9 @@ export function formatRichRule(traffic: InboundTraffic): string {
 export function formatNotrackRule(traffic: InboundTraffic): string {
   const destination = traffic.destination === undefined ? '' : `-d ${traffic.destination} `;
   const notLocal = traffic.forwarded ? ' -m addrtype ! --dst-type LOCAL' : '';
-  return `${destination}${formatIptablesMatch(traffic)}${notLocal} -j CT --notrack`;
+  const ports = traffic.icmpError?.quotedPorts;
+  const quoted = ports ? ` -m u32 --u32 ${QUOTED_PORT_EXPRESSIONS[traffic.family]}=${formatRange(...ports, ':')}` : '';
+  return `${destination}${formatIptablesMatch(traffic)}${quoted}${notLocal} -j CT --notrack`;
 }
 
 function formatRange(first: number, last = first, separator = '-'): string {

@@ -1,6 +1,7 @@
 /** Assesses traffic on a host that has only one filter. */
+
+import { adviseAllowing } from '../../../../../src/controller/host/operations/firewall/advice.ts';
 import { assessFilter } from '../../../../../src/controller/host/operations/firewall/assess-traffic.ts';
-import { buildAcceptCommands } from '../../../../../src/controller/host/operations/firewall/messages.ts';
 import { freshFacts } from '../host-facts-fixture.ts';
 
 export function findTraffic(verdict, filter, inbound) {
@@ -8,5 +9,5 @@ export function findTraffic(verdict, filter, inbound) {
 }
 
 export function listAcceptCommands(filter, inbound) {
-  return buildAcceptCommands(filter, findTraffic('blocked', filter, inbound), freshFacts());
+  return adviseAllowing(filter, findTraffic('blocked', filter, inbound), freshFacts()).commands;
 }

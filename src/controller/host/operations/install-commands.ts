@@ -1,0 +1,61 @@
+/** Gives the commands that install missing programs and kernel modules on each distribution. */
+import type { Program, SystemFacts } from '../facts/os-and-architecture.ts';
+import { findModuleCommand } from './kernel-module-packages.ts';
+
+interface Distribution {
+  /** An ID or ID_LIKE value from os-release(5). */
+  readonly ids: readonly string[];
+  readonly install: string;
+  /** The packages whose name differs from {@link PACKAGES}. */
+  readonly packages: Partial<Record<Program, string>>;
+}
+
+const PACKAGES: Readonly<Record<Program, string>> = {
+  ip: 'iproute2',
+  sysctl: 'procps',
+  modprobe: 'kmod',
+  gzip: 'gzip',
+  useradd: 'shadow',
+  nft: 'nftables',
+  iptables: 'iptables',
+  'iptables-legacy-restore': 'iptables',
+};
+
+const DISTRIBUTIONS: readonly Distribution[] = [
+  { ids: ['debian', 'ubuntu'], install: 'apt-get install', packages: { useradd: 'passwd' } },
+  {
+    ids: ['rhel', 'fedora', 'centos'],
+    install: 'dnf install',
+    // The package of iptables is called iptables in RHEL 8 and iptables-nft in RHEL 9. Both provide this name.
+    packages: {
+      ip: 'iproute',
+      sysctl: 'procps-ng',
+      useradd: 'shadow-utils',
+      'iptables-legacy-restore': 'iptables-legacy',
+    },
+  },
+  { ids: ['suse', 'opensuse'], install: 'zypper install', packages: {} },
+  { ids: ['arch'], install: 'pacman -S', packages: { sysctl: 'procps-ng' } },
+];
+
+export function listPackages(programs: readonly Program[], system: SystemFacts): string {
+  const own = findDistribution(system);
+  return [...new Set(programs.map((program) => own?.packages[program] ?? PACKAGES[program]))].join(' ');
+}
+
+/** Leaves out the commands that are not known for the host's distribution. */
+export function listInstallCommands(
+  programs: readonly Program[],
+  modules: readonly string[],
+  system: SystemFacts,
+): string[] {
+  const install = programs.length > 0 ? findDistribution(system)?.install : undefined;
+  return [
+    ...(install === undefined ? [] : [`${install} ${listPackages(programs, system)}`]),
+    ...(modules.length > 0 ? [findModuleCommand(system) ?? []].flat() : []),
+  ];
+}
+
+function findDistribution({ distribution }: SystemFacts): Distribution | undefined {
+  return DISTRIBUTIONS.find(({ ids }) => ids.some((id) => distribution.includes(id)));
+}
